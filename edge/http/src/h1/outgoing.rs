@@ -23,8 +23,9 @@ const KEEP_BYTES_MAX: usize = 64 * 1024;
 pub(crate) struct Outgoing {
     front: Vec<u8>,
     middle: Bytes,
+    /// Empty unless there is a `middle`.
     back: Vec<u8>,
-    /// How much of `front` is written; then of `back`.
+    /// How much of `front` is written.
     written: usize,
     /// Whether the stream may still hold back bytes that it took.
     unflushed: bool,
@@ -51,8 +52,18 @@ impl Outgoing {
         }
     }
 
+    /// Bytes that the stream has not taken yet.
+    pub(crate) fn queued(&self) -> usize {
+        self.front.len() - self.written + self.middle.len() + self.back.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
-        self.front.is_empty() && self.middle.is_empty() && self.back.is_empty()
+        self.front.is_empty() && self.middle.is_empty()
+    }
+
+    /// Whether nothing is left to do for [`Outgoing::poll_write`].
+    pub(crate) fn is_flushed(&self) -> bool {
+        self.is_empty() && !self.unflushed
     }
 
     /// Bytes ever written; unchanged between two looks means that the receiver stands still.
@@ -94,51 +105,36 @@ impl Outgoing {
     }
 
     fn poll_write_once(&self, io: &mut Io, cx: &mut Context<'_>) -> Poll<io::Result<usize>> {
-        let io = Pin::new(io);
-        if self.middle.is_empty() {
-            let rest = if self.front.is_empty() {
-                &self.back
-            } else {
-                &self.front
-            };
-            return io.poll_write(cx, &rest[self.written..]);
+        let [front, middle, back] = self.unwritten();
+        if middle.is_empty() {
+            return Pin::new(io).poll_write(cx, front);
         }
-        let front = if self.front.is_empty() {
-            &[][..]
-        } else {
-            &self.front[self.written..]
-        };
-        let slices = [
-            IoSlice::new(front),
-            IoSlice::new(&self.middle),
-            IoSlice::new(&self.back),
-        ];
-        io.poll_write_vectored(cx, &slices)
+        Pin::new(io).poll_write_vectored(cx, &[front, middle, back].map(IoSlice::new))
     }
 
-    fn advance(&mut self, mut written: usize) {
-        if !self.front.is_empty() {
-            let left = self.front.len() - self.written;
-            if written < left {
-                self.written += written;
-                return;
-            }
-            written -= left;
-            reset(&mut self.front);
-            self.written = 0;
-        }
-        if !self.middle.is_empty() {
-            if written < self.middle.len() {
-                bytes::Buf::advance(&mut self.middle, written);
-                return;
-            }
-            written -= self.middle.len();
-            self.middle = Bytes::new();
-        }
+    fn unwritten(&self) -> [&[u8]; 3] {
+        [&self.front[self.written..], &self.middle, &self.back]
+    }
+
+    fn advance(&mut self, written: usize) {
         self.written += written;
-        if self.written == self.back.len() {
-            reset(&mut self.back);
-            self.written = 0;
+        let Some(beyond) = self.written.checked_sub(self.front.len()) else {
+            return;
+        };
+        reset(&mut self.front);
+        self.written = 0;
+        if self.middle.is_empty() {
+            return;
+        }
+        match beyond.checked_sub(self.middle.len()) {
+            None => bytes::Buf::advance(&mut self.middle, beyond),
+            Some(of_back) => {
+                // What is queued from now on has to stand behind the rest of `back`.
+                self.middle = Bytes::new();
+                self.front.append(&mut self.back);
+                reset(&mut self.back);
+                self.advance(of_back);
+            }
         }
     }
 }
@@ -148,5 +144,39 @@ fn reset(buffer: &mut Vec<u8>) {
         *buffer = Vec::new();
     } else {
         buffer.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Lets a stream take up to `length` bytes.
+    fn take(out: &mut Outgoing, length: usize, stream: &mut Vec<u8>) {
+        let unwritten = out.unwritten().concat();
+        assert_eq!(out.queued(), unwritten.len());
+        let length = length.min(unwritten.len());
+        stream.extend_from_slice(&unwritten[..length]);
+        out.advance(length);
+    }
+
+    #[test]
+    fn bytes_leave_in_their_order_wherever_the_stream_stops() {
+        let chunk = |content: u8| {
+            let data = Bytes::from(vec![content; COPY_BYTES_MAX + 1]);
+            (b"1001\r\n", data, b"\r\n")
+        };
+        for stop in 0..COPY_BYTES_MAX + 12 {
+            let (mut out, mut stream, mut expected) = (Outgoing::default(), vec![], vec![]);
+            for (size, data, end) in [chunk(b'a'), chunk(b'b')] {
+                expected.extend([size, &data[..], end].concat());
+                out.head().extend_from_slice(size);
+                out.push(data);
+                out.head().extend_from_slice(end);
+                take(&mut out, stop, &mut stream);
+            }
+            take(&mut out, usize::MAX, &mut stream);
+            assert!(out.is_empty() && stream == expected, "{stop}");
+        }
     }
 }
