@@ -75,7 +75,7 @@ impl<'s> Life<'s> {
         request: Request,
         connection: &ConnectionFacts,
         arrival: Arrival,
-    ) -> Box<Self> {
+    ) -> Self {
         let Request { mut parts, body } = request;
         let ids = TransactionIds::of(&parts.headers, &gateway.ids);
         let target = parts.uri.into_parts().path_and_query;
@@ -124,7 +124,7 @@ impl<'s> Life<'s> {
         let client = exchange.request.remote_address;
         let anonymous = gateway.clients.borrow_mut().of_address(client).clone();
         exchange.anonymous = Some(anonymous.subscription);
-        Box::new(Self {
+        Self {
             exchange,
             anonymous: anonymous.identifier,
             ids,
@@ -143,7 +143,7 @@ impl<'s> Life<'s> {
             is_marked: false,
             served: route.served,
             snapshot: route.snapshot,
-        })
+        }
     }
 
     /// Whether a policy wants to hear of the exchange.

@@ -273,8 +273,7 @@ struct Unanswered<'a> {
     arrival: Arrival,
     /// Present if the access log hears of the request.
     head: Option<Head>,
-    /// Boxed: it is large, and an idle connection does not keep its room.
-    life: Box<Life<'a>>,
+    life: Life<'a>,
     is_answered: bool,
 }
 

@@ -2,12 +2,13 @@
 
 use std::cmp::Ordering;
 
+use smallvec::SmallVec;
+
 use super::PathPattern;
 
-/// Positions of the flows that run, on the request and later on the response, ascending. None or few allocate little or
-/// nothing.
+/// Positions of the flows that run, on the request and later on the response, ascending. Few allocate nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Selection(Vec<usize>);
+pub struct Selection(SmallVec<[usize; 2]>);
 
 impl Selection {
     /// True if no flow was chosen.
@@ -30,7 +31,7 @@ impl Selection {
 impl FromIterator<usize> for Selection {
     /// Takes positions in any order, also several times.
     fn from_iter<I: IntoIterator<Item = usize>>(positions: I) -> Self {
-        let mut positions: Vec<usize> = positions.into_iter().collect();
+        let mut positions: SmallVec<[usize; 2]> = positions.into_iter().collect();
         positions.sort_unstable();
         positions.dedup();
         Self(positions)

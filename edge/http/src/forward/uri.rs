@@ -51,8 +51,7 @@ pub fn upstream_uri(target: &TargetPath, path: &str, query: Option<&str>) -> Opt
         (Some(query), _) => ("?", query, "&"),
     };
     let slash = if lacks_slash { "/" } else { "" };
-    // Allocated exactly, so that the text is shared without being copied.
-    let text = [
+    let pieces = [
         &*target.base,
         slash,
         path,
@@ -60,8 +59,10 @@ pub fn upstream_uri(target: &TargetPath, path: &str, query: Option<&str>) -> Opt
         query,
         joint,
         &*target.query,
-    ]
-    .concat();
+    ];
+    // Allocated exactly, so that the text is shared without being copied.
+    let mut text = String::with_capacity(pieces.iter().map(|piece| piece.len()).sum());
+    text.extend(pieces.into_iter().filter(|piece| !piece.is_empty()));
     PathAndQuery::from_maybe_shared(Bytes::from(text))
         .ok()
         .map(Uri::from)

@@ -37,6 +37,10 @@ impl Incoming {
         io: &mut Io,
         cx: &mut Context<'_>,
     ) -> Poll<io::Result<usize>> {
+        if self.bytes.is_empty() {
+            // Back to the front if nobody has it any more: that memory is in the cache, what lies behind it is not.
+            let _ = self.bytes.try_reclaim(self.read_bytes);
+        }
         if self.bytes.capacity() - self.bytes.len() < self.read_bytes / 2 {
             self.bytes.reserve(self.read_bytes);
         }

@@ -1,6 +1,7 @@
-//! HTTP/1.1 without sockets: parses and writes heads, decodes and frames bodies, strictly by RFC 9112.
+//! HTTP/1.1: parses and writes heads, decodes and frames bodies, strictly by RFC 9112.
 //!
-//! Bytes go in, values come out; the server and the upstream side drive it.
+//! Bytes go in, values come out; only `incoming`, `outgoing`, `pump` and `wire` touch a stream. The server and the upstream
+//! side drive it.
 
 mod bytes_class;
 mod chunked;
@@ -17,6 +18,7 @@ mod response;
 mod scan;
 #[cfg(test)]
 mod tests;
+mod wire;
 
 pub use self::chunked::{ChunkDecoder, Decoded};
 pub use self::error::{ChunkError, HeadError};
@@ -33,10 +35,11 @@ pub(crate) use self::framing::{BodyDecoder, BodyEncoder};
 pub(crate) use self::incoming::Incoming;
 pub(crate) use self::outgoing::Outgoing;
 pub(crate) use self::path::plainly_spelled;
-pub(crate) use self::pump::{Blocked, PumpError, poll_pump};
+pub(crate) use self::pump::{PumpError, Pumped, Small, poll_pump};
 pub(crate) use self::request::RequestLines;
 pub(crate) use self::response::{ResponseLines, has_no_body};
 pub(crate) use self::scan::HeadScan;
+pub(crate) use self::wire::{Wire, begin_batches, write_batch};
 
 /// Limits of one head.
 #[derive(Clone, Copy, Debug)]

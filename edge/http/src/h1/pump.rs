@@ -1,13 +1,13 @@
 //! Moves a body into a socket: the same loop for requests to upstreams and responses to clients.
 
-use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use http_body::Body as _;
 
 use super::framing::LengthMismatch;
-use super::{BodyEncoder, Outgoing};
+use super::wire::has_batches;
+use super::{BodyEncoder, Outgoing, Wire};
 use crate::body::{Body, BodyError};
 
 /// Why a body could not be sent whole.
@@ -21,51 +21,74 @@ pub(crate) enum PumpError {
     Io,
 }
 
-/// Why the pump does not go on.
+/// Where the pump has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Blocked {
+pub(crate) enum Pumped {
+    /// The message is written.
+    Sent,
+    /// The message is complete, and left to the caller to write; see [`Small::Queue`].
+    Queued,
     /// The body has nothing yet, and all it gave is written.
-    Body,
+    AwaitsBody,
     /// The receiver takes no more at the moment.
-    Io,
+    AwaitsReceiver,
 }
 
-/// Pumps until the body is sent (`Ok(None)`) or something blocks; wakes the task when that changes.
+/// What becomes of a small message that is complete at once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Small {
+    /// It is written like any other.
+    #[default]
+    Write,
+    /// It stays queued, to leave with others ([`Wire::write_with_batch`]), if this thread has batches.
+    Queue,
+}
+
+/// Pumps until the body is sent or something blocks; wakes the task when that changes.
 ///
-/// What is ready is gathered before a write, so a head and a small body leave in one write. `write` writes all that
-/// is queued; it is a call, not a stream, because the body may read from the same stream's other half.
+/// What is ready is gathered before a write, so a head and a small body leave in one write.
 pub(crate) fn poll_pump(
+    body: &mut Body,
+    encoder: &mut BodyEncoder,
+    wire: &Wire,
+    small: Small,
+    cx: &mut Context<'_>,
+) -> Result<Pumped, PumpError> {
+    loop {
+        let mut out = wire.out.borrow_mut();
+        let gathered = poll_gather(body, encoder, &mut out, cx)?;
+        if small == Small::Queue && encoder.is_finished() && out.has_room() && has_batches() {
+            return Ok(Pumped::Queued);
+        }
+        drop(out);
+        match wire.poll_write(cx) {
+            Poll::Ready(Ok(())) if encoder.is_finished() => return Ok(Pumped::Sent),
+            Poll::Ready(Ok(())) if gathered.is_pending() => return Ok(Pumped::AwaitsBody),
+            Poll::Ready(Ok(())) => {}
+            Poll::Ready(Err(_)) => return Err(PumpError::Io),
+            Poll::Pending => return Ok(Pumped::AwaitsReceiver),
+        }
+    }
+}
+
+/// Queues the body up to its end, or as far as there is room.
+fn poll_gather(
     body: &mut Body,
     encoder: &mut BodyEncoder,
     out: &mut Outgoing,
     cx: &mut Context<'_>,
-    mut write: impl FnMut(&mut Outgoing, &mut Context<'_>) -> Poll<io::Result<()>>,
-) -> Result<Option<Blocked>, PumpError> {
-    loop {
-        let mut body_blocks = false;
-        while !encoder.is_finished() && out.has_room() {
-            if body.is_end_stream() {
-                encoder.finish(out).map_err(PumpError::Length)?;
-                break;
-            }
-            match Pin::new(&mut *body).poll_frame(cx) {
-                Poll::Ready(Some(Ok(frame))) => {
-                    encoder.push(frame, out).map_err(PumpError::Length)?;
-                }
-                Poll::Ready(Some(Err(error))) => return Err(PumpError::Body(error)),
-                Poll::Ready(None) => encoder.finish(out).map_err(PumpError::Length)?,
-                Poll::Pending => {
-                    body_blocks = true;
-                    break;
-                }
-            }
+) -> Poll<Result<(), PumpError>> {
+    while !encoder.is_finished() && out.has_room() {
+        let frame = if body.is_end_stream() {
+            None
+        } else {
+            std::task::ready!(Pin::new(&mut *body).poll_frame(cx))
+        };
+        match frame.transpose().map_err(PumpError::Body)? {
+            Some(frame) => encoder.push(frame, out),
+            None => encoder.finish(out),
         }
-        match write(out, cx) {
-            Poll::Ready(Ok(())) if encoder.is_finished() => return Ok(None),
-            Poll::Ready(Ok(())) if body_blocks => return Ok(Some(Blocked::Body)),
-            Poll::Ready(Ok(())) => {}
-            Poll::Ready(Err(_)) => return Err(PumpError::Io),
-            Poll::Pending => return Ok(Some(Blocked::Io)),
-        }
+        .map_err(PumpError::Length)?;
     }
+    Poll::Ready(Ok(()))
 }

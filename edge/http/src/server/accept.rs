@@ -59,6 +59,7 @@ pub(crate) async fn run<H: Handler>(
         https,
         balancers,
     } = listeners;
+    crate::h1::begin_batches();
     let worker = Rc::new(Worker {
         handler,
         limits,

@@ -13,7 +13,7 @@ use http_body::{Frame, SizeHint};
 
 use super::Refusal;
 use crate::body::BodyError;
-use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, Outgoing, RequestHead};
+use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, Outgoing, RequestHead, Wire};
 use crate::io::Io;
 use crate::timers::Deadline;
 
@@ -21,7 +21,7 @@ use crate::timers::Deadline;
 const READ_AHEAD_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct ClientConnection {
-    pub(super) io: RefCell<Io>,
+    pub(super) wire: Rc<Wire>,
     pub(super) receive: RefCell<Receive>,
     /// Counts messages, so that a body kept beyond its exchange cannot read the next message.
     message: Cell<u64>,
@@ -52,7 +52,7 @@ enum Continuation {
 impl ClientConnection {
     pub(super) fn new(io: Io, body_timeout: Duration) -> ClientConnection {
         ClientConnection {
-            io: RefCell::new(io),
+            wire: Wire::new(io),
             receive: RefCell::new(Receive {
                 incoming: Incoming::default(),
                 decoder: BodyDecoder::Done,
@@ -104,7 +104,10 @@ impl ClientConnection {
             return Poll::Pending;
         }
         while receive.incoming.bytes.len() < READ_AHEAD_BYTES_MAX {
-            match receive.incoming.poll_read(&mut self.io.borrow_mut(), cx) {
+            match receive
+                .incoming
+                .poll_read(&mut self.wire.io.borrow_mut(), cx)
+            {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(()),
                 Poll::Ready(Ok(_)) => {}
                 Poll::Pending => break,
@@ -121,7 +124,7 @@ impl ClientConnection {
     /// Whether the rest of the request's body is worth reading to save the connection.
     pub(super) fn body_is_discardable(&self, bytes_max: u64) -> bool {
         let receive = self.receive.borrow();
-        if receive.broken || matches!(receive.continuation, Continuation::Due) {
+        if receive.broken || !matches!(receive.continuation, Continuation::NotAsked) {
             return false;
         }
         receive.decoder.size_hint().lower() <= bytes_max
@@ -144,7 +147,7 @@ impl ClientConnection {
         if receive.broken {
             return Poll::Ready(Some(Err(BodyError::ClientAborted)));
         }
-        let result = std::task::ready!(receive.poll_frame(&self.io, self.body_timeout, cx));
+        let result = std::task::ready!(receive.poll_frame(&self.wire.io, self.body_timeout, cx));
         if let Err(error) = &result {
             receive.broken = true;
             receive.refusal = error.refusal();
@@ -176,7 +179,7 @@ impl ClientConnection {
     pub(super) fn into_parts(self: Rc<Self>) -> Option<(Io, BytesMut)> {
         let connection = Rc::into_inner(self)?;
         Some((
-            connection.io.into_inner(),
+            connection.wire.into_io()?,
             connection.receive.into_inner().incoming.bytes,
         ))
     }

@@ -1,5 +1,6 @@
 //! Serves HTTP/1 on one connection: read a head, let the handler answer, send the answer, again.
 
+use std::cell::RefMut;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::rc::Rc;
@@ -30,7 +31,6 @@ const LINGER_MAX: Duration = Duration::from_secs(30);
 /// What the serving task keeps between requests.
 pub(super) struct Session {
     pub(super) connection: Rc<ClientConnection>,
-    pub(super) out: Outgoing,
     pub(super) deadline: Deadline,
     scan: HeadScan,
     requests: u64,
@@ -48,6 +48,8 @@ enum Arrival {
     Http2,
     Closed,
     Refused(Refusal),
+    /// Nothing yet, but the last answer has not left with its batch.
+    Nothing,
 }
 
 /// Serves a connection until it ends.
@@ -58,14 +60,19 @@ pub(super) async fn serve<H: Handler>(
 ) -> End {
     let mut session = Session {
         connection,
-        out: Outgoing::default(),
         deadline: Deadline::new(),
         scan: HeadScan::default(),
         requests: 0,
     };
     loop {
-        let head = match session.read_head(worker).await {
+        let arrival = session.read_head(worker).await;
+        let is_answered = session.out().is_flushed();
+        if !is_answered && session.flush(worker.limits.write_timeout).await.is_err() {
+            return End::Closed;
+        }
+        let head = match arrival {
             Arrival::Head(head) => head,
+            Arrival::Nothing => continue,
             Arrival::Http2 => return End::Http2(session.connection),
             Arrival::Closed => return End::Closed,
             Arrival::Refused(refusal) => {
@@ -105,6 +112,13 @@ enum Next {
 }
 
 impl Session {
+    /// What waits to be written to the client.
+    pub(super) fn out(&self) -> RefMut<'_, Outgoing> {
+        self.connection.wire.out.borrow_mut()
+    }
+
+    /// Waits for the next request. An answer that is still queued leaves with the worker's batch meanwhile; the caller
+    /// writes what has not.
     async fn read_head<H: Handler>(&mut self, worker: &Worker<H>) -> Arrival {
         let limits = &worker.limits;
         let has_bytes = !self.connection.receive.borrow().incoming.bytes.is_empty();
@@ -114,7 +128,19 @@ impl Session {
             limits.idle_timeout
         });
         let mut started = has_bytes;
-        poll_fn(|cx| self.poll_head(worker, &mut started, cx)).await
+        let mut is_batched = false;
+        poll_fn(|cx| {
+            let arrival = self.poll_head(worker, &mut started, cx);
+            if arrival.is_ready() || self.out().is_flushed() {
+                return arrival;
+            }
+            if std::mem::replace(&mut is_batched, true) {
+                return Poll::Ready(Arrival::Nothing);
+            }
+            self.connection.wire.write_with_batch(cx);
+            Poll::Pending
+        })
+        .await
     }
 
     fn poll_head<H: Handler>(
@@ -144,7 +170,7 @@ impl Session {
             }
             match receive
                 .incoming
-                .poll_read(&mut connection.io.borrow_mut(), cx)
+                .poll_read(&mut connection.wire.io.borrow_mut(), cx)
             {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Arrival::Closed),
                 Poll::Ready(Ok(_)) => {}
@@ -226,12 +252,16 @@ impl Session {
             poll_fn(|cx| match handling.as_mut().poll(cx) {
                 Poll::Ready(reply) => Poll::Ready(Some(reply)),
                 Poll::Pending if self.poll_interim(&interim, cx).is_ready() => Poll::Ready(None),
-                Poll::Pending => self.connection.poll_gone(cx).map(|()| None),
+                Poll::Pending => self.connection.poll_gone(cx).map(|()| {
+                    // A client that does not wait for answers, such as a beacon, still means its request.
+                    crate::h1::write_batch();
+                    None
+                }),
             })
             .await
         };
         // What came together with the final response leaves together with it.
-        interim.move_to(self.out.head());
+        interim.move_to(self.out().head());
         let Some(reply) = reply else { return Next::Cut };
         let with_body = asked.method != Method::HEAD;
         if let Some(refusal) = self.connection.refusal() {
@@ -249,7 +279,7 @@ impl Session {
                 }
             },
             Reply::Upgrade { response, upstream } => {
-                crate::h1::upgrade_head(&response.headers, self.out.head());
+                crate::h1::upgrade_head(&response.headers, self.out().head());
                 match self.flush(worker.limits.write_timeout).await {
                     Ok(()) => Next::Tunnel(upstream),
                     Err(_) => Next::Cut,
@@ -261,24 +291,22 @@ impl Session {
     /// Sends interim responses that have come; ready if the client has gone. One that it does not take at once is left
     /// out: they only help to be early.
     fn poll_interim(&mut self, interim: &InterimResponses, cx: &mut Context<'_>) -> Poll<()> {
-        if !interim.move_to(self.out.head()) {
+        if !interim.move_to(self.out().head()) {
             return Poll::Pending;
         }
-        let taken = self.out.taken();
-        let written = self
-            .out
-            .poll_write(&mut self.connection.io.borrow_mut(), cx);
+        let taken = self.out().taken();
+        let written = self.connection.wire.poll_write(cx);
         if matches!(written, Poll::Ready(Err(_))) {
             return Poll::Ready(());
         }
-        if self.out.is_empty() {
+        if self.out().is_empty() {
             return Poll::Pending;
         }
-        if self.out.taken() != taken {
+        if self.out().taken() != taken {
             // Half of a head: nothing can follow it.
             return Poll::Ready(());
         }
-        self.out.clear();
+        self.out().clear();
         Poll::Pending
     }
 
@@ -298,18 +326,21 @@ impl Session {
     /// Answers a message that cannot be served, and closes so that the client gets to read the answer.
     async fn refuse<H: Handler>(&mut self, worker: &Worker<H>, refusal: Refusal, with_body: bool) {
         worker.handler.refused(refusal);
-        respond_refusal(refusal, with_body, &mut self.out);
+        respond_refusal(refusal, with_body, &mut self.out());
         if self.flush(worker.limits.write_timeout).await.is_ok() {
             self.linger().await;
         }
     }
 
-    pub(super) async fn flush(&mut self, timeout: Duration) -> std::io::Result<()> {
+    /// Writes what is queued; gives up on a client that takes nothing for `timeout`.
+    pub(super) async fn flush(&self, timeout: Duration) -> std::io::Result<()> {
         self.deadline.arm(timeout);
         poll_fn(|cx| {
-            let written = self
-                .out
-                .poll_write(&mut self.connection.io.borrow_mut(), cx);
+            let taken = self.out().taken();
+            let written = self.connection.wire.poll_write(cx);
+            if self.out().taken() != taken {
+                self.deadline.arm(timeout);
+            }
             if written.is_pending() && self.deadline.poll_expired(cx).is_ready() {
                 return Poll::Ready(Err(std::io::ErrorKind::TimedOut.into()));
             }
@@ -325,7 +356,7 @@ impl Session {
         let last = ticks() + ticks_of(LINGER_MAX);
         let mut shut = false;
         poll_fn(|cx| {
-            let mut io = self.connection.io.borrow_mut();
+            let mut io = self.connection.wire.io.borrow_mut();
             if !shut {
                 let io = std::pin::Pin::new(&mut *io);
                 shut = tokio::io::AsyncWrite::poll_shutdown(io, cx).is_ready();

@@ -10,6 +10,8 @@ mod limits;
 mod refusal;
 mod respond;
 mod streams;
+#[cfg(test)]
+mod tests;
 mod tls_facts;
 mod tunnel;
 mod websocket;

@@ -12,7 +12,7 @@ use super::http1::{Asked, Session};
 use super::{Handler, Refusal, Worker};
 use crate::body::Body;
 use crate::h1::{
-    self, Blocked, BodyEncoder, Framing, Outgoing, PumpError, ResponseFraming, has_no_body,
+    self, BodyEncoder, Framing, Outgoing, PumpError, Pumped, ResponseFraming, Small, has_no_body,
     poll_pump,
 };
 use crate::message::Response;
@@ -20,6 +20,7 @@ use crate::timers::http_date;
 
 /// How an answer ended for the connection.
 pub(super) enum Answered {
+    /// A small response may still be queued.
     KeepAlive,
     Close,
     /// The response is not complete, or nobody is there to read it.
@@ -40,7 +41,7 @@ enum Sent {
 
 /// Sends `response`, streaming its body no faster than the client takes it.
 pub(super) async fn respond<H: Handler>(
-    session: &mut Session,
+    session: &Session,
     worker: &Worker<H>,
     asked: &Asked,
     mut response: Box<Response>,
@@ -68,28 +69,36 @@ pub(super) async fn respond<H: Handler>(
         version: asked.version,
         close,
     };
-    let out = session.out.head();
-    h1::response_head(*status, headers, &asked.method, hop, http_date, out);
+    let taken = {
+        let mut out = session.out();
+        h1::response_head(*status, headers, &asked.method, hop, http_date, out.head());
+        out.taken()
+    };
     // Their text shares the buffer that the body is read into, which can only be reused without them.
     *headers = Headers::default();
     let mut encoder = BodyEncoder::new(framing);
-    let taken = session.out.taken();
-    let sent = send(session, worker, body, &mut encoder).await;
+    // Only if the next thing to do is to wait for the next request, which looks after what is queued.
+    let small = if !close && session.connection.body_is_done() {
+        Small::Queue
+    } else {
+        Small::Write
+    };
+    let sent = send(session, worker, body, &mut encoder, small).await;
     if sent != Sent::Whole {
         if let Some(refusal) = session.connection.refusal()
-            && session.out.taken() == taken
+            && session.out().taken() == taken
         {
-            session.out.clear();
+            session.out().clear();
             return Answered::Refused(refusal);
         }
         if sent == Sent::Part {
             // What came before the body failed is the client's to see; what is missing shows in the framing.
             let _ = session.flush(worker.limits.write_timeout).await;
         }
-        session.out.clear();
+        session.out().clear();
         if framing == Framing::UntilClose {
             // Here an orderly close would say that the body is complete.
-            session.connection.io.borrow().reset_on_close();
+            session.connection.wire.io.borrow().reset_on_close();
         }
         return Answered::Cut;
     }
@@ -102,35 +111,30 @@ pub(super) async fn respond<H: Handler>(
 
 /// Pumps the body.
 async fn send<H: Handler>(
-    session: &mut Session,
+    session: &Session,
     worker: &Worker<H>,
     body: &mut Body,
     encoder: &mut BodyEncoder,
+    mut small: Small,
 ) -> Sent {
     let timeout = worker.limits.write_timeout;
     session.deadline.disarm();
-    let Session {
-        connection,
-        out,
-        deadline,
-        ..
-    } = session;
-    let mut taken = out.taken();
+    let (connection, deadline) = (&session.connection, &session.deadline);
+    let mut taken = session.out().taken();
     poll_fn(|cx| {
-        let pumped = poll_pump(body, encoder, out, cx, |out, cx| {
-            out.poll_write(&mut connection.io.borrow_mut(), cx)
-        });
-        match pumped {
-            Ok(None) => Poll::Ready(Sent::Whole),
+        let small = std::mem::take(&mut small);
+        match poll_pump(body, encoder, &connection.wire, small, cx) {
+            Ok(Pumped::Sent | Pumped::Queued) => Poll::Ready(Sent::Whole),
             Err(PumpError::Body(_) | PumpError::Length(_)) => Poll::Ready(Sent::Part),
             Err(PumpError::Io) => Poll::Ready(Sent::Lost),
-            Ok(Some(Blocked::Body)) => {
+            Ok(Pumped::AwaitsBody) => {
                 deadline.disarm();
                 connection.poll_gone(cx).map(|()| Sent::Lost)
             }
-            Ok(Some(Blocked::Io)) => {
+            Ok(Pumped::AwaitsReceiver) => {
                 body.poll_progress(cx);
-                if std::mem::replace(&mut taken, out.taken()) == out.taken() {
+                let now = session.out().taken();
+                if std::mem::replace(&mut taken, now) == now {
                     deadline.arm_once(timeout);
                 } else {
                     deadline.arm(timeout);

@@ -15,8 +15,8 @@ use super::pool::{Leased, Pool};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
 use crate::body::{Body, BodyError};
 use crate::h1::{
-    Blocked, BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan,
-    PumpError, RequestFraming, ResponseHead, ResponseLines, poll_pump, request_head,
+    BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, PumpError, Pumped,
+    RequestFraming, ResponseHead, ResponseLines, Small, poll_pump, request_head,
 };
 use crate::message::{RequestParts, Response};
 
@@ -92,12 +92,14 @@ async fn exchange(
         keep_alive: target.options().keep_alive,
         upgrade,
     };
-    request_head(parts, target.authority(), hop, connection.out.head());
-    let taken = connection.out.taken();
+    let out = &connection.wire.out;
+    request_head(parts, target.authority(), hop, out.borrow_mut().head());
+    let taken = connection.taken();
     let mut exchange = Exchange {
         sending: Some(Sending {
             body,
             encoder: BodyEncoder::new(framing),
+            small: Small::Queue,
         }),
         is_sent: false,
         awaits_client: false,
@@ -116,7 +118,7 @@ async fn exchange(
         Err(error) => Err(Failure {
             error,
             is_unanswered: !waiting.answered,
-            is_unsent: exchange.leased.connection().out.taken() == taken,
+            is_unsent: exchange.leased.connection().taken() == taken,
         }),
     }
 }
@@ -136,7 +138,7 @@ struct Exchange {
     is_sent: bool,
     /// Whether nothing can be sent before the client sends more.
     awaits_client: bool,
-    /// Bytes that the upstream had taken when its silence began.
+    /// Bytes that the upstream had taken when its silence began, with those that were left to a batch.
     taken: u64,
     scan: HeadScan,
     leased: Leased,
@@ -145,25 +147,38 @@ struct Exchange {
 struct Sending {
     body: Body,
     encoder: BodyEncoder,
+    /// For the first attempt to send.
+    small: Small,
 }
 
 impl Exchange {
     /// Sends what can be sent. A failing socket ends the sending only: an upstream may answer before it closes.
     fn poll_send(&mut self, cx: &mut Context<'_>) -> Result<(), UpstreamError> {
-        let Some(Sending { body, encoder }) = &mut self.sending else {
+        let Some(Sending {
+            body,
+            encoder,
+            small,
+        }) = &mut self.sending
+        else {
             return Ok(());
         };
-        let connection = self.leased.connection();
-        let io = &mut connection.io;
+        let wire = &self.leased.connection().wire;
         self.awaits_client = false;
-        match poll_pump(body, encoder, &mut connection.out, cx, |out, cx| {
-            out.poll_write(io, cx)
-        }) {
-            Ok(Some(blocked)) => {
-                self.awaits_client = blocked == Blocked::Body;
+        match poll_pump(body, encoder, wire, std::mem::take(small), cx) {
+            Ok(Pumped::Queued) => {
+                // The silence begins now: nobody looks when the batch has left.
+                let out = wire.out.borrow();
+                self.taken = out.taken() + out.queued() as u64;
+                drop(out);
+                wire.write_with_batch(cx);
                 Ok(())
             }
-            Ok(None) => {
+            Ok(Pumped::AwaitsBody) => {
+                self.awaits_client = true;
+                Ok(())
+            }
+            Ok(Pumped::AwaitsReceiver) => Ok(()),
+            Ok(Pumped::Sent) => {
                 self.sending = None;
                 self.is_sent = true;
                 Ok(())
@@ -205,7 +220,7 @@ impl Exchange {
                 }
                 continue;
             }
-            match connection.incoming.poll_read(&mut connection.io, cx) {
+            match connection.poll_read(cx) {
                 Poll::Ready(Ok(0)) => return Poll::Ready(Err(UpstreamError::Closed)),
                 Poll::Ready(Ok(_)) => waiting.answered = true,
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(UpstreamError::Io(error))),
@@ -226,10 +241,10 @@ impl Exchange {
             connection.deadline.disarm();
             return Poll::Pending;
         }
-        if connection.out.taken() == self.taken {
+        if connection.taken() <= self.taken {
             connection.deadline.arm_once(timeout);
         } else {
-            self.taken = connection.out.taken();
+            self.taken = connection.taken();
             connection.deadline.arm(timeout);
         }
         connection.deadline.poll_expired(cx)
@@ -381,7 +396,7 @@ fn poll_decode(
             Decoded::End => return Poll::Ready(Ok(None)),
             Decoded::More => {}
         }
-        match connection.incoming.poll_read(&mut connection.io, cx) {
+        match connection.poll_read(cx) {
             Poll::Ready(Ok(0)) if decoder.finish() => return Poll::Ready(Ok(None)),
             Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Err(BodyError::UpstreamAborted)),
             Poll::Ready(Ok(_)) => {}

@@ -8,6 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -17,7 +18,7 @@ use super::http2::Http2Connections;
 use super::limit::{ConnectionLimit, Slot};
 use super::resolve::Resolver;
 use super::{UpgradedIo, UpstreamError, UpstreamTarget};
-use crate::h1::{Incoming, Outgoing};
+use crate::h1::{Incoming, Wire};
 use crate::io::Io;
 use crate::metrics::{OpenUpstream, WorkerMetrics};
 use crate::timers::{Deadline, ticks, ticks_of};
@@ -33,9 +34,8 @@ const UNUSED: Duration = Duration::from_millis(200);
 
 /// One HTTP/1 connection with its buffers.
 pub(super) struct Connection {
-    pub(super) io: Io,
+    pub(super) wire: Rc<Wire>,
     pub(super) incoming: Incoming,
-    pub(super) out: Outgoing,
     pub(super) deadline: Deadline,
     /// In ticks of the worker's clock.
     idle_since: u64,
@@ -46,13 +46,23 @@ pub(super) struct Connection {
 }
 
 impl Connection {
+    /// Reads once; 0 means that the upstream sends no more.
+    pub(super) fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+        self.incoming.poll_read(&mut self.wire.io.borrow_mut(), cx)
+    }
+
+    /// Bytes that the upstream has ever taken.
+    pub(super) fn taken(&self) -> u64 {
+        self.wire.out.borrow().taken()
+    }
+
     fn is_idle_for(&self, timeout: Duration) -> bool {
         ticks().saturating_sub(self.idle_since) >= ticks_of(timeout)
     }
 
     /// Whether an idle connection has been closed by the upstream, or holds bytes nobody asked for.
-    fn is_stale(&mut self) -> bool {
-        !self.incoming.bytes.is_empty() || self.io.is_readable()
+    fn is_stale(&self) -> bool {
+        !self.incoming.bytes.is_empty() || self.wire.io.borrow_mut().is_readable()
     }
 }
 
@@ -118,7 +128,7 @@ impl Pool {
     /// Leases a connection that has served before.
     pub(super) fn lease_idle(self: &Rc<Self>) -> Option<Leased> {
         loop {
-            let mut connection = self.idle.borrow_mut().pop()?;
+            let connection = self.idle.borrow_mut().pop()?;
             let timeout = self.target.options().keep_alive_timeout;
             if !connection.is_idle_for(timeout) && !connection.is_stale() {
                 return Some(Leased {
@@ -147,9 +157,8 @@ impl Pool {
     /// Makes a new connection one of the pool.
     pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: Slot) -> Leased {
         let connection = Box::new(Connection {
-            io,
+            wire: Wire::new(io),
             incoming: Incoming::default(),
-            out: Outgoing::default(),
             deadline: Deadline::new(),
             idle_since: ticks(),
             opened: ticks(),
@@ -242,7 +251,7 @@ impl Pool {
             timeout = timeout.min(UNUSED);
         }
         let mut idle = self.idle.borrow_mut();
-        idle.retain_mut(|connection| !connection.is_idle_for(timeout) && !connection.is_stale());
+        idle.retain(|connection| !connection.is_idle_for(timeout) && !connection.is_stale());
         let http2_is_empty = self.http2.sweep(timeout);
         http2_is_empty && self.held.get() == 0
     }
@@ -296,7 +305,7 @@ impl Leased {
         if !pool.target.options().keep_alive || !connection.incoming.bytes.is_empty() {
             return;
         }
-        connection.out.clear();
+        connection.wire.out.borrow_mut().clear();
         connection.deadline.disarm();
         connection.idle_since = ticks();
         if pool.limit.waiting() > 0 {
@@ -309,12 +318,14 @@ impl Leased {
     /// Takes the stream out for another protocol; it goes on counting.
     pub(super) fn into_upgraded(self) -> UpgradedIo {
         let Connection {
-            io,
+            wire,
             incoming,
             open,
             slot,
             ..
         } = *self.connection;
+        #[expect(clippy::expect_used, reason = "a batch holds wires weakly")]
+        let io = wire.into_io().expect("only its connection has a wire");
         UpgradedIo {
             io,
             read: incoming.bytes.freeze(),

@@ -7,6 +7,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
+use socket2::SockRef;
 use tidegate_edge_http::GatewaySettings;
 use tidegate_testkit::PATIENCE;
 
@@ -61,6 +62,29 @@ fn a_client_that_leaves_before_the_answer_is_counted_and_logged_as_499() {
         ("response-content-length", json!(0)),
     ] {
         assert_eq!(record[member], expected, "{member} of {record}");
+    }
+}
+
+#[test]
+fn a_request_that_comes_with_the_end_of_its_connection_is_passed_on() {
+    let (asked, is_asked) = mpsc::channel();
+    let upstream = Upstream::scripted(move |_, stream| {
+        asked.send(()).unwrap();
+        stream.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").is_ok()
+    });
+    let configuration = snapshot(1, vec![object(api("api", "/", &[&upstream.url()]))], vec![]);
+    let edge = Edge::with(&configuration, GatewaySettings::default(), None);
+    let request = b"POST /beacon HTTP/1.1\r\nHost: a\r\n\r\n";
+    // The first leaves a connection to the endpoint behind.
+    let mut client = connect(edge.address);
+    client.write_all(request).unwrap();
+    client.read_exact(&mut [0]).unwrap();
+    // The second waits in the socket for the end, and shares a packet with it.
+    SockRef::from(&client).set_tcp_cork(true).unwrap();
+    client.write_all(request).unwrap();
+    client.shutdown(Shutdown::Write).unwrap();
+    for _ in 0..2 {
+        is_asked.recv_timeout(PATIENCE).unwrap();
     }
 }
 
