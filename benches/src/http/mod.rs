@@ -22,8 +22,10 @@ use crate::{
 
 /// Size of the response body, in bytes.
 const BODY_BYTES: usize = 1024;
-/// Rounds of each comparison.
+/// Rounds of a comparison.
 const ROUNDS: usize = 7;
+/// Rounds of one with nginx, by which the goals are judged: after seven, nginx may still differ from itself by 5 %.
+const ROUNDS_OF_GOALS: usize = 21;
 
 /// What is done instead of a comparison.
 #[derive(Debug, clap::Subcommand)]
@@ -106,12 +108,13 @@ fn compare(is_timed: bool) -> anyhow::Result<()> {
 
 /// Tidegate against each peer, and what its policies and the machine's noise cost against the first.
 fn measure(edge: &Edge, twin: &Target, peers: &[Target]) -> anyhow::Result<Vec<Comparison>> {
-    let first = peers.first().context("there is a first peer")?;
+    let (first, others) = peers.split_first().context("there is a first peer")?;
     let mut comparisons = Vec::new();
-    for peer in peers {
+    for side in [&edge.plain, &edge.governed, twin] {
+        comparisons.push(Comparison::run(side, first, ROUNDS_OF_GOALS)?);
+    }
+    for peer in others {
         comparisons.push(Comparison::run(&edge.plain, peer, ROUNDS)?);
     }
-    comparisons.push(Comparison::run(&edge.governed, first, ROUNDS)?);
-    comparisons.push(Comparison::run(twin, first, ROUNDS)?);
     Ok(comparisons)
 }

@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use anyhow::Context as _;
-
 use crate::{
     page,
     rounds::{Comparison, Measured, median},
@@ -15,18 +13,13 @@ pub(crate) fn publish(comparisons: &[Comparison], direct: &Measured) -> anyhow::
 }
 
 fn section(comparisons: &[Comparison], direct: &Measured) -> anyhow::Result<String> {
-    let rounds = comparisons
-        .first()
-        .context("something was compared")?
-        .rounds
-        .len();
     let mut page = format!(
         "`make bench SUBJECT=http` on {}, shared by load generator, upstream and proxy.\n\n\
-         1 KiB body, keep-alive, 64 connections, one worker each, {rounds} rounds of A B B A, 2 s a run.\n\
+         1 KiB body, keep-alive, 64 connections, one worker each, rounds of A B B A, 2 s a run.\n\
          The twin row compares nginx with itself and shows the noise.\n\n\
-         | A against B | CPU µs per request A | B | CPU ratio A:B (range) | requests/s A | B | \
+         | A against B | rounds | CPU µs per request A | B | CPU ratio A:B (range) | requests/s A | B | \
          throughput ratio | p99 ms A | B |\n\
-         | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
+         | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
         page::occasion()?
     );
     for comparison in comparisons {
@@ -36,9 +29,10 @@ fn section(comparisons: &[Comparison], direct: &Measured) -> anyhow::Result<Stri
         let p99_ms = comparison.medians(|measured| measured.p99_ms);
         writeln!(
             page,
-            "| {} against {} | {:.1} | {:.1} | {:.2} ({:.2}–{:.2}) | {:.0} | {:.0} | {:.2} | {:.2} | {:.2} |",
+            "| {} against {} | {} | {:.1} | {:.1} | {:.2} ({:.2}–{:.2}) | {:.0} | {:.0} | {:.2} | {:.2} | {:.2} |",
             comparison.ours,
             comparison.peer,
+            comparison.rounds.len(),
             cpu_us.0,
             cpu_us.1,
             median(&ratios),
