@@ -24,6 +24,16 @@ fn sequential(operations: impl IntoIterator<Item = Operation>) -> History {
     history
 }
 
+/// Adds a call that was refused, or whose outcome is unknown.
+fn unacknowledged(history: &History, operation: Operation, is_refused: bool) {
+    let call = history.call("register", operation);
+    if is_refused {
+        history.forget(call);
+    } else {
+        history.unknown(call);
+    }
+}
+
 fn holds(history: &History) -> bool {
     history.check().is_empty()
 }
@@ -79,12 +89,7 @@ fn an_unknown_write_may_happen_late_or_never_and_a_refused_one_not_at_all() {
         (true, Some(1), false),
     ] {
         let history = History::default();
-        let call = history.call("register", Write(1));
-        if is_refused {
-            history.forget(call);
-        } else {
-            history.unknown(call);
-        }
+        unacknowledged(&history, Write(1), is_refused);
         for seen in [None, seen] {
             let call = history.call("register", Read(None));
             history.returned(call, Read(seen));
@@ -107,12 +112,7 @@ fn registers_are_judged_one_by_one() {
 fn a_write_that_nobody_saw_may_explain_a_failed_swap() {
     for (is_refused, expected) in [(false, true), (true, false)] {
         let history = sequential([Write(1)]);
-        let call = history.call("register", Write(2));
-        if is_refused {
-            history.forget(call);
-        } else {
-            history.unknown(call);
-        }
+        unacknowledged(&history, Write(2), is_refused);
         let call = history.call("register", swap(Some(1), 3, false));
         history.returned(call, swap(Some(1), 3, false));
         assert_eq!(holds(&history), expected, "refused: {is_refused}");
@@ -123,12 +123,7 @@ fn a_write_that_nobody_saw_may_explain_a_failed_swap() {
 fn an_unknown_write_may_show_only_through_unknown_swaps() {
     for (is_refused, expected) in [(false, true), (true, false)] {
         let history = History::default();
-        let call = history.call("register", Write(1));
-        if is_refused {
-            history.forget(call);
-        } else {
-            history.unknown(call);
-        }
+        unacknowledged(&history, Write(1), is_refused);
         for value in [2, 3] {
             let swap = Swap {
                 expected: Some(value - 1),

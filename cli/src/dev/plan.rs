@@ -249,6 +249,18 @@ mod tests {
     }
 
     #[test]
+    fn the_usual_port_is_left_to_others_on_request() {
+        // The system gives no port of the range that is fallen back on.
+        let free = TcpListener::bind(loopback(0)).unwrap().local_addr();
+        let usual = free.unwrap().port();
+        let mut ports = Ports {
+            avoids_usual: true,
+            ..Ports::default()
+        };
+        assert_ne!(ports.take(None, usual).unwrap().port(), usual);
+    }
+
+    #[test]
     fn no_port_is_given_twice() {
         let free = TcpListener::bind(loopback(0))
             .unwrap()

@@ -27,7 +27,7 @@ use crate::{
     AppliedBatch, Compaction, Ground, Incarnation, Leadership, Member, PeerTls, ReadError, Timing,
     members::alive,
     peers::{Lane, TlsConnect},
-    transfer,
+    read_index, transfer,
     types::PeerNode,
 };
 
@@ -569,6 +569,22 @@ async fn without_a_quorum_nothing_is_acknowledged() {
     assert!(node.consensus.propose(put("lost"), patience).await.is_err());
     assert!(node.consensus.read_index(patience).await.is_err());
     assert!(!node.has("lost"));
+    cluster.finish().await;
+}
+
+/// Streams of entries hold back answers that could confirm a stale read only while they know of a read.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_read_that_waits_for_its_confirmation_is_announced() {
+    let cluster = Cluster::start(3).await;
+    let shared = &cluster.node(cluster.leader().await).consensus.shared;
+    let deadline = tokio::time::Instant::now() + PATIENCE;
+    {
+        let confirming = read_index::on_this_node(&shared.raft, &shared.peers, deadline);
+        let mut confirming = std::pin::pin!(confirming);
+        let is_waiting = futures::poll!(&mut confirming).is_pending();
+        assert_eq!(shared.peers.confirmations().are_awaited(), is_waiting);
+    }
+    assert!(!shared.peers.confirmations().are_awaited());
     cluster.finish().await;
 }
 
