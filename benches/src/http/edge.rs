@@ -36,6 +36,8 @@ pub(crate) struct Edge {
     pub plain: Target,
     /// An API with an API key, a rate limit and a policy for headers.
     pub governed: Target,
+    /// The same over TLS.
+    pub encrypted: Target,
     /// Stopped when dropped.
     _system: System,
 }
@@ -87,10 +89,12 @@ impl Edge {
         let address = system.edge(0)?;
         let pid = system.pid("edge-1")?;
         let target = |name: &str, path| Target::new(name, address, path, pid);
+        let governed = target("Tidegate, API key + rate limit + headers", "/governed/")
+            .with_header("X-Gravitee-Api-Key", key);
         Ok(Self {
             plain: target("Tidegate, keyless pass-through", "/plain/"),
-            governed: target("Tidegate, API key + rate limit + headers", "/governed/")
-                .with_header("X-Gravitee-Api-Key", key),
+            encrypted: governed.encrypted(system.address("edges", 0, "https")?),
+            governed,
             _system: system,
         })
     }

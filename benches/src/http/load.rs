@@ -1,6 +1,9 @@
-//! Load from wrk.
+//! Load from wrk, and from curl for HTTP/2.
 
-use std::{net::SocketAddr, process::Command};
+use std::{
+    net::SocketAddr,
+    process::{Command, Stdio},
+};
 
 use anyhow::{Context as _, bail, ensure};
 use tidegate_testkit::http;
@@ -15,10 +18,14 @@ const CONNECTIONS: &str = "64";
 /// Length of one run.
 const DURATION: &str = "2s";
 
+/// Requests of a run over HTTP/2.
+const HTTP2_REQUESTS: u32 = 5_000;
+
 /// Something to put load on.
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
     name: String,
+    scheme: &'static str,
     address: SocketAddr,
     path: String,
     headers: Vec<(String, String)>,
@@ -29,6 +36,7 @@ impl Target {
     pub(crate) fn new(name: &str, address: SocketAddr, path: &str, pid: u32) -> Self {
         Self {
             name: name.to_owned(),
+            scheme: "http",
             address,
             path: path.to_owned(),
             headers: Vec::new(),
@@ -40,6 +48,16 @@ impl Target {
     pub(crate) fn called(&self, name: &str) -> Self {
         Self {
             name: name.to_owned(),
+            ..self.clone()
+        }
+    }
+
+    /// The same target at its port for TLS, whose certificate is taken as it is.
+    pub(crate) fn encrypted(&self, address: SocketAddr) -> Self {
+        Self {
+            name: format!("{}, TLS", self.name),
+            scheme: "https",
+            address,
             ..self.clone()
         }
     }
@@ -71,6 +89,30 @@ impl Target {
         );
         Ok(())
     }
+
+    /// Puts load on an encrypted target over HTTP/2, without timing it.
+    pub(crate) fn load_over_http2(&self) -> anyhow::Result<()> {
+        let status = Command::new("curl")
+            .args(["--http2", "--insecure", "--parallel", "--noproxy", "*"])
+            .args(["--fail", "--fail-early", "--no-progress-meter"])
+            .args(self.header_arguments())
+            .arg(format!("{}[1-{HTTP2_REQUESTS}]", self.url()))
+            .stdout(Stdio::null())
+            .status()
+            .context("curl is missing: make setup")?;
+        ensure!(status.success(), "{} failed over HTTP/2", self.name);
+        Ok(())
+    }
+
+    fn url(&self) -> String {
+        format!("{}://{}{}", self.scheme, self.address, self.path)
+    }
+
+    /// As wrk and curl take them.
+    fn header_arguments(&self) -> impl Iterator<Item = String> {
+        let headers = self.headers.iter();
+        headers.flat_map(|(name, value)| ["-H".to_owned(), format!("{name}: {value}")])
+    }
 }
 
 impl Side for Target {
@@ -82,10 +124,7 @@ impl Side for Target {
         let before = process::cpu_us(self.pid)?;
         let mut command = Command::new("wrk");
         command.args(["-t1", "-c", CONNECTIONS, "-d", DURATION, "--latency"]);
-        for (name, value) in &self.headers {
-            command.arg("-H").arg(format!("{name}: {value}"));
-        }
-        command.arg(format!("http://{}{}", self.address, self.path));
+        command.args(self.header_arguments()).arg(self.url());
         let output = command.output().context("wrk is missing: make setup")?;
         let cpu_us = process::cpu_us(self.pid)? - before;
         let text = String::from_utf8(output.stdout)?;

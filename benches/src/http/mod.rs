@@ -50,7 +50,8 @@ pub(crate) fn run(task: Option<Task>) -> anyhow::Result<()> {
     }
 }
 
-/// Puts the load of every comparison on the programs in `folder`; their edge writes its profile when it stops.
+/// Puts load on the programs in `folder`; their edge writes its profile when it stops. What this leaves out, the compiler
+/// takes for rare and makes small rather than fast.
 fn train(folder: &Path) -> anyhow::Result<()> {
     let upstream = nginx::answering(BODY_BYTES)?;
     let edge = Edge::start(path_text(&folder.join("tidegate"))?, upstream.address())?;
@@ -58,7 +59,8 @@ fn train(folder: &Path) -> anyhow::Result<()> {
         target.check(BODY_BYTES)?;
         target.measure()?;
     }
-    Ok(())
+    edge.encrypted.measure()?;
+    edge.encrypted.load_over_http2()
 }
 
 fn path_text(path: &Path) -> anyhow::Result<&str> {
