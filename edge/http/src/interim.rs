@@ -36,15 +36,11 @@ impl InterimResponses {
         }
     }
 
-    /// Moves what came behind what is to be sent; tells whether there was anything.
+    /// Moves what came behind what is to be sent.
     #[inline]
-    pub(crate) fn move_to(&self, out: &mut Vec<u8>) -> bool {
-        match &self.0 {
-            Some(heads) if !heads.borrow().is_empty() => {
-                out.append(&mut heads.borrow_mut());
-                true
-            }
-            _ => false,
+    pub(crate) fn move_to(&self, out: &mut Vec<u8>) {
+        if let Some(heads) = &self.0 {
+            out.append(&mut heads.borrow_mut());
         }
     }
 }

@@ -12,7 +12,7 @@ mod rig;
 use std::time::Duration;
 
 use http_body_util::BodyExt as _;
-use rig::{Behaviour, Rig, read_all, read_response, upstream_script};
+use rig::{Behaviour, Rig, read_all, read_head, read_response, upstream_script};
 use tidegate_edge_http::server::Limits;
 use tidegate_testkit::HANGING;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -128,17 +128,32 @@ async fn http_1_0_is_served_without_chunks_and_closed() {
 
 #[tokio::test]
 async fn the_body_is_asked_for_with_100_continue_when_it_is_read() {
-    let rig = Rig::start(Behaviour::Echo).await;
+    let rig = Rig::start(Behaviour::Collect).await;
     let mut client = rig.client().await;
     let head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n";
     client.write_all(head).await.unwrap();
-    // The head of the answer may be there before the body is asked for; the interim response must be first.
     let mut interim = [0u8; 25];
     client.read_exact(&mut interim).await.unwrap();
     assert_eq!(&interim, b"HTTP/1.1 100 Continue\r\n\r\n");
     client.write_all(b"hi").await.unwrap();
     let (_, body) = read_response(&mut client).await;
     assert_eq!(body, b"hi");
+}
+
+#[tokio::test]
+async fn no_100_continue_is_sent_once_the_answer_has_begun() {
+    let rig = Rig::start(Behaviour::EchoAfterHead).await;
+    let mut client = rig.client().await;
+    let head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n";
+    client.write_all(head).await.unwrap();
+    let head = read_head(&mut client).await;
+    assert!(head.contains("connection: close"), "{head}");
+    // This leaves when the request's body has been found missing.
+    let mut first = [0; 10];
+    client.read_exact(&mut first).await.unwrap();
+    assert_eq!(String::from_utf8_lossy(&first), "5\r\nfirst\r\n");
+    client.write_all(b"hi").await.unwrap();
+    assert_eq!(read_all(&mut client).await, b"2\r\nhi\r\n0\r\n\r\n");
 }
 
 #[tokio::test]
@@ -301,7 +316,7 @@ async fn an_upgrade_is_passed_through_and_bytes_flow_both_ways() {
     let request = b"GET /ws HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
         Sec-WebSocket-Key: x\r\n\r\nearly";
     client.write_all(request).await.unwrap();
-    let head = rig::read_head(&mut client).await;
+    let head = read_head(&mut client).await;
     assert!(head.starts_with("HTTP/1.1 101 "), "{head}");
     assert!(
         head.contains("Upgrade: websocket") && head.contains("connection: upgrade"),

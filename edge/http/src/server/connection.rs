@@ -13,7 +13,7 @@ use http_body::{Frame, SizeHint};
 
 use super::Refusal;
 use crate::body::BodyError;
-use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, Outgoing, RequestHead, Wire};
+use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, RequestHead, Wire};
 use crate::io::Io;
 use crate::timers::Deadline;
 
@@ -43,10 +43,15 @@ pub(super) struct Receive {
 }
 
 /// Progress of `100 Continue` (RFC 9110 §10.1.1): sent when somebody first waits for the body.
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Continuation {
-    NotAsked,
+    /// The client needs none, or nobody has to see to it any more.
+    Settled,
     Due,
-    Sending(Outgoing),
+    /// It is in the wire's queue, so nothing can overtake it.
+    Queued,
+    /// The final response came first. The client may never send its body.
+    Withheld,
 }
 
 impl ClientConnection {
@@ -56,7 +61,7 @@ impl ClientConnection {
             receive: RefCell::new(Receive {
                 incoming: Incoming::default(),
                 decoder: BodyDecoder::Done,
-                continuation: Continuation::NotAsked,
+                continuation: Continuation::Settled,
                 allowance: u64::MAX,
                 bytes_max: u64::MAX,
                 deadline: Deadline::new(),
@@ -86,12 +91,22 @@ impl ClientConnection {
         receive.continuation = if head.expects_continue {
             Continuation::Due
         } else {
-            Continuation::NotAsked
+            Continuation::Settled
         };
         Some(ClientBody {
             connection: Rc::clone(self),
             message: self.message.get(),
         })
+    }
+
+    /// Ends the time of interim responses. Whoever reads the request's body from now on writes nothing: it would stand
+    /// inside the final response.
+    pub(super) fn begin_final_response(&self) {
+        let continuation = &mut self.receive.borrow_mut().continuation;
+        *continuation = match continuation {
+            Continuation::Due => Continuation::Withheld,
+            _ => Continuation::Settled,
+        };
     }
 
     /// Becomes ready when the client has gone while its response is being made.
@@ -124,7 +139,7 @@ impl ClientConnection {
     /// Whether the rest of the request's body is worth reading to save the connection.
     pub(super) fn body_is_discardable(&self, bytes_max: u64) -> bool {
         let receive = self.receive.borrow();
-        if receive.broken || !matches!(receive.continuation, Continuation::NotAsked) {
+        if receive.broken || receive.continuation == Continuation::Withheld {
             return false;
         }
         receive.decoder.size_hint().lower() <= bytes_max
@@ -147,7 +162,7 @@ impl ClientConnection {
         if receive.broken {
             return Poll::Ready(Some(Err(BodyError::ClientAborted)));
         }
-        let result = std::task::ready!(receive.poll_frame(&self.wire.io, self.body_timeout, cx));
+        let result = std::task::ready!(receive.poll_frame(&self.wire, self.body_timeout, cx));
         if let Err(error) = &result {
             receive.broken = true;
             receive.refusal = error.refusal();
@@ -188,7 +203,7 @@ impl ClientConnection {
 impl Receive {
     fn poll_frame(
         &mut self,
-        io: &RefCell<Io>,
+        wire: &Wire,
         timeout: Duration,
         cx: &mut Context<'_>,
     ) -> Poll<Result<Option<Frame<Bytes>>, BodyError>> {
@@ -205,14 +220,14 @@ impl Receive {
                         return Poll::Ready(Err(BodyError::TooLarge { bytes_max }));
                     };
                     self.allowance = left;
-                    self.continuation = Continuation::NotAsked;
+                    self.continuation = Continuation::Settled;
                     self.deadline.disarm();
                     return Poll::Ready(Ok(Some(Frame::data(data))));
                 }
                 Ok(Decoded::More) => {}
             }
-            self.poll_continuation(io, cx).map_err(BodyError::Io)?;
-            match self.incoming.poll_read(&mut io.borrow_mut(), cx) {
+            self.poll_continuation(wire, cx).map_err(BodyError::Io)?;
+            match self.incoming.poll_read(&mut wire.io.borrow_mut(), cx) {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Err(BodyError::ClientAborted)),
                 Poll::Ready(Ok(_)) => {}
                 Poll::Pending => {
@@ -226,21 +241,15 @@ impl Receive {
         }
     }
 
-    fn poll_continuation(&mut self, io: &RefCell<Io>, cx: &mut Context<'_>) -> io::Result<()> {
-        if matches!(self.continuation, Continuation::Due) {
-            let mut out = Outgoing::default();
+    fn poll_continuation(&mut self, wire: &Wire, cx: &mut Context<'_>) -> io::Result<()> {
+        if self.continuation == Continuation::Due {
+            let mut out = wire.out.borrow_mut();
             out.head()
                 .extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
-            self.continuation = Continuation::Sending(out);
+            self.continuation = Continuation::Queued;
         }
-        if let Continuation::Sending(out) = &mut self.continuation {
-            match out.poll_write(&mut io.borrow_mut(), cx) {
-                Poll::Ready(result) => {
-                    result?;
-                    self.continuation = Continuation::NotAsked;
-                }
-                Poll::Pending => {}
-            }
+        if self.continuation == Continuation::Queued && wire.poll_write(cx)?.is_ready() {
+            self.continuation = Continuation::Settled;
         }
         Ok(())
     }

@@ -262,6 +262,7 @@ impl Session {
         };
         // What came together with the final response leaves together with it.
         interim.move_to(self.out().head());
+        self.connection.begin_final_response();
         let Some(reply) = reply else { return Next::Cut };
         let with_body = asked.method != Method::HEAD;
         if let Some(refusal) = self.connection.refusal() {
@@ -288,26 +289,17 @@ impl Session {
         }
     }
 
-    /// Sends interim responses that have come; ready if the client has gone. One that it does not take at once is left
-    /// out: they only help to be early.
-    fn poll_interim(&mut self, interim: &InterimResponses, cx: &mut Context<'_>) -> Poll<()> {
-        if !interim.move_to(self.out().head()) {
+    /// Sends interim responses that have come; ready if the client has gone. What it does not take stays in front of the
+    /// final response.
+    fn poll_interim(&self, interim: &InterimResponses, cx: &mut Context<'_>) -> Poll<()> {
+        interim.move_to(self.out().head());
+        if self.out().is_flushed() {
             return Poll::Pending;
         }
-        let taken = self.out().taken();
-        let written = self.connection.wire.poll_write(cx);
-        if matches!(written, Poll::Ready(Err(_))) {
-            return Poll::Ready(());
+        match self.connection.wire.poll_write(cx) {
+            Poll::Ready(Err(_)) => Poll::Ready(()),
+            Poll::Ready(Ok(())) | Poll::Pending => Poll::Pending,
         }
-        if self.out().is_empty() {
-            return Poll::Pending;
-        }
-        if self.out().taken() != taken {
-            // Half of a head: nothing can follow it.
-            return Poll::Ready(());
-        }
-        self.out().clear();
-        Poll::Pending
     }
 
     /// Makes the connection ready for the next request by reading what the handler left of the body.

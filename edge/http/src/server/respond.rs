@@ -69,10 +69,12 @@ pub(super) async fn respond<H: Handler>(
         version: asked.version,
         close,
     };
-    let taken = {
+    let begin = {
         let mut out = session.out();
+        // Behind a part of an interim response, nothing can be taken back.
+        let begin = out.is_empty().then(|| out.taken());
         h1::response_head(*status, headers, &asked.method, hop, http_date, out.head());
-        out.taken()
+        begin
     };
     // Their text shares the buffer that the body is read into, which can only be reused without them.
     *headers = Headers::default();
@@ -86,7 +88,7 @@ pub(super) async fn respond<H: Handler>(
     let sent = send(session, worker, body, &mut encoder, small).await;
     if sent != Sent::Whole {
         if let Some(refusal) = session.connection.refusal()
-            && session.out().taken() == taken
+            && begin == Some(session.out().taken())
         {
             session.out().clear();
             return Answered::Refused(refusal);

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures::StreamExt as _;
+use http_body_util::{BodyStream, StreamBody};
 use tidegate_edge_http::bind::{Binds, Workers, start_workers};
 use tidegate_edge_http::body::{Body, BodyError};
 use tidegate_edge_http::message::{Request, Response};
@@ -35,6 +37,8 @@ pub(crate) enum Behaviour {
     Echo,
     /// The same, hiding its length.
     EchoUnknownLength,
+    /// Sends its head, then `first`, then the request's body.
+    EchoAfterHead,
     /// Reads the body before it answers.
     Collect,
     /// Answers after a while.
@@ -92,6 +96,14 @@ impl Handler for TestHandler {
             Behaviour::EchoUnknownLength => {
                 let body = request.body.collect(1 << 20).await.unwrap_or_default();
                 ok(Body::stream(Unsized(Cell::new(Some(body)))))
+            }
+            Behaviour::EchoAfterHead => {
+                let first = futures::stream::once(async {
+                    tokio::task::yield_now().await;
+                    Ok(http_body::Frame::data("first".into()))
+                });
+                let frames = first.chain(BodyStream::new(request.body));
+                ok(Body::stream(StreamBody::new(frames)))
             }
             Behaviour::Collect => match request.body.collect(1 << 20).await {
                 Ok(body) => ok(Body::full(body)),
