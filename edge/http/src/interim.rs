@@ -6,7 +6,7 @@ use std::rc::Rc;
 use http::{HeaderName, StatusCode, Version, header::LINK};
 use tidegate_policy::Headers;
 
-use crate::h1::interim_head;
+use crate::h1::{Wire, interim_head};
 
 /// What a browser says of a request (Fetch Metadata Request Headers).
 static SEC_FETCH_MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
@@ -38,9 +38,11 @@ impl InterimResponses {
 
     /// Moves what came behind what is to be sent.
     #[inline]
-    pub(crate) fn move_to(&self, out: &mut Vec<u8>) {
-        if let Some(heads) = &self.0 {
-            out.append(&mut heads.borrow_mut());
+    pub(crate) fn move_to(&self, wire: &Wire) {
+        if let Some(heads) = &self.0
+            && !heads.borrow().is_empty()
+        {
+            wire.out.borrow_mut().head().append(&mut heads.borrow_mut());
         }
     }
 }

@@ -101,8 +101,8 @@ impl AsyncWrite for Io {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         match self.get_mut() {
-            // A socket with room takes the bytes at once; only a full one has to be waited for.
-            Io::Clear(stream) => match stream.try_write(bytes) {
+            // A socket with room takes the bytes at once; only about a full one does the runtime have to be asked.
+            Io::Clear(stream) => match SockRef::from(&*stream).send(bytes) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     Pin::new(stream).poll_write(cx, bytes)
                 }

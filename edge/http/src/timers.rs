@@ -29,6 +29,7 @@ struct Timers {
     tick: Cell<u64>,
     ticking: Cell<bool>,
     entries: RefCell<Vec<Rc<Entry>>>,
+    /// Those of `entries` that no deadline has. They stay registered: removing one touches another, which is not in the cache.
     spare: RefCell<Vec<Rc<Entry>>>,
     date: RefCell<Option<(u64, HeaderValue)>>,
 }
@@ -65,33 +66,32 @@ impl Timers {
     }
 
     fn add(&self) -> Rc<Entry> {
-        let entry = self.spare.borrow_mut().pop().unwrap_or_default();
+        if let Some(spare) = self.spare.borrow_mut().pop() {
+            return spare;
+        }
+        let entry = Rc::<Entry>::default();
         let mut entries = self.entries.borrow_mut();
         entry.index.set(entries.len());
         entries.push(Rc::clone(&entry));
         entry
     }
 
-    /// Forgets an entry; returns its waker, which must not be dropped while anything here is borrowed.
-    fn remove(&self, entry: &Rc<Entry>) -> Option<Waker> {
+    /// Takes back an entry that is unarmed and wakes nobody.
+    fn remove(&self, entry: &Rc<Entry>) {
+        let mut spare = self.spare.borrow_mut();
+        if spare.len() < SPARE_MAX {
+            return spare.push(Rc::clone(entry));
+        }
         let mut entries = self.entries.borrow_mut();
         let index = entry.index.get();
-        let known = entries.get(index);
-        if known.is_none_or(|known| !Rc::ptr_eq(known, entry)) {
-            return None;
-        }
-        let entry = entries.swap_remove(index);
+        entries.swap_remove(index);
         if let Some(moved) = entries.get(index) {
             moved.index.set(index);
         }
-        entry.due.set(UNARMED);
-        entry.expired.set(false);
-        let waker = entry.waker.take();
-        let mut spare = self.spare.borrow_mut();
-        if spare.len() < SPARE_MAX {
-            spare.push(entry);
-        }
-        waker
+    }
+
+    fn is_unused(&self) -> bool {
+        self.entries.borrow().len() == self.spare.borrow().len()
     }
 
     fn advance(&self) {
@@ -201,6 +201,12 @@ impl Deadline {
         self.entry.expired.set(false);
     }
 
+    /// Disarms the deadline and forgets the task, so that another one can take it over.
+    pub(crate) fn leave(&self) {
+        self.disarm();
+        self.entry.waker.take();
+    }
+
     /// Becomes ready once the armed time has passed, and stays so until armed again.
     pub(crate) fn poll_expired(&self, cx: &Context<'_>) -> Poll<()> {
         if self.entry.expired.get() {
@@ -217,6 +223,7 @@ impl Deadline {
 
 impl Drop for Deadline {
     fn drop(&mut self) {
+        self.leave();
         // At thread exit the thread-local may be gone before the last deadline: nothing to unregister then.
         let _ = TIMERS.try_with(|timers| timers.remove(&self.entry));
     }
@@ -240,7 +247,7 @@ async fn tick() {
         let idle = TIMERS.with(|timers| {
             timers.advance();
             timers.expire();
-            timers.entries.borrow().is_empty()
+            timers.is_unused()
         });
         if idle {
             return;
@@ -310,9 +317,12 @@ mod tests {
     #[test]
     fn dropping_deadlines_in_any_order_keeps_the_others_registered() {
         run(async {
-            let mut deadlines: Vec<Deadline> = (0..5).map(|_| Deadline::new()).collect();
-            deadlines.remove(1);
+            let mut deadlines: Vec<Deadline> =
+                (0..2 * SPARE_MAX).map(|_| Deadline::new()).collect();
+            // More than are kept as spares.
+            deadlines.drain(1..SPARE_MAX + 5);
             deadlines.remove(0);
+            deadlines.push(Deadline::new());
             for deadline in &deadlines {
                 deadline.arm(Duration::from_millis(1));
             }
@@ -320,7 +330,7 @@ mod tests {
                 poll_fn(|cx| deadline.poll_expired(cx)).await;
             }
             drop(deadlines);
-            TIMERS.with(|timers| assert!(timers.entries.borrow().is_empty()));
+            TIMERS.with(|timers| assert!(timers.is_unused()));
         });
     }
 }

@@ -41,6 +41,13 @@ pub(crate) use self::response::{ResponseLines, has_no_body};
 pub(crate) use self::scan::HeadScan;
 pub(crate) use self::wire::{Wire, begin_batches, write_batch};
 
+/// What one direction of a connection carries.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Messages {
+    Requests,
+    Responses,
+}
+
 /// Limits of one head.
 #[derive(Clone, Copy, Debug)]
 pub struct HeadLimits {

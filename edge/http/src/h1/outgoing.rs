@@ -1,5 +1,6 @@
 //! Bytes on their way out: small ones are copied together, a large one is written from where it is.
 
+use std::cell::RefCell;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -15,10 +16,21 @@ const COPY_BYTES_MAX: usize = 4 * 1024;
 /// Copied bytes beyond which nothing more is gathered before a write.
 const GATHER_BYTES: usize = 16 * 1024;
 
-/// A buffer that grew beyond this is given back once it is written.
-const KEEP_BYTES_MAX: usize = 64 * 1024;
+/// Size of a new buffer: a usual head and a small body fit.
+const BUFFER_BYTES: usize = 2 * 1024;
 
-/// Bytes to be written: `front`, then `middle`, then `back`. The vectors are reused from message to message.
+/// A buffer that grew beyond this is not used again.
+const SPARE_BYTES_MAX: usize = 64 * 1024;
+
+/// Most buffers that a thread keeps.
+const SPARE_MAX: usize = 128;
+
+thread_local! {
+    /// Buffers that are written. The last one is used first: it is still in the cache.
+    static SPARE: RefCell<Vec<Vec<u8>>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Bytes to be written: `front`, then `middle`, then `back`. While there are none, it holds no memory.
 #[derive(Debug, Default)]
 pub(crate) struct Outgoing {
     front: Vec<u8>,
@@ -36,11 +48,16 @@ pub(crate) struct Outgoing {
 impl Outgoing {
     /// The buffer to append small things to: heads, chunk sizes, line ends.
     pub(crate) fn head(&mut self) -> &mut Vec<u8> {
-        if self.middle.is_empty() {
+        let buffer = if self.middle.is_empty() {
             &mut self.front
         } else {
             &mut self.back
+        };
+        if buffer.capacity() == 0 {
+            let spare = SPARE.with_borrow_mut(Vec::pop);
+            *buffer = spare.unwrap_or_else(|| Vec::with_capacity(BUFFER_BYTES));
         }
+        buffer
     }
 
     /// Queues content behind what is queued.
@@ -76,10 +93,10 @@ impl Outgoing {
         self.middle.is_empty() && self.front.len() < GATHER_BYTES
     }
 
-    /// Drops what is queued, to reuse the buffers for another connection or message.
+    /// Drops what is queued.
     pub(crate) fn clear(&mut self) {
-        reset(&mut self.front);
-        reset(&mut self.back);
+        give_back(&mut self.front);
+        give_back(&mut self.back);
         self.middle = Bytes::new();
         self.written = 0;
         self.unflushed = false;
@@ -121,7 +138,7 @@ impl Outgoing {
         let Some(beyond) = self.written.checked_sub(self.front.len()) else {
             return;
         };
-        reset(&mut self.front);
+        give_back(&mut self.front);
         self.written = 0;
         if self.middle.is_empty() {
             return;
@@ -131,20 +148,25 @@ impl Outgoing {
             Some(of_back) => {
                 // What is queued from now on has to stand behind the rest of `back`.
                 self.middle = Bytes::new();
-                self.front.append(&mut self.back);
-                reset(&mut self.back);
+                self.front = std::mem::take(&mut self.back);
                 self.advance(of_back);
             }
         }
     }
 }
 
-fn reset(buffer: &mut Vec<u8>) {
-    if buffer.capacity() > KEEP_BYTES_MAX {
-        *buffer = Vec::new();
-    } else {
-        buffer.clear();
+/// Leaves the memory of a buffer to the next message of this thread.
+fn give_back(buffer: &mut Vec<u8>) {
+    let mut buffer = std::mem::take(buffer);
+    if !(1..=SPARE_BYTES_MAX).contains(&buffer.capacity()) {
+        return;
     }
+    buffer.clear();
+    SPARE.with_borrow_mut(|spare| {
+        if spare.len() < SPARE_MAX {
+            spare.push(buffer);
+        }
+    });
 }
 
 #[cfg(test)]
@@ -158,6 +180,18 @@ mod tests {
         let length = length.min(unwritten.len());
         stream.extend_from_slice(&unwritten[..length]);
         out.advance(length);
+    }
+
+    #[test]
+    fn the_memory_of_a_message_that_has_left_serves_the_next_one_unless_it_is_large() {
+        for (length, is_reused) in [(2 * BUFFER_BYTES, true), (SPARE_BYTES_MAX + 1, false)] {
+            let (mut first, mut next) = (Outgoing::default(), Outgoing::default());
+            first.head().resize(length, b'a');
+            take(&mut first, length, &mut vec![]);
+            assert_eq!(first.front.capacity(), 0);
+            assert!(next.head().is_empty());
+            assert_eq!(next.head().capacity() >= length, is_reused);
+        }
     }
 
     #[test]

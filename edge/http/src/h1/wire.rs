@@ -4,6 +4,8 @@
 //! message therefore begins the next one cold. One that first handles the messages that are there, and then sends them
 //! one after the other, takes less time for both. Nothing waits for more to come: a batch leaves as soon as the tasks that
 //! were ready have had their turn, or when it is full.
+//!
+//! Requests leave before responses: endpoints work meanwhile, and a peer that gets several messages in a row is woken once.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -11,7 +13,7 @@ use std::io;
 use std::rc::{Rc, Weak};
 use std::task::{Context, Poll, Waker};
 
-use super::Outgoing;
+use super::{Messages, Outgoing};
 use crate::io::Io;
 
 /// Most messages of a batch: bounds how long the first one waits, and keeps their bytes in the data cache.
@@ -57,8 +59,8 @@ impl Wire {
     ///
     /// The task is not woken if the stream takes all of it. Otherwise it is, and has to go on with [`Wire::poll_write`],
     /// which it may also call at any time before. Nothing is written to a wire that has been dropped.
-    pub(crate) fn write_with_batch(self: &Rc<Self>, cx: &Context<'_>) {
-        BATCH.with(|batch| batch.add(Rc::downgrade(self)));
+    pub(crate) fn write_with_batch(self: &Rc<Self>, messages: Messages, cx: &Context<'_>) {
+        BATCH.with(|batch| batch.add(messages, Rc::downgrade(self)));
         self.owner.replace(Some(cx.waker().clone()));
     }
 
@@ -100,7 +102,8 @@ pub(crate) fn write_batch() {
 
 /// The wires of one thread that wait to be written.
 struct Batch {
-    wires: RefCell<Vec<Weak<Wire>>>,
+    requests: RefCell<Vec<Weak<Wire>>>,
+    responses: RefCell<Vec<Weak<Wire>>>,
     has_writer: Cell<bool>,
     /// The writing task while it sleeps.
     writer: Cell<Option<Waker>>,
@@ -109,18 +112,22 @@ struct Batch {
 impl Batch {
     const fn new() -> Batch {
         Batch {
-            wires: RefCell::new(Vec::new()),
+            requests: RefCell::new(Vec::new()),
+            responses: RefCell::new(Vec::new()),
             has_writer: Cell::new(false),
             writer: Cell::new(None),
         }
     }
 
-    fn add(&self, wire: Weak<Wire>) {
+    fn add(&self, messages: Messages, wire: Weak<Wire>) {
         // Before the wire joins: its owner counts on being left alone for the rest of its turn.
-        if self.wires.borrow().len() >= BATCH_MAX {
+        if self.requests.borrow().len() + self.responses.borrow().len() >= BATCH_MAX {
             self.write();
         }
-        self.wires.borrow_mut().push(wire);
+        match messages {
+            Messages::Requests => self.requests.borrow_mut().push(wire),
+            Messages::Responses => self.responses.borrow_mut().push(wire),
+        }
         if let Some(writer) = self.writer.take() {
             // That puts it behind the tasks that are ready.
             writer.wake();
@@ -128,9 +135,11 @@ impl Batch {
     }
 
     fn write(&self) {
-        let mut wires = self.wires.borrow_mut();
-        for wire in wires.drain(..).filter_map(|wire| wire.upgrade()) {
-            wire.write_for_owner();
+        for wires in [&self.requests, &self.responses] {
+            let mut wires = wires.borrow_mut();
+            for wire in wires.drain(..).filter_map(|wire| wire.upgrade()) {
+                wire.write_for_owner();
+            }
         }
     }
 }
@@ -167,6 +176,7 @@ mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
     use std::task::Wake;
 
+    use socket2::SockRef;
     use tokio::io::AsyncReadExt as _;
     use tokio::net::{TcpListener, TcpStream};
 
@@ -195,7 +205,8 @@ mod tests {
     fn leave(wire: &Rc<Wire>, message: &[u8]) -> Arc<Owner> {
         wire.out.borrow_mut().head().extend_from_slice(message);
         let owner = Arc::new(Owner::default());
-        wire.write_with_batch(&Context::from_waker(&Waker::from(Arc::clone(&owner))));
+        let waker = Waker::from(Arc::clone(&owner));
+        wire.write_with_batch(Messages::Responses, &Context::from_waker(&waker));
         owner
     }
 
@@ -226,6 +237,24 @@ mod tests {
             leave(&last, b"b");
             assert_eq!(first.out.borrow().queued(), 0);
             assert_eq!(last.out.borrow().queued(), 1);
+        });
+    }
+
+    #[test]
+    fn requests_leave_before_responses() {
+        runtime().unwrap().block_on(async {
+            let (response, mut peer) = wire().await;
+            // A second wire on the same socket, so that the order shows.
+            let socket = match &*response.io.borrow() {
+                Io::Clear(stream) => SockRef::from(stream).try_clone().unwrap(),
+                Io::Tls(_) => unreachable!(),
+            };
+            let request = Wire::new(Io::Clear(TcpStream::from_std(socket.into()).unwrap()));
+            leave(&response, &[2]);
+            request.out.borrow_mut().head().push(1);
+            request.write_with_batch(Messages::Requests, &Context::from_waker(Waker::noop()));
+            write_batch();
+            assert_eq!(peer.read_u16().await.unwrap().to_be_bytes(), [1, 2]);
         });
     }
 

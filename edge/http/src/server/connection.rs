@@ -13,7 +13,7 @@ use http_body::{Frame, SizeHint};
 
 use super::Refusal;
 use crate::body::BodyError;
-use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, RequestHead, Wire};
+use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, Messages, RequestHead, Wire};
 use crate::io::Io;
 use crate::timers::Deadline;
 
@@ -59,7 +59,7 @@ impl ClientConnection {
         ClientConnection {
             wire: Wire::new(io),
             receive: RefCell::new(Receive {
-                incoming: Incoming::default(),
+                incoming: Incoming::of(Messages::Requests),
                 decoder: BodyDecoder::Done,
                 continuation: Continuation::Settled,
                 allowance: u64::MAX,
@@ -121,7 +121,7 @@ impl ClientConnection {
         while receive.incoming.bytes.len() < READ_AHEAD_BYTES_MAX {
             match receive
                 .incoming
-                .poll_read(&mut self.wire.io.borrow_mut(), cx)
+                .poll_read_head(&mut self.wire.io.borrow_mut(), cx)
             {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(()),
                 Poll::Ready(Ok(_)) => {}

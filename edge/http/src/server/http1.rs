@@ -14,7 +14,7 @@ use super::respond::{Answered, respond, respond_refusal};
 use super::tunnel::tunnel;
 use super::{ConnectionFacts, Handler, Limits, Refusal, Reply, Worker};
 use crate::body::Body;
-use crate::h1::{Framing, HeadLimits, HeadScan, Outgoing, RequestHead, RequestLines};
+use crate::h1::{Framing, HeadLimits, HeadScan, Messages, Outgoing, RequestHead, RequestLines};
 use crate::message::{InterimResponses, Request};
 use crate::timers::{Deadline, ticks, ticks_of};
 use crate::upstream::UpgradedIo;
@@ -137,7 +137,9 @@ impl Session {
             if std::mem::replace(&mut is_batched, true) {
                 return Poll::Ready(Arrival::Nothing);
             }
-            self.connection.wire.write_with_batch(cx);
+            self.connection
+                .wire
+                .write_with_batch(Messages::Responses, cx);
             Poll::Pending
         })
         .await
@@ -170,7 +172,7 @@ impl Session {
             }
             match receive
                 .incoming
-                .poll_read(&mut connection.wire.io.borrow_mut(), cx)
+                .poll_read_head(&mut connection.wire.io.borrow_mut(), cx)
             {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Arrival::Closed),
                 Poll::Ready(Ok(_)) => {}
@@ -261,7 +263,7 @@ impl Session {
             .await
         };
         // What came together with the final response leaves together with it.
-        interim.move_to(self.out().head());
+        interim.move_to(&self.connection.wire);
         self.connection.begin_final_response();
         let Some(reply) = reply else { return Next::Cut };
         let with_body = asked.method != Method::HEAD;
@@ -292,7 +294,7 @@ impl Session {
     /// Sends interim responses that have come; ready if the client has gone. What it does not take stays in front of the
     /// final response.
     fn poll_interim(&self, interim: &InterimResponses, cx: &mut Context<'_>) -> Poll<()> {
-        interim.move_to(self.out().head());
+        interim.move_to(&self.connection.wire);
         if self.out().is_flushed() {
             return Poll::Pending;
         }

@@ -1,19 +1,25 @@
 //! An answer that is left to a batch, on a connection whose buffers cannot take it.
 
+use std::net::SocketAddr;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+use arc_swap::ArcSwap;
 use http::{HeaderValue, StatusCode, header::LINK};
+use rustls::{ServerConfig, crypto::aws_lc_rs};
 use tidegate_testkit::HANGING;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpSocket, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Notify;
+use tokio_rustls::TlsConnector;
 use tokio_util::sync::CancellationToken;
 
 use super::{ConnectionFacts, Handler, Limits, Listeners, Refusal, Reply, run};
 use crate::bind::{Balancers, runtime};
 use crate::body::Body;
 use crate::message::{Request, Response};
+use crate::upstream::{TlsOptions, Verification, plain_client_config};
 
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
@@ -40,6 +46,22 @@ impl Handler for Wordy {
     }
 }
 
+/// A listener whose connections have the smallest buffer for sending.
+fn narrow_listener() -> (TcpListener, SocketAddr) {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_send_buffer_size(1).unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = socket.local_addr().unwrap();
+    (socket.listen(1).unwrap(), address)
+}
+
+/// A client with the smallest buffer for receiving.
+async fn narrow_client(address: SocketAddr) -> TcpStream {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_recv_buffer_size(1).unwrap();
+    socket.connect(address).await.unwrap()
+}
+
 /// A client that has asked and got the first byte, which is not read yet.
 struct Stalled {
     client: TcpStream,
@@ -49,21 +71,16 @@ struct Stalled {
 
 impl Stalled {
     async fn begin(limits: Limits) -> Stalled {
-        let server = TcpSocket::new_v4().unwrap();
-        server.set_send_buffer_size(1).unwrap();
-        server.bind(([127, 0, 0, 1], 0).into()).unwrap();
-        let address = server.local_addr().unwrap();
+        let (server, address) = narrow_listener();
         let listeners = Listeners {
-            http: Some(server.listen(1).unwrap()),
+            http: Some(server),
             https: None,
             balancers: Balancers::default(),
         };
         let (closed, drain) = (Rc::new(Notify::new()), CancellationToken::new());
         let handler = Wordy(Rc::clone(&closed));
         tokio::task::spawn_local(run(handler, limits, listeners, drain.clone()));
-        let client = TcpSocket::new_v4().unwrap();
-        client.set_recv_buffer_size(1).unwrap();
-        let mut client = client.connect(address).await.unwrap();
+        let mut client = narrow_client(address).await;
         client.write_all(REQUEST).await.unwrap();
         client.peek(&mut [0]).await.unwrap();
         Stalled {
@@ -119,5 +136,50 @@ fn a_client_that_takes_nothing_has_the_time_of_a_write() {
         let stalled = Stalled::begin(limits).await;
         stalled.closed.notified().await;
         assert_eq!(stalled.answers().await, 0);
+    });
+}
+
+/// TLS takes all of it at once, and keeps what the socket does not.
+#[test]
+fn it_arrives_whole_over_tls() {
+    in_time(async {
+        let made = rcgen::generate_simple_self_signed(["a".to_owned()]).unwrap();
+        let key = made.signing_key.serialize_der().try_into().unwrap();
+        let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+        let config = config.with_safe_default_protocol_versions().unwrap();
+        let config = config.with_no_client_auth();
+        let config = config
+            .with_single_cert(vec![made.cert.into()], key)
+            .unwrap();
+        let (server, address) = narrow_listener();
+        let listeners = Listeners {
+            http: None,
+            https: Some((server, Arc::new(ArcSwap::from_pointee(config)))),
+            balancers: Balancers::default(),
+        };
+        let limits = Limits {
+            idle_timeout: 2 * HANGING,
+            ..Limits::default()
+        };
+        let serving = run(
+            Wordy(Rc::default()),
+            limits,
+            listeners,
+            CancellationToken::new(),
+        );
+        tokio::task::spawn_local(serving);
+
+        let trusting = TlsOptions {
+            verification: Verification::TrustAll,
+            ..TlsOptions::default()
+        };
+        let connector = TlsConnector::from(plain_client_config(&trusting).unwrap());
+        let client = connector.connect("a".try_into().unwrap(), narrow_client(address).await);
+        let mut client = client.await.unwrap();
+        client.write_all(REQUEST).await.unwrap();
+        let mut answer = Vec::new();
+        while !answer.ends_with(b"\r\n\r\nend") {
+            assert_ne!(client.read_buf(&mut answer).await.unwrap(), 0);
+        }
     });
 }

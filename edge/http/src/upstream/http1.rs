@@ -15,8 +15,8 @@ use super::pool::{Leased, Pool};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
 use crate::body::{Body, BodyError};
 use crate::h1::{
-    BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, PumpError, Pumped,
-    RequestFraming, ResponseHead, ResponseLines, Small, poll_pump, request_head,
+    BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, Messages,
+    PumpError, Pumped, RequestFraming, ResponseHead, ResponseLines, Small, poll_pump, request_head,
 };
 use crate::message::{RequestParts, Response};
 
@@ -170,7 +170,7 @@ impl Exchange {
                 let out = wire.out.borrow();
                 self.taken = out.taken() + out.queued() as u64;
                 drop(out);
-                wire.write_with_batch(cx);
+                wire.write_with_batch(Messages::Requests, cx);
                 Ok(())
             }
             Ok(Pumped::AwaitsBody) => {
@@ -220,7 +220,7 @@ impl Exchange {
                 }
                 continue;
             }
-            match connection.poll_read(cx) {
+            match connection.poll_read_head(cx) {
                 Poll::Ready(Ok(0)) => return Poll::Ready(Err(UpstreamError::Closed)),
                 Poll::Ready(Ok(_)) => waiting.answered = true,
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(UpstreamError::Io(error))),

@@ -18,7 +18,7 @@ use super::http2::Http2Connections;
 use super::limit::{ConnectionLimit, Slot};
 use super::resolve::Resolver;
 use super::{UpgradedIo, UpstreamError, UpstreamTarget};
-use crate::h1::{Incoming, Wire};
+use crate::h1::{Incoming, Messages, Wire};
 use crate::io::Io;
 use crate::metrics::{OpenUpstream, WorkerMetrics};
 use crate::timers::{Deadline, ticks, ticks_of};
@@ -46,7 +46,13 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Reads once; 0 means that the upstream sends no more.
+    /// Reads once where a head is expected; 0 means that the upstream sends no more.
+    pub(super) fn poll_read_head(&mut self, cx: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+        let mut io = self.wire.io.borrow_mut();
+        self.incoming.poll_read_head(&mut io, cx)
+    }
+
+    /// The same within a body.
     pub(super) fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         self.incoming.poll_read(&mut self.wire.io.borrow_mut(), cx)
     }
@@ -158,7 +164,7 @@ impl Pool {
     pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: Slot) -> Leased {
         let connection = Box::new(Connection {
             wire: Wire::new(io),
-            incoming: Incoming::default(),
+            incoming: Incoming::of(Messages::Responses),
             deadline: Deadline::new(),
             idle_since: ticks(),
             opened: ticks(),
@@ -306,7 +312,8 @@ impl Leased {
             return;
         }
         connection.wire.out.borrow_mut().clear();
-        connection.deadline.disarm();
+        connection.incoming.let_go();
+        connection.deadline.leave();
         connection.idle_since = ticks();
         if pool.limit.waiting() > 0 {
             pool.hand_on(connection);
