@@ -76,8 +76,9 @@ fn pages(root: &Path) -> anyhow::Result<BTreeMap<String, String>> {
 }
 
 fn policy_readmes(root: &Path) -> anyhow::Result<Vec<std::path::PathBuf>> {
-    let mut readmes: Vec<_> = fs::read_dir(root.join("shared/policies/src"))?
-        .filter_map(|entry| Some(entry.ok()?.path().join("README.md")))
+    let mut readmes: Vec<_> = crate::policy_folders::list(root)?
+        .into_iter()
+        .map(|folder| folder.join("README.md"))
         .filter(|readme| readme.exists())
         .collect();
     readmes.sort();

@@ -11,7 +11,7 @@ use std::{
 use anyhow::{Context as _, bail};
 use serde_json::Value;
 
-const TARGET: &str = "shared/kafka-codec/src/schema/messages.txt";
+const TARGET: &str = "shared/kafka/codec/src/schema/messages.txt";
 
 const HEAD: &str = "\
 # What every Kafka message consists of. Made by `cargo xtask kafka-schema` from the definitions of Apache Kafka.

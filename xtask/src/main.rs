@@ -5,6 +5,7 @@ mod deny;
 mod docs;
 mod fuzz;
 mod kafka_schema;
+mod policy_folders;
 mod programs;
 mod release;
 mod tidy;

@@ -9,11 +9,7 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
     let mut complaints = Vec::new();
     let listed = fs::read_to_string(root.join("docs/policies/README.md"))?;
     let listed_for_kafka = fs::read_to_string(root.join("docs/kafka-policies.md"))?;
-    for entry in fs::read_dir(root.join("shared/policies/src"))? {
-        let folder = entry?.path();
-        if !folder.is_dir() {
-            continue;
-        }
+    for folder in crate::policy_folders::list(root)? {
         let is_policy = fs::read_to_string(folder.join("mod.rs"))
             .is_ok_and(|text| text.contains("impl PolicyKind for"));
         for file in FILES {

@@ -1,5 +1,5 @@
 """Prints what kafka-python sends, in every version: key, version and frame of each request. The codec is tested with it; see
-`shared/kafka-codec/src/tests/frames.txt`."""
+`shared/kafka/codec/src/tests/frames.txt`."""
 
 from kafka.protocol.admin import CreateTopicsRequest, DeleteTopicsRequest
 from kafka.protocol.consumer import (

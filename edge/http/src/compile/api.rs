@@ -15,9 +15,9 @@ use tidegate_model::{
     },
 };
 use tidegate_policies::{
-    api_key::ApiKeyConfig,
-    jwt::{JwtConfig, JwtVerifier},
-    oauth2::{OAuth2Config, OAuth2Verifier},
+    access::api_key::ApiKeyConfig,
+    access::jwt::{JwtConfig, JwtVerifier},
+    access::oauth2::{OAuth2Config, OAuth2Verifier},
 };
 use tidegate_policy::{ApiFacts, PlanFacts};
 

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use tidegate_expression::Condition;
 use tidegate_model::api::{Flow, PathOperator, Selector, Step};
-use tidegate_policies::{StepWrapper, compile_wrapped_steps, shared_policy_group::PolicyGroups};
+use tidegate_policies::{
+    StepWrapper, compile_wrapped_steps, routing::shared_policy_group::PolicyGroups,
+};
 use tidegate_policy::{Chain, CompileContext, Phase};
 
 use super::{

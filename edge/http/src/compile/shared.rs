@@ -19,7 +19,7 @@ use tidegate_model::{
 };
 use tidegate_policies::{
     compile_steps,
-    shared_policy_group::{NoGroups, PolicyGroups},
+    routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
 use tidegate_policy::{ApiFacts, CompileContext, Phase};
 use tidegate_sealing::SealingKey;

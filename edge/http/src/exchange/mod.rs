@@ -30,7 +30,7 @@ use futures::FutureExt as _;
 use http::{HeaderName, Method, StatusCode};
 use rand::rngs::SmallRng;
 use tidegate_model::Secret;
-use tidegate_policies::mtls;
+use tidegate_policies::access::mtls;
 use tidegate_policy::{Compute, Headers, Limiter, LocalLimiter, NodeFacts as PolicyNode, Services};
 
 use crate::{

@@ -6,10 +6,10 @@ use bytes::Bytes;
 use http::{HeaderName, StatusCode};
 use tidegate_expression::{Needs, Text, Value};
 use tidegate_policies::{
+    access::jwt::{JwtVerifier, Token, Verification},
+    access::mtls,
+    access::oauth2::OAuth2Verifier,
     bearer_token,
-    jwt::{JwtVerifier, Token, Verification},
-    mtls,
-    oauth2::OAuth2Verifier,
 };
 use tidegate_policy::{
     Exchange, Failure, Introspection, ResourceError, Services, SubscriptionFacts, Unfinished,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use http::HeaderName;
 use tidegate_expression::Text;
-use tidegate_policies::api_key::ApiKeyConfig;
+use tidegate_policies::access::api_key::ApiKeyConfig;
 use tidegate_policy::{ConfigError, RequestFacts};
 
 /// Default header of an API key.

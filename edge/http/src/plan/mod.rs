@@ -11,7 +11,7 @@ mod tests;
 use std::sync::Arc;
 
 use tidegate_expression::{Condition, Needs};
-use tidegate_policies::{jwt::JwtVerifier, oauth2::OAuth2Verifier};
+use tidegate_policies::{access::jwt::JwtVerifier, access::oauth2::OAuth2Verifier};
 use tidegate_policy::PlanFacts;
 
 use crate::{flow::Flows, traffic::Traffic};

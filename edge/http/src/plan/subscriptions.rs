@@ -5,7 +5,7 @@ use std::{collections::HashMap, hash::Hash, ops::Range, sync::Arc};
 use ahash::RandomState;
 use tidegate_expression::Text;
 use tidegate_model::config_snapshot::SubscriptionObject;
-use tidegate_policies::mtls;
+use tidegate_policies::access::mtls;
 use tidegate_policy::{SubscriptionFacts, TlsFacts};
 
 use super::{KeyHash, parse_key_hash};

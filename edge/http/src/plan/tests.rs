@@ -6,7 +6,7 @@ use http::{Method, uri::PathAndQuery};
 use serde_json::json;
 use tidegate_expression::Text;
 use tidegate_model::{ApiId, ApplicationId, KeyObject, PlanId, SubscriptionId, SubscriptionObject};
-use tidegate_policies::api_key::ApiKeyConfig;
+use tidegate_policies::access::api_key::ApiKeyConfig;
 use tidegate_policy::RequestFacts;
 
 use super::{ApiKeyHasher, ApiSubscriptions, KeyPlace};

@@ -9,7 +9,7 @@ use rustls::{
     server::danger::{ClientCertVerified, ClientCertVerifier},
 };
 use rustls_pki_types::{CertificateDer, SubjectPublicKeyInfoDer, UnixTime};
-use tidegate_policies::mtls::fingerprint;
+use tidegate_policies::access::mtls::fingerprint;
 use x509_parser::certificate::X509Certificate;
 
 use crate::Live;

@@ -8,7 +8,7 @@ use tidegate_edge_http::{
     server::ssl,
 };
 use tidegate_expression::{Text, Value};
-use tidegate_policies::mtls;
+use tidegate_policies::access::mtls;
 use tidegate_policy::{
     Exchange, Failure, KafkaConnection, LimitRequest, Mode, RequestFacts, Take, Unreachable, Window,
 };

@@ -21,7 +21,7 @@ use tidegate_edge_http::{
 use tidegate_expression::Ambient;
 use tidegate_kafka_codec::typed::messages::{MetadataRequest, SaslAuthenticateResponse};
 use tidegate_model::{ApiId, ApplicationId, KeyObject, PlanId, SubscriptionId, SubscriptionObject};
-use tidegate_policies::jwt::{JwtConfig, JwtVerifier};
+use tidegate_policies::access::jwt::{JwtConfig, JwtVerifier};
 use tidegate_policy::{ApiFacts, PlanFacts, TlsFacts};
 use tidegate_sasl::Login as Credentials;
 
@@ -120,7 +120,7 @@ fn subscription(plan: &str, key: &str) -> SubscriptionObject {
         application: ApplicationId::parse("shop").unwrap(),
         client_id: Some("shop-client".to_owned()),
         client_certificate: Some(
-            tidegate_policies::mtls::fingerprint(b"certificate")
+            tidegate_policies::access::mtls::fingerprint(b"certificate")
                 .iter()
                 .map(|byte| format!("{byte:02x}"))
                 .collect(),

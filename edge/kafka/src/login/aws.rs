@@ -3,7 +3,7 @@
 
 use std::fmt::{self, Write as _};
 
-use tidegate_policies::aws_signature::{ALGORITHM, Signer, encoded, sha256};
+use tidegate_policies::integration::aws_signature::{ALGORITHM, Signer, encoded, sha256};
 
 const SERVICE: &str = "kafka-cluster";
 /// Seconds for which a token is good. It is shown at once.

@@ -12,8 +12,9 @@ use tokio::io::AsyncReadExt as _;
 use crate::{BRIGHT, DARK, PATIENCE, Rig, api, ask, provider, upstream};
 
 const PASSWORD: &str = "secret1";
-const JKS: &[u8] = include_bytes!("../../../../shared/keystore/src/fixtures/keytool.jks");
-const PKCS12: &[u8] = include_bytes!("../../../../shared/keystore/src/fixtures/keytool.pkcs12");
+const JKS: &[u8] = include_bytes!("../../../../shared/formats/keystore/src/fixtures/keytool.jks");
+const PKCS12: &[u8] =
+    include_bytes!("../../../../shared/formats/keystore/src/fixtures/keytool.pkcs12");
 
 /// Shows the certificate of a store, and wants to see it.
 fn server(store: &[u8]) -> ServerConfig {

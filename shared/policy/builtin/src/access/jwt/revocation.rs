@@ -1,0 +1,134 @@
+//! Tokens that were revoked before their end: a list behind a URL, with one value of a claim in each line.
+//!
+//! While the list cannot be fetched, the last one counts. Without any, no token is accepted: nobody can tell which are good.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use http::HeaderValue;
+use tidegate_policy::{ConfigError, Failure, Services};
+
+use super::REVOKED_TOKEN;
+use super::config::{ListSecurity, ListSecurityKind, RevocationConfig};
+use super::jwks::{Calls, call_options};
+use super::token::Token;
+use super::verifier::{invalid, unauthorized};
+use crate::access::fetched::{Recipe, Source, absolute};
+
+const DEFAULT_CLAIM: &str = "jti";
+
+const DEFAULT_REFRESH_SECONDS: u64 = 300;
+
+/// Longest list in bytes: that of some hundred thousand tokens.
+const LIST_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// The list of revoked tokens.
+#[derive(Debug)]
+pub(super) struct Revocations {
+    claim: String,
+    fresh_ms: u64,
+    list: Arc<Source<HashSet<String>>>,
+}
+
+impl Revocations {
+    pub(super) fn compile(config: Option<&RevocationConfig>) -> Result<Option<Self>, ConfigError> {
+        let Some(config) = config.filter(|config| config.enabled == Some(true)) else {
+            return Ok(None);
+        };
+        let text = config.revocation_list_url.as_deref().unwrap_or_default();
+        let url = absolute(text).ok_or_else(|| {
+            let expected = "an absolute URL with http or https";
+            let path = "revocationCheck.revocationListUrl";
+            ConfigError::new(path, format!("{text:?}"), expected)
+        })?;
+        let options = call_options(&Calls {
+            connect_timeout: config.connect_timeout,
+            request_timeout: config.request_timeout,
+            follow_redirects: config.follow_redirects,
+            use_system_proxy: config.use_system_proxy,
+            response_bytes_max: LIST_BYTES_MAX,
+        });
+        let recipe = Arc::new(Recipe {
+            options: Arc::new(options),
+            accept: "text/plain",
+            authorization: config.auth.as_ref().map_or(Ok(None), authorization)?,
+            read: Box::new(|content| {
+                let text = std::str::from_utf8(content).map_err(|error| error.to_string())?;
+                let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+                Ok(lines.map(str::to_owned).collect())
+            }),
+        });
+        let claim = config.revocation_claim.as_deref().map(str::trim);
+        let claim = claim.filter(|claim| !claim.is_empty());
+        let seconds = config.refresh_interval.unwrap_or(DEFAULT_REFRESH_SECONDS);
+        Ok(Some(Self {
+            claim: claim.unwrap_or(DEFAULT_CLAIM).to_owned(),
+            fresh_ms: seconds.saturating_mul(1000),
+            list: Arc::new(Source::new(url, &recipe)),
+        }))
+    }
+
+    /// Makes sure that a token is not on the list; one without the claim cannot be.
+    pub(super) async fn check(
+        &self,
+        token: &Token,
+        services: &Services,
+    ) -> Result<(), Box<Failure>> {
+        let Some(value) = token.text_claim(&self.claim) else {
+            return Ok(());
+        };
+        let now_ms = services.ambient.now_ms();
+        let is_old = self
+            .list
+            .latest()
+            .as_ref()
+            .map(|list| list.is_older(self.fresh_ms, now_ms));
+        match is_old {
+            None => self.list.refresh(services).await,
+            Some(true) => self.list.refresh_beside(services),
+            Some(false) => {}
+        }
+        match self.list.latest().as_ref() {
+            Some(list) if list.value.contains(value.as_str()) => {
+                Err(unauthorized(REVOKED_TOKEN, "on the list of revoked tokens"))
+            }
+            Some(_) => Ok(()),
+            None => {
+                let cause = self.list.cause();
+                let cause = cause.unwrap_or_else(|| "not fetched yet".to_owned());
+                let failure = invalid(format!("no list of revoked tokens: {cause}"));
+                Err(Box::new(failure.temporary()))
+            }
+        }
+    }
+}
+
+/// What the source of the list wants to see.
+fn authorization(security: &ListSecurity) -> Result<Option<HeaderValue>, ConfigError> {
+    let text = |text: &Option<String>| text.clone().unwrap_or_default();
+    let (member, credentials) = match security.kind {
+        ListSecurityKind::None => return Ok(None),
+        ListSecurityKind::Basic => {
+            let basic = security.basic.clone().unwrap_or_default();
+            let pair = format!("{}:{}", text(&basic.username), text(&basic.password));
+            ("basic", format!("Basic {}", STANDARD.encode(pair)))
+        }
+        ListSecurityKind::Token => {
+            let token = security.token.clone().unwrap_or_default();
+            ("token.value", format!("Bearer {}", text(&token.value)))
+        }
+    };
+    let Ok(mut value) = HeaderValue::try_from(credentials) else {
+        let path = format!("revocationCheck.auth.{member}");
+        // The text itself is a secret.
+        return Err(ConfigError::new(
+            path,
+            "a text that cannot be sent",
+            "a token",
+        ));
+    };
+    value.set_sensitive(true);
+    Ok(Some(value))
+}

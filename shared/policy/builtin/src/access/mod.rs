@@ -1,0 +1,23 @@
+//! Authentication and authorisation of clients, and credentials for endpoints.
+
+mod ant;
+pub mod api_key;
+pub mod basic_authentication;
+pub(crate) mod bearer;
+mod fetched;
+pub mod generate_http_signature;
+pub mod generate_jwt;
+pub mod http_signature;
+pub mod ip_filtering;
+pub mod jws;
+pub mod jwt;
+pub mod key_less;
+mod log_in;
+pub mod mtls;
+pub mod oauth2;
+pub mod openid_userinfo;
+mod pem;
+pub mod rbac;
+pub mod resource_filtering;
+pub mod ssl_enforcement;
+pub mod wssecurity_authentication;

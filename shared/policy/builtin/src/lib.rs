@@ -1,0 +1,41 @@
+//! Every policy Tidegate ships, one folder each, and the checks of their configurations.
+//!
+//! A policy is a folder with its configuration, its run functions, a README whose example a test loads,
+//! and one line in the registry. Plan security kinds have their configuration here; their
+//! verification lives where credentials meet subscriptions, in the edge.
+
+#![warn(missing_docs)]
+
+pub mod access;
+mod compile;
+mod configuration;
+#[cfg(test)]
+mod fakes;
+mod faults;
+mod freemarker;
+pub mod integration;
+pub mod kafka;
+pub mod limits;
+#[cfg(test)]
+mod long_bodies;
+pub mod messages;
+pub mod observability;
+mod registry;
+pub mod resources;
+pub mod routing;
+pub mod scripting;
+mod support;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
+pub mod transformation;
+mod validate;
+pub mod validation;
+
+pub use access::bearer::bearer_token;
+pub use compile::{StepPlace, StepWrapper, compile_steps, compile_wrapped_steps};
+pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security};
+pub use support::url_component::encode_url_component;
+pub use tidegate_policy::resolved;
+pub use validate::{undeployable, undeployable_asset, validate_api, validate_asset};

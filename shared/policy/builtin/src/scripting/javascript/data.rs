@@ -1,0 +1,245 @@
+//! What a script is given and what it gives back, as JSON.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::header::{HOST, HeaderName};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use serde::Deserialize;
+use serde_json::{Map, Value as Json, json};
+use tidegate_expression::{Text, Value, ValueMap};
+use tidegate_policy::{Exchange, Failure};
+
+use super::Script;
+use super::http_client::Replay;
+use super::request_details;
+use crate::observability::assign_metrics::METRICS_MAX;
+use crate::support::json::to_json;
+use crate::transformation::transform_queryparams::{parameter_name, parameter_value};
+
+/// Names of facts that scripts read as attributes.
+const FACTS: [&str; 8] = [
+    "api",
+    "api.name",
+    "application",
+    "context-path",
+    "environment",
+    "organization",
+    "plan",
+    "user-id",
+];
+
+/// What a script changed.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Changes {
+    /// Value of the script as text.
+    pub(super) value: Option<String>,
+    is_failed: bool,
+    code: i64,
+    error: Option<String>,
+    key: Option<String>,
+    content_type: Option<String>,
+    request_headers: Option<Vec<(String, String)>>,
+    /// Whether the script set `Host`, which it otherwise sees as the client sent it.
+    is_host_set: bool,
+    response_headers: Option<Vec<(String, String)>>,
+    parameters: Option<Vec<(String, Option<String>)>>,
+    status: Option<i64>,
+    attributes: BTreeMap<String, Json>,
+    removed: Vec<String>,
+    /// All custom metrics, if the script changed one.
+    metrics: Option<Map<String, Json>>,
+}
+
+/// What a script sees of an exchange. Bodies may be long, so that they are written where the script runs.
+#[derive(Debug)]
+pub(super) struct Input {
+    facts: Json,
+    request: Option<Bytes>,
+    response: Option<Bytes>,
+    replay: Replay,
+}
+
+impl Input {
+    /// Takes what `script` sees.
+    pub(super) fn of(exchange: &Exchange, script: &Script, replay: &Replay) -> Self {
+        Self {
+            facts: facts(exchange, script),
+            request: exchange.request.content.bytes().cloned(),
+            response: exchange.response.content.bytes().cloned(),
+            replay: replay.clone(),
+        }
+    }
+
+    /// Writes it as the prelude reads it.
+    pub(super) fn write(mut self) -> String {
+        for (half, body) in [("request", &self.request), ("response", &self.response)] {
+            let text = body.as_deref().map(String::from_utf8_lossy);
+            self.facts[half]["content"] = json!(text);
+        }
+        self.facts["replay"] = self.replay.to_json();
+        self.facts.to_string()
+    }
+}
+
+/// All but the bodies.
+fn facts(exchange: &Exchange, script: &Script) -> Json {
+    let request = &exchange.request;
+    let query = request.query.parameters().iter();
+    let query = query.map(|parameter| (parameter.name.as_str(), parameter.value.as_deref()));
+    let path = request.path_parameters.iter();
+    let path = path.map(|parameter| (&*parameter.name, parameter.value.as_str()));
+    // These may be long, and few scripts ask for them. The first letter is left out to match the getter too.
+    let is_wanted = |name: &str| script.text.contains(&name[1..]);
+    let shared = |name: &str, map: &Arc<ValueMap>| {
+        is_wanted(name).then(|| to_json(&Value::Map(Arc::clone(map))))
+    };
+    let mut request_headers = headers(&request.headers);
+    if !request.headers.contains_key(HOST) && !request.host().is_empty() {
+        request_headers.insert(0, ("host", request.host().into()));
+    }
+    let attributes: Map<String, Json> = exchange
+        .attributes
+        .iter()
+        .map(|(name, value)| (name.to_string(), to_json(value)))
+        .collect();
+    let facts: Map<String, Json> = FACTS
+        .iter()
+        .map(|name| ((*name).to_owned(), to_json(&exchange.attribute(name))))
+        .collect();
+    json!({
+        "request": {
+            "id": request.id.as_str(),
+            "transactionId": request.transaction_id.as_str(),
+            "uri": request.path.uri(),
+            "path": request.path.raw(),
+            "pathInfo": request.path.info(),
+            "contextPath": request.path.context_path(),
+            "method": request.method.as_str(),
+            "scheme": request.scheme,
+            "host": request.host(),
+            "version": request.version_name(),
+            "timestamp": request.timestamp_ms,
+            "remoteAddress": request.remote_address.to_string(),
+            "localAddress": request.local_address.ip().to_string(),
+            "headers": request_headers,
+            "parameters": query.collect::<Vec<_>>(),
+            "pathParameters": path.collect::<Vec<_>>(),
+        },
+        "response": {
+            "status": exchange.response.status.as_u16(),
+            "reason": exchange.response.status.canonical_reason(),
+            "headers": headers(&exchange.response.headers),
+        },
+        "calls": script.calls,
+        "tls": is_wanted("sslSession").then(|| request_details::tls(request)),
+        "metrics": is_wanted("metrics").then(|| request_details::metrics(exchange)),
+        "attributes": attributes,
+        "facts": facts,
+        "properties": shared("properties", &exchange.api.properties),
+        "dictionaries": shared("dictionaries", &exchange.api.dictionaries),
+    })
+}
+
+impl Changes {
+    /// Reads what the prelude collected.
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        serde_json::from_str(text).map_err(|error| error.to_string())
+    }
+
+    /// The failure that the script asked for.
+    pub(super) fn failure(&self) -> Option<Failure> {
+        if !self.is_failed {
+            return None;
+        }
+        let mut failure =
+            Failure::new(status(self.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR));
+        failure.key = self.key.as_deref().map(Text::from);
+        failure.message = self.error.as_deref().map(Text::from);
+        failure.content_type = self.content_type.as_deref().map(Text::from);
+        Some(failure)
+    }
+
+    /// Puts headers, parameters, status and attributes into the exchange.
+    pub(super) fn apply(&self, exchange: &mut Exchange) -> Result<(), String> {
+        if let Some(list) = &self.request_headers {
+            let mut headers = parsed(list)?;
+            if !self.is_host_set && !exchange.request.headers.contains_key(HOST) {
+                headers.remove(HOST);
+            }
+            exchange.request.headers = headers.into();
+        }
+        if let Some(list) = &self.response_headers {
+            exchange.response.headers = parsed(list)?.into();
+        }
+        if let Some(list) = &self.parameters {
+            let query = &mut exchange.request.query;
+            query.clear();
+            for (name, value) in list {
+                query.append(parameter_name(name), value.as_deref().map(parameter_value));
+            }
+        }
+        if let Some(code) = self.status {
+            exchange.response.status =
+                status(code).ok_or_else(|| format!("response.status: {code} is no status"))?;
+        }
+        if let Some(metrics) = &self.metrics {
+            if metrics.len() > METRICS_MAX {
+                return Err("too many metrics".to_owned());
+            }
+            let metrics = metrics.iter();
+            let metrics = metrics.map(|(name, value)| (Text::from(name.as_str()), to_value(value)));
+            exchange.reporting_mut().metrics = metrics.collect();
+        }
+        for name in &self.removed {
+            exchange
+                .attributes
+                .set(&Text::from(name.as_str()), Value::Null);
+        }
+        for (name, value) in &self.attributes {
+            if !exchange
+                .attributes
+                .set(&Text::from(name.as_str()), to_value(value))
+            {
+                return Err("too many attributes".to_owned());
+            }
+        }
+        Ok(())
+    }
+}
+
+fn status(code: i64) -> Option<StatusCode> {
+    let code = u16::try_from(code).ok()?;
+    StatusCode::from_u16(code)
+        .ok()
+        .filter(|status| (200..=599).contains(&status.as_u16()))
+}
+
+pub(super) fn headers(headers: &HeaderMap) -> Vec<(&str, std::borrow::Cow<'_, str>)> {
+    headers
+        .iter()
+        .map(|(name, value)| (name.as_str(), String::from_utf8_lossy(value.as_bytes())))
+        .collect()
+}
+
+pub(super) fn parsed(list: &[(String, String)]) -> Result<HeaderMap, String> {
+    let mut headers = HeaderMap::new();
+    for (name, value) in list {
+        let invalid = || format!("header {name:?} cannot be sent");
+        let name = HeaderName::from_bytes(name.as_bytes()).map_err(|_error| invalid())?;
+        let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_error| invalid())?;
+        headers
+            .try_append(name, value)
+            .map_err(|error| error.to_string())?;
+    }
+    Ok(headers)
+}
+
+fn to_value(value: &Json) -> Value {
+    match value {
+        Json::String(text) => Value::from(text.as_str()),
+        other => tidegate_expression::parse_json(other.to_string().as_bytes()).unwrap_or_default(),
+    }
+}

@@ -1,0 +1,209 @@
+//! The calls of a script's `httpClient`.
+//!
+//! No thread waits for the network. A script that needs a response is stopped, its calls are sent from the worker, and it runs
+//! again from its start with the responses so far. Only the changes of the last run are applied.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::join_all;
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
+use tidegate_expression::Ambient;
+use tidegate_policy::{CallError, OutboundCall, Services};
+
+use super::data::{headers, parsed};
+use crate::support::outbound::absolute;
+
+/// Most calls of one script for one request. Also bounds how often it runs again.
+const CALLS_MAX: usize = 10;
+
+/// A request that a script wants sent.
+#[derive(Debug, Deserialize)]
+pub(super) struct Call {
+    url: String,
+    method: String,
+    headers: Vec<(String, String)>,
+    payload: Option<String>,
+}
+
+impl Call {
+    fn into_outbound(self) -> Result<OutboundCall, String> {
+        let mut request = http::Request::new(Bytes::from(self.payload.unwrap_or_default()));
+        *request.uri_mut() = absolute(&self.url)?;
+        *request.headers_mut() = parsed(&self.headers)?;
+        *request.method_mut() = Method::from_bytes(self.method.to_ascii_uppercase().as_bytes())
+            .map_err(|error| format!("method: {error}"))?;
+        Ok(OutboundCall {
+            request,
+            options: Arc::default(),
+        })
+    }
+}
+
+/// Everything that makes a run of a script repeat the runs before it.
+#[derive(Clone, Debug)]
+pub(super) struct Replay {
+    seed: u64,
+    started_ms: u64,
+    /// In the order in which the script made the calls.
+    completed: Vec<Completed>,
+}
+
+#[derive(Clone, Debug)]
+struct Completed {
+    response: Result<http::Response<Bytes>, CallError>,
+    ended_ms: u64,
+}
+
+impl Replay {
+    pub(super) fn new(ambient: &dyn Ambient) -> Self {
+        Self {
+            seed: ambient.random(),
+            started_ms: ambient.now_ms(),
+            completed: Vec::new(),
+        }
+    }
+
+    /// Sends calls concurrently and records their results. Sends none if one is invalid or exceeds the limit.
+    pub(super) async fn send(
+        &mut self,
+        calls: Vec<Call>,
+        services: &Services,
+    ) -> Result<(), String> {
+        // Every round must use up a call, or a script that tampers with the prelude could run forever.
+        if calls.is_empty() || self.completed.len() + calls.len() > CALLS_MAX {
+            return Err(format!(
+                "httpClient: a script makes at most {CALLS_MAX} calls"
+            ));
+        }
+        let calls: Result<Vec<_>, _> = calls.into_iter().map(Call::into_outbound).collect();
+        let calls = calls.map_err(|error| format!("httpClient: {error}"))?;
+        let sending = calls.into_iter().map(|call| async {
+            Completed {
+                response: services.http.send(call).await,
+                ended_ms: services.ambient.now_ms(),
+            }
+        });
+        self.completed.extend(join_all(sending).await);
+        Ok(())
+    }
+
+    /// Returns the error of the first call that brought no response.
+    pub(super) fn first_error(&self) -> Option<&CallError> {
+        let mut calls = self.completed.iter();
+        calls.find_map(|call| call.response.as_ref().err())
+    }
+
+    /// Returns the data that the prelude reads.
+    pub(super) fn to_json(&self) -> Json {
+        let responses = self.completed.iter().map(|call| match &call.response {
+            Ok(response) => json!({
+                "status": response.status().as_u16(),
+                "headers": headers(response.headers()),
+                "body": String::from_utf8_lossy(response.body()),
+                "endedMs": call.ended_ms,
+            }),
+            Err(error) => json!({"error": error.to_string(), "endedMs": call.ended_ms}),
+        });
+        json!({
+            // As text: a JavaScript number has 53 bits.
+            "seed": self.seed.to_string(),
+            "startedMs": self.started_ms,
+            "responses": responses.collect::<Json>(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use tidegate_policy::{Exchange, Outcome, Phase};
+
+    use super::*;
+    use crate::fakes::FakeHttp;
+    use crate::testing::{exchange, failure, run_with, services};
+
+    fn run(script: &str, http: &Rc<FakeHttp>) -> (Outcome, Exchange) {
+        let (mut services, mut exchange) = (services(), exchange());
+        services.http = http.clone();
+        let step = json!({"onRequestScript": script});
+        let outcome = run_with(
+            "javascript",
+            &step,
+            Phase::Request,
+            &mut exchange,
+            &services,
+        );
+        (outcome, exchange)
+    }
+
+    #[test]
+    fn a_script_waits_for_responses_and_each_call_is_sent_once() {
+        let http = FakeHttp::answering(201, &[("x-id", "7")], r#"{"token":"t1"}"#);
+        let script = "
+            var nonce = Math.random() + '/' + Date.now() + '/' + new Date().getTime();
+            request.headers.add('x-nonce', nonce);
+            var login = httpClient.send(new Request('http://a.test/login', 'POST', {'X-A': ['1', '2']}, nonce));
+            try { login.waitForComplete(); } catch (error) { httpClient.get('http://a.test/never'); }
+            var token = JSON.parse(login.getResponse().getBody()).token;
+            httpClient.get('http://a.test/' + token, function (reply, error) {
+                var seen = [reply.status, reply.headers.get('X-Id'), error, login.isSuccess(), login.response().status];
+                request.headers.set('x-seen', seen.join());
+            });";
+        let (outcome, exchange) = run(script, &http);
+        assert!(outcome.is_continue(), "{outcome:?}");
+        assert_eq!(exchange.request.headers["x-seen"], "201,7,,true,201");
+        let [login, second] = &http.calls()[..] else {
+            panic!("expected two calls");
+        };
+        assert_eq!(login.request.method(), "POST");
+        assert_eq!(login.request.headers().get_all("x-a").iter().count(), 2);
+        assert!(login.options.verify_peer);
+        assert_eq!(second.request.uri(), "http://a.test/t1");
+        let nonces: Vec<_> = exchange.request.headers.get_all("x-nonce").iter().collect();
+        assert_eq!(nonces, [&login.request.body()[..]]);
+    }
+
+    #[test]
+    fn a_failed_call_fails_the_request() {
+        let http = FakeHttp::failing(CallError::Timeout);
+        let (outcome, _) = run("httpClient.get('http://a.test', function () {})", &http);
+        assert_eq!(failure(outcome).status, 500);
+
+        let script = "httpClient.get('http://a.test', function (reply, error) {
+            result.state = State.FAILURE; result.code = 503; result.error = error.getMessage(); })";
+        let failure = failure(run(script, &http).0);
+        assert_eq!(failure.status, 503);
+        assert_eq!(
+            failure.message.as_deref(),
+            Some("no complete response in time")
+        );
+    }
+
+    #[test]
+    fn invalid_and_excess_calls_are_not_sent() {
+        for (script, sent) in [
+            (
+                "for (;;) httpClient.get('http://a.test').waitForComplete()",
+                CALLS_MAX,
+            ),
+            (
+                "for (var i = 0; i < 11; i++) httpClient.get('http://a.test')",
+                0,
+            ),
+            ("httpClient.get('/relative')", 0),
+            ("httpClient.send(new Request('http://a.test', 'A B'))", 0),
+            (
+                "httpClient.send(new Request('http://a.test', 'GET', {a: 'b\\r\\nc: d'}))",
+                0,
+            ),
+        ] {
+            let http = FakeHttp::answering(200, &[], "");
+            assert_eq!(failure(run(script, &http).0).status, 500, "{script}");
+            assert_eq!(http.calls().len(), sent, "{script}");
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! Policies that run a script.
+
+pub mod groovy;
+pub mod javascript;

@@ -1,0 +1,16 @@
+//! Helpers that policies of several categories use.
+
+pub(crate) mod avro;
+pub(crate) mod failures;
+pub(crate) mod half;
+pub(crate) mod header;
+pub(crate) mod json;
+pub(crate) mod number;
+pub(crate) mod outbound;
+pub(crate) mod pattern;
+pub(crate) mod regex_replace;
+pub(crate) mod schema_registry;
+pub(crate) mod status;
+pub(crate) mod url_component;
+pub(crate) mod variables;
+pub(crate) mod xml_text;

@@ -1,0 +1,91 @@
+//! Configuration of `avro-protobuf`.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::configuration::null_as_default;
+pub use crate::transformation::avro_json::{SchemaLocation, SerializationFormat};
+
+/// Makes Protocol Buffers data of Avro data, or the other way round.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AvroProtobufConfig {
+    /// What becomes what.
+    pub conversion: AvroProtobufConversion,
+    /// The schema of the Avro data.
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<SchemaConfig>")]
+    pub avro: SchemaConfig,
+    /// The schema of the Protocol Buffers data.
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<SchemaConfig>")]
+    pub protobuf: SchemaConfig,
+}
+
+/// The directions of the conversion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum AvroProtobufConversion {
+    /// Avro data becomes Protocol Buffers data.
+    AvroToProtobuf,
+    /// Protocol Buffers data becomes Avro data.
+    ProtobufToAvro,
+}
+
+/// Where a schema is.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct SchemaConfig {
+    /// Where the schema is. If nothing is said: in the registry that is named, else in the configuration.
+    pub schema_location: Option<SchemaLocation>,
+    /// The schema, if it is in the configuration.
+    pub inline_config: Option<InlineSchema>,
+    /// The registry, if the schema is there.
+    pub schema_registry_config: Option<RegistrySchema>,
+}
+
+/// A schema in the configuration.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct InlineSchema {
+    /// An Avro schema as JSON text, or the text of a `.proto` file.
+    pub schema_definition: Option<String>,
+    /// What stands before the data; the header of Confluent if nothing is said.
+    #[schemars(extend("default" = "confluent"))]
+    pub serialization_format: Option<SerializationFormat>,
+}
+
+/// A schema in a registry.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RegistrySchema {
+    /// Name of the schema registry among the resources of the API.
+    pub resource_name: Option<String>,
+    /// What stands before the data; only the header of Confluent names a schema.
+    #[schemars(extend("default" = "confluent"))]
+    pub serialization_format: Option<SerializationFormat>,
+    /// The id of the schema for data that is made.
+    pub schema_id_config: Option<SchemaId>,
+}
+
+/// The id of a schema.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct SchemaId {
+    /// Where the id is; only `inline` is known.
+    pub schema_id_location: Option<String>,
+    /// The id.
+    pub schema_id: Option<u32>,
+}
+
+impl SchemaConfig {
+    pub(super) fn location(&self) -> SchemaLocation {
+        let registry = self.schema_registry_config.as_ref();
+        let names_one = registry.is_some_and(|registry| registry.resource_name.is_some());
+        match (self.schema_location, names_one) {
+            (Some(location), _) => location,
+            (None, true) => SchemaLocation::SchemaRegistry,
+            (None, false) => SchemaLocation::Inline,
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Bodies, keys and messages of both halves.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+use tidegate_policy::{Failure, Phase, Services};
+
+use super::compile_schema;
+use crate::fakes::BusyThreads;
+use crate::support::schema_registry::Referenced;
+use crate::testing::{example, exchange, failure, refusal, run, run_with, services};
+
+const NAME: &str = "json-validation";
+
+fn checked(configuration: &Value, phase: Phase, body: &str) -> Option<Failure> {
+    checked_with(&services(), configuration, phase, body)
+}
+
+fn checked_with(
+    services: &Services,
+    configuration: &Value,
+    phase: Phase,
+    body: &str,
+) -> Option<Failure> {
+    let mut exchange = exchange();
+    let body = Bytes::copy_from_slice(body.as_bytes());
+    match phase {
+        Phase::Request => exchange.request.content = body.into(),
+        _ => exchange.response.content = body.into(),
+    }
+    let outcome = run_with(NAME, configuration, phase, &mut exchange, services);
+    (!outcome.is_continue()).then(|| failure(outcome))
+}
+
+#[test]
+fn the_example_of_the_readme_runs() {
+    let configuration = example(include_str!("README.md"));
+    assert!(checked(&configuration, Phase::Request, r#"{"name": "a"}"#).is_none());
+    let failure = checked(&configuration, Phase::Request, r#"{"name": 1}"#).unwrap();
+    assert_eq!(failure.status, 400);
+    assert_eq!(
+        failure.message.as_deref(),
+        Some(r#"{"error": "invalid GET"}"#)
+    );
+    assert_eq!(failure.content_type.as_deref(), Some("application/json"));
+}
+
+#[test]
+fn each_half_has_its_status_and_keys() {
+    let configuration = json!({"schema": r#"{"required": ["a"]}"#});
+    for (phase, body, status, key, message) in [
+        (
+            Phase::Request,
+            "{}",
+            400,
+            "JSON_INVALID_PAYLOAD",
+            "Bad Request",
+        ),
+        (
+            Phase::Request,
+            "{",
+            400,
+            "JSON_INVALID_FORMAT",
+            "Bad Request",
+        ),
+        (
+            Phase::Response,
+            "{}",
+            500,
+            "JSON_INVALID_RESPONSE_PAYLOAD",
+            "Internal Error",
+        ),
+        (
+            Phase::Response,
+            "x",
+            500,
+            "JSON_INVALID_RESPONSE_FORMAT",
+            "Internal Error",
+        ),
+    ] {
+        let failure = checked(&configuration, phase, body).unwrap();
+        assert_eq!(failure.status.as_u16(), status);
+        assert_eq!(failure.key.as_deref(), Some(key));
+        assert_eq!(failure.message.as_deref(), Some(message));
+    }
+}
+
+#[test]
+fn a_message_without_a_body_passes() {
+    let configuration = json!({"schema": r#"{"required": ["a"]}"#});
+    for phase in [Phase::Request, Phase::Response] {
+        assert!(run(NAME, &configuration, phase, &mut exchange()).is_continue());
+        assert!(checked(&configuration, phase, "").is_none());
+    }
+}
+
+#[test]
+fn responses_pass_in_straight_mode_with_a_note_and_requests_do_not() {
+    let configuration = json!({"schema": "{\"type\": \"object\"}", "straightRespondMode": true});
+    let mut exchange = exchange();
+    exchange.response.content = Bytes::from_static(b"[]").into();
+    assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
+    let fault = exchange.reporting_mut().faults.join("; ");
+    assert!(
+        fault.starts_with("JSON_INVALID_RESPONSE_PAYLOAD: "),
+        "{fault}"
+    );
+    assert!(checked(&configuration, Phase::Request, "[]").is_some());
+}
+
+#[test]
+fn a_schema_without_dialect_is_draft_4() {
+    // `exclusiveMinimum` is a boolean there, a number later.
+    let schema = r#"{"minimum": 3, "exclusiveMinimum": true}"#;
+    let configuration = json!({"schema": schema});
+    assert!(checked(&configuration, Phase::Request, "3").is_some());
+    assert!(checked(&configuration, Phase::Request, "4").is_none());
+    let schema = r#"{"$schema": "http://json-schema.org/draft-07/schema#", "exclusiveMinimum": 3}"#;
+    let configuration = json!({"schema": schema});
+    assert!(checked(&configuration, Phase::Request, "3").is_some());
+}
+
+#[test]
+fn values_stay_out_of_the_cause() {
+    let configuration = json!({"schema": "{\"type\": \"object\"}"});
+    let failure = checked(&configuration, Phase::Request, "\"secret\"").unwrap();
+    assert!(!failure.cause.unwrap().contains("secret"));
+}
+
+#[test]
+fn patterns_may_look_around_within_bounds() {
+    let schema = r#"{"type": "string", "pattern": "^(?=.*[0-9])(?=.*[a-z]).{4,}$"}"#;
+    let configuration = json!({"schema": schema});
+    let long = format!("\"{}\"", "a1".repeat(40_000));
+    for (body, is_valid) in [("\"a1b2\"", true), ("\"abcd\"", false), (&*long, false)] {
+        let failure = checked(&configuration, Phase::Request, body);
+        assert_eq!(failure.is_none(), is_valid, "{} bytes", body.len());
+    }
+}
+
+#[test]
+fn what_may_take_long_is_checked_away_from_the_worker() {
+    let mut busy = services();
+    busy.compute = Arc::new(BusyThreads);
+    let plain = json!({"schema": r#"{"items": {"type": "string"}}"#});
+    let looking_around = json!({"schema": r#"{"items": {"pattern": "^(?!b)"}}"#});
+    let (short, long) = (json!(["a"]), json!(vec!["a"; 100_000]));
+    for (configuration, body, is_quick) in [
+        (&plain, &short, true),
+        (&plain, &long, false),
+        (&looking_around, &short, false),
+    ] {
+        let body = body.to_string();
+        assert!(checked(configuration, Phase::Request, &body).is_none());
+        let failure = checked_with(&busy, configuration, Phase::Request, &body);
+        let expected = if is_quick { None } else { Some(500) };
+        let status = failure.map(|failure| failure.status.as_u16());
+        assert_eq!(status, expected, "{} bytes of {configuration}", body.len());
+    }
+}
+
+#[test]
+fn schemas_that_are_none_are_refused() {
+    for schema in [
+        "",
+        "{",
+        r#"{"type": "nothing"}"#,
+        r#"{"pattern": "(?=a"}"#,
+        r#"{"$ref": "http://example.org/other.json"}"#,
+        r#"{"$schema": "http://json-schema.org/draft-03/schema#"}"#,
+    ] {
+        assert_eq!(
+            refusal(NAME, &json!({"schema": schema})).path,
+            "schema",
+            "{schema}"
+        );
+    }
+}
+
+#[test]
+fn a_schema_may_refer_to_others_of_its_registry() {
+    let item = Referenced {
+        name: "item.json".to_owned(),
+        text: r#"{"required": ["sku"]}"#.to_owned(),
+    };
+    let id = r#""$schema": "http://json-schema.org/draft-07/schema#", "$id": "https://shop.test/order.json","#;
+    for id in ["", id] {
+        let order = format!(r#"{{{id} "items": {{"$ref": "item.json"}}}}"#);
+        let schema = compile_schema(&order, std::slice::from_ref(&item)).unwrap();
+        assert_eq!(schema.fault(&json!([{"sku": 1}])), None);
+        assert!(schema.fault(&json!([{}])).is_some());
+        assert!(compile_schema(&order, &[]).is_err());
+    }
+}

@@ -1,0 +1,356 @@
+//! Holds a request or a response against its operation and lists what does not fit. First all that needs the exchange,
+//! then what schemas have to say, which may take long.
+
+use bytes::Bytes;
+use http::HeaderMap;
+use http::header::COOKIE;
+use percent_encoding::percent_decode_str;
+use serde_json::{Number, Value};
+use tidegate_policy::{Effort, Exchange};
+
+use super::config::{ParameterKind, ValidationOptions};
+use super::spec::{Form, Found, Media, Parameter, Place, SchemaId, Spec};
+use crate::validation::json_schema::BACKTRACKING_TIME_MAX;
+use crate::validation::threat::media_types;
+
+/// Most findings that are listed.
+const FINDINGS_MAX: usize = 20;
+
+/// What does not fit, bounded.
+#[derive(Debug, Default)]
+pub(super) struct Findings(pub(super) Vec<String>);
+
+impl Findings {
+    fn add(&mut self, finding: impl FnOnce() -> String) {
+        if self.0.len() < FINDINGS_MAX {
+            self.0.push(finding());
+        }
+    }
+}
+
+/// What was found, and what schemas have not been asked about yet.
+#[derive(Debug, Default)]
+pub(super) struct Checks {
+    findings: Findings,
+    described: Vec<Described>,
+}
+
+/// A value with the schema that describes it.
+#[derive(Debug)]
+struct Described {
+    /// What it is, for findings.
+    what: String,
+    schema: SchemaId,
+    given: Given,
+}
+
+#[derive(Debug)]
+enum Given {
+    Parameter(Value),
+    /// JSON, as it should be.
+    Body(Bytes),
+}
+
+impl Checks {
+    /// There is one finding, and nothing to ask.
+    pub(super) fn found(finding: String) -> Self {
+        Self {
+            findings: Findings(vec![finding]),
+            described: Vec::new(),
+        }
+    }
+
+    /// How much it is to ask the schemas.
+    pub(super) fn effort(&self, spec: &Spec) -> Effort {
+        let efforts = self.described.iter().map(|described| {
+            let bytes = match &described.given {
+                // It came in a head, which is short.
+                Given::Parameter(_) => 0,
+                Given::Body(text) => text.len(),
+            };
+            spec.schemas.effort(described.schema.0, bytes)
+        });
+        efforts.max().unwrap_or(Effort::Small)
+    }
+
+    /// Asks the schemas; returns all that does not fit.
+    pub(super) fn finish(self, spec: &Spec) -> Findings {
+        let mut findings = self.findings;
+        let mut left = BACKTRACKING_TIME_MAX;
+        for Described {
+            what,
+            schema,
+            given,
+        } in self.described
+        {
+            let value = match given {
+                Given::Parameter(value) => Ok(value),
+                Given::Body(text) => serde_json::from_slice(&text),
+            };
+            match value {
+                Ok(value) => {
+                    for fault in spec
+                        .schemas
+                        .faults(schema.0, value, FINDINGS_MAX, &mut left)
+                    {
+                        findings.add(|| format!("{what}{}: {}", fault.at, fault.reason));
+                    }
+                }
+                Err(error) => findings.add(|| format!("{what}: not JSON ({error})")),
+            }
+        }
+        findings
+    }
+}
+
+/// Checks a request.
+pub(super) fn request(
+    exchange: &Exchange,
+    found: &Found<'_>,
+    options: &ValidationOptions,
+) -> Checks {
+    let mut checks = Checks::default();
+    if options.validate_request_parameters {
+        for parameter in &found.operation.parameters {
+            if is_checked(parameter.place, options) {
+                check_parameter(exchange, found, parameter, &mut checks);
+            }
+        }
+    }
+    if options.validate_request_query_params_unexpected {
+        for given in exchange.request.query.parameters() {
+            let name = decoded(&given.name);
+            let mut known = found.operation.parameters.iter();
+            if !known.any(|known| known.place == Place::Query && known.name == name) {
+                let finding = || format!("query parameter {name}: not described");
+                checks.findings.add(finding);
+            }
+        }
+    }
+    let body = exchange
+        .request
+        .content
+        .bytes()
+        .filter(|body| !body.is_empty());
+    let is_empty = body.is_none() && !has_body(&exchange.request.headers);
+    let is_missing = is_empty && found.operation.is_request_required;
+    match &found.operation.request {
+        Some(_) if is_missing && options.validate_request_body => {
+            checks.findings.add(|| "body: required".to_owned());
+        }
+        Some(described) if !is_empty => check_body(
+            described,
+            &exchange.request.headers,
+            body.filter(|_| options.validate_request_body),
+            options.validate_request_content_type,
+            &mut checks,
+        ),
+        None if !is_empty && options.validate_request_content_type => {
+            let finding = || "body: none is described".to_owned();
+            checks.findings.add(finding);
+        }
+        _ => {}
+    }
+    checks
+}
+
+/// Checks a response.
+pub(super) fn response(
+    exchange: &Exchange,
+    found: &Found<'_>,
+    options: &ValidationOptions,
+) -> Checks {
+    let mut checks = Checks::default();
+    let status = exchange.response.status.as_u16();
+    let responses = &found.operation.responses;
+    let described = responses
+        .get(&status.to_string())
+        .or_else(|| responses.get(&format!("{}XX", status / 100)))
+        .or_else(|| responses.get("DEFAULT"));
+    let Some(described) = described else {
+        if options.validate_response_status_code {
+            let finding = || format!("status {status}: not described");
+            checks.findings.add(finding);
+        }
+        return checks;
+    };
+    let body = exchange
+        .response
+        .content
+        .bytes()
+        .filter(|body| !body.is_empty());
+    if body.is_some() && !described.is_empty() {
+        check_body(
+            described,
+            &exchange.response.headers,
+            body.filter(|_| options.validate_response_body),
+            options.validate_response_content_type,
+            &mut checks,
+        );
+    }
+    checks
+}
+
+fn is_checked(place: Place, options: &ValidationOptions) -> bool {
+    let kind = match place {
+        Place::Path => return true,
+        Place::Query => ParameterKind::QueryParams,
+        Place::Header => ParameterKind::Headers,
+        Place::Cookie => ParameterKind::Cookies,
+    };
+    options.validate_request_parameters_options.contains(&kind)
+}
+
+fn check_parameter(
+    exchange: &Exchange,
+    found: &Found<'_>,
+    parameter: &Parameter,
+    checks: &mut Checks,
+) {
+    // OpenAPI leaves these to the media types and security schemes.
+    let is_reserved = |name: &str| {
+        ["accept", "content-type", "authorization"]
+            .iter()
+            .any(|reserved| name.eq_ignore_ascii_case(reserved))
+    };
+    if parameter.place == Place::Header && is_reserved(&parameter.name) {
+        return;
+    }
+    let texts = texts(exchange, found, parameter);
+    let what = format!("{:?} parameter {}", parameter.place, parameter.name).to_lowercase();
+    let Some(first) = texts.first() else {
+        if parameter.is_required {
+            checks.findings.add(|| format!("{what}: required"));
+        }
+        return;
+    };
+    let value = match &parameter.form {
+        Form::Unchecked => return,
+        Form::Single(types) => typed(first, types),
+        Form::List {
+            is_repeated: true,
+            item,
+        } => texts.iter().map(|text| typed(text, item)).collect(),
+        Form::List {
+            is_repeated: false,
+            item,
+        } => first.split(',').map(|text| typed(text, item)).collect(),
+    };
+    if let Some(schema) = parameter.schema {
+        checks.described.push(Described {
+            what,
+            schema,
+            given: Given::Parameter(value),
+        });
+    }
+}
+
+/// The texts of a parameter, decoded.
+fn texts(exchange: &Exchange, found: &Found<'_>, parameter: &Parameter) -> Vec<String> {
+    let request = &exchange.request;
+    let name = parameter.name.as_str();
+    match parameter.place {
+        Place::Path => {
+            let values = found.path_values.iter().filter(|(known, _)| *known == name);
+            values
+                .map(|(_, value)| percent_decode_str(value).decode_utf8_lossy().into_owned())
+                .collect()
+        }
+        Place::Query => {
+            let given = request.query.parameters().iter();
+            let given = given.filter(|given| decoded(&given.name) == name);
+            given
+                .map(|given| decoded(given.value.as_deref().unwrap_or_default()))
+                .collect()
+        }
+        Place::Header => {
+            let values = request.headers.get_all(name).iter();
+            values
+                .map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned())
+                .collect()
+        }
+        Place::Cookie => {
+            let values = request.headers.get_all(COOKIE).iter();
+            let pairs = values.filter_map(|value| value.to_str().ok());
+            let pairs = pairs.flat_map(|value| value.split(';'));
+            let pairs = pairs.filter_map(|pair| pair.trim().split_once('='));
+            let pairs = pairs.filter(|(known, _)| *known == name);
+            pairs.map(|(_, value)| value.to_owned()).collect()
+        }
+    }
+}
+
+/// Decodes a part of the query, where a plus is a blank.
+fn decoded(raw: &str) -> String {
+    let raw = raw.replace('+', " ");
+    percent_decode_str(&raw).decode_utf8_lossy().into_owned()
+}
+
+/// Reads text as the first of the types it can be; text that is none of them stays text.
+fn typed(text: &str, types: &[String]) -> Value {
+    for name in types {
+        let value = match name.as_str() {
+            "integer" => text.parse().ok().map(|number: i64| Value::from(number)),
+            "number" => text
+                .parse()
+                .ok()
+                .and_then(Number::from_f64)
+                .map(Value::from),
+            "boolean" => text.parse().ok().map(|truth: bool| Value::from(truth)),
+            "null" if text.is_empty() => Some(Value::Null),
+            _ => None,
+        };
+        if let Some(value) = value {
+            return value;
+        }
+    }
+    Value::from(text)
+}
+
+fn has_body(headers: &HeaderMap) -> bool {
+    headers.contains_key(http::header::TRANSFER_ENCODING)
+        || headers
+            .get(http::header::CONTENT_LENGTH)
+            .is_some_and(|length| length != "0")
+}
+
+fn check_body(
+    described: &[Media],
+    headers: &HeaderMap,
+    body: Option<&Bytes>,
+    checks_type: bool,
+    checks: &mut Checks,
+) {
+    let mut types = media_types(headers);
+    let essence = types.next().unwrap_or_default();
+    if types.next().is_some() {
+        checks.findings.add(|| "content type: several".to_owned());
+        return;
+    }
+    let Some(media) = described.iter().find(|media| media.matches(&essence)) else {
+        if checks_type {
+            let finding = || format!("content type {essence:?}: not described");
+            checks.findings.add(finding);
+        }
+        return;
+    };
+    let is_json = essence == "application/json" || essence.ends_with("+json");
+    if let (Some(schema), Some(body), true) = (media.schema, body, is_json) {
+        checks.described.push(Described {
+            what: "body".to_owned(),
+            schema,
+            given: Given::Body(body.clone()),
+        });
+    }
+}
+
+impl Media {
+    fn matches(&self, essence: &str) -> bool {
+        let range = self.range.split(';').next().unwrap_or_default().trim();
+        match range.strip_suffix('*') {
+            Some("*/") => true,
+            Some(begin) => essence.starts_with(begin),
+            None => range == essence,
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! What a value must be.
+
+use std::borrow::Cow;
+
+use email_address::{EmailAddress, Options};
+use tidegate_expression::{DatePattern, Needs, Scope, Template};
+use tidegate_pattern::Pattern;
+use tidegate_policy::ConfigError;
+
+use super::config::{ConstraintConfig, ConstraintKind};
+use crate::support::pattern::{COMPUTED, compile};
+
+/// A constraint ready to check.
+#[derive(Debug)]
+pub(super) struct Constraint {
+    check: Check,
+    parameters: Box<[Template]>,
+    message: Box<str>,
+}
+
+#[derive(Debug)]
+enum Check {
+    NotNull,
+    Min,
+    Max,
+    Mail,
+    /// Without a pattern if that has expressions: it is compiled for each value then.
+    Date(Option<DatePattern>),
+    /// The same.
+    Pattern(Option<Pattern>),
+    Size,
+    Enum,
+}
+
+impl Constraint {
+    /// Compiles the constraint at `path`.
+    pub(super) fn compile(config: &ConstraintConfig, path: &str) -> Result<Self, ConfigError> {
+        let place = |index: usize| format!("{path}.parameters[{index}]");
+        let needed = match config.kind {
+            ConstraintKind::NotNull | ConstraintKind::Mail => 0,
+            ConstraintKind::Size => 2,
+            _ => 1,
+        };
+        if config.parameters.len() < needed {
+            return Err(ConfigError::new(
+                format!("{path}.parameters"),
+                format!("{} of them", config.parameters.len()),
+                format!("at least {needed}"),
+            ));
+        }
+        let is_number = matches!(
+            config.kind,
+            ConstraintKind::Min | ConstraintKind::Max | ConstraintKind::Size
+        );
+        let mut parameters = Vec::with_capacity(config.parameters.len());
+        for (index, parameter) in config.parameters.iter().enumerate() {
+            let template = ConfigError::template(place(index), parameter)?;
+            let literal = template.as_literal();
+            if is_number && literal.is_some_and(|text| text.trim().parse::<i64>().is_err()) {
+                return Err(ConfigError::new(place(index), parameter, "a whole number"));
+            }
+            parameters.push(template);
+        }
+        let first = parameters.first().and_then(Template::as_literal);
+        let refused = |reason: String| {
+            let found = format!("{:?}", first.unwrap_or_default());
+            ConfigError::new(place(0), found, reason)
+        };
+        // The words of the reference engine: clients may know them.
+        let (check, default) = match config.kind {
+            ConstraintKind::NotNull => (Check::NotNull, "'%s' can not be null."),
+            ConstraintKind::Min => (Check::Min, "'%s' must be higher or equals to '%s'"),
+            ConstraintKind::Max => (Check::Max, "'%s' must be lower or equals to '%s'"),
+            ConstraintKind::Mail => (Check::Mail, "%s is not a valid email."),
+            ConstraintKind::Date => {
+                let pattern = first.map(DatePattern::compile).transpose();
+                let check = pattern.map_err(|error| refused(error.to_string()))?;
+                (Check::Date(check), "'%s' is not valid (format: '%s')")
+            }
+            ConstraintKind::Pattern => {
+                let pattern = first.map(compile).transpose();
+                let check = Check::Pattern(pattern.map_err(refused)?);
+                (check, "'%s' is not valid (pattern: '%s')")
+            }
+            ConstraintKind::Size => (
+                Check::Size,
+                "'%s' length must be higher or equals to '%s' and lower or equals to '%s'",
+            ),
+            ConstraintKind::Enum => (Check::Enum, "'%s' not included in ENUM"),
+        };
+        let message = config.message.as_deref();
+        Ok(Self {
+            check,
+            message: message
+                .filter(|message| !message.is_empty())
+                .unwrap_or(default)
+                .into(),
+            parameters: parameters.into(),
+        })
+    }
+
+    pub(super) fn needs(&self) -> Needs {
+        let own = match self.check {
+            Check::Pattern(None) => COMPUTED,
+            _ => Needs::NONE,
+        };
+        let parameters = self.parameters.iter();
+        parameters.fold(own, |needs, template| needs | template.needs())
+    }
+
+    /// Checks a value; the error is what the client is told.
+    pub(super) fn check(&self, value: Option<&str>, scope: &dyn Scope) -> Result<(), String> {
+        let parameters: Vec<Cow<'_, str>> = self
+            .parameters
+            .iter()
+            .map(|template| match template.evaluate_text(scope) {
+                Ok(Some(text)) => text,
+                // A parameter that has no value fits no value.
+                Ok(None) | Err(_) => Cow::Borrowed(""),
+            })
+            .collect();
+        if value.is_some_and(|value| self.holds(value, &parameters)) {
+            return Ok(());
+        }
+        Err(filled(&self.message, value.unwrap_or("null"), &parameters))
+    }
+
+    fn holds(&self, value: &str, parameters: &[Cow<'_, str>]) -> bool {
+        let number = |index: usize| -> Option<i64> { parameters.get(index)?.trim().parse().ok() };
+        let first = || parameters.first().map_or("", |first| &**first);
+        match &self.check {
+            Check::NotNull => !value.trim().is_empty(),
+            Check::Min => compared(value, number(0)).is_some_and(std::cmp::Ordering::is_ge),
+            Check::Max => compared(value, number(0)).is_some_and(std::cmp::Ordering::is_le),
+            Check::Mail => {
+                let options = Options::default()
+                    .with_required_tld()
+                    .without_display_text();
+                EmailAddress::parse_with_options(value, options).is_ok()
+            }
+            Check::Date(Some(pattern)) => pattern.matches(value),
+            Check::Date(None) => {
+                let pattern = DatePattern::compile(first());
+                pattern.is_ok_and(|pattern| pattern.matches(value))
+            }
+            // What takes too much work to tell is not valid.
+            Check::Pattern(Some(pattern)) => pattern.is_match(value).unwrap_or(false),
+            Check::Pattern(None) => {
+                let pattern = compile(first());
+                pattern.is_ok_and(|pattern| pattern.is_match(value).unwrap_or(false))
+            }
+            Check::Size => {
+                let length = i64::try_from(value.chars().count()).unwrap_or(i64::MAX);
+                number(0).is_some_and(|least| length >= least)
+                    && number(1).is_some_and(|most| length <= most)
+            }
+            Check::Enum => parameters.iter().any(|parameter| parameter == value),
+        }
+    }
+}
+
+/// Compares a number in text with a limit; `None` if there is no number.
+fn compared(value: &str, limit: Option<i64>) -> Option<std::cmp::Ordering> {
+    let limit = limit?;
+    let value = value.trim();
+    if let Ok(whole) = value.parse::<i64>() {
+        return Some(whole.cmp(&limit));
+    }
+    let number: f64 = value.parse().ok()?;
+    #[expect(
+        clippy::cast_precision_loss,
+        reason = "a value with a fraction is compared as one"
+    )]
+    number.partial_cmp(&(limit as f64))
+}
+
+/// Puts the value and the parameters in the places of `%s`.
+fn filled(message: &str, value: &str, parameters: &[Cow<'_, str>]) -> String {
+    let mut arguments = std::iter::once(value).chain(parameters.iter().map(AsRef::as_ref));
+    let mut parts = message.split("%s");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        text.push_str(arguments.next().unwrap_or("%s"));
+        text.push_str(part);
+    }
+    text
+}
