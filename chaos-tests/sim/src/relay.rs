@@ -1,8 +1,5 @@
 //! Simulated edges that hand on what they have verified: the shelf of the real relay, and the same sessions as a node's.
 
-#[path = "../../../edge/gateway/src/relay/shelf.rs"]
-mod shelf;
-
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -10,11 +7,11 @@ use tidegate_proto::sync::v1::{EdgeMessage, edge_message};
 use tidegate_sync::{
     edge::Preparation,
     node::{Delta, ObjectChange, Opening, PublishedView, ValidHello, Wanted, check_hello},
+    version_cache::{Shelf, Version},
 };
 use tidegate_view::{Hash, SignedKeyset};
 use tokio::{sync::watch, time::timeout};
 
-use self::shelf::{Shelf, Version};
 use crate::{
     network::{Address, Duplex},
     node::{
@@ -32,6 +29,7 @@ const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct Relay {
     address: Address,
     shelf: Shelf,
+    newest: watch::Sender<Option<Version>>,
     published: watch::Sender<u64>,
 }
 
@@ -40,12 +38,14 @@ impl Relay {
         Self {
             address,
             shelf: Shelf::default(),
+            newest: watch::Sender::new(None),
             published: watch::Sender::new(0),
         }
     }
 
     pub(crate) fn put(&self, preparation: &Preparation) {
-        self.shelf.put(&preparation.view, &preparation.signed);
+        let version = self.shelf.put(&preparation.view, &preparation.signed);
+        self.newest.send_replace(Some(version));
         self.published.send_modify(|count| *count += 1);
     }
 
@@ -60,8 +60,7 @@ impl Supply for Relay {
     }
 
     fn newest(&self) -> Option<Arc<PublishedView>> {
-        let newest = self.shelf.newest();
-        let version = newest.borrow();
+        let version = self.newest.borrow();
         version
             .as_ref()
             .map(|version| Arc::clone(&version.published))
@@ -93,7 +92,7 @@ pub(crate) async fn serve(world: World, relay: Arc<Relay>, mut link: Duplex<ToEd
         Ok(hello) => hello,
         Err(refused) => return world.violated(format!("a real Hello is refused: {refused}")),
     };
-    let mut newest = relay.shelf.newest();
+    let mut newest = relay.newest.subscribe();
     let reached = newest.wait_for(|version| is_reached(version.as_ref(), &hello));
     let Ok(Ok(version)) = timeout(OPENING_TIMEOUT, reached)
         .await

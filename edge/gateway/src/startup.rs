@@ -249,7 +249,7 @@ fn relay_port(
     }
     // Something older than what was active is of use to nobody else.
     if let (true, Some(held), Some(signed)) = (boot.is_servable, &boot.held, &boot.signed) {
-        relay.shelf.put(held, signed);
+        relay.publish(held, signed);
     }
     Ok(Some(RelayPort {
         address: listener.local_addr()?,

@@ -4,15 +4,18 @@
 //! decides who may follow through it, and hears what those edges report.
 
 mod incoming;
-mod shelf;
 mod stream;
 mod uplink;
 
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use tidegate_proto::sync::v1::Source;
-use tidegate_sync::limits::MESSAGE_BYTES_MAX;
+use tidegate_sync::{
+    limits::MESSAGE_BYTES_MAX,
+    version_cache::{Shelf, Version},
+};
 use tidegate_telemetry::tasks::Tasks;
+use tidegate_view::{SignedManifest, VerifiedView};
 use tidegate_wire::sync_stream::{Inbound, Outbound, SyncServer};
 use tokio::{
     net::TcpListener,
@@ -23,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status, transport::Server};
 
 pub(crate) use self::uplink::Reports;
-use self::{shelf::Shelf, uplink::Uplink};
+use self::uplink::Uplink;
 use crate::membership::Credentials;
 
 /// Edges that may follow through one relay; nodes take no more of one either.
@@ -39,6 +42,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Relay {
     /// Views it has verified.
     pub(crate) shelf: Shelf,
+    /// Notifies streams of each new version.
+    newest: watch::Sender<Option<Version>>,
     /// The way to the node that it follows.
     pub(crate) uplink: Uplink,
     /// Nodes that serve edges, as one of them said.
@@ -54,12 +59,18 @@ impl Relay {
         let (uplink, reports) = Uplink::new();
         let relay = Self {
             shelf: Shelf::default(),
+            newest: watch::Sender::new(None),
             uplink,
             sources: watch::Sender::new(Vec::new()),
             streams: Arc::new(Semaphore::new(EDGES_MAX)),
             drain,
         };
         (Arc::new(relay), reports)
+    }
+
+    /// Caches a verified version and notifies the streams of relayed edges.
+    pub(crate) fn publish(&self, view: &Arc<VerifiedView>, signed: &SignedManifest) {
+        self.newest.send_replace(Some(self.shelf.put(view, signed)));
     }
 
     /// Listens for edges; they are served by tasks of `tasks` as soon as this edge has a certificate.

@@ -10,6 +10,7 @@ use tidegate_proto::sync::v1::{
 use tidegate_sync::{
     limits::{BEAT_MS, dead_after_ms},
     node::{Effect, Input, NodeSession, Opening, ValidHello, check_hello},
+    version_cache::Version,
 };
 use tidegate_view::KeysetPosition;
 use tidegate_wire::sync_stream::Inbound;
@@ -21,7 +22,6 @@ use tonic::Status;
 
 use super::{
     Relay,
-    shelf::Version,
     uplink::{Line, Word},
 };
 
@@ -93,7 +93,7 @@ async fn open(
             return Err(reject("UNAVAILABLE", detail));
         }
     }
-    let mut newest = relay.shelf.newest();
+    let mut newest = relay.newest.subscribe();
     let version = timeout(OPENING_TIMEOUT, reach(&mut newest, &valid)).await;
     let version = version
         .map_err(|_elapsed| reject("EDGE_AHEAD", "this relay is not as far as the edge yet"))?;

@@ -305,7 +305,7 @@ impl SyncClient {
         match effect {
             Effect::Prepare(preparation) => {
                 if let Some((relay, _)) = &self.relay {
-                    relay.shelf.put(&preparation.view, &preparation.signed);
+                    relay.publish(&preparation.view, &preparation.signed);
                 }
                 if preparation.from == EMPTY_ROOT && preparation.view.root() != EMPTY_ROOT {
                     let held = self.session.held();

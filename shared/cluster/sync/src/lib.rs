@@ -13,6 +13,7 @@ mod entitlement;
 pub mod limits;
 pub mod node;
 mod pace;
+pub mod version_cache;
 mod wire;
 
 pub use entitlement::{TagsRefused, granted, grants_view, tags_of_view, view_id};

@@ -6,14 +6,14 @@ use std::{
 };
 
 use tidegate_proto::sync::v1 as wire;
-use tidegate_sync::{
-    keyset_to_wire,
-    node::{Delta, ObjectChange, PublishedView, Wanted, delta_changes},
-};
 use tidegate_view::{
     EMPTY_ROOT, Hash, Keyset, SignedKeyset, SignedManifest, TreeChange, VerifiedView, ViewTree,
 };
-use tokio::sync::watch;
+
+use crate::{
+    keyset_to_wire,
+    node::{Delta, ObjectChange, PublishedView, Wanted, delta_changes},
+};
 
 /// Versions that a delta can start from; edges that are further behind compare trees. They share what did not change.
 const VERSIONS_MAX: usize = 64;
@@ -22,31 +22,31 @@ const DELTAS_MAX: usize = 64;
 
 /// One verified version.
 #[derive(Debug, Clone)]
-pub(crate) struct Version {
-    pub(super) published: Arc<PublishedView>,
+pub struct Version {
+    /// The signed manifest and its tree.
+    pub published: Arc<PublishedView>,
     view: Arc<VerifiedView>,
 }
 
 impl Version {
     /// The view it is a version of.
-    pub(super) fn view_id(&self) -> &str {
+    pub fn view_id(&self) -> &str {
         &self.view.manifest().view_id
     }
 }
 
 /// All there is to hand on.
 #[derive(Debug, Default)]
-pub(crate) struct Shelf {
+pub struct Shelf {
     versions: Mutex<VecDeque<Version>>,
-    newest: watch::Sender<Option<Version>>,
     /// From the pinned root to the newest one, by version.
     keysets: Mutex<BTreeMap<u64, SignedKeyset>>,
     deltas: Mutex<HashMap<(Hash, Hash, u64), Weak<Delta>>>,
 }
 
 impl Shelf {
-    /// Takes a new version.
-    pub(crate) fn put(&self, view: &Arc<VerifiedView>, signed: &SignedManifest) {
+    /// Adds a verified version and returns it. The caller notifies the streams that wait for one.
+    pub fn put(&self, view: &Arc<VerifiedView>, signed: &SignedManifest) -> Version {
         let published = PublishedView {
             position: view.manifest().position(),
             manifest: signed.clone(),
@@ -61,12 +61,11 @@ impl Shelf {
         if versions.len() > VERSIONS_MAX {
             versions.pop_front();
         }
-        drop(versions);
-        self.newest.send_replace(Some(version));
+        version
     }
 
     /// Takes the keysets that lead from the pinned root to the newest one.
-    pub(crate) fn keep_keysets(&self, chain: &[SignedKeyset]) {
+    pub fn keep_keysets(&self, chain: &[SignedKeyset]) {
         let known = chain.iter().filter_map(|signed| {
             let version = Keyset::decode(&signed.keyset).ok()?.version;
             Some((version, signed.clone()))
@@ -74,13 +73,8 @@ impl Shelf {
         *self.keysets.lock().unwrap_or_else(PoisonError::into_inner) = known.collect();
     }
 
-    /// Follows the newest version.
-    pub(super) fn newest(&self) -> watch::Receiver<Option<Version>> {
-        self.newest.subscribe()
-    }
-
     /// Keysets after a version, oldest first, and the version they lead to.
-    pub(super) fn keysets_after(&self, version: u64) -> (Vec<wire::SignedKeyset>, u64) {
+    pub fn keysets_after(&self, version: u64) -> (Vec<wire::SignedKeyset>, u64) {
         let keysets = self.keysets.lock().unwrap_or_else(PoisonError::into_inner);
         let newer = keysets.range(version.saturating_add(1)..);
         let newest = keysets
@@ -91,7 +85,7 @@ impl Shelf {
     }
 
     /// The changes from a root to a version; `None` if one of them is not here any more, or if they are too many.
-    pub(super) fn delta(&self, from: Hash, to: &PublishedView) -> Option<Arc<Delta>> {
+    pub fn delta(&self, from: Hash, to: &PublishedView) -> Option<Arc<Delta>> {
         let target = self.find(|version| version.published.position == to.position)?;
         let base = if from == EMPTY_ROOT {
             ViewTree::new()
@@ -119,11 +113,7 @@ impl Shelf {
     }
 
     /// Objects of a version; `None` if it is not here any more.
-    pub(super) fn objects(
-        &self,
-        of: &PublishedView,
-        wanted: Vec<Wanted>,
-    ) -> Option<Vec<ObjectChange>> {
+    pub fn objects(&self, of: &PublishedView, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>> {
         let version = self.find(|version| version.published.position == of.position)?;
         let objects = wanted.into_iter().map(|Wanted { kind, id, .. }| {
             let object = version.view.get(&kind, &id)?.clone();
