@@ -1,10 +1,8 @@
 //! Who may do what on the operator API.
 
-mod definitions;
-
 use std::process::{Command, Output};
 
-use definitions::TIDEGATE;
+use crate::definitions::TIDEGATE;
 use tidegate_testkit::System;
 
 fn as_token(system: &System, token: &str, arguments: &[&str]) -> anyhow::Result<Output> {

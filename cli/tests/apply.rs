@@ -1,8 +1,6 @@
 //! Definitions in every spelling: what is taken, what is refused and how it is said, what comes back.
 
-mod definitions;
-
-use definitions::{TIDEGATE, keyless, keyless_with};
+use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use serde_json::{Value, json};
 use tidegate_testkit::{System, Upstream, http};
 

@@ -1,7 +1,5 @@
 //! The control plane changes under traffic: nodes come and go, lose their disks, and a cluster begins anew.
 
-mod definitions;
-
 use std::{
     ffi::OsStr,
     fs,
@@ -11,8 +9,8 @@ use std::{
     process::{Child, Command, Output, Stdio},
 };
 
+use crate::definitions::{TIDEGATE, keyless};
 use anyhow::{Context as _, ensure};
-use definitions::{TIDEGATE, keyless};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, Ran, System, Upstream, eventually, http};
 use tidegate_view::FileSigner;
@@ -68,19 +66,20 @@ impl Extra {
     /// A node that knows everything without having joined.
     fn start_as(system: &System, id: u64, ports: (u16, u16)) -> anyhow::Result<Self> {
         let place = system.data_dir().join(format!("extra-{id}"));
-        Self::spawn(place, ports, &Self::settings(system, id)?)
+        Self::spawn(place, ports.0, ports.1, &Self::settings(system, id)?)
     }
 
     /// A node that joins by a bundle; it is called by its region.
     fn join(system: &System, region: &str, bundle: &str) -> anyhow::Result<Self> {
         let place = system.data_dir().join(region);
         let settings = ["--join", bundle, "--region", region];
-        Self::spawn(place, (free_port()?, free_port()?), &settings)
+        Self::spawn(place, free_port()?, free_port()?, &settings)
     }
 
     fn spawn(
         place: PathBuf,
-        (grpc, raft): (u16, u16),
+        grpc: u16,
+        raft: u16,
         settings: &[impl AsRef<OsStr>],
     ) -> anyhow::Result<Self> {
         let (grpc, raft) = (format!("127.0.0.1:{grpc}"), format!("127.0.0.1:{raft}"));
@@ -106,10 +105,10 @@ impl Extra {
         self.child.wait()?;
         let port =
             |address: &str| -> anyhow::Result<u16> { Ok(address.parse::<SocketAddr>()?.port()) };
-        let ports = (port(&self.grpc)?, port(&self.raft)?);
+        let (grpc, raft) = (port(&self.grpc)?, port(&self.raft)?);
         let region = self.place.file_name().context("a place has a name")?;
         let settings = [OsStr::new("--region"), region];
-        *self = Self::spawn(self.place.clone(), ports, &settings)?;
+        *self = Self::spawn(self.place.clone(), grpc, raft, &settings)?;
         Ok(())
     }
 
@@ -304,7 +303,7 @@ fn a_voter_with_an_empty_disk_stops_and_is_replaced() -> anyhow::Result<()> {
     let ports = (port("grpc")?, port("raft")?);
     let bundle = bundle(&system, "1")?;
     let settings = ["--join", bundle.as_str()];
-    let fourth = Extra::spawn(system.data_dir().join("new"), ports, &settings)?;
+    let fourth = Extra::spawn(system.data_dir().join("new"), ports.0, ports.1, &settings)?;
     add(&system, &fourth)?;
     let id = fourth.id()?;
     system.ok(&["cluster", "replace", "3", "--with", &id])?;
@@ -529,7 +528,14 @@ fn a_restored_node_starts_without_being_told_its_cluster_key_again() -> anyhow::
     let key = place("extra-7/cluster.key");
     ensure!(fs::metadata(&key)?.permissions().mode() & 0o777 == 0o600);
 
-    let start = || Extra::spawn(place("extra-7"), ports, &["--region", "restored"]);
+    let start = || {
+        Extra::spawn(
+            place("extra-7"),
+            ports.0,
+            ports.1,
+            &["--region", "restored"],
+        )
+    };
     let node = start()?;
     eventually("the restored node to serve", PATIENCE, || {
         Ok(node.run(&system, &["get", "apis"])?.code == 0)

@@ -1,10 +1,8 @@
 //! Drafts are tried on edges of a real system: what is shown, and what is said when it cannot be done.
 
-mod definitions;
-
 use std::net::{Ipv4Addr, TcpListener};
 
-use definitions::{TIDEGATE, keyed, keyless, keyless_with};
+use crate::definitions::{TIDEGATE, keyed, keyless, keyless_with};
 use serde_json::{Value, json};
 use tidegate_testkit::{System, Upstream, http};
 

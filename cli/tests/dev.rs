@@ -1,10 +1,8 @@
 //! `tidegate dev`: starts everything, keeps everything, stops everything.
 
-mod definitions;
-
 use std::net::SocketAddr;
 
-use definitions::{TIDEGATE, keyless};
+use crate::definitions::{TIDEGATE, keyless};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 

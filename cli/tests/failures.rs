@@ -1,7 +1,5 @@
 //! Processes die at the worst moment; nothing acknowledged is lost and traffic goes on.
 
-mod definitions;
-
 use std::{
     sync::{
         Arc,
@@ -11,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use definitions::{TIDEGATE, keyless, keyless_with};
+use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use nix::sys::signal::Signal;
 use tidegate_testkit::{PATIENCE, System, Traffic, Upstream, eventually, http};
 

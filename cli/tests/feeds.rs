@@ -1,14 +1,12 @@
 //! Dynamic dictionaries and properties: fetched by the leader, the same on every edge.
 
-mod definitions;
-
 use std::{
     io::{Read as _, Write as _},
     net::{SocketAddr, TcpListener, TcpStream},
     sync::{Arc, Mutex, PoisonError},
 };
 
-use definitions::{TIDEGATE, keyless_with};
+use crate::definitions::{TIDEGATE, keyless_with};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 

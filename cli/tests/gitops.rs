@@ -1,7 +1,5 @@
 //! Definitions that live in files: everything written out, taken back, and what the files no longer hold deleted.
 
-mod definitions;
-
 use std::{
     collections::BTreeMap,
     fs,
@@ -10,7 +8,7 @@ use std::{
     process::Command,
 };
 
-use definitions::{TIDEGATE, keyless, keyless_with};
+use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use tidegate_testkit::System;
 
 /// Nobody listens there; nothing is called.

@@ -1,15 +1,13 @@
 //! Certificates and keys of real edges and nodes: renewed, replaced and revoked while requests go on.
 
-mod definitions;
-
 use std::{
     io::{BufRead as _, BufReader},
     process::Stdio,
     time::{Duration, SystemTime},
 };
 
+use crate::definitions::{TIDEGATE, keyless};
 use anyhow::Context as _;
-use definitions::{TIDEGATE, keyless};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, Traffic, Upstream, eventually, http, within};
 

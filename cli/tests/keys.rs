@@ -1,10 +1,8 @@
 //! Applications, subscriptions and API keys, as a consumer meets them on an edge.
 
-mod definitions;
-
 use std::time::Duration;
 
-use definitions::{TIDEGATE, keyed};
+use crate::definitions::{TIDEGATE, keyed};
 use tidegate_testkit::{System, Upstream, http, within};
 
 /// Changes of keys must be effective within this time.

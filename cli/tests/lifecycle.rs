@@ -1,8 +1,6 @@
 //! Deploy, history, compare, out of sync, rollback, start, stop, delete.
 
-mod definitions;
-
-use definitions::{TIDEGATE, keyless, keyless_with};
+use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 

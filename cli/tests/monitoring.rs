@@ -1,11 +1,9 @@
 //! Monitoring: dashboards and alerts use metrics that exist, load balancers get health checks, and service managers are notified.
 
-mod definitions;
-
 use std::{collections::BTreeSet, os::unix::net::UnixDatagram, path::Path, process::Command};
 
+use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use definitions::TIDEGATE;
 use tidegate_testkit::{PATIENCE, System, eventually, http};
 
 /// Metrics that are there only with what they are about: endpoints with health checks.

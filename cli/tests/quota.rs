@@ -1,7 +1,5 @@
 //! One limit on many edges, while the nodes that own its counter die, sleep and come back.
 
-mod definitions;
-
 use std::{
     net::SocketAddr,
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
@@ -9,8 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::definitions::{TIDEGATE, keyless_with};
 use anyhow::Context as _;
-use definitions::{TIDEGATE, keyless_with};
 use nix::sys::signal::Signal;
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http, wait_for};
 

@@ -1,10 +1,8 @@
 //! Edges that follow the control plane through another edge, with real programs.
 
-mod definitions;
-
 use std::time::Duration;
 
-use definitions::{TIDEGATE, keyed, keyless};
+use crate::definitions::{TIDEGATE, keyed, keyless};
 use serde_json::Value;
 use tidegate_testkit::{
     EdgeAddresses, PATIENCE, System, Traffic, Upstream, eventually, http, within,

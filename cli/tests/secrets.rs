@@ -1,10 +1,8 @@
 //! Encrypted properties: expressions read them, and nobody else does.
 
-mod definitions;
-
 use std::{fs, path::Path};
 
-use definitions::{TIDEGATE, keyless_with};
+use crate::definitions::{TIDEGATE, keyless_with};
 use tidegate_testkit::{System, Upstream, http};
 
 /// Random enough to be found nowhere by chance.

@@ -1,8 +1,6 @@
 //! A Redis and an LDAP directory that policies ask, from the definition to the answers of two edges.
 
-mod definitions;
-
-use definitions::{TIDEGATE, keyless_with};
+use crate::definitions::{TIDEGATE, keyless_with};
 use tidegate_testkit::{Server, System, Upstream, http};
 
 #[test]

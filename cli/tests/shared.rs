@@ -1,10 +1,8 @@
 //! What APIs share: policy groups, dictionaries, the organisation's flows.
 
-mod definitions;
-
 use std::net::SocketAddr;
 
-use definitions::{TIDEGATE, keyed, keyless_with};
+use crate::definitions::{TIDEGATE, keyed, keyless_with};
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 
 /// A group that adds a header to requests; the upstream's echo shows it.

@@ -1,8 +1,6 @@
 //! Sharding tags of edges, APIs and plans.
 
-mod definitions;
-
-use definitions::{TIDEGATE, keyless_with, proxy};
+use crate::definitions::{TIDEGATE, keyless_with, proxy};
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 
 #[test]

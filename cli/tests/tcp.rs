@@ -1,7 +1,5 @@
 //! TCP APIs on an edge of a real system: a client with TLS, an endpoint in clear text.
 
-mod definitions;
-
 use std::{
     fs,
     io::{Read as _, Write as _},
@@ -10,8 +8,8 @@ use std::{
     thread,
 };
 
+use crate::definitions::TIDEGATE;
 use anyhow::Context as _;
-use definitions::TIDEGATE;
 use rustls::{
     ClientConfig, ClientConnection, RootCertStore, StreamOwned,
     pki_types::{CertificateDer, pem::PemObject as _},

@@ -1,12 +1,9 @@
 //! The tour of the README and examples of the documentation, command by command, on a fresh system.
 
-mod definitions;
-mod gravitee;
-
 use std::{path::Path, process::Command};
 
+use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use definitions::TIDEGATE;
 use tidegate_testkit::System;
 
 /// A command of the tour and its whole output. `…` stands for any text within a line, and alone for any number of lines.
@@ -113,7 +110,7 @@ fn follow(page: &str, least: usize) -> anyhow::Result<()> {
         .as_str()
         .context("the upstream has an address")?;
     let rest = system.address("control", 0, "rest")?.to_string();
-    let gravitee = format!("http://{}", gravitee::start(upstream)?);
+    let gravitee = format!("http://{}", crate::gravitee::start(upstream)?);
     let _background = Background(system.data_dir());
     let edge = system.edge(0)?.to_string();
     let grpc = format!("localhost:{}", system.address("control", 0, "grpc")?.port());

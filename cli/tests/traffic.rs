@@ -1,14 +1,12 @@
 //! What clients meet on an edge of a real system.
 
-mod definitions;
-
 use std::{
     io::{Read as _, Write as _},
     net::{Ipv4Addr, TcpListener},
     process::Command,
 };
 
-use definitions::{TIDEGATE, keyless, keyless_with, proxy};
+use crate::definitions::{TIDEGATE, keyless, keyless_with, proxy};
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 
 #[test]

@@ -1,14 +1,12 @@
 //! What people read: one cause said once, with the next step, and nothing when nobody listens.
 
-mod definitions;
-
 use std::{
     io::{BufRead as _, BufReader, Write as _},
     process::{Command, Output, Stdio},
 };
 
+use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use anyhow::Context as _;
-use definitions::{TIDEGATE, keyless, keyless_with};
 use tidegate_testkit::{System, Upstream};
 
 #[test]

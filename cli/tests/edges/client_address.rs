@@ -3,7 +3,8 @@
 use anyhow::Context as _;
 use tidegate_testkit::System;
 
-use crate::{definitions::TIDEGATE, finding, join, listed, mock, shop};
+use super::{fixtures::finding, fixtures::join, fixtures::listed, fixtures::mock, fixtures::shop};
+use crate::definitions::TIDEGATE;
 
 const FILTER: &str = "{policy: ip-filtering, configuration: {whitelistIps: [192.0.2.1]}}";
 const CODE: &str = "CLIENT_ADDRESS_UNTRUSTED";

@@ -5,7 +5,11 @@ use std::net::SocketAddr;
 use anyhow::Context as _;
 use tidegate_testkit::{PATIENCE, System, eventually, http};
 
-use crate::{REJECTED_STEP, definitions::TIDEGATE, deploy_rejected, join, listed, mock, shop};
+use super::{
+    fixtures::REJECTED_STEP, fixtures::deploy_rejected, fixtures::join, fixtures::listed,
+    fixtures::mock, fixtures::shop,
+};
+use crate::definitions::TIDEGATE;
 
 fn serves(edge: SocketAddr, text: &str) -> anyhow::Result<()> {
     eventually(&format!("{text:?} to be served"), PATIENCE, || {
@@ -176,7 +180,7 @@ fn an_edge_does_not_go_back_from_a_version_that_the_others_serve() -> anyhow::Re
         Ok(system.json(&["history", "Shop"])?[0]["refusedBy"][0] == "plain")
     })?;
     // A fallback would have been published before the rejection was recorded, and so before this.
-    let other = crate::definitions::keyless("Other", "/other", crate::UNUSED);
+    let other = crate::definitions::keyless("Other", "/other", super::fixtures::UNUSED);
     system.deploy("other.yaml", &other)?;
     assert_eq!(http::get(plain, "/shop")?.status, 404);
     Ok(())

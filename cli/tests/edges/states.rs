@@ -5,10 +5,11 @@ use std::process::{Child, Command, Stdio};
 use anyhow::{Context as _, ensure};
 use tidegate_testkit::{PATIENCE, System, eventually};
 
-use crate::{
-    REJECTED_STEP, bundle, definitions::TIDEGATE, deploy_rejected, finding, join, listed, mock,
-    shop,
+use super::{
+    fixtures::REJECTED_STEP, fixtures::bundle, fixtures::deploy_rejected, fixtures::finding,
+    fixtures::join, fixtures::listed, fixtures::mock, fixtures::shop,
 };
+use crate::definitions::TIDEGATE;
 
 #[test]
 fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<()> {
@@ -22,7 +23,7 @@ fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<
     );
     assert!(edge["lastRefusalAt"].is_string(), "{edge}");
 
-    let other = crate::definitions::keyless("Other", "/other", crate::UNUSED);
+    let other = crate::definitions::keyless("Other", "/other", super::fixtures::UNUSED);
     system.deploy("other.yaml", &other)?;
     let again = listed(&system, "edge-1")?;
     assert_eq!(again["lastRefusalAt"], edge["lastRefusalAt"]);

@@ -3,7 +3,8 @@
 use nix::sys::signal::Signal;
 use tidegate_testkit::{PATIENCE, System, eventually};
 
-use crate::{definitions::TIDEGATE, finding, listed, mock, shop};
+use super::{fixtures::finding, fixtures::listed, fixtures::mock, fixtures::shop};
+use crate::definitions::TIDEGATE;
 
 #[test]
 fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()> {

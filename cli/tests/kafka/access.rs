@@ -9,16 +9,16 @@ use tidegate_testkit::{
     within,
 };
 
-use crate::{
+use super::{
     clients::{Client, Way},
-    compare,
+    comparison::compare,
     gateway::{Gateway, password},
     guest::Guest,
 };
 
 #[test]
 fn a_key_lets_in_by_every_mechanism_until_it_is_revoked() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi {
         plan: "api-key",
@@ -50,7 +50,7 @@ fn a_key_lets_in_by_every_mechanism_until_it_is_revoked() -> anyhow::Result<()> 
 #[test]
 fn tokens_let_in_the_clients_they_name() -> anyhow::Result<()> {
     const SECRET: &str = "a secret of thirty-two characters";
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let api = NativeApi {
         plan: "jwt",
@@ -83,7 +83,7 @@ fn tokens_let_in_the_clients_they_name() -> anyhow::Result<()> {
 
 #[test]
 fn clients_come_to_the_cluster_as_the_users_of_their_subscriptions() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let mechanism = json!({
         "type": "SCRAM-SHA-256",

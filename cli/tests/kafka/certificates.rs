@@ -9,7 +9,7 @@ use tidegate_testkit::{
     kafka::{Kafka, Listener, NativeApi},
 };
 
-use crate::{
+use super::{
     clients::{Way, echo, is_served},
     gateway::Gateway,
     guest::Speaker,
@@ -27,7 +27,7 @@ fn authority() -> anyhow::Result<CertifiedIssuer<'static, KeyPair>> {
 
 #[test]
 fn clients_write_and_read_on_while_the_certificate_of_the_edge_is_replaced() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi::open(
         "orders",
@@ -61,7 +61,7 @@ fn clients_write_and_read_on_while_the_certificate_of_the_edge_is_replaced() -> 
 #[test]
 fn an_edge_believes_a_cluster_as_soon_as_it_gets_the_certificate_of_its_authority()
 -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let trusted = gateway.system.write("brokers.pem", &authority()?.pem())?;
     let ssl = json!({"trustStore": {"type": "PEM", "path": trusted}});

@@ -6,7 +6,7 @@ use tidegate_testkit::{
     kafka::{Kafka, Listener, NativeApi},
 };
 
-use crate::gateway::Gateway;
+use super::gateway::Gateway;
 
 const TOPICS: &str = "org.apache.kafka.tools.TopicCommand";
 const PRODUCER: &str = "org.apache.kafka.tools.VerifiableProducer";

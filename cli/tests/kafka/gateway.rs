@@ -8,7 +8,8 @@ use tidegate_testkit::{
     kafka::{NativeApi, own_address},
 };
 
-use crate::{clients::Way, definitions::TIDEGATE};
+use super::clients::Way;
+use crate::definitions::TIDEGATE;
 
 /// The domain of the names that clients with TLS ask for.
 const DOMAIN: &str = "kafka.localhost";

@@ -14,7 +14,7 @@ use nix::{
 };
 use tidegate_testkit::PATIENCE;
 
-use crate::{
+use super::{
     clients::{Way, log_in},
     gateway::Gateway,
 };

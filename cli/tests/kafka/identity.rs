@@ -9,9 +9,9 @@ use tidegate_testkit::{
     kafka::{Kafka, Listener, NativeApi},
 };
 
-use crate::{
+use super::{
     clients::{Client, Way, is_served, issue_tokens},
-    compare,
+    comparison::compare,
     gateway::Gateway,
     guest::{Guest, Speaker},
 };
@@ -45,7 +45,8 @@ impl Issuer {
 /// Deploys the API `orders` with one plan, after a change of its definition.
 fn deploy(
     gateway: &Gateway,
-    (kafka, plan): (&Kafka, &str),
+    kafka: &Kafka,
+    plan: &str,
     change: impl FnOnce(&mut Value),
 ) -> anyhow::Result<()> {
     let api = NativeApi {
@@ -71,10 +72,10 @@ fn subscribe(gateway: &Gateway, name: &str, known: [&str; 2]) -> anyhow::Result<
 
 #[test]
 fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let (issuer, forger) = (Issuer::start()?, Issuer::start()?);
-    deploy(&gateway, (&kafka, "jwt"), |api| {
+    deploy(&gateway, kafka, "jwt", |api| {
         let claim =
             |name, value| format!("#context.attributes['jwt'].claims['{name}'] == '{value}'");
         let rule = [claim("iss", "https://issuer.test"), claim("aud", "kafka")];
@@ -105,10 +106,10 @@ fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> any
 fn a_token_that_its_issuer_takes_back_ends_the_sessions_that_it_began() -> anyhow::Result<()> {
     /// More connections than a client has.
     const QUESTIONS: usize = 8;
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start_with(&[("TIDEGATE_KAFKA_SESSION", "3s")])?;
     let mut issuer = Issuer::start()?;
-    deploy(&gateway, (&kafka, "oauth2"), |api| {
+    deploy(&gateway, kafka, "oauth2", |api| {
         api["resources"] = json!([{"name": "issuer", "type": "oauth2", "enabled": true, "configuration": {
             "authorizationServerUrl": format!("http://{}", issuer.address),
             "introspectionEndpoint": "/introspect",
@@ -140,7 +141,7 @@ fn ordinary_clients_work_with_the_certificate_of_their_application() -> anyhow::
         ("TIDEGATE_TLS_CLIENT_AUTH", "request"),
         ("TIDEGATE_TLS_CLIENT_CA", &authority),
     ])?;
-    deploy(&gateway, (&kafka, "mtls"), |_| {})?;
+    deploy(&gateway, &kafka, "mtls", |_| {})?;
     let identity = kafka.client_certificate();
     let pair = fs::read_to_string(&identity)?;
     // The key before it is nobody else's business.

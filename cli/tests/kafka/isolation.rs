@@ -5,9 +5,9 @@ use std::thread;
 use anyhow::ensure;
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
-use crate::{
+use super::{
     clients::{Client, Way, is_served},
-    compare,
+    comparison::compare,
     gateway::Gateway,
 };
 

@@ -9,7 +9,7 @@ use std::{
 use anyhow::ensure;
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
-use crate::{clients::Way, gateway::Gateway};
+use super::{clients::Way, gateway::Gateway};
 
 /// Runs tests against a cluster; gives those that passed, and all that was said.
 type Run = fn(&Way) -> anyhow::Result<(BTreeSet<String>, String)>;

@@ -7,9 +7,9 @@ use tidegate_testkit::{
     kafka::{Kafka, Listener, NativeApi},
 };
 
-use crate::{
+use super::{
     clients::{Client, Way, hurry, is_served, name_schemas, pass_records, register_schemas},
-    compare,
+    comparison::compare,
     gateway::Gateway,
     guest::Speaker,
 };
@@ -18,7 +18,7 @@ const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
 #[test]
 fn records_are_checked_changed_filtered_and_limited_in_every_compression() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let by = json!({"addHeaders": [{"name": "by", "value": "{#api.name}"}]});
     let schema = json!({"schema": r#"{"type": "object", "required": ["id"]}"#});
@@ -70,7 +70,7 @@ fn records_are_checked_changed_filtered_and_limited_in_every_compression() -> an
 
 #[test]
 fn records_follow_the_schema_that_they_name_in_a_registry() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let mut registry = Speaker::new(register_schemas()?)?;
     let url = format!("http://127.0.0.1:{}", registry.says()?);
@@ -102,7 +102,7 @@ fn records_follow_the_schema_that_they_name_in_a_registry() -> anyhow::Result<()
 
 #[test]
 fn clients_are_slowed_down_and_told_so_whatever_connections_they_have() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let limit = json!({"limit": {"value": 100, "unit": "KILOBYTES"}});
     gateway.deploy(&NativeApi {
@@ -144,7 +144,7 @@ fn topics_with_other_names_on_the_cluster_are_used_like_any() -> anyhow::Result<
 
 #[test]
 fn clients_that_do_not_follow_the_rules_are_not_served() -> anyhow::Result<()> {
-    let kafka = Kafka::start(&[1])?;
+    let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     for (name, port, software) in [("old", 9092, "99"), ("new", 9192, "1.0")] {
         let api = NativeApi {

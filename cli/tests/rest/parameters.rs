@@ -3,7 +3,12 @@
 use serde_json::{Value, json};
 use tidegate_testkit::{System, Upstream};
 
-use super::{BASE, Rest, TIDEGATE, start_keyed, text};
+use super::{
+    client::{BASE, Rest},
+    operations::start_keyed,
+    operations::text,
+};
+use crate::definitions::TIDEGATE;
 
 #[test]
 fn filters_and_the_state_of_keys_follow_gravitee() -> anyhow::Result<()> {

@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, http, released, wait_for};
 
-use crate::TIDEGATE;
+use crate::definitions::TIDEGATE;
 
 fn stdout(command: &mut Command) -> anyhow::Result<String> {
     let output = command.output()?;

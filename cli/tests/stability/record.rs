@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, eventually, http};
 
-use crate::stored::releases;
+use super::stored::releases;
 
 /// API keys and the status of a request with each.
 pub(crate) const KEYS: [(&str, u16); 4] = [

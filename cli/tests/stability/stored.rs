@@ -14,10 +14,8 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tidegate_testkit::{PATIENCE, System, eventually, http, wait_for};
 
-use crate::{
-    TIDEGATE,
-    record::{BACKUPS, KEYS, OUTPUTS, RESPONSE},
-};
+use super::record::{BACKUPS, KEYS, OUTPUTS, RESPONSE};
+use crate::definitions::TIDEGATE;
 
 const NODE_ONLY: &[&str] = &["--edges", "0", "--no-sample"];
 

@@ -3,6 +3,7 @@
 mod api;
 mod certificates;
 mod properties;
+mod shared;
 
 use std::{
     fs::{self, File},

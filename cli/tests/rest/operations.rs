@@ -1,166 +1,11 @@
-//! The REST API as its clients use it: with curl, against a whole system. What it does shows through gRPC and on an edge.
+//! Operations of the REST API, called with curl.
 
-#[path = "../definitions/mod.rs"]
-mod definitions;
-mod parameters;
-
-use std::{
-    io::Write as _,
-    process::{Command, Stdio},
-};
-
+use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use definitions::TIDEGATE;
 use serde_json::{Value, json};
 use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
 
-/// The default environment.
-const BASE: &str = "/management/v2/environments/DEFAULT";
-
-/// A client of the REST API of a system.
-struct Rest<'a> {
-    system: &'a System,
-    /// `--oauth2-bearer` and the token, or another way to say who calls.
-    credentials: Vec<String>,
-}
-
-/// What came back.
-#[derive(Debug)]
-struct Answer {
-    status: u16,
-    /// Names in lower case.
-    headers: Vec<(String, String)>,
-    text: String,
-}
-
-impl Answer {
-    fn header(&self, name: &str) -> Option<&str> {
-        let found = self.headers.iter().find(|(known, _)| known == name);
-        found.map(|(_, value)| value.as_str())
-    }
-
-    /// The body of an answer that must have this status.
-    fn json(&self, status: u16) -> anyhow::Result<Value> {
-        ensure!(self.status == status, "expected {status}: {self:?}");
-        serde_json::from_str(&self.text).with_context(|| format!("{self:?}"))
-    }
-
-    /// The technical code of an answer that must have this status.
-    fn code(&self, status: u16) -> anyhow::Result<String> {
-        let problem = self.json(status)?;
-        ensure!(problem["httpStatus"] == status, "{problem}");
-        Ok(problem["technicalCode"]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned())
-    }
-}
-
-impl<'a> Rest<'a> {
-    fn admin(system: &'a System) -> anyhow::Result<Self> {
-        let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
-        Ok(Self::with_token(system, token.trim()))
-    }
-
-    fn with_token(system: &'a System, token: &str) -> Self {
-        let credentials = ["--oauth2-bearer", token].map(str::to_owned).to_vec();
-        Self {
-            system,
-            credentials,
-        }
-    }
-
-    fn send(
-        &self,
-        method: &str,
-        path: &str,
-        headers: &[&str],
-        body: Option<&[u8]>,
-    ) -> anyhow::Result<Answer> {
-        let address = self.system.address("control", 0, "rest")?;
-        let mut command = Command::new("curl");
-        command
-            .args(["-sS", "-i", "--max-time", "30", "-X", method, "--cacert"])
-            .arg(self.system.data_dir().join("pki/ca.pem"))
-            .args(&self.credentials);
-        for header in headers {
-            command.args(["-H", header]);
-        }
-        if body.is_some() {
-            command.args(["--data-binary", "@-"]);
-        }
-        let mut child = command
-            .arg(format!("https://{address}{path}"))
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()?;
-        let mut stdin = child.stdin.take().context("standard input")?;
-        // A server that refuses early closes the pipe; what it says is what counts.
-        let _ = stdin.write_all(body.unwrap_or_default());
-        drop(stdin);
-        let output = child.wait_with_output()?;
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
-        parse(&said).with_context(|| format!("{method} {path}: {output:?}"))
-    }
-
-    fn get(&self, path: &str) -> anyhow::Result<Answer> {
-        self.send("GET", &format!("{BASE}{path}"), &[], None)
-    }
-
-    fn post(&self, path: &str, body: &Value) -> anyhow::Result<Answer> {
-        self.json("POST", path, &[], body)
-    }
-
-    fn json(
-        &self,
-        method: &str,
-        path: &str,
-        headers: &[&str],
-        body: &Value,
-    ) -> anyhow::Result<Answer> {
-        let headers = [&["Content-Type: application/json"], headers].concat();
-        let body = body.to_string();
-        self.send(
-            method,
-            &format!("{BASE}{path}"),
-            &headers,
-            Some(body.as_bytes()),
-        )
-    }
-}
-
-impl Rest<'_> {
-    /// Deploys the draft of an API and gives the event that tells of it.
-    fn deploy(&self, api: &str, label: &str) -> anyhow::Result<Value> {
-        let label = json!({"deploymentLabel": label});
-        self.post(&format!("/apis/{api}/deployments"), &label)?
-            .json(202)
-    }
-}
-
-/// Splits what `curl -i` prints. Answers before the last one, such as 100, are skipped.
-fn parse(said: &str) -> anyhow::Result<Answer> {
-    let mut rest = said;
-    loop {
-        let (head, body) = rest.split_once("\r\n\r\n").context("no head")?;
-        let mut lines = head.lines();
-        let status = lines.next().and_then(|line| line.split(' ').nth(1));
-        let status: u16 = status.context("no status")?.parse()?;
-        if status == 100 {
-            rest = body;
-            continue;
-        }
-        let headers = lines.filter_map(|line| line.split_once(':'));
-        return Ok(Answer {
-            status,
-            headers: headers
-                .map(|(name, value)| (name.to_lowercase(), value.trim().to_owned()))
-                .collect(),
-            text: body.to_owned(),
-        });
-    }
-}
+use super::client::{BASE, Rest};
 
 /// An export as Gravitee's console writes it, of an API that answers with a greeting in a header.
 fn export(name: &str, path: &str, upstream: std::net::SocketAddr) -> Value {
@@ -362,7 +207,7 @@ fn what_a_client_got_it_may_send_back_unless_somebody_was_faster() -> anyhow::Re
 }
 
 /// An API with two plans for API keys, of which the golden one wants somebody to accept, and an application.
-fn start_keyed(rest: &Rest<'_>, upstream: &Upstream) -> anyhow::Result<()> {
+pub(super) fn start_keyed(rest: &Rest<'_>, upstream: &Upstream) -> anyhow::Result<()> {
     let definition = export("Keyed", "/keyed", upstream.address())["api"].clone();
     rest.post("/apis", &definition)?.json(201)?;
     for (name, validation) in [("Silver", "AUTO"), ("Gold", "MANUAL")] {
@@ -385,7 +230,7 @@ fn start_keyed(rest: &Rest<'_>, upstream: &Upstream) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 

@@ -5,6 +5,3 @@ mod interfaces;
 mod protobuf;
 mod record;
 mod stored;
-
-/// The `tidegate` program under test; the others lie beside it.
-const TIDEGATE: &str = env!("CARGO_BIN_EXE_tidegate");

@@ -1,12 +1,4 @@
-//! Deployments on their way to edges, and what operators see of edges.
-
-mod client_address;
-#[path = "../definitions/mod.rs"]
-mod definitions;
-mod endpoints;
-mod fallback;
-mod states;
-mod waiting;
+//! Definitions and commands that the edge tests share.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -15,25 +7,25 @@ use serde_json::Value;
 use tidegate_testkit::{PATIENCE, System, eventually};
 
 /// The endpoint of APIs that never call it.
-const UNUSED: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 9);
+pub(super) const UNUSED: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 9);
 
 /// A step that the control plane accepts and every edge rejects: its key file does not exist.
-const REJECTED_STEP: &str =
+pub(super) const REJECTED_STEP: &str =
     "{policy: policy-generate-jwt, configuration: {keyResolver: PEM, content: /missing/key.pem}}";
 
 /// A step that responds with `text`.
-fn mock(text: &str) -> String {
+pub(super) fn mock(text: &str) -> String {
     format!("{{policy: mock, configuration: {{status: '200', content: {text}}}}}")
 }
 
 /// The keyless API `Shop` on `/shop`, with one request step.
-fn shop(step: &str) -> String {
+pub(super) fn shop(step: &str) -> String {
     let flows = format!("  flows: [{{request: [{step}]}}]\n");
-    definitions::keyless_with("Shop", "/shop", UNUSED, &flows)
+    crate::definitions::keyless_with("Shop", "/shop", UNUSED, &flows)
 }
 
 /// Deploys a definition that edges reject, and returns the error.
-fn deploy_rejected(system: &System, definition: &str) -> anyhow::Result<String> {
+pub(super) fn deploy_rejected(system: &System, definition: &str) -> anyhow::Result<String> {
     let file = system.write("rejected.yaml", definition)?;
     let said = system.refused(&["apply", "-f", &file, "--deploy", "--wait"])?;
     anyhow::ensure!(said.contains("was refused by"), "{said}");
@@ -41,7 +33,7 @@ fn deploy_rejected(system: &System, definition: &str) -> anyhow::Result<String> 
 }
 
 /// Creates a join bundle with further options of `token create`, and returns its path.
-fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::Result<String> {
+pub(super) fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::Result<String> {
     let path = system.data_dir().join(format!("{name}.join"));
     let path = path.display().to_string();
     let create = ["token", "create", "--kind", "edge", "--write", &path];
@@ -50,7 +42,7 @@ fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::Result<Strin
 }
 
 /// Starts an edge, waits until it is listed as connected, and returns its HTTP address.
-fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<SocketAddr> {
+pub(super) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<SocketAddr> {
     let edge = system.add_edge(name, &bundle(system, name, &[])?, settings)?;
     eventually("the edge to connect", PATIENCE, || {
         Ok(listed(system, name)?["connected"] == true)
@@ -59,7 +51,7 @@ fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<Socket
 }
 
 /// The entry of an edge in `tidegate edges`.
-fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
+pub(super) fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
     let edges = system.json(&["edges"])?;
     let mut all = edges.as_array().into_iter().flatten();
     let found = all.find(|edge| edge["id"] == name).cloned();
@@ -67,7 +59,7 @@ fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
 }
 
 /// The message of the finding of `doctor` with this code.
-fn finding(system: &System, code: &str) -> anyhow::Result<Option<String>> {
+pub(super) fn finding(system: &System, code: &str) -> anyhow::Result<Option<String>> {
     let diagnosis = system.json(&["cluster", "doctor"])?;
     let mut findings = diagnosis["findings"].as_array().context("findings")?.iter();
     let found = findings.find(|finding| finding["code"] == code);

@@ -1,10 +1,5 @@
 //! API definitions that several suites use.
 
-#![allow(
-    dead_code,
-    reason = "every suite compiles this module and uses a part of it"
-)]
-
 use std::net::SocketAddr;
 
 /// The `tidegate` program under test; the others lie beside it.

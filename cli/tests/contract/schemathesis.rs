@@ -1,16 +1,13 @@
 //! The REST API keeps what its OpenAPI document promises, whatever is sent: schemathesis makes the requests.
 
-#[path = "../definitions/mod.rs"]
-mod definitions;
-
 use std::{
     env, fs,
     path::Path,
     process::{Command, Stdio},
 };
 
+use crate::definitions::{TIDEGATE, keyless};
 use anyhow::{Context as _, bail, ensure};
-use definitions::{TIDEGATE, keyless};
 use tidegate_testkit::System;
 
 // Tests make a number of requests and have no time limit: a faster machine must not look at other things.

@@ -1,33 +1,24 @@
-//! Ordinary Kafka clients and real clusters with the gateway between them.
-
-mod access;
-mod certificates;
-mod clients;
-mod console;
-#[path = "../definitions/mod.rs"]
-mod definitions;
-mod gateway;
-mod guest;
-mod identity;
-mod isolation;
-mod peers;
-mod policies;
+//! Runs clients directly and through the gateway, and compares what they observe.
 
 use std::thread;
 
+use super::clients::{Client, Way, write_steadily};
+use super::gateway::Gateway;
+use super::guest::Speaker;
 use anyhow::ensure;
-use clients::{Client, Way, write_steadily};
-use gateway::Gateway;
-use guest::Speaker;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
 /// Node ids as they grow in real clusters: neither small nor in a row.
-const IDS: [u32; 3] = [3, 7, 1001];
+pub(super) const IDS: [u32; 3] = [3, 7, 1001];
 
 /// Every client does its work twice, on the cluster itself and through the gateway, and has to see the same. Gives what it saw.
-fn compare(clients: &[Client], direct: &Way, through: &Way) -> anyhow::Result<Vec<Value>> {
+pub(super) fn compare(
+    clients: &[Client],
+    direct: &Way,
+    through: &Way,
+) -> anyhow::Result<Vec<Value>> {
     let seen = thread::scope(|scope| {
         let one = |client: Client| {
             scope.spawn(move || {
@@ -50,7 +41,7 @@ fn compare(clients: &[Client], direct: &Way, through: &Way) -> anyhow::Result<Ve
     Ok(seen.into_iter().map(|(_, direct, _)| direct).collect())
 }
 
-fn differences(client: Client, direct: &Value, through: &Value) -> Vec<String> {
+pub(super) fn differences(client: Client, direct: &Value, through: &Value) -> Vec<String> {
     let steps = direct.as_object().into_iter().flatten();
     steps
         .filter(|(step, seen)| through.get(step) != Some(seen))
@@ -59,13 +50,13 @@ fn differences(client: Client, direct: &Value, through: &Value) -> Vec<String> {
 }
 
 /// A login at the cluster that may do everything.
-fn as_admin() -> Value {
+pub(super) fn as_admin() -> Value {
     let mechanism =
         json!({"type": "SCRAM-SHA-512", "username": "admin", "password": "admin-secret"});
     json!({"protocol": "SASL_PLAINTEXT", "sasl": {"mechanism": mechanism}})
 }
 
-fn login(mechanism: &str, user: &str, password: &str) -> Option<[String; 3]> {
+pub(super) fn login(mechanism: &str, user: &str, password: &str) -> Option<[String; 3]> {
     Some([mechanism, user, password].map(str::to_owned))
 }
 
@@ -108,7 +99,7 @@ fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
         thread::scope(|scope| {
             let teams = [("red", "PLAIN"), ("blue", "SCRAM-SHA-256")].map(|(team, mechanism)| {
                 let way = Way {
-                    login: login(mechanism, team, &gateway::password(team)),
+                    login: login(mechanism, team, &super::gateway::password(team)),
                     ..gateway.plain(9092)
                 };
                 scope.spawn(move || client.see(&way, &format!("same-{client:?}-")))

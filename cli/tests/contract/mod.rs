@@ -1,0 +1,3 @@
+//! Contract tests of the REST API, with their configurations.
+
+mod schemathesis;

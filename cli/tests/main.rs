@@ -1,0 +1,35 @@
+//! End-to-end tests: the three programs, started as a system and driven through the CLI.
+//!
+//! They are one binary, so that they link once and can share a Kafka broker. A new file needs its
+//! `mod` line here.
+
+mod access;
+mod apply;
+mod cluster;
+mod contract;
+mod debug;
+mod definitions;
+mod dev;
+mod edges;
+mod failures;
+mod feeds;
+mod gitops;
+mod gravitee;
+mod identity;
+mod kafka;
+mod keys;
+mod lifecycle;
+mod monitoring;
+mod packaging;
+mod quota;
+mod relay;
+mod rest;
+mod secrets;
+mod servers;
+mod shared;
+mod stability;
+mod tags;
+mod tcp;
+mod tour;
+mod traffic;
+mod words;
