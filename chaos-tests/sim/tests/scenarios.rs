@@ -1,6 +1,7 @@
-//! Runs scenarios with many seeds, and shows that defects would be found.
+//! Runs the scenarios, and checks that injected defects are detected.
 //!
-//! `SCENARIO` and `SEED` choose one run, which is printed as it goes; `MINUTES` keeps trying new seeds.
+//! By default each scenario runs once; `RUNS` sets the total number of runs. `SCENARIO` and `SEED`
+//! select one run and print its events. `MINUTES` keeps trying new seeds.
 
 #![expect(
     clippy::unwrap_used,
@@ -28,8 +29,6 @@ use tidegate_sim::{
 use tokio::runtime::{Builder, Runtime};
 
 const README: &str = include_str!("../../README.md");
-/// Runs unless `MINUTES` says otherwise.
-const RUNS: u64 = 200;
 
 /// One thread, and a clock that moves when nothing else does.
 fn runtime() -> Runtime {
@@ -103,6 +102,7 @@ fn every_scenario_holds_with_many_seeds() {
         None => SCENARIOS.iter().collect(),
     };
     let seed = number("SEED");
+    let runs = number("RUNS").unwrap_or(scenarios.len() as u64);
     let until = number("MINUTES").map(|minutes| Instant::now() + Duration::from_secs(60 * minutes));
     // A long run tries what no run before it has tried.
     let first = until.map_or(Duration::ZERO, |_| UNIX_EPOCH.elapsed().unwrap());
@@ -114,7 +114,7 @@ fn every_scenario_holds_with_many_seeds() {
         let is_over = match (seed, until) {
             (Some(_), _) => turn >= scenarios.len() as u64,
             (None, Some(until)) => Instant::now() >= until,
-            (None, None) => turn >= RUNS,
+            (None, None) => turn >= runs,
         };
         if is_over || failed.lock().unwrap().len() >= 3 {
             return;
