@@ -10,22 +10,19 @@ use anyhow::{Context as _, ensure};
 
 /// Longest source file, in lines; tests are exempt.
 const LINES_MAX: usize = 600;
+/// Maximum length of a `mod.rs` or `lib.rs` that defines functions, in lines.
+const INDEX_LINES_MAX: usize = 60;
 /// Names that say nothing about what a module knows.
 const BANNED_NAMES: &[&str] = &[
     "utils", "util", "helpers", "helper", "common", "misc", "manager",
 ];
 
-/// The Rust files under version control.
-pub(super) fn tracked(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
+/// Returns the files that match one of `patterns` and that Git does not ignore.
+pub(super) fn tracked(root: &Path, patterns: &[&str]) -> anyhow::Result<Vec<PathBuf>> {
     let output = Command::new("git")
         .current_dir(root)
-        .args([
-            "ls-files",
-            "--cached",
-            "--others",
-            "--exclude-standard",
-            "*.rs",
-        ])
+        .args(["ls-files", "--cached", "--others", "--exclude-standard"])
+        .args(patterns)
         .output()
         .context("cannot run git ls-files")?;
     ensure!(output.status.success(), "git ls-files failed");
@@ -62,6 +59,13 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
             &format!("{lines} lines, at most {LINES_MAX}: cut it by subject"),
         );
     }
+    let is_index = path.ends_with("mod.rs") || path.ends_with("lib.rs");
+    if is_index && lines > INDEX_LINES_MAX && text.contains(" fn ") {
+        complain(
+            1,
+            "an index holds docs, `mod` lines and re-exports: move its code",
+        );
+    }
     for part in path.components() {
         let name = part.as_os_str().to_string_lossy();
         let stem = name.strip_suffix(".rs").unwrap_or(&name);
@@ -80,6 +84,9 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
         complain(1, "a module opens with //! and what lives in it");
     }
     for (index, line) in text.lines().enumerate() {
+        if line.starts_with("#[path") {
+            complain(index + 1, "#[path] hides where a module lives");
+        }
         // Spelled apart, so that this file does not complain about itself.
         let marker = concat!("TO", "DO");
         if let Some(rest) = line.split(marker).nth(1)
@@ -109,6 +116,20 @@ mod tests {
         let long = format!("//! Long.\n{}", "\n".repeat(LINES_MAX));
         assert_eq!(complaints("edge/src/route.rs", &long), 1);
         assert_eq!(complaints("edge/src/tests.rs", &long), 0);
+    }
+
+    #[test]
+    fn rejects_code_in_long_index_files_and_path_attributes() {
+        let index = format!("//! Index.\n{}", "mod child;\n".repeat(INDEX_LINES_MAX));
+        assert_eq!(complaints("edge/src/mod.rs", &index), 0);
+        assert_eq!(
+            complaints("edge/src/lib.rs", &format!("{index}pub fn run() {{}}\n")),
+            1
+        );
+        assert_eq!(
+            complaints("edge/src/a.rs", "//! A.\n#[path = \"../b.rs\"]\nmod b;\n"),
+            1
+        );
     }
 
     #[test]
