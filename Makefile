@@ -12,13 +12,16 @@ help: ## Show this list
 
 setup: ## Install what builds, tests and benchmarks need and this machine lacks (Debian, root)
 	@sh deploy/setup-debian.sh
+	@sh deploy/setup-rocksdb.sh
 
 build: ## Build all programs
 	@sh deploy/setup-debian.sh build
+	@sh deploy/setup-rocksdb.sh
 	cargo build --locked --workspace --bins
 
 release: ## Build the programs for production, compiled with a profile of real traffic
 	@sh deploy/setup-debian.sh release
+	@ROCKSDB_COMPILE=1 sh deploy/setup-rocksdb.sh
 	sh deploy/setup-profiler.sh
 	cargo xtask release
 
@@ -30,6 +33,7 @@ image: ## Make a container image of them; IMAGE= names it (default tidegate)
 
 run: ## Start a whole system on this machine and print what to try; ARGS= are those of tidegate dev
 	@sh deploy/setup-debian.sh build
+	@sh deploy/setup-rocksdb.sh
 	cargo build --locked --workspace --bin tidegate --bin tidegate-control --bin tidegate-edge
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate dev $(ARGS)
 
@@ -41,8 +45,8 @@ test: setup ## Run all tests
 	cargo test --locked --workspace --no-fail-fast
 
 peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the grpcurl examples; takes minutes
-	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$PATH" cargo test --locked --package tidegate-cli --test tour -- --ignored
-	cargo test --locked --package tidegate-cli --test kafka peers -- --ignored --test-threads=1
+	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$PATH" cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
+	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	cargo fmt --all --check
@@ -74,11 +78,11 @@ decisions: setup ## Time quota decisions beside governor
 	cargo run --locked --release --quiet --manifest-path benches/decisions/Cargo.toml
 
 chaos: setup build ## Break simulated and real clusters; SCENARIO= (and SEED=) replay one run, MINUTES= keeps going
-	cargo test --locked --package tidegate-sim --test scenarios every_scenario -- --nocapture
+	RUNS=$(or $(RUNS),200) cargo test --locked --package tidegate-sim --test scenarios every_scenario -- --nocapture
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
 
 fuzz: setup build ## Send the REST API random requests, and run every fuzz target, for MINUTES (default 1) each
-	cargo test --locked --package tidegate-cli --test contract -- --ignored
+	cargo test --locked --package tidegate-cli --test system contract:: -- --ignored
 	cargo xtask fuzz $(or $(MINUTES),1)
 
 doc: ## Generate the reference pages and the API documentation
