@@ -11,6 +11,7 @@ use axum::{
 };
 use http::{StatusCode, header};
 use tidegate_consensus::{Consensus, ReadError};
+use tidegate_control_distribution::sync::Alone;
 use tidegate_rest::AdminApi;
 use tidegate_telemetry::{service_manager, tasks::Tasks};
 use tokio::{sync::watch, time::Instant};
@@ -31,9 +32,6 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(2);
 /// How long a start waits for other nodes. Whoever started this one may have to go on, and start those.
 const START_MAX: Duration = Duration::from_secs(30);
-
-/// Since when this node hears nothing new: what it knows may be old. `None` while it does.
-pub(crate) type Alone = watch::Receiver<Option<Instant>>;
 
 /// Makes the service, which follows what this node can do until `drain`.
 ///

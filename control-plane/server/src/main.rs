@@ -1,26 +1,15 @@
 //! One node of the Tidegate control plane.
 
-mod admin;
-mod auth;
 mod bootstrap;
 mod config;
-mod edges;
-mod feeds;
 mod health;
-mod join;
-mod keys;
+mod join_client;
 mod metrics;
 mod node;
-mod overdue;
+mod peer_service;
 mod ports;
-mod private_file;
-mod property_keys;
-mod quota;
 mod recovery;
 mod startup;
-mod sync;
-mod tls;
-mod views;
 
 use std::{
     io::{self, Write as _},

@@ -20,10 +20,12 @@ use prometheus_client::{
     registry::Registry,
 };
 use tidegate_consensus::Consensus;
+use tidegate_control_admin::lasting_join_tokens;
+use tidegate_control_auth::Authenticator;
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_control_quota::Quotas;
 use tidegate_state::ReadError;
 use tidegate_telemetry::names;
-
-use crate::{admin::lasting_join_tokens, auth::Authenticator, edges::EdgeDirectory, quota::Quotas};
 
 /// What the metrics are read from.
 #[derive(Debug)]

@@ -10,13 +10,11 @@ use std::{
 
 use anyhow::Context as _;
 use serde::Serialize;
+use tidegate_control_auth::private_file::{self, FileError};
 use tokio::net::{TcpListener, TcpSocket};
 use tonic::transport::Server;
 
-use crate::{
-    config::{Config, RestPort},
-    private_file::{self, FileError},
-};
+use crate::config::{Config, RestPort};
 
 /// Connections the kernel may hold until they are accepted: all edges may come back at once, and one that finds no room tries
 /// again after one second, then two, then four. Linux cuts this to `net.core.somaxconn`.

@@ -9,14 +9,21 @@ use std::{
 use anyhow::Context as _;
 use axum::Router;
 use tidegate_consensus::{Consensus, Member, Options, Timing};
-use tidegate_proto::admin::v1::{
-    api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
-    asset_service_server::AssetServiceServer, cluster_service_server::ClusterServiceServer,
-    debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
-    quota_service_server::QuotaServiceServer,
-    subscription_service_server::SubscriptionServiceServer,
-    token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
+use tidegate_control_admin::AdminParts;
+use tidegate_control_auth::{
+    Authenticator, EdgeAccess, GateLayer, Gated,
+    join::JoinEndpoint,
+    keys::{ClusterFile, ClusterFileError, KeyHolder, PropertyKeys, SealedKeys, SigningKeys},
+    tls::{self, AuthorityFiles, Place, Port, Tls},
 };
+use tidegate_control_distribution::{
+    edges::{Attendance, EdgeDirectory},
+    feeds,
+    sync::{self, SyncParts},
+    views::Views,
+};
+use tidegate_control_peers::{Facts, Peers};
+use tidegate_control_quota::{QuotaParts, Quotas};
 use tidegate_state::{StateReader, query};
 use tidegate_telemetry::{service_manager, tasks::Tasks};
 use tokio::{
@@ -28,30 +35,14 @@ use tonic::service::Routes;
 use tower::Layer as _;
 
 use crate::{
-    admin::{
-        ApiService, ApplicationService, AssetService, ClusterService, DebugService, EdgeService,
-        Mint, QuotaService, RestrictedDomains, Rotation, Store, SubscriptionService, TokenService,
-        WatchService,
-    },
-    auth::{Authenticator, EdgeAccess, GateLayer, Gated},
     bootstrap,
     config::{self, Config},
-    edges::{self, EdgeDirectory, Peers},
-    health,
-    join::{self, Attendance, JoinEndpoint},
-    keys::{ClusterFile, ClusterFileError, KeyHolder, SealedKeys, SigningKeys},
-    metrics,
-    node::{self, Facts, NodeFile},
+    health, join_client, metrics,
+    node::{self, NodeFile},
+    peer_service,
     ports::{self, Addresses, Ports},
-    property_keys::PropertyKeys,
-    quota::{self, QuotaParts, Quotas},
-    sync::{self, SyncParts},
-    tls::{self, AuthorityFiles, Place, Port, Tls},
-    views::Views,
 };
 
-/// Largest message about APIs: several documents of 4 MiB, and the answer to them.
-const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Time leadership, calls in progress and background tasks each get to end.
 const DRAIN_TIME: Duration = Duration::from_secs(5);
 /// Longest time that a stop takes, with some to spare.
@@ -66,7 +57,7 @@ pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
         .with_context(|| format!("cannot make {}", config.data_dir.display()))?;
     tokio::select! {
         () = &mut stop => return Ok(()),
-        entered = join::enter(&mut config) => entered?,
+        entered = join_client::enter(&mut config) => entered?,
     }
     let ports = Ports::bind(&config).await?;
     let cluster_id = cluster_id(&config)?;
@@ -134,24 +125,6 @@ impl Trust {
         opened.context("the cluster key does not fit the data (--cluster-key)")?;
         Ok(())
     }
-
-    fn join_endpoint(
-        &self,
-        consensus: &Consensus,
-        edges: &Arc<EdgeDirectory>,
-        authenticator: &Authenticator,
-        property_keys: &PropertyKeys,
-        tasks: &Tasks,
-    ) -> JoinEndpoint {
-        JoinEndpoint {
-            consensus: consensus.clone(),
-            authenticator: authenticator.clone(),
-            tls: self.tls.clone(),
-            cluster: Arc::clone(&self.cluster),
-            attendance: Attendance::start(consensus, edges, self.tls.life(), tasks),
-            property_keys: property_keys.clone(),
-        }
-    }
 }
 
 /// What is true right now and in no log: each node knows its part, and asks its peers for theirs.
@@ -196,7 +169,7 @@ impl Node {
             peers,
         };
         let quotas = Arc::clone(&present.quotas);
-        let peer_service = edges::peer_service(&present.edges, &quotas);
+        let peer_service = peer_service::service(&facts, &present.edges, &quotas);
         let raft = ports::server()
             .add_service(self.consensus.raft_service())
             .add_service(peer_service)
@@ -254,7 +227,7 @@ impl Node {
         let consensus = &self.consensus;
         self.join().await?;
         self.file.joined()?;
-        crate::feeds::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
+        feeds::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
             .context("cannot prepare calls to providers of entries")?;
         let tasks = (&self.tasks, calls);
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
@@ -480,7 +453,6 @@ async fn services(
     (tasks, calls): (&Tasks, &Tasks),
     drain: &CancellationToken,
 ) -> anyhow::Result<Routes> {
-    let store = Store::new(consensus.clone());
     let Present {
         edges,
         quotas,
@@ -489,11 +461,16 @@ async fn services(
     let Trust { cluster, keys, tls } = trust;
     let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
     let authenticator = Authenticator::new(Arc::new(consensus.state()));
-    let mint = Mint::new(Arc::clone(&cluster.key));
-    let debug = DebugService::new(store.clone(), Arc::clone(&edges), Arc::clone(&signing));
     let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
     let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
-    let join = trust.join_endpoint(consensus, &edges, &authenticator, &property_keys, tasks);
+    let attendance = Attendance::start(consensus, &edges, tls.life(), tasks);
+    let join = JoinEndpoint {
+        consensus: consensus.clone(),
+        authenticator: authenticator.clone(),
+        tls: tls.clone(),
+        cluster: Arc::clone(cluster),
+        property_keys: property_keys.clone(),
+    };
     let access = EdgeAccess::follow(consensus, authenticator, tls.clone(), tasks);
     let (health_service, alone) = health::service(consensus, tasks, drain).await;
     let parts = SyncParts {
@@ -512,70 +489,26 @@ async fn services(
         access,
         drain: drain.clone(),
     };
-    let definitions = (property_keys, config.restricted_domains.clone());
-    let (apis, assets) = definition_services(&store, &edges, definitions, calls);
-    let rotation = Rotation::new(Arc::clone(keys), Arc::clone(&signing), tls.clone());
-    let nodes = (Arc::clone(&edges), peers);
-    let cluster_service = ClusterService::new(store.clone(), nodes, signing, rotation);
-    let subscriptions = SubscriptionService::new(store.clone(), mint.clone(), Arc::clone(&edges));
-    let applications = ApplicationService::new(store.clone());
-    Ok(Routes::new(apis)
-        .add_service(ApplicationServiceServer::new(applications))
-        .add_service(assets)
-        .add_service(SubscriptionServiceServer::new(subscriptions))
-        .add_service(TokenServiceServer::new(TokenService::new(
-            store.clone(),
-            mint,
-            tls.clone(),
-        )))
-        .add_service(join::service(join))
-        .add_service(DebugServiceServer::new(debug))
-        .add_service(EdgeServiceServer::new(EdgeService::new(
-            store.clone(),
-            Arc::clone(&edges),
-        )))
-        .add_service(ClusterServiceServer::new(cluster_service))
-        .add_service(QuotaServiceServer::new(QuotaService::new(
-            store.clone(),
-            quotas,
-        )))
-        .add_service(WatchServiceServer::new(WatchService::new(
-            store,
-            calls.clone(),
-        )))
+    let admin = AdminParts {
+        consensus: consensus.clone(),
+        edges,
+        quotas,
+        peers,
+        tls: tls.clone(),
+        cluster: Arc::clone(cluster),
+        keys: Arc::clone(keys),
+        signing,
+        property_keys,
+        join,
+        attendance,
+        restricted_domains: config.restricted_domains.clone(),
+    };
+    Ok(tidegate_control_admin::routes(admin, calls)
         .add_service(sync::service(parts, tasks))
-        .add_service(quota::service(quota_parts, tasks))
+        .add_service(tidegate_control_quota::service(quota_parts, tasks))
         .add_service(health_service)
         .add_service(reflection().build_v1()?)
         .add_service(reflection().build_v1alpha()?))
-}
-
-/// The services whose messages hold whole definitions.
-fn definition_services(
-    store: &Store,
-    edges: &Arc<EdgeDirectory>,
-    (property_keys, domains): (PropertyKeys, Option<Arc<RestrictedDomains>>),
-    calls: &Tasks,
-) -> (
-    ApiServiceServer<ApiService>,
-    AssetServiceServer<AssetService>,
-) {
-    let apis = ApiService::new(
-        store.clone(),
-        Arc::clone(edges),
-        property_keys,
-        calls.clone(),
-        domains,
-    );
-    let assets = AssetService::new(store.clone(), Arc::clone(edges));
-    (
-        ApiServiceServer::new(apis)
-            .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(API_MESSAGE_BYTES_MAX),
-        AssetServiceServer::new(assets)
-            .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(API_MESSAGE_BYTES_MAX),
-    )
 }
 
 fn reflection() -> tonic_reflection::server::Builder<'static> {

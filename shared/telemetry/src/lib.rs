@@ -3,6 +3,7 @@
 
 #![warn(missing_docs)]
 
+pub mod clock;
 mod logging;
 pub mod names;
 pub mod open_files;

@@ -1,23 +1,17 @@
 //! The signed views of a simulated node.
 //!
-//! Trees, versions and deltas are those of the control plane, whose modules are taken by path because
-//! it is a program. What drives them there (threads, tokio's chance) is done here in a repeatable way.
-
-#[path = "../../../../control-plane/server/src/views/deltas.rs"]
-#[cfg_attr(
-    not(test),
-    expect(dead_code, reason = "the cache of deltas needs threads")
-)]
-mod deltas;
-#[path = "../../../../control-plane/server/src/views/forest.rs"]
-#[expect(dead_code, reason = "simulated views are never removed")]
-mod forest;
+//! Trees, versions and deltas are those of the control plane. The threads and randomness that drive them there are
+//! replaced here by deterministic code.
 
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tidegate_consensus::{AppliedBatch, Consensus, StateDb, StateView};
+use tidegate_control_distribution::views::{
+    deltas,
+    forest::{Forest, GrownView, LiveObject, Unpublished},
+};
 use tidegate_state::{Event, ResourceKind, Txn, ViewRecord, op::PublishView, query};
 use tidegate_sync::node::{Delta, ObjectChange, PublishedView, Wanted};
 use tidegate_view::{EMPTY_ROOT, FORMAT, Hash, Manifest, SignedManifest, Signer as _, ViewTree};
@@ -32,7 +26,6 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use self::forest::{Forest, GrownView, LiveObject, Unpublished};
 use crate::{
     check::model::Model, sabotage::Sabotage, scheduler::Host, trace::note, trust::TRUST_DOMAIN,
     world::World,

@@ -2,13 +2,10 @@
 
 use std::path::Path;
 
+use tidegate_control_auth::{Token, private_file, random_hex};
 use tidegate_view::FileSigner;
 
 use super::BootstrapError;
-use crate::{
-    auth::{Token, random_hex},
-    private_file,
-};
 
 /// File with the name of the cluster.
 const CLUSTER_ID: &str = "cluster-id";

@@ -13,6 +13,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tidegate_consensus::{Consensus, Member, ProposeError};
+use tidegate_control_admin::ENVIRONMENT_DEFAULT;
+use tidegate_control_auth::{
+    RandomError, Role, Token,
+    keys::{AUTHORITY_LIFE, ClusterFile, ClusterFileError, KeyError, KeyHolder},
+    private_file::FileError,
+    random_bytes,
+};
+use tidegate_control_peers::Scope;
 use tidegate_identity::first_authority;
 use tidegate_state::{
     AuthorityRecord, ClusterRecord, Op, Precondition, ReadError, Reply, ResourceKind,
@@ -23,26 +31,17 @@ use tidegate_state::{
     },
     query,
 };
-use tidegate_telemetry::service_manager;
+use tidegate_telemetry::{clock::now_ms, service_manager};
 use tidegate_view::{Keyset, OnlineKey, PublicKey, SignError, SignedKeyset, Signer};
 use time::OffsetDateTime;
 use tokio::time::Instant;
 
+use crate::{config::KeyFiles, health::standing};
+
 pub(crate) use self::files::{cluster_id, keep_cluster_id};
-use crate::{
-    admin::ENVIRONMENT_DEFAULT,
-    auth::{RandomError, Role, Token, now_ms, random_bytes},
-    config::KeyFiles,
-    health::standing,
-    keys::{ClusterFile, ClusterFileError, KeyError, KeyHolder},
-    node::Scope,
-    private_file::FileError,
-};
 
 /// Epoch of a new cluster.
 const EPOCH: u64 = 1;
-/// How long a certificate authority lives, unless another one takes over before.
-pub(crate) const AUTHORITY_LIFE: time::Duration = time::Duration::days(10 * 365);
 /// Time one attempt to propose gets; attempts go on until a quorum is there.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause between attempts.

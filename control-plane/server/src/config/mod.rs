@@ -16,15 +16,13 @@ use std::{
     time::Duration,
 };
 
+use tidegate_control_admin::{InvalidDomains, RestrictedDomains};
+use tidegate_control_distribution::feeds::{InvalidProxy, Reach, SystemProxy};
 use tidegate_input::{ReadError, SettingsError, parse_settings, read_text};
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;
 
-use crate::{
-    admin::{InvalidDomains, RestrictedDomains},
-    feeds::{InvalidProxy, Reach, SystemProxy},
-    node::{NodeError, NodeFile},
-};
+use crate::node::{NodeError, NodeFile};
 
 pub(crate) use self::{
     join::JoinSource,

@@ -10,10 +10,10 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tidegate_consensus::{Dismissal, Incarnation};
-
-use crate::{
-    auth::{RandomError, random_bytes},
+use tidegate_control_auth::{
+    RandomError,
     private_file::{self, FileError},
+    random_bytes,
 };
 
 const NAME: &str = "node.json";

@@ -4,11 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tidegate_consensus::{AppliedBatch, Dismissal};
+use tidegate_control_peers::Facts;
 use tidegate_state::{NodeRecord, ReadError, Reply, ResourceKind, Txn, code, op::PutNode, query};
+use tidegate_telemetry::clock::now_ms;
 use tokio::sync::broadcast::{self, error::RecvError};
-
-use super::Facts;
-use crate::auth::now_ms;
 
 /// Time one proposal may take; the next try follows at once.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);

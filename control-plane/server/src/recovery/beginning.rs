@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
+use tidegate_control_auth::private_file;
 use tidegate_view::{FileSigner, Keyset, SignedKeyset, Signer};
 
-use crate::{config::Config, private_file};
+use crate::config::Config;
 
 /// Settings of both ways to recover.
 #[derive(Debug, clap::Args)]

@@ -7,11 +7,9 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
+use tidegate_control_auth::keys::ClusterFile;
 
-use crate::{
-    config::{Config, RawConfig},
-    keys::ClusterFile,
-};
+use crate::config::{Config, RawConfig};
 
 /// The key file of a recovery command, and that of the node when it is started without `--cluster-key`.
 pub(super) struct KeyPaths {

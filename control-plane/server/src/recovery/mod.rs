@@ -20,27 +20,28 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use tidegate_consensus::{Consensus, Member, force_sole_voter};
+use tidegate_control_auth::keys::{keysets, missing};
 use tidegate_state::{
     NodeRecord, Op, Reply, StateReader, Txn, level,
     op::{PutCluster, PutKeyset, PutNode},
     query,
 };
 use tidegate_storage::StateDb;
+use tidegate_telemetry::clock::now_ms;
 
-pub(crate) use self::restore::{RestoreArguments, restore};
 use self::{
     beginning::{Beginning, BeginningArguments},
     cluster_key::KeyPaths,
 };
 use crate::{
-    auth::now_ms,
     bootstrap,
     config::{Config, RawConfig},
-    keys::{keysets, missing},
     node::{NodeFile, Recovery},
     ports::Addresses,
     startup::{self, Trust},
 };
+
+pub(crate) use self::restore::{RestoreArguments, restore};
 
 /// Time the node has to elect itself and apply its log.
 const LEAD_TIMEOUT: Duration = Duration::from_secs(600);

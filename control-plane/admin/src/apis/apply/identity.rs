@@ -1,0 +1,248 @@
+//! Which API a document is about, whether a request may touch it, and the ids that its parts get.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use tidegate_model::{
+    ApiId, Notice, Violation,
+    deployment::{Difference, differences},
+    document::{ApiDocument, manage},
+};
+use tidegate_proto::admin::v1::ApplyMode;
+use tidegate_state::{ApiRecord, Resource, query};
+
+use super::{
+    super::{
+        closed_plans,
+        definition::{assign_ids, plan_id, plans_of, text, updated},
+    },
+    Batch, Parsed, properties,
+};
+use crate::{EditConflict, Fault, etag, lookup, mint};
+
+/// Changed places named in a conflict.
+const CHANGES_MAX: usize = 20;
+
+/// A document with remarks, or what is wrong with it.
+type Prepared = Result<(Value, Vec<Notice>), Vec<Violation>>;
+
+impl Batch<'_> {
+    /// The stored API a document is about: the one with its id; for a document without id the one with its cross
+    /// id, else the one with its name.
+    pub(super) fn target(
+        &self,
+        api: &ApiDocument,
+    ) -> Result<Result<Option<Resource<ApiRecord>>, Violation>, Fault> {
+        let environment = &self.parsed.environment;
+        let by_name = match api.name.is_empty() {
+            true => None,
+            false => query::api_by_name(self.state, environment, &api.name)?,
+        };
+        let Some(id) = &api.id else {
+            let by_cross_id = match text(&api.canonical, "crossId") {
+                Some(cross_id) => self.by_cross_id(cross_id)?,
+                None => None,
+            };
+            return Ok(match (by_cross_id, by_name) {
+                (Some(known), Some(other)) if known.value.id != other.value.id => {
+                    Err(taken_name(api, &other))
+                }
+                (Some(known), _) => Ok(Some(known)),
+                (None, by_name) => Ok(by_name),
+            });
+        };
+        if let Err(error) = ApiId::parse(id.as_str()) {
+            return Ok(Err(Violation::new("id", id, error.to_string())));
+        }
+        if let Some(other) = by_name.filter(|other| other.value.id != *id) {
+            return Ok(Err(taken_name(api, &other)));
+        }
+        Ok(Ok(query::api(self.state, environment, id)?))
+    }
+
+    /// The API whose draft has this cross id.
+    fn by_cross_id(&self, cross_id: &str) -> Result<Option<Resource<ApiRecord>>, Fault> {
+        let environment = &self.parsed.environment;
+        let ids = match self.cross_ids.get() {
+            Some(ids) => ids,
+            None => {
+                let ids = lookup::apis_by_cross_id(self.state, environment)?;
+                self.cross_ids.get_or_init(|| ids)
+            }
+        };
+        match ids.get(cross_id) {
+            Some(id) => Ok(query::api(self.state, environment, id)?),
+            None => Ok(None),
+        }
+    }
+
+    /// What is stored of a document, and remarks on that: with the parts that others look after, its manager and all
+    /// ids, and sealed.
+    pub(super) fn prepare(
+        &self,
+        api: &ApiDocument,
+        (id, seed): (&str, &str),
+        before: Option<&Value>,
+    ) -> Result<Prepared, Fault> {
+        let mut canonical = match (self.parsed.mode, before) {
+            (ApplyMode::Update, Some(before)) => updated(&api.canonical, before),
+            _ => api.canonical.clone(),
+        };
+        if let Err(violation) = manage(&mut canonical, before, &self.parsed.managed_by) {
+            return Ok(Err(vec![violation]));
+        }
+        let (mut document, mut notices) = self.with_ids(id, seed, canonical, before)?;
+        let Parsed {
+            copied_from, key, ..
+        } = self.parsed;
+        let sealed = properties::seal(&mut document, id, copied_from, key);
+        Ok(sealed.map(|remarks| {
+            notices.extend(remarks);
+            (document, notices)
+        }))
+    }
+
+    fn with_ids(
+        &self,
+        id: &str,
+        seed: &str,
+        mut document: Value,
+        before: Option<&Value>,
+    ) -> Result<(Value, Vec<Notice>), Fault> {
+        let mut taken = BTreeSet::new();
+        let plans = document.get("plans").and_then(Value::as_array);
+        for plan in plans.into_iter().flatten().filter_map(plan_id) {
+            if plan.chars().any(char::is_control) {
+                continue;
+            }
+            let holder = query::api_of_plan(self.state, &self.parsed.environment, plan)?;
+            let earlier = self.plans.get(plan).is_some_and(|holder| holder != id);
+            if earlier || holder.is_some_and(|holder| holder.value.id != id) {
+                taken.insert(plan.to_owned());
+            }
+        }
+        let mut made = 0;
+        let mut new_id = || {
+            made += 1;
+            mint::resource_id("plan", &format!("{seed}/{made}"))
+        };
+        let mut stored = before.map(plans_of).unwrap_or_default().to_vec();
+        if before.is_some() {
+            let record = lookup::api(self.state, &self.parsed.environment, id)?.value;
+            stored.extend(closed_plans::removed(&record)?);
+        }
+        let notices = assign_ids(
+            &mut document,
+            id,
+            &stored,
+            &|plan| taken.contains(plan),
+            &mut new_id,
+        );
+        Ok((document, notices))
+    }
+
+    /// Refuses APIs that exist when they are to be created, and those that do not when they are to be updated.
+    pub(super) fn check_mode(
+        &self,
+        api: &ApiDocument,
+        stored: Option<&Resource<ApiRecord>>,
+        before: Option<&Value>,
+    ) -> Result<(), Fault> {
+        match (self.parsed.mode, stored) {
+            (ApplyMode::Create, Some(stored)) => {
+                let cross_id = text(&api.canonical, "crossId");
+                let is_meant = api.id.is_none()
+                    && cross_id.is_some()
+                    && before.and_then(|before| text(before, "crossId")) == cross_id;
+                if is_meant {
+                    return Ok(());
+                }
+                let ApiRecord { id, name, .. } = &stored.value;
+                Err(Fault::Exists {
+                    key: "API_EXISTS",
+                    message: format!("API {name:?} exists already, with the id {id:?}"),
+                })
+            }
+            (ApplyMode::Update, None) => {
+                let name = api.id.as_deref().unwrap_or(&api.name);
+                Err(Fault::not_found("API", name))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses to overwrite what the author of the document has not seen.
+    pub(super) fn check_etag(
+        &self,
+        api: &ApiDocument,
+        stored: Option<&Resource<ApiRecord>>,
+        before: Option<&Value>,
+        after: &Value,
+        notices: &mut Vec<Notice>,
+    ) -> Result<(), Fault> {
+        let given = &self.parsed.if_match;
+        let yours = if given.is_empty() {
+            api.etag.as_ref()
+        } else {
+            Some(given)
+        };
+        let Some(yours) = yours else { return Ok(()) };
+        let with_state = |started| {
+            let etag = stored.map(|stored| etag::of_api(&stored.value, started));
+            etag.unwrap_or_default()
+        };
+        let state = stored.is_some_and(|stored| stored.value.started);
+        let current = with_state(state);
+        // A document without a state leaves that of the API alone, whatever it was.
+        if *yours == current || (api.desired_started.is_none() && *yours == with_state(!state)) {
+            return Ok(());
+        }
+        if stored.is_none() && given.is_empty() {
+            let message = "the document carries an etag, but the API does not exist here";
+            notices.push(Notice::new("stale-etag", "metadata.etag", message));
+            return Ok(());
+        }
+        let changes = differences(before.unwrap_or(&Value::Null), after);
+        let mut changes: Vec<_> = changes.iter().take(CHANGES_MAX).map(describe).collect();
+        if let Some(started) = api.desired_started.filter(|started| *started != state) {
+            let name = |started| if started { "started" } else { "stopped" };
+            changes.push(format!(
+                "state: stored {}, yours {}",
+                name(state),
+                name(started)
+            ));
+        }
+        Err(Fault::Conflict(Box::new(EditConflict {
+            resource: format!("API {:?}", api.name),
+            current,
+            yours: yours.clone(),
+            changes,
+        })))
+    }
+}
+
+fn describe(change: &Difference) -> String {
+    let side = |value: &Option<Value>| {
+        let text = value
+            .as_ref()
+            .map_or_else(|| "nothing".to_owned(), Value::to_string);
+        match text.char_indices().nth(80) {
+            Some((end, _)) => format!("{}…", &text[..end]),
+            None => text,
+        }
+    };
+    format!(
+        "{}: stored {}, yours {}",
+        change.path,
+        side(&change.from),
+        side(&change.to)
+    )
+}
+
+fn taken_name(api: &ApiDocument, other: &Resource<ApiRecord>) -> Violation {
+    let expected = format!(
+        "a name of its own: API {:?} has this one already",
+        other.value.id
+    );
+    Violation::new("name", &api.name, expected)
+}

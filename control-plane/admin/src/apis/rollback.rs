@@ -1,0 +1,180 @@
+//! Setting a draft back to an old deployment. Decisions only; nothing is written here.
+
+use serde_json::Value;
+use tidegate_model::Notice;
+use tidegate_state::{
+    ApiRecord, DeploymentRecord, StateReader, SubscriptionRecord, level, op::Deploy, query,
+};
+
+use super::{
+    closed_plans::{self, STAYS_CLOSED},
+    definition::{PlanStage, plan_id, plan_name, plans_of, restored},
+    deploy::{Remarks, deployment, groups, undeployable},
+    draft::{self, CheckedDraft},
+};
+use crate::{Decision, Fault, lookup};
+
+/// Subscriptions read at once while looking for open ones.
+const SUBSCRIPTIONS_PAGE: usize = 500;
+
+/// Decides that the draft is set back to what deployment `number` held. The answer is the API's id: the old
+/// content may bring another name.
+pub(super) fn restore(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    number: u64,
+) -> Result<Decision, Fault> {
+    Ok(restored_draft(state, environment, api, number)?.decision)
+}
+
+/// As [`restore`], with a new deployment of the old content.
+pub(super) fn roll_back(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    number: u64,
+    remarks: &Remarks,
+) -> Result<Decision, Fault> {
+    let RestoredDraft {
+        mut decision,
+        checked,
+        next_number,
+    } = restored_draft(state, environment, api, number)?;
+    let groups = groups(state, environment);
+    let (record, document) = (&checked.record, &checked.document);
+    let deploy = deployment(groups, record, document, next_number, remarks)?.map_err(|found| {
+        // The old deployment was valid: a plan that stays closed may be why it no longer is.
+        let closed = checked.notices.iter().find(|one| one.code == STAYS_CLOSED);
+        undeployable(found).at(closed.map_or("", |notice| &notice.message))
+    })?;
+    decision.ops.push(
+        Deploy {
+            rollback_of: number,
+            ..deploy
+        }
+        .into(),
+    );
+    Ok(decision)
+}
+
+/// Describes what a rollback did to plans; empty for any other deployment.
+pub(super) fn notices(
+    state: &dyn StateReader,
+    environment: &str,
+    record: &DeploymentRecord,
+) -> Result<Vec<Notice>, Fault> {
+    if record.rollback_of == 0 {
+        return Ok(Vec::new());
+    }
+    let definition = |number| -> Result<Value, Fault> {
+        // The oldest deployment leaves the history when a new one is made.
+        match query::deployment(state, environment, &record.api_id, number)? {
+            Some(found) => Ok(lookup::object(state, &found.object_hash)?.definition),
+            None => Ok(Value::Null),
+        }
+    };
+    let result = definition(record.number)?;
+    let wanted = Some(definition(record.rollback_of)?).filter(|wanted| !wanted.is_null());
+    let before = definition(record.number.saturating_sub(1))?;
+    let wanted = wanted.as_ref().unwrap_or(&result);
+    Ok(closed_plans::rollback_notices(wanted, &before, &result))
+}
+
+/// A draft set back to an old deployment.
+struct RestoredDraft {
+    decision: Decision,
+    checked: CheckedDraft,
+    /// Number of the API's next deployment.
+    next_number: u64,
+}
+
+fn restored_draft(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    number: u64,
+) -> Result<RestoredDraft, Fault> {
+    let stored = lookup::api(state, environment, api)?;
+    let old = lookup::deployment(state, environment, &stored.value, number)?;
+    let old = lookup::object(state, &old.object_hash)?;
+    let (document, mut closed) = restored(&lookup::document(&stored.value)?, &old.definition);
+    if let Some(open) = open_subscription(state, environment, &stored.value, &closed)? {
+        return Err(plan_in_use(state, environment, &document, &open)?);
+    }
+    let started = stored.value.started;
+    let what = format!("deployment {number} does not fit the environment any more");
+    let mut checked = draft::check(groups(state, environment), document, started, &[])?
+        .map_err(|found| Fault::refused_for("ROLLBACK_REFUSED", &what, found))?;
+    let name = &checked.record.name;
+    let holder = query::api_by_name(state, environment, name)?;
+    if holder.is_some_and(|holder| holder.value.id != stored.value.id) {
+        let message = format!("{what}: another API has the name {name:?}");
+        let key = "NAME_TAKEN";
+        return Err(Fault::Exists { key, message });
+    }
+    if query::feature_level(state)? >= level::CLOSED_PLANS {
+        closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
+        let plans = plans_of(&checked.document).iter();
+        let plans = plans.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
+        let ids = plans.filter_map(plan_id).map(str::to_owned);
+        checked.record.rolled_back_plan_ids = ids.filter(|id| closed.contains(id)).collect();
+    }
+    let mut decision = Decision {
+        answer: stored.value.id.clone().into(),
+        ..Decision::default()
+    };
+    draft::put(&mut decision, environment, &checked, stored.revision);
+    Ok(RestoredDraft {
+        decision,
+        checked,
+        next_number: stored.value.deployed_number + 1,
+    })
+}
+
+/// Finds an open subscription to one of the `plans`.
+fn open_subscription(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &ApiRecord,
+    plans: &[String],
+) -> Result<Option<SubscriptionRecord>, Fault> {
+    if plans.is_empty() {
+        return Ok(None);
+    }
+    let open =
+        |record: &SubscriptionRecord| record.status().is_open() && plans.contains(&record.plan_id);
+    let mut after = None;
+    loop {
+        let page = query::subscriptions_of_api(
+            state,
+            environment,
+            &api.id,
+            after.as_deref(),
+            SUBSCRIPTIONS_PAGE,
+        )?;
+        let found = page.items.into_iter().map(|found| found.value).find(open);
+        if found.is_some() || page.next.is_none() {
+            return Ok(found);
+        }
+        after = page.next;
+    }
+}
+
+fn plan_in_use(
+    state: &dyn StateReader,
+    environment: &str,
+    document: &Value,
+    open: &SubscriptionRecord,
+) -> Result<Fault, Fault> {
+    let mut plans = plans_of(document).iter();
+    let plan = plans.find(|plan| plan_id(plan) == Some(&open.plan_id));
+    let application = lookup::application(state, environment, &open.application_id)?;
+    let message = format!(
+        "plan {:?} is not part of that deployment and would be closed, but application {:?} has an open subscription \
+         to it; close the plan or its subscriptions first",
+        plan.map_or(open.plan_id.as_str(), plan_name),
+        application.value.name,
+    );
+    Ok(Fault::refused("PLAN_IN_USE", message))
+}

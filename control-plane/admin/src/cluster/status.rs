@@ -1,0 +1,101 @@
+//! How the cluster is: what this node knows, and what every member says about itself.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use tidegate_consensus::Status as Consensus;
+use tidegate_control_peers::Described;
+use tidegate_proto::admin::v1::{ClusterStatus, Member};
+use tidegate_state::{ClusterRecord, StateReader, query};
+
+use super::{Call, ClusterService, Fault};
+
+/// Time a leader gets to prove that a majority follows it, when this node does not reach one itself.
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl ClusterService {
+    /// Answers from this node and the members it reaches: it must say something when the cluster has no leader, too.
+    pub(super) async fn status(&self, call: &Call) -> Result<ClusterStatus, Fault> {
+        let work = |state: &dyn StateReader| Ok(query::cluster(state)?);
+        let cluster = self.store.read_local(call, work).await?;
+        let cluster = cluster.map(|cluster| cluster.value).unwrap_or_default();
+        let described = self.peers.describe_members().await;
+        let consensus = self.store.consensus();
+        // A node remembers its last leader until another one is elected, which never happens without a majority.
+        let has_leader = is_leader_plausible(&consensus.status(), &described) || {
+            let timeout = CONFIRM_TIMEOUT.min(call.deadline.left() / 2);
+            consensus.read_index(timeout).await.is_ok()
+        };
+        let mut status = consensus.status();
+        status.leader_id = status.leader_id.filter(|_| has_leader);
+        Ok(summary(cluster, &status, &described))
+    }
+}
+
+/// Whether the last known leader and a majority of the voters respond to this node.
+fn is_leader_plausible(status: &Consensus, described: &BTreeMap<u64, Described>) -> bool {
+    let responds = |id: &u64| described.contains_key(id);
+    let responding = status.voters.iter().filter(|id| responds(id)).count();
+    status.leader_id.as_ref().is_some_and(responds) && responding > status.voters.len() / 2
+}
+
+fn summary(
+    cluster: ClusterRecord,
+    status: &Consensus,
+    described: &BTreeMap<u64, Described>,
+) -> ClusterStatus {
+    // The newest entry anybody knows of: this node may be cut off, or behind.
+    let applied = described.values().map(|member| member.node.applied);
+    let newest = applied.fold(status.committed, u64::max);
+    let members = status.members.iter().map(|member| {
+        let known = Member {
+            id: member.id,
+            raft_address: member.raft_address.clone(),
+            grpc_address: member.grpc_address.clone(),
+            role: if status.voters.contains(&member.id) {
+                "voter"
+            } else {
+                "learner"
+            }
+            .to_owned(),
+            leader: status.leader_id == Some(member.id),
+            matched_index: status.matched.get(&member.id).copied().unwrap_or_default(),
+            ..Member::default()
+        };
+        match described.get(&member.id) {
+            Some(described) => with_description(known, described, newest),
+            None => known,
+        }
+    });
+    let levels = described.values().map(|member| member.node.feature_level);
+    ClusterStatus {
+        cluster_id: cluster.cluster_id,
+        epoch: cluster.epoch,
+        revision: status.applied,
+        leader_id: status.leader_id.unwrap_or_default(),
+        term: status.term,
+        node_id: status.node_id,
+        members: members.collect(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        feature_level: cluster.feature_level.max(1),
+        feature_level_available: levels.min().unwrap_or_default(),
+        changing: status.is_joint,
+    }
+}
+
+fn with_description(known: Member, described: &Described, newest: u64) -> Member {
+    let node = &described.node;
+    Member {
+        reachable: true,
+        region: node.region.clone(),
+        version: node.version.clone(),
+        feature_level: node.feature_level,
+        revision: node.applied,
+        lag: newest.saturating_sub(node.applied),
+        disk_free_bytes: node.disk_free_bytes,
+        disk_reserve_bytes: node.disk_reserve_bytes,
+        snapshot_bytes: node.snapshot_bytes,
+        clock_ahead_ms: described.clock_ahead_ms,
+        certificate_ends_ms: node.certificate_ends_ms,
+        ..known
+    }
+}

@@ -1,0 +1,107 @@
+//! Edges as clients see them: what nodes know from streams, completed from the replicated state.
+
+use tidegate_control_distribution::edges::is_duplicate;
+use tidegate_model::AssetKind;
+use tidegate_proto::{
+    admin::v1::{Edge, EdgeState, ObjectRefusal},
+    raft::v1::{PeerEdge, PeerNack},
+};
+use tidegate_state::{ReadError, StateReader, query};
+use tidegate_telemetry::clock::now_ms;
+
+use crate::{Fault, lookup};
+
+/// True if the edge of this name was revoked, and has not joined again.
+pub(crate) fn is_revoked(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
+    let identity = query::identity(state, &format!("edge/{name}"))?;
+    Ok(identity.is_some_and(|identity| identity.value.revoked_ms.is_some()))
+}
+
+/// Returns the state that matters most to an operator.
+pub(crate) fn state_of(state: &dyn StateReader, edge: &PeerEdge) -> Result<EdgeState, ReadError> {
+    Ok(if is_revoked(state, &edge.edge_id)? {
+        EdgeState::Revoked
+    } else if edge.rejected {
+        EdgeState::Rejected
+    } else if is_duplicate(edge, now_ms()) {
+        EdgeState::Duplicate
+    } else if edge.connected {
+        EdgeState::Connected
+    } else {
+        EdgeState::Disconnected
+    })
+}
+
+pub(super) fn edge(
+    state: &dyn StateReader,
+    (node_id, edge): (u64, PeerEdge),
+) -> Result<Edge, Fault> {
+    let edge_state = state_of(state, &edge)?;
+    let mut published = edge.published_revision;
+    if !edge.connected {
+        // Only the stream of an edge keeps its entry up to date.
+        let manifest = query::manifest(state, &edge.view_id)?;
+        published = manifest.map_or(published, |manifest| manifest.value.revision);
+    }
+    let refusals = edge.nacks.into_iter();
+    let refusals = refusals.map(|nack| refusal(state, &edge.environment, nack));
+    let refusals = refusals.collect::<Result<Vec<_>, _>>()?;
+    let last_refusal = match refusals.first().filter(|first| !first.name.is_empty()) {
+        Some(ObjectRefusal { kind, id, name, .. }) => {
+            let (by_id, by_name) = (format!("{kind} {id}:"), format!("{kind} {name:?}:"));
+            edge.last_refusal.replacen(&by_id, &by_name, 1)
+        }
+        None => edge.last_refusal,
+    };
+    Ok(Edge {
+        refusals,
+        id: edge.edge_id,
+        region: edge.region,
+        tags: edge.tags,
+        version: edge.version,
+        connected: edge.connected,
+        state: edge_state.into(),
+        revision: edge.active_revision,
+        lag: published.saturating_sub(edge.active_revision),
+        last_refusal,
+        last_refusal_ms: edge.last_refusal_ms,
+        last_seen_ms: edge.last_seen_ms,
+        connected_since_ms: edge.connected_since_ms,
+        node_id,
+        environment: edge.environment,
+        addresses: edge.addresses,
+        alarms: edge.alarms,
+        watched: None,
+        unanswered: String::new(),
+        relay: edge.relay,
+        trusts_all_clients: edge.trusts_all_clients,
+    })
+}
+
+fn refusal(
+    state: &dyn StateReader,
+    environment: &str,
+    nack: PeerNack,
+) -> Result<ObjectRefusal, Fault> {
+    let name = match (nack.kind.as_str(), nack.kind.parse::<AssetKind>()) {
+        ("api" | "properties", _) => {
+            lookup::api(state, environment, &nack.id).map(|api| api.value.name)
+        }
+        (_, Ok(kind)) => {
+            lookup::asset(state, environment, kind, &nack.id).map(|asset| asset.value.name)
+        }
+        (_, Err(_no_asset)) => Ok(String::new()),
+    };
+    let name = match name {
+        Err(Fault::NotFound { .. }) => String::new(),
+        name => name?,
+    };
+    Ok(ObjectRefusal {
+        kind: nack.kind,
+        id: nack.id,
+        name,
+        code: nack.code,
+        path: nack.path,
+        message: nack.message,
+    })
+}

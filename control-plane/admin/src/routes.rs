@@ -1,0 +1,109 @@
+//! Builds the services of this crate. A new service is added here.
+
+use std::{fmt, sync::Arc};
+
+use tidegate_consensus::Consensus;
+use tidegate_control_auth::{
+    join::JoinEndpoint,
+    keys::{ClusterFile, KeyHolder, PropertyKeys, SigningKeys},
+    tls::Tls,
+};
+use tidegate_control_distribution::edges::{Attendance, EdgeDirectory};
+use tidegate_control_peers::Peers;
+use tidegate_control_quota::Quotas;
+use tidegate_proto::admin::v1::{
+    api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
+    asset_service_server::AssetServiceServer, cluster_service_server::ClusterServiceServer,
+    debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+    quota_service_server::QuotaServiceServer,
+    subscription_service_server::SubscriptionServiceServer,
+    token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
+};
+use tidegate_telemetry::tasks::Tasks;
+use tonic::service::Routes;
+
+use crate::{
+    apis::{ApiService, RestrictedDomains},
+    applications::ApplicationService,
+    assets::AssetService,
+    cluster::{ClusterService, Rotation},
+    debug::DebugService,
+    edges::EdgeService,
+    join,
+    mint::Mint,
+    quotas::QuotaService,
+    store::Store,
+    subscriptions::SubscriptionService,
+    tokens::TokenService,
+    watch::WatchService,
+};
+
+/// Largest message about APIs: several documents of 4 MiB, and the answer to them.
+const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The parts of a node that the services depend on.
+pub struct AdminParts {
+    pub consensus: Consensus,
+    pub edges: Arc<EdgeDirectory>,
+    pub quotas: Arc<Quotas>,
+    pub peers: Arc<Peers>,
+    pub tls: Tls,
+    pub cluster: Arc<ClusterFile>,
+    pub keys: Arc<dyn KeyHolder>,
+    pub signing: Arc<SigningKeys>,
+    pub property_keys: PropertyKeys,
+    pub join: JoinEndpoint,
+    pub attendance: Attendance,
+    /// `None` allows every host.
+    pub restricted_domains: Option<Arc<RestrictedDomains>>,
+}
+
+impl fmt::Debug for AdminParts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AdminParts").finish_non_exhaustive()
+    }
+}
+
+/// Returns all services, to be mounted behind [`tidegate_control_auth::GateLayer`]. Response streams run as tasks of
+/// `calls`.
+pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
+    let store = Store::new(parts.consensus);
+    let mint = Mint::new(Arc::clone(&parts.cluster.key));
+    let edges = || Arc::clone(&parts.edges);
+    let signing = || Arc::clone(&parts.signing);
+
+    let apis = ApiService::new(
+        store.clone(),
+        edges(),
+        parts.property_keys,
+        calls.clone(),
+        parts.restricted_domains,
+    );
+    let apis = ApiServiceServer::new(apis)
+        .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(API_MESSAGE_BYTES_MAX);
+    let assets = AssetServiceServer::new(AssetService::new(store.clone(), edges()))
+        .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(API_MESSAGE_BYTES_MAX);
+    let applications = ApplicationService::new(store.clone());
+    let subscriptions = SubscriptionService::new(store.clone(), mint.clone(), edges());
+    let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
+    let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
+    let tokens = TokenService::new(store.clone(), mint, parts.tls);
+    let debug = DebugService::new(store.clone(), edges(), signing());
+    let edges = EdgeService::new(store.clone(), edges());
+    let quotas = QuotaService::new(store.clone(), parts.quotas);
+    let watch = WatchService::new(store, calls.clone());
+
+    Routes::new(apis)
+        .add_service(assets)
+        .add_service(ApplicationServiceServer::new(applications))
+        .add_service(SubscriptionServiceServer::new(subscriptions))
+        .add_service(ClusterServiceServer::new(cluster))
+        .add_service(TokenServiceServer::new(tokens))
+        .add_service(DebugServiceServer::new(debug))
+        .add_service(EdgeServiceServer::new(edges))
+        .add_service(QuotaServiceServer::new(quotas))
+        .add_service(WatchServiceServer::new(watch))
+        .add_service(join::service(parts.join, parts.attendance))
+}

@@ -1,0 +1,231 @@
+//! Subscriptions that documents describe: each is there once, however often its document is applied.
+
+use std::{collections::BTreeMap, slice};
+
+use serde_json::Value;
+use tidegate_model::{
+    Notice,
+    document::{SubscriptionDocument, entry_key},
+};
+use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
+use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
+
+use super::{
+    create::{NewSubscription, Origin, create, open_subscription},
+    decide::{Period, security_of, status_name, update},
+};
+use crate::{
+    Decision, Fault,
+    apis::{find_plan, plan_id, render_notice},
+    lookup,
+};
+
+/// Decides that an application has the subscription of a document until the end that is said there.
+///
+/// A new one is accepted at once, as Gravitee does it, and gets no API key: nobody would see it.
+pub(crate) fn declare(
+    state: &dyn StateReader,
+    environment: &str,
+    document: &SubscriptionDocument,
+    seed: String,
+) -> Result<(ApplyResult, Decision), Fault> {
+    let api = lookup::api(state, environment, &document.api.name)?.value;
+    let application = lookup::application(state, environment, &document.application.name)?.value;
+    let plan = described_plan(&mut lookup::offer(&api)?, &document.plan);
+    let plan = plan.ok_or_else(|| Fault::not_found("plan", &document.plan))?;
+    let plan_id = plan_id(&plan).unwrap_or_default();
+    let open = open_subscription(state, environment, &api.id, plan_id, &application.id)?;
+    let open = open.map(|open| open.record);
+    let notices = remarks(&plan, open.as_ref());
+    let (id, outcome, decision) = match open {
+        Some(SubscriptionRecord { id, .. }) => {
+            let period = Period {
+                starting_ms: None,
+                ending_ms: Some(document.ending_ms.unwrap_or_default()),
+            };
+            let decision = update(state, environment, &id, period, None)?;
+            match decision.ops.is_empty() {
+                true => (id, Outcome::Unchanged, decision),
+                false => (id, Outcome::Updated, decision),
+            }
+        }
+        None => {
+            let request = CreateSubscriptionRequest {
+                api: api.id,
+                plan: plan_id.to_owned(),
+                application: application.id,
+                ending_ms: document.ending_ms.unwrap_or_default(),
+                accept: true,
+                ..CreateSubscriptionRequest::default()
+            };
+            let (key, place) = (String::new(), String::new());
+            let new = NewSubscription::new(request, BTreeMap::new(), key, seed, place);
+            let decision = create(state, environment, slice::from_ref(&new), Origin::Imported)?;
+            (new.id(), Outcome::Created, decision)
+        }
+    };
+    let result = ApplyResult {
+        kind: "Subscription".to_owned(),
+        id,
+        name: document.name.clone(),
+        outcome: outcome.into(),
+        notices: document
+            .notices
+            .iter()
+            .chain(&notices)
+            .map(render_notice)
+            .collect(),
+        ..ApplyResult::default()
+    };
+    Ok((result, decision))
+}
+
+/// The plan that a document means: the one with this key in the manifest of its API, else with this id or name.
+fn described_plan(offer: &mut Value, plan: &str) -> Option<Value> {
+    let plans = offer.get("plans").and_then(Value::as_array);
+    let mut plans = plans.into_iter().flatten();
+    let by_key = plans.find(|one| entry_key(one).as_deref() == Some(plan));
+    let by_key = by_key.cloned();
+    by_key.or_else(|| find_plan(offer, plan).cloned())
+}
+
+/// What keeps clients from using a subscription, which is `None` if it is new.
+fn remarks(plan: &Value, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
+    let mut remarks = Vec::new();
+    if security_of(plan) == "api-key" && stored.is_none_or(|stored| stored.keys.is_empty()) {
+        let message = "it has no API key: `tidegate key renew --subscription ID` makes one";
+        remarks.push(Notice::new("no-api-key", "", message));
+    }
+    let status = stored.map(SubscriptionRecord::status);
+    if let Some(status) = status.filter(|status| *status != SubscriptionStatus::Accepted) {
+        let message = format!("it is {}, and stays so", status_name(status));
+        remarks.push(Notice::new("subscription-state", "", message));
+    }
+    remarks
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_model::document::ObjectName;
+    use tidegate_state::{
+        ApiRecord, ApplicationRecord, MemoryState, Op, Reply, Txn, apply,
+        op::{PutApi, PutApplication, PutEnvironment},
+    };
+
+    use super::*;
+
+    const ENVIRONMENT: &str = "DEFAULT";
+
+    /// A state, and the index of its last transaction.
+    struct World(MemoryState, u64);
+
+    impl World {
+        fn write(&mut self, decision: Decision) {
+            self.1 += 1;
+            let txn = Txn {
+                preconditions: decision.preconditions,
+                ops: decision.ops,
+                ..Txn::default()
+            };
+            let applied = apply(&self.0, self.1, &txn).unwrap();
+            assert!(matches!(applied.reply, Reply::Done { .. }), "{applied:?}");
+            self.0.commit(applied.writes);
+        }
+
+        /// What becomes of a document, which is then written.
+        fn declare(&mut self, plan: &str, ending_ms: Option<u64>) -> Result<ApplyResult, Fault> {
+            let named = |name: &str| ObjectName {
+                name: name.to_owned(),
+                namespace: None,
+            };
+            let document = SubscriptionDocument {
+                name: "s".to_owned(),
+                api: named("Orders"),
+                application: named("Shop"),
+                plan: plan.to_owned(),
+                ending_ms,
+                notices: Vec::new(),
+            };
+            let seed = self.1.to_string();
+            let (result, decision) = declare(&self.0, ENVIRONMENT, &document, seed)?;
+            self.write(decision);
+            Ok(result)
+        }
+    }
+
+    /// An API with a plan for tokens and one for API keys, and an application.
+    fn world() -> World {
+        let plans = json!([
+            {"id": "1", "name": "Tokens", "x-tidegate-key": "JWT", "status": "published",
+             "security": {"type": "jwt"}, "validation": "manual"},
+            {"id": "2", "name": "Keys", "status": "published", "security": {"type": "api-key"}},
+        ]);
+        let environment = ENVIRONMENT.to_owned();
+        let ops: Vec<Op> = vec![
+            PutEnvironment {
+                id: environment.clone(),
+                api_key_pepper: vec![1; 32].into(),
+            }
+            .into(),
+            PutApi {
+                environment: environment.clone(),
+                record: ApiRecord {
+                    id: "orders".to_owned(),
+                    name: "Orders".to_owned(),
+                    document: json!({ "plans": plans }).to_string().into(),
+                    plan_ids: vec!["1".to_owned(), "2".to_owned()],
+                    ..ApiRecord::default()
+                },
+            }
+            .into(),
+            PutApplication {
+                environment,
+                record: ApplicationRecord {
+                    id: "shop".to_owned(),
+                    name: "Shop".to_owned(),
+                    client_id: "shop".to_owned(),
+                    ..ApplicationRecord::default()
+                },
+            }
+            .into(),
+        ];
+        let mut world = World(MemoryState::new(), 0);
+        world.write(Decision {
+            ops,
+            ..Decision::default()
+        });
+        world
+    }
+
+    #[test]
+    fn a_document_that_is_applied_again_changes_only_the_end() {
+        let mut world = world();
+        let first = world.declare("JWT", None).unwrap();
+        assert_eq!(first.outcome(), Outcome::Created);
+        assert!(first.notices.is_empty(), "{first:?}");
+        for (ending_ms, outcome) in [
+            (None, Outcome::Unchanged),
+            (Some(5), Outcome::Updated),
+            (Some(5), Outcome::Unchanged),
+            (None, Outcome::Updated),
+        ] {
+            let again = world.declare("Tokens", ending_ms).unwrap();
+            assert_eq!((again.outcome(), &again.id), (outcome, &first.id));
+            let stored = lookup::subscription(&world.0, ENVIRONMENT, &first.id).unwrap();
+            assert_eq!(stored.value.ending_ms, ending_ms);
+            assert_eq!(stored.value.status(), SubscriptionStatus::Accepted);
+        }
+    }
+
+    #[test]
+    fn a_key_that_nobody_would_see_is_not_made() {
+        let mut world = world();
+        let made = world.declare("Keys", None).unwrap();
+        assert_eq!(made.notices[0].code, "no-api-key");
+        let stored = lookup::subscription(&world.0, ENVIRONMENT, &made.id).unwrap();
+        assert!(stored.value.keys.is_empty());
+        let missing = world.declare("Gold", None).unwrap_err();
+        assert!(matches!(missing, Fault::NotFound { kind: "plan", .. }));
+    }
+}

@@ -1,0 +1,99 @@
+//! Many new subscriptions in one call, for imports from other systems.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use prost::Message as _;
+use tidegate_proto::admin::v1::{
+    CreateSubscriptionRequest, CreateSubscriptionResponse, CreateSubscriptionsRequest,
+};
+use tidegate_state::StateReader;
+
+use super::{
+    SubscriptionService, check_metadata,
+    create::{NewSubscription, Origin, create, existing},
+    keys,
+    render::{self, Names},
+};
+use crate::{Call, Fault, Intent, environment};
+
+/// Most subscriptions of one call. They are one log entry, which takes some tens of milliseconds to apply.
+const SUBSCRIPTIONS_MAX: usize = 500;
+
+/// Metadata of one subscription.
+type Metadata = BTreeMap<String, String>;
+
+impl SubscriptionService {
+    /// Creates all subscriptions of a request, or none. Does not wait for edges to learn of them.
+    pub(super) async fn create_many(
+        &self,
+        call: &Call,
+        mut body: CreateSubscriptionsRequest,
+    ) -> Result<Vec<CreateSubscriptionResponse>, Fault> {
+        if !(1..=SUBSCRIPTIONS_MAX).contains(&body.subscriptions.len()) {
+            let expected = format!("1 to {SUBSCRIPTIONS_MAX} subscriptions");
+            return Err(Fault::field("subscriptions", &expected));
+        }
+        let requests = body.subscriptions.iter_mut();
+        let metadata = requests.map(|request| request.metadata.drain().collect());
+        let metadata: Vec<Metadata> = metadata.collect();
+        // A hash map is encoded in any order, so the digest needs the sorted pairs.
+        let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
+        let key = &body.idempotency_key;
+        let intent = Intent::new(call, "CreateSubscriptions", key, &content)?;
+        let environment = environment(&body.environment)?;
+
+        let seed = intent.seed();
+        let new_key = self.mint.secrets("api-key", &seed)?;
+        let requests = body.subscriptions.into_iter().zip(metadata);
+        let wanted = requests.enumerate().map(|(index, (request, metadata))| {
+            let place = format!("subscriptions[{index}]");
+            check(&request, &metadata).map_err(|fault| fault.at(&place))?;
+            let key = match request.api_key.as_str() {
+                "" => new_key(index),
+                given => given.to_owned(),
+            };
+            let seed = format!("{seed}/{index}");
+            Ok::<_, Fault>(NewSubscription::new(request, metadata, key, seed, place))
+        });
+        let wanted: Arc<[NewSubscription]> = wanted.collect::<Result<_, Fault>>()?;
+
+        let (target, shared) = (environment.clone(), Arc::clone(&wanted));
+        let origin = match body.imported {
+            true => Origin::Imported,
+            false => Origin::New,
+        };
+        let decide = move |state: &dyn StateReader| create(state, &target, &shared, origin);
+        let committed = self.store.write(call, &intent, decide).await?;
+        let existing = existing(&committed)?;
+        let work = move |state: &dyn StateReader| {
+            let mut names = Names::new(state, &environment);
+            let answers = wanted.iter().enumerate().map(|(position, new)| {
+                let existed = existing.get(&position);
+                let id = existed.cloned().unwrap_or_else(|| new.id());
+                let (_, answer) = render::with_key(&mut names, &id, &new.key, &new.seed)?;
+                Ok::<_, Fault>(CreateSubscriptionResponse {
+                    existed: existed.is_some(),
+                    ..answer
+                })
+            });
+            answers.collect::<Result<Vec<_>, _>>()
+        };
+        self.store.read_after(call, &committed, work).await
+    }
+}
+
+/// Checks one subscription on its own.
+fn check(request: &CreateSubscriptionRequest, metadata: &Metadata) -> Result<(), Fault> {
+    for (field, value) in [
+        ("environment", &request.environment),
+        ("idempotency_key", &request.idempotency_key),
+    ] {
+        if !value.is_empty() {
+            return Err(Fault::field(field, "none: the request has one for all"));
+        }
+    }
+    if !request.api_key.is_empty() {
+        keys::check_custom(&request.api_key)?;
+    }
+    check_metadata(metadata)
+}

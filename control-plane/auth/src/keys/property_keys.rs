@@ -1,0 +1,114 @@
+//! Keys of encrypted properties. They are derived from the cluster key, which every node has and no state, backup or
+//! log holds: whoever copies the state alone cannot read a property.
+//!
+//! Ed25519 signatures are deterministic and unforgeable, so the hash of one is a pseudo-random function of what was
+//! signed. Each environment has a key of its own; its edges receive it beside the view, like the key of API-key hashes.
+
+use std::{collections::HashMap, fmt, sync::Arc};
+
+use parking_lot::Mutex;
+use tidegate_sealing::{KEY_BYTES, SealingKey};
+use tidegate_view::{SignError, Signer};
+
+use super::KeyError;
+
+const CONTEXT: &[u8] = b"tidegate/property-key/v1";
+/// Most environments whose keys are cached: requests may name any number of them.
+const REMEMBERED_MAX: usize = 1024;
+
+/// Derives the keys of environments.
+#[derive(Clone)]
+pub struct PropertyKeys {
+    signer: Arc<dyn Signer>,
+    /// Cached, because thousands of edges may reconnect at once and a signature is slow.
+    known: Arc<Mutex<HashMap<String, [u8; KEY_BYTES]>>>,
+}
+
+impl fmt::Debug for PropertyKeys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PropertyKeys").finish_non_exhaustive()
+    }
+}
+
+impl PropertyKeys {
+    pub fn new(cluster_key: Arc<dyn Signer>) -> Self {
+        Self {
+            signer: cluster_key,
+            known: Arc::default(),
+        }
+    }
+
+    /// The key as edges of `environment` receive it.
+    pub fn secret(&self, environment: &str) -> Result<[u8; KEY_BYTES], SignError> {
+        if let Some(known) = self.known.lock().get(environment) {
+            return Ok(*known);
+        }
+        let signature = self.signer.sign(CONTEXT, environment.as_bytes())?;
+        let secret = blake3::derive_key("tidegate 2026 key of properties", &signature);
+        let mut known = self.known.lock();
+        if known.len() < REMEMBERED_MAX {
+            known.insert(environment.to_owned(), secret);
+        }
+        Ok(secret)
+    }
+
+    /// The key of `environment`, ready to seal and to open.
+    pub fn key(&self, environment: &str) -> Result<SealingKey, KeyError> {
+        SealingKey::new(&self.secret(environment)?).ok_or(KeyError::Malformed)
+    }
+
+    /// What stands for a request that may hold secrets: a plain hash would let a reader of the state check guesses.
+    pub fn digest(&self, environment: &str, content: &[u8]) -> Result<[u8; 32], SignError> {
+        Ok(*blake3::keyed_hash(&self.secret(environment)?, content).as_bytes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use tidegate_view::FileSigner;
+
+    use super::*;
+
+    struct Counting(FileSigner, AtomicUsize);
+
+    impl Signer for Counting {
+        fn key_id(&self) -> &str {
+            self.0.key_id()
+        }
+
+        fn public_key(&self) -> Vec<u8> {
+            self.0.public_key()
+        }
+
+        fn sign(&self, context: &[u8], message: &[u8]) -> Result<Vec<u8>, SignError> {
+            self.1.fetch_add(1, Ordering::Relaxed);
+            self.0.sign(context, message)
+        }
+    }
+
+    #[test]
+    fn all_edges_of_an_environment_cost_one_signature() {
+        let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
+        let signer = Arc::new(Counting(signer, AtomicUsize::new(0)));
+        let keys = PropertyKeys::new(Arc::clone(&signer) as Arc<dyn Signer>);
+        let first = keys.secret("DEFAULT").unwrap();
+        for _ in 0..10 {
+            assert_eq!(keys.clone().secret("DEFAULT").unwrap(), first);
+        }
+        assert_eq!(signer.1.load(Ordering::Relaxed), 1);
+    }
+
+    #[test]
+    fn nodes_with_the_same_cluster_key_have_the_same_key_for_each_environment() {
+        let pkcs8 = FileSigner::generate().unwrap();
+        let node = || PropertyKeys::new(Arc::new(FileSigner::from_pkcs8(&pkcs8).unwrap()));
+        let secret = node().secret("DEFAULT").unwrap();
+        assert_eq!(node().secret("DEFAULT").unwrap(), secret);
+        assert_ne!(node().secret("other").unwrap(), secret);
+        let other = FileSigner::generate().unwrap();
+        let other = PropertyKeys::new(Arc::new(FileSigner::from_pkcs8(&other).unwrap()));
+        assert_ne!(other.secret("DEFAULT").unwrap(), secret);
+    }
+}

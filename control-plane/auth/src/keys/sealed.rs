@@ -1,0 +1,113 @@
+//! Private keys sealed under the cluster key (AES-256-GCM-SIV, RFC 8452): whoever copies the state, the log or a
+//! backup alone can use none of them.
+
+use std::sync::Arc;
+
+use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use bytes::Bytes;
+use rcgen::KeyPair;
+use tidegate_view::{FileSigner, Signer};
+
+use super::{AuthorityKey, KeyError, KeyHolder};
+use crate::random_bytes;
+
+const CONTEXT: &[u8] = b"tidegate/sealed-keys/v1";
+/// What a sealed key is for; one does not open as another.
+const AUTHORITY: &[u8] = b"certificate authority";
+const SIGNER: &[u8] = b"manifest signer";
+
+/// Seals keys under a secret that follows from the cluster key.
+pub struct SealedKeys {
+    key: LessSafeKey,
+}
+
+impl std::fmt::Debug for SealedKeys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SealedKeys").finish_non_exhaustive()
+    }
+}
+
+impl SealedKeys {
+    pub fn new(cluster_key: &dyn Signer) -> Result<Self, KeyError> {
+        let signature = cluster_key.sign(CONTEXT, b"")?;
+        let secret = blake3::derive_key("tidegate 2026 key of sealed keys", &signature);
+        let key = UnboundKey::new(&AES_256_GCM_SIV, &secret).map_err(|_length| KeyError::Make)?;
+        Ok(Self {
+            key: LessSafeKey::new(key),
+        })
+    }
+
+    /// The nonce stands in front.
+    fn seal(&self, purpose: &[u8], mut key: Vec<u8>) -> Result<Bytes, KeyError> {
+        let nonce = random_bytes::<NONCE_LEN>().map_err(|_random| KeyError::Make)?;
+        let sealed = Nonce::assume_unique_for_key(nonce);
+        self.key
+            .seal_in_place_append_tag(sealed, Aad::from(purpose), &mut key)
+            .map_err(|_unspecified| KeyError::Make)?;
+        Ok([&nonce[..], &key].concat().into())
+    }
+
+    fn open(&self, purpose: &[u8], kept: &[u8]) -> Result<Vec<u8>, KeyError> {
+        let (nonce, key) = kept
+            .split_first_chunk::<NONCE_LEN>()
+            .ok_or(KeyError::Sealed)?;
+        let mut key = key.to_vec();
+        let nonce = Nonce::assume_unique_for_key(*nonce);
+        let clear = self
+            .key
+            .open_in_place(nonce, Aad::from(purpose), &mut key)
+            .map_err(|_unspecified| KeyError::Sealed)?;
+        Ok(clear.to_vec())
+    }
+}
+
+impl KeyHolder for SealedKeys {
+    /// ECDSA on P-256: every TLS library checks it.
+    fn make_authority(&self) -> Result<Bytes, KeyError> {
+        let key = KeyPair::generate().map_err(|_error| KeyError::Make)?;
+        self.seal(AUTHORITY, key.serialize_der())
+    }
+
+    fn authority(&self, kept: &[u8]) -> Result<AuthorityKey, KeyError> {
+        let key = self.open(AUTHORITY, kept)?;
+        let key = KeyPair::try_from(key.as_slice()).map_err(|_error| KeyError::Malformed)?;
+        Ok(AuthorityKey(Arc::new(key)))
+    }
+
+    fn make_signer(&self) -> Result<Bytes, KeyError> {
+        self.seal(SIGNER, FileSigner::generate()?.to_vec())
+    }
+
+    fn signer(&self, kept: &[u8]) -> Result<Arc<dyn Signer>, KeyError> {
+        Ok(Arc::new(FileSigner::from_pkcs8(&self.open(SIGNER, kept)?)?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn keys() -> SealedKeys {
+        let cluster_key = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
+        SealedKeys::new(&cluster_key).unwrap()
+    }
+
+    #[test]
+    fn a_key_opens_for_its_purpose_under_its_cluster_key_only() {
+        let (keys, other) = (keys(), keys());
+        let authority = keys.make_authority().unwrap();
+        let signer = keys.make_signer().unwrap();
+        assert!(keys.authority(&authority).is_ok() && keys.signer(&signer).is_ok());
+        let mut changed = signer.to_vec();
+        changed[20] ^= 1;
+        for result in [
+            keys.signer(&authority).err(),
+            keys.signer(&changed).err(),
+            keys.signer(b"short").err(),
+            other.signer(&signer).err(),
+            other.authority(&authority).err(),
+        ] {
+            assert!(matches!(result, Some(KeyError::Sealed)), "{result:?}");
+        }
+    }
+}

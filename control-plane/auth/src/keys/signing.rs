@@ -1,0 +1,117 @@
+//! Which key signs manifests and orders: the last one of the newest keyset that is in force without end.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tidegate_state::{KeysetRecord, ReadError, StateReader, query};
+use tidegate_storage::StateDb;
+use tidegate_view::{Keyset, SignError, SignedKeyset, Signer};
+
+use super::KeyHolder;
+
+/// The signing keys of the cluster, as far as this node has applied the log.
+pub struct SigningKeys {
+    state: StateDb,
+    holder: Arc<dyn KeyHolder>,
+    /// Opening a key costs more than looking which one it is.
+    last: Mutex<Option<Arc<dyn Signer>>>,
+}
+
+impl std::fmt::Debug for SigningKeys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SigningKeys").finish_non_exhaustive()
+    }
+}
+
+impl SigningKeys {
+    pub fn new(state: StateDb, holder: Arc<dyn KeyHolder>) -> Self {
+        Self {
+            state,
+            holder,
+            last: Mutex::default(),
+        }
+    }
+
+    /// The newest keyset; `None` before the cluster is created.
+    pub fn keyset(&self) -> Result<Option<(SignedKeyset, Keyset)>, SignError> {
+        let failed = |error: &dyn std::fmt::Display| SignError::Signer(error.to_string());
+        let known = keysets(&self.state, 0).map_err(|error| failed(&error))?;
+        let Some(newest) = known.last() else {
+            return Ok(None);
+        };
+        let signed = SignedKeyset::decode(&newest.bytes).map_err(|error| failed(&error))?;
+        let keyset = Keyset::decode(&signed.keyset).map_err(|error| failed(&error))?;
+        Ok(Some((signed, keyset)))
+    }
+
+    /// The key that signs now.
+    pub fn current(&self) -> Result<Arc<dyn Signer>, SignError> {
+        let failed = |text: &str| SignError::Signer(text.to_owned());
+        let (_, keyset) = self
+            .keyset()?
+            .ok_or_else(|| failed("there is no keyset yet"))?;
+        let id = signing_key_id(&keyset).ok_or_else(|| failed("no key of the keyset may sign"))?;
+        if let Some(last) = self.last.lock().as_ref().filter(|last| last.key_id() == id) {
+            return Ok(Arc::clone(last));
+        }
+        let record = query::signing_key(&self.state, id)
+            .map_err(|error| failed(&error.to_string()))?
+            .ok_or_else(|| failed("the signing key of the keyset is not kept"))?;
+        let signer = self.holder.signer(&record.key);
+        let signer = signer.map_err(|error| failed(&error.to_string()))?;
+        *self.last.lock() = Some(Arc::clone(&signer));
+        Ok(signer)
+    }
+}
+
+/// All keysets above a version, oldest first.
+pub fn keysets(state: &dyn StateReader, after: u64) -> Result<Vec<KeysetRecord>, ReadError> {
+    let (mut all, mut newest) = (Vec::new(), after);
+    loop {
+        let page = query::keysets(state, newest, query::PAGE_MAX)?;
+        let is_last = page.len() < query::PAGE_MAX;
+        newest = page.last().map_or(newest, |last| last.version);
+        all.extend(page);
+        if is_last {
+            return Ok(all);
+        }
+    }
+}
+
+/// The id of the key that signs under a keyset.
+pub fn signing_key_id(keyset: &Keyset) -> Option<&str> {
+    let mut in_force = keyset
+        .online_keys
+        .iter()
+        .filter(|key| key.not_after_ms == 0 && !keyset.revoked.contains(&key.id));
+    in_force.next_back().map(|key| key.id.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_state::{MemoryState, Txn, apply, op::PutKeyset};
+
+    use super::*;
+
+    #[test]
+    fn the_newest_keyset_is_found_after_any_number() {
+        let count = query::PAGE_MAX as u64 + 1;
+        let put = |version| PutKeyset {
+            version,
+            bytes: "keyset".into(),
+        };
+        let txn = Txn {
+            ops: (1..=count).map(|version| put(version).into()).collect(),
+            ..Txn::default()
+        };
+        let mut state = MemoryState::new();
+        let applied = apply(&state, 1, &txn).unwrap();
+        state.commit(applied.writes);
+        let versions = |after| {
+            let known = keysets(&state, after).unwrap().into_iter();
+            known.map(|keyset| keyset.version).collect::<Vec<_>>()
+        };
+        assert_eq!(versions(0), (1..=count).collect::<Vec<_>>());
+        assert_eq!(versions(count - 1), [count]);
+    }
+}

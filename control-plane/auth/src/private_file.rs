@@ -1,0 +1,108 @@
+//! Files that only the owner of the process may read, written whole or not at all.
+
+use std::{
+    fs::{self, File},
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+};
+
+use tempfile::NamedTempFile;
+
+/// Largest file this module reads, in bytes: keys, tokens and certificate chains are far smaller.
+const BYTES_MAX: u64 = 1 << 20;
+
+/// Why a file of this node could not be read or written.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error("cannot read {path}")]
+    Read {
+        path: PathBuf,
+        #[source]
+        source: io::Error,
+    },
+    #[error("cannot write {path}")]
+    Write {
+        path: PathBuf,
+        #[source]
+        source: io::Error,
+    },
+    #[error("{path} is larger than {BYTES_MAX} bytes")]
+    TooLarge { path: PathBuf },
+}
+
+/// Reads a file; `None` if there is none.
+pub fn read(path: &Path) -> Result<Option<Vec<u8>>, FileError> {
+    let failed = |source| FileError::Read {
+        path: path.to_owned(),
+        source,
+    };
+    let length = match fs::metadata(path) {
+        Ok(metadata) => metadata.len(),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => return Err(failed(error)),
+    };
+    if length > BYTES_MAX {
+        return Err(FileError::TooLarge {
+            path: path.to_owned(),
+        });
+    }
+    fs::read(path).map(Some).map_err(failed)
+}
+
+/// Writes a file with mode 0600, durable when it returns; replaces an older one in one step. Several nodes may share it.
+pub fn write(path: &Path, content: &[u8]) -> Result<(), FileError> {
+    replace(path, content).map_err(|source| FileError::Write {
+        path: path.to_owned(),
+        source,
+    })
+}
+
+fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
+    let directory = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty());
+    let directory = directory.unwrap_or(Path::new("."));
+    // Such a file is made with mode 0600 and a name of its own, whoever else writes there.
+    let mut draft = NamedTempFile::new_in(directory)?;
+    draft.write_all(content)?;
+    draft.as_file().sync_all()?;
+    draft.persist(path)?;
+    File::open(directory)?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    #[test]
+    fn what_is_written_is_private_and_reads_back() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("secret");
+        assert_eq!(read(&path).unwrap(), None);
+        write(&path, b"one").unwrap();
+        write(&path, b"two").unwrap();
+        assert_eq!(read(&path).unwrap().unwrap(), b"two");
+        assert_eq!(
+            fs::metadata(&path).unwrap().permissions().mode() & 0o777,
+            0o600
+        );
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn nodes_that_write_the_same_file_leave_one_of_their_versions() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("cluster.key");
+        std::thread::scope(|scope| {
+            for version in 0..8_u8 {
+                let path = &path;
+                scope.spawn(move || write(path, &[version; 4096]).unwrap());
+            }
+        });
+        let content = read(&path).unwrap().unwrap();
+        assert_eq!(content, vec![content[0]; 4096]);
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+}

@@ -1,0 +1,56 @@
+//! The roles of bearer tokens.
+
+use std::fmt;
+
+use tidegate_state::{Role as StoredRole, TokenRecord};
+
+/// What a token allows, in words of the replicated record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    /// May do everything an operator does.
+    Admin,
+    /// May read everything except secrets.
+    Viewer,
+    /// Lets edges join, nothing else.
+    Edge,
+    /// Lets nodes of the control plane join, nothing else.
+    Node,
+}
+
+impl Role {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Admin => "admin",
+            Self::Viewer => "viewer",
+            Self::Edge => "edge",
+            Self::Node => "node",
+        }
+    }
+
+    /// Reads a stored role; `None` for one that a newer release may have written.
+    pub fn of(record: &TokenRecord) -> Option<Self> {
+        match record.role() {
+            StoredRole::Admin => Some(Self::Admin),
+            StoredRole::Viewer => Some(Self::Viewer),
+            StoredRole::Edge => Some(Self::Edge),
+            StoredRole::Node => Some(Self::Node),
+            StoredRole::Unspecified => None,
+        }
+    }
+
+    /// The role as records hold it.
+    pub fn stored(self) -> StoredRole {
+        match self {
+            Self::Admin => StoredRole::Admin,
+            Self::Viewer => StoredRole::Viewer,
+            Self::Edge => StoredRole::Edge,
+            Self::Node => StoredRole::Node,
+        }
+    }
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
+    }
+}

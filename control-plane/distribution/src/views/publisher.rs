@@ -1,0 +1,178 @@
+//! Signs what changed and publishes it through the log. Only the leader does; a new leader
+//! publishes what the old one did not.
+
+use std::{sync::Arc, time::Duration};
+
+use futures::{StreamExt as _, stream};
+use tidegate_consensus::Consensus;
+use tidegate_control_auth::keys::SigningKeys;
+use tidegate_state::{
+    ClusterRecord, Precondition, Reply, Resource, ResourceKind, Txn,
+    op::{Op, PublishView},
+    query,
+};
+use tidegate_sync::limits::FEATURE_LEVEL_WRITTEN;
+use tidegate_telemetry::clock::now_ms;
+use tidegate_view::{FORMAT, Manifest, SignedManifest, Signer};
+use tokio::time::{Instant, sleep_until};
+
+use super::{Views, coalesce::Coalescer, forest::Unpublished};
+
+/// Time one proposal may take before its outcome counts as unknown; the retry is idempotent.
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Views whose manifests are on their way at a time: the log takes them together.
+const PUBLISHED_AT_ONCE: usize = 32;
+/// Pause after a failed proposal.
+const RETRY_AFTER: Duration = Duration::from_millis(200);
+
+/// Why a view was not published; it is tried again.
+#[derive(Debug, thiserror::Error)]
+enum PublishError {
+    #[error(transparent)]
+    Sign(#[from] tidegate_view::SignError),
+    #[error(transparent)]
+    Propose(#[from] tidegate_consensus::ProposeError),
+}
+
+/// Publishes until it is dropped.
+pub(super) async fn run(views: Arc<Views>, consensus: Consensus, keys: Arc<SigningKeys>) {
+    let mut grown = views.grown();
+    let mut status = consensus.watch_status();
+    let mut coalescer = Coalescer::default();
+    coalescer.changed(Instant::now());
+    loop {
+        let due = coalescer.due();
+        tokio::select! {
+            changed = grown.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                coalescer.changed(Instant::now());
+            }
+            changed = status.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                if status.borrow_and_update().is_leader {
+                    coalescer.changed(Instant::now());
+                }
+            }
+            () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                coalescer.clear();
+                if consensus.status().is_leader
+                    && !publish_all(&views, &consensus, &keys).await
+                {
+                    tokio::time::sleep(RETRY_AFTER).await;
+                    coalescer.changed(Instant::now());
+                }
+            }
+        }
+    }
+}
+
+/// False if some view must be tried again.
+async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -> bool {
+    let cluster = match query::cluster(&consensus.state()) {
+        Ok(Some(cluster)) => cluster,
+        // Nobody follows a view before there is a cluster.
+        Ok(None) => return true,
+        Err(error) => {
+            tracing::error!(%error, "the cluster record cannot be read");
+            return false;
+        }
+    };
+    let (index, unpublished) = views.unpublished(cluster.value.epoch);
+    if unpublished.is_empty() {
+        return true;
+    }
+    let signer = match keys.current() {
+        Ok(signer) => signer,
+        Err(error) => {
+            tracing::error!(alarm = "SIGNING_KEY", %error, "views cannot be signed");
+            return false;
+        }
+    };
+    let published = unpublished.into_iter().map(|view| {
+        let view_id = view.view_id.clone();
+        let published = publish(view, (&cluster, index), consensus, &*signer);
+        async move { is_settled(&view_id, published.await) }
+    });
+    let settled = stream::iter(published).buffer_unordered(PUBLISHED_AT_ONCE);
+    // To the end, whatever becomes of one of them.
+    let all = settled.fold(true, |all, settled| std::future::ready(all && settled));
+    all.await
+}
+
+/// False if the view must be tried again.
+fn is_settled(view_id: &str, published: Result<Reply, PublishError>) -> bool {
+    match published {
+        Ok(Reply::Done { .. }) => true,
+        // Another leader was faster, or the view is gone: the log says so soon.
+        Ok(reply @ (Reply::Rejected { .. } | Reply::Conflict { .. })) => {
+            tracing::debug!(view_id, ?reply, "manifest was not taken");
+            true
+        }
+        Err(error) => {
+            let error = &error as &dyn std::error::Error;
+            tracing::warn!(view_id, error, "view not published");
+            false
+        }
+    }
+}
+
+/// `index` is the log index up to which the tree holds everything: the revision of the manifest.
+async fn publish(
+    view: Unpublished,
+    (cluster, index): (&Resource<ClusterRecord>, u64),
+    consensus: &Consensus,
+    signer: &dyn Signer,
+) -> Result<Reply, PublishError> {
+    let time_ms = now_ms();
+    let Resource {
+        value: cluster,
+        revision,
+        ..
+    } = cluster;
+    let manifest = Manifest {
+        format: FORMAT,
+        trust_domain: cluster.trust_domain.clone(),
+        view_id: view.view_id.clone(),
+        epoch: cluster.epoch,
+        revision: index,
+        root: view.tree.root(),
+        objects: view.tree.len(),
+        bytes: view.tree.bytes(),
+        prev_root: view.previous_root,
+        min_edge_level: FEATURE_LEVEL_WRITTEN,
+        issued_ms: time_ms,
+        key_id: signer.key_id().to_owned(),
+    };
+    let signed = SignedManifest::sign(&manifest, signer)?;
+    let root = blake3::Hash::from(view.tree.root());
+    // The name of a view may be longer than a key.
+    let name = blake3::hash(view.view_id.as_bytes());
+    let txn = Txn {
+        idempotency_key: format!("publish/{name}/{}/{index}/{root}", cluster.epoch),
+        // The signature differs from try to try; the key already names the content.
+        request_digest: bytes::Bytes::copy_from_slice(root.as_bytes()),
+        actor: "publisher".to_owned(),
+        time_ms,
+        // An epoch that ends meanwhile takes the key that signed with it.
+        preconditions: vec![Precondition {
+            kind: ResourceKind::Cluster,
+            environment: String::new(),
+            id: String::new(),
+            revision: *revision,
+        }],
+        ops: vec![Op::from(PublishView {
+            view_id: view.view_id,
+            revision: index,
+            root: bytes::Bytes::copy_from_slice(root.as_bytes()),
+            manifest: signed.manifest,
+            signature: signed.signature.into(),
+            key_id: signed.key_id,
+        })],
+        ..Txn::default()
+    };
+    Ok(consensus.propose(txn, PROPOSE_TIMEOUT).await?)
+}

@@ -1,0 +1,14 @@
+//! What the nodes of the control plane exchange outside the Raft log.
+//!
+//! [`Facts`] describes this node. [`Peers`] keeps the mutual-TLS channels to the others, on which the edge registry, the
+//! quota owners and the admin services send their own requests. The crate does not know those requests.
+
+mod client;
+mod facts;
+mod scope;
+
+pub use self::{
+    client::{ANSWER_TIMEOUT, ASKED_AT_ONCE, Described, Peers},
+    facts::Facts,
+    scope::Scope,
+};

@@ -1,0 +1,215 @@
+//! Hands exact counts to the next owners, before a change of owners and when this node stops.
+//!
+//! The owner closes the shards first, so that it gives no more tokens of them in this epoch. Only then is it safe to lower
+//! their marks: a write that comes late is either still true, or rejected because the epoch is over.
+
+use std::{sync::Arc, time::Duration};
+
+use futures::future::join_all;
+use prost::Message as _;
+use tidegate_consensus::ProposeError;
+use tidegate_proto::raft::v1::HandOverQuotasRequest;
+use tidegate_quota::{
+    EdgeId,
+    owner::{AccountTotals, Handover},
+    shard::Shard,
+};
+use tidegate_state::{
+    QuotaAccount, QuotaHandover, QuotaMark, Reply, Txn, level, op::SetQuotaMarks, query,
+};
+use tidegate_telemetry::{clock::now_ms, tasks::blocking};
+use tokio::time::{Instant, timeout, timeout_at};
+
+use crate::{Quotas, marks::AT_ONCE};
+
+/// Longest handover. Closed shards have no owner meanwhile; marks that are not written by then stay as high as they were.
+const HANDOVER_TIMEOUT: Duration = Duration::from_millis(1500);
+/// Time after which shards that are still closed show that the leader's change of owners has failed.
+const CLOSED_MAX: Duration = Duration::from_secs(2);
+/// Most accounts that are stored with a window. Of more, only the exact sum is.
+const ACCOUNTS_MAX: usize = 4096;
+/// Size from which a log entry takes no further marks.
+const ENTRY_BYTES: usize = 512 * 1024;
+
+impl Quotas {
+    /// Lets the `current` owners of an epoch hand over what the `next` ones will own. Waits only for a bounded time.
+    pub(crate) async fn request_handover(
+        self: &Arc<Self>,
+        epoch: u64,
+        current: &[u64],
+        next: &[u64],
+    ) {
+        let request = async |node_id: u64| {
+            if node_id == self.facts.node_id {
+                self.hand_over(epoch, next.to_vec()).await;
+            } else if let Ok((mut client, stamp)) = self.peers.member(node_id) {
+                let request = HandOverQuotasRequest {
+                    stamp: Some(stamp),
+                    epoch,
+                    next_owners: next.to_vec(),
+                };
+                if let Err(error) = client.hand_over_quotas(request).await {
+                    tracing::debug!(node_id, %error, "owner did not hand over its counters");
+                }
+            }
+        };
+        let requests = join_all(current.iter().copied().map(request));
+        // The change of owners is safe without a handover.
+        let _ = timeout(HANDOVER_TIMEOUT, requests).await;
+    }
+
+    /// Hands over all shards; the node gives no tokens after that.
+    pub async fn hand_over_all(self: &Arc<Self>) {
+        let epoch = self.owners.borrow().epoch;
+        self.hand_over(epoch, Vec::new()).await;
+    }
+
+    /// Closes the shards that this node owns in `epoch` and not among the `next` owners, and stores their exact counts.
+    pub async fn hand_over(self: &Arc<Self>, epoch: u64, next: Vec<u64>) {
+        let level = query::feature_level(&self.consensus().state());
+        let own = Some(self.facts.node_id);
+        let lost = Shard::all().filter(|shard| shard.owner(&next) != own);
+        let lost: Vec<Shard> = lost
+            .filter(|shard| self.shelf.owns(*shard, epoch))
+            .collect();
+        if lost.is_empty() || !level.is_ok_and(|level| level >= level::EXACT_QUOTA_MARKS) {
+            return;
+        }
+        let deadline = Instant::now() + HANDOVER_TIMEOUT;
+        // While nothing can be written, as with a full disk, no new epoch would open the shards again.
+        let probe = self.set_marks(epoch, Vec::new(), deadline).await;
+        if !matches!(probe, Ok(Reply::Done { .. })) {
+            return;
+        }
+        let Ok(_writing) = timeout_at(deadline, self.mark_writer.lock()).await else {
+            return;
+        };
+        *self.closed.lock() = Some((epoch, Instant::now()));
+        let quotas = Arc::clone(self);
+        let marks = blocking(move || quotas.shelf.close(&lost, epoch)).await;
+        for entry in entries(marks.unwrap_or_default()) {
+            let written = self.set_marks(epoch, entry, deadline).await;
+            if !matches!(written, Ok(Reply::Done { .. })) {
+                tracing::warn!(
+                    ?written,
+                    "exact quota counts were not stored; part of some limits stays unused"
+                );
+                return;
+            }
+        }
+    }
+
+    /// Whether shards were closed for a change of owners that has not come. Only a new epoch opens them again.
+    pub(crate) fn is_handover_overdue(&self, epoch: u64) -> bool {
+        let closed = *self.closed.lock();
+        let is_running = self.facts.is_quota_candidate();
+        is_running && closed.is_some_and(|(of, at)| of == epoch && at.elapsed() > CLOSED_MAX)
+    }
+
+    /// Replaces marks in one log entry. Unless there are none, the caller holds `mark_writer`.
+    pub(crate) async fn set_marks(
+        &self,
+        epoch: u64,
+        marks: Vec<QuotaMark>,
+        deadline: Instant,
+    ) -> Result<Reply, ProposeError> {
+        let txn = Txn {
+            actor: "quotas".to_owned(),
+            time_ms: now_ms(),
+            ops: vec![SetQuotaMarks { epoch, marks }.into()],
+            ..Txn::default()
+        };
+        let left = deadline.saturating_duration_since(Instant::now());
+        self.consensus().propose(txn, left).await
+    }
+}
+
+/// Splits marks into log entries of bounded size.
+fn entries(marks: Vec<QuotaMark>) -> Vec<Vec<QuotaMark>> {
+    let mut entries: Vec<Vec<QuotaMark>> = Vec::new();
+    let mut bytes = 0;
+    for mark in marks {
+        let size = mark.encoded_len();
+        match entries.last_mut() {
+            Some(entry) if entry.len() < AT_ONCE && bytes < ENTRY_BYTES => {
+                bytes += size;
+                entry.push(mark);
+            }
+            Some(_) | None => {
+                bytes = size;
+                entries.push(vec![mark]);
+            }
+        }
+    }
+    entries
+}
+
+/// Converts a handover for the replicated state; `None` if it has too many accounts.
+pub(crate) fn to_record(handover: &Handover, epoch: u64, key: &str) -> Option<QuotaHandover> {
+    let accounts = handover.accounts.iter().map(|totals| QuotaAccount {
+        edge: totals.edge.0,
+        number: totals.number,
+        granted: totals.granted,
+        used: totals.used,
+        returned: totals.returned,
+        overdrawn: totals.overdrawn,
+    });
+    (handover.accounts.len() <= ACCOUNTS_MAX).then(|| QuotaHandover {
+        epoch,
+        number: handover.number,
+        limit: handover.limit,
+        key: key.to_owned(),
+        accounts: accounts.collect(),
+    })
+}
+
+/// Reads a stored handover; `None` unless it is for the owner of `epoch`.
+pub(crate) fn from_record(record: &QuotaHandover, epoch: u64) -> Option<Handover> {
+    let accounts = record.accounts.iter().map(|account| AccountTotals {
+        edge: EdgeId(account.edge),
+        number: account.number,
+        granted: account.granted,
+        used: account.used,
+        returned: account.returned,
+        overdrawn: account.overdrawn,
+    });
+    (record.epoch.saturating_add(1) == epoch).then(|| Handover {
+        number: record.number,
+        limit: record.limit,
+        accounts: accounts.collect(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn accounts_are_continued_by_the_next_epoch_only() {
+        let handover = Handover {
+            number: 7,
+            limit: 20,
+            accounts: Vec::new(),
+        };
+        let record = to_record(&handover, 4, "key").unwrap();
+        let read = [4, 5, 6].map(|epoch| from_record(&record, epoch));
+        assert_eq!(read, [None, Some(handover), None]);
+    }
+
+    #[test]
+    fn entries_are_bounded_by_count_and_size() {
+        let lengths = |count, key_bytes| {
+            let handover = Some(QuotaHandover {
+                key: "k".repeat(key_bytes),
+                ..QuotaHandover::default()
+            });
+            let mark = QuotaMark {
+                handover,
+                ..QuotaMark::default()
+            };
+            Vec::from_iter(entries(vec![mark; count]).iter().map(Vec::len))
+        };
+        assert_eq!(lengths(AT_ONCE + 1, 1), [AT_ONCE, 1]);
+        assert_eq!(lengths(5, ENTRY_BYTES / 2), [2, 2, 1]);
+    }
+}
