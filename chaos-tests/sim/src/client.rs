@@ -180,7 +180,7 @@ async fn write(world: &World, node: &Node, register: &str) {
 
 async fn swap(world: &World, node: &Node, register: &str) {
     if let Some(seen) = read(world, node, register).await {
-        replace(world, node, (register, seen), None).await;
+        replace(world, node, register, seen, None).await;
     }
 }
 
@@ -200,7 +200,7 @@ pub(crate) async fn decide(world: &World, node: &Node, register: &str) -> bool {
     let Ok(Some(Some((leadership, applied, seen)))) = answer else {
         return false;
     };
-    let is_committed = replace(world, node, (register, seen), Some(leadership)).await;
+    let is_committed = replace(world, node, register, seen, Some(leadership)).await;
     if is_committed {
         world.replies.decided(register, floor, applied);
     }
@@ -211,9 +211,11 @@ pub(crate) async fn decide(world: &World, node: &Node, register: &str) -> bool {
 async fn replace(
     world: &World,
     node: &Node,
-    (register, (expected, revision)): (&str, Seen),
+    register: &str,
+    seen: Seen,
     leadership: Option<Leadership>,
 ) -> bool {
+    let (expected, revision) = seen;
     let value = world.serial();
     let swapped = |done| Operation::Swap {
         expected,

@@ -421,12 +421,12 @@ impl World {
             return None;
         }
         if let Some((relay, host)) = self.edges.lock().get(&node) {
-            let (near, far) = pipe(&self.network, &self.carrier, (edge, node));
+            let (near, far) = pipe(&self.network, &self.carrier, edge, node);
             host.run(relay::serve(self.clone(), relay.relay(), far));
             return Some(near);
         }
         let found = self.node(node)?;
-        let (near, far) = pipe(&self.network, &self.carrier, (edge, node));
+        let (near, far) = pipe(&self.network, &self.carrier, edge, node);
         if let Some(forged) = self.thief.view() {
             self.carrier.run(thief::serve(self.clone(), forged, far));
             return Some(near);

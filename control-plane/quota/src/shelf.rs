@@ -78,7 +78,8 @@ impl Shelf {
     /// Books what an edge reports. Nothing comes of it if another node owns the counter.
     pub(crate) fn report(
         &self,
-        (edge, report): (EdgeId, Report),
+        edge: EdgeId,
+        report: Report,
         key: &str,
         confirmed: Option<Confirmed>,
         outcome: &mut Outcome,
@@ -134,7 +135,8 @@ impl Shelf {
     pub(crate) fn follow(
         &self,
         owners: &QuotaOwnersRecord,
-        (node_id, life): (u64, u64),
+        node_id: u64,
+        life: u64,
         is_next: bool,
     ) -> Vec<Shard> {
         let nodes: Vec<u64> = owners.owners.iter().map(|owner| owner.node_id).collect();
@@ -366,7 +368,7 @@ mod tests {
             wanted: 1,
         };
         let mut outcome = Outcome::default();
-        shelf.report((EdgeId(1), report), "key", None, &mut outcome);
+        shelf.report(EdgeId(1), report, "key", None, &mut outcome);
         assert_eq!(outcome.reservations.len(), 1);
         let (statement, key) = shelf.statement(tenant, counter).unwrap();
         assert_eq!((statement.line.limit, &*key), (10, "key"));

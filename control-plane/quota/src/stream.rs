@@ -230,8 +230,10 @@ impl<'a> Desk<'a> {
     fn report(&self, reports: &[Report], confirmed: Option<Confirmed>, outcome: &mut Outcome) {
         for report in reports {
             let key = &report.key[..report.key.floor_char_boundary(KEY_BYTES_MAX)];
-            let report = (self.edge, self.read(report));
-            self.quotas.shelf.report(report, key, confirmed, outcome);
+            let report = self.read(report);
+            self.quotas
+                .shelf
+                .report(self.edge, report, key, confirmed, outcome);
         }
     }
 

@@ -67,8 +67,8 @@ fn take_over(quotas: &Quotas, known: u64) -> Result<Option<QuotaOwnersRecord>, R
         return Ok(None);
     }
     let is_next = owners.epoch == known.saturating_add(1);
-    let own = (quotas.facts.node_id, quotas.life);
-    let gained = quotas.shelf.follow(&owners, own, is_next);
+    let node_id = quotas.facts.node_id;
+    let gained = quotas.shelf.follow(&owners, node_id, quotas.life, is_next);
     if !gained.is_empty() {
         let marks = marks(&state, &gained)?;
         for shard in gained {

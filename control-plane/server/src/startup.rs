@@ -219,7 +219,8 @@ impl Node {
     /// Joins the cluster, then serves operators and edges in the background, by gRPC and REST.
     async fn serve_clients(
         &self,
-        (listener, rest): (TcpListener, TcpListener),
+        listener: TcpListener,
+        rest: TcpListener,
         present: Present,
         calls: &Tasks,
         drain: &CancellationToken,
@@ -229,7 +230,6 @@ impl Node {
         self.file.joined()?;
         feeds::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
             .context("cannot prepare calls to providers of entries")?;
-        let tasks = (&self.tasks, calls);
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let metrics = metrics::router(metrics::Sources {
             authenticator: authenticator.clone(),
@@ -237,8 +237,7 @@ impl Node {
             edges: Arc::clone(&present.edges),
             quotas: Arc::clone(&present.quotas),
         });
-        let services =
-            services(&self.config, consensus, &self.trust, present, tasks, drain).await?;
+        let services = self.services(present, calls, drain).await?;
         // One for each port: load balancers ask the REST port for this node's health, however busy the other is.
         let gate = || GateLayer::new(authenticator.clone());
         let rest = self.serve_rest(rest, gate().layer(services.clone()), metrics, drain)?;
@@ -266,16 +265,86 @@ impl Node {
         let (placement, consensus) = (&self.config.placement, &self.consensus);
         if placement.bootstrap {
             let members = members(&self.config, &self.addresses);
-            let secrets = (&*self.trust.cluster, &*self.trust.keys);
+            let (cluster, keys) = (&*self.trust.cluster, &*self.trust.keys);
             let (id, files) = (&self.cluster_id, &self.config.keys);
-            bootstrap::create(consensus, id, members, files, secrets).await?;
+            bootstrap::create(consensus, id, members, files, cluster, keys).await?;
         }
         bootstrap::await_cluster(consensus).await?;
         Ok(())
     }
-}
 
-impl Node {
+    /// Everything the gRPC port serves.
+    async fn services(
+        &self,
+        present: Present,
+        calls: &Tasks,
+        drain: &CancellationToken,
+    ) -> anyhow::Result<Routes> {
+        let Self {
+            config,
+            consensus,
+            trust,
+            tasks,
+            ..
+        } = self;
+        let Present {
+            edges,
+            quotas,
+            peers,
+        } = present;
+        let Trust { cluster, keys, tls } = trust;
+        let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
+        let authenticator = Authenticator::new(Arc::new(consensus.state()));
+        let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
+        let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
+        let attendance = Attendance::start(consensus, &edges, tls.life(), tasks);
+        let join = JoinEndpoint {
+            consensus: consensus.clone(),
+            authenticator: authenticator.clone(),
+            tls: tls.clone(),
+            cluster: Arc::clone(cluster),
+            property_keys: property_keys.clone(),
+        };
+        let access = EdgeAccess::follow(consensus, authenticator, tls.clone(), tasks);
+        let (health_service, alone) = health::service(consensus, tasks, drain).await;
+        let parts = SyncParts {
+            consensus: consensus.clone(),
+            views,
+            edges: Arc::clone(&edges),
+            access: access.clone(),
+            property_keys: property_keys.clone(),
+            settings: sync::Settings::default(),
+            streams_max: config.edges_max,
+            alone,
+            drain: drain.clone(),
+        };
+        let quota_parts = QuotaParts {
+            quotas: Arc::clone(&quotas),
+            access,
+            drain: drain.clone(),
+        };
+        let admin = AdminParts {
+            consensus: consensus.clone(),
+            edges,
+            quotas,
+            peers,
+            tls: tls.clone(),
+            cluster: Arc::clone(cluster),
+            keys: Arc::clone(keys),
+            signing,
+            property_keys,
+            join,
+            attendance,
+            restricted_domains: config.restricted_domains.clone(),
+        };
+        Ok(tidegate_control_admin::routes(admin, calls)
+            .add_service(sync::service(parts, tasks))
+            .add_service(tidegate_control_quota::service(quota_parts, tasks))
+            .add_service(health_service)
+            .add_service(reflection().build_v1()?)
+            .add_service(reflection().build_v1alpha()?))
+    }
+
     /// Serves the REST API, whose requests become calls of `services`, and metrics and health beside it.
     fn serve_rest(
         &self,
@@ -442,73 +511,6 @@ fn members(config: &Config, addresses: &Addresses) -> Vec<Member> {
             grpc_address: peer.grpc_address(),
         })
         .collect()
-}
-
-/// Everything the gRPC port serves.
-async fn services(
-    config: &Config,
-    consensus: &Consensus,
-    trust: &Trust,
-    present: Present,
-    (tasks, calls): (&Tasks, &Tasks),
-    drain: &CancellationToken,
-) -> anyhow::Result<Routes> {
-    let Present {
-        edges,
-        quotas,
-        peers,
-    } = present;
-    let Trust { cluster, keys, tls } = trust;
-    let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
-    let authenticator = Authenticator::new(Arc::new(consensus.state()));
-    let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
-    let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
-    let attendance = Attendance::start(consensus, &edges, tls.life(), tasks);
-    let join = JoinEndpoint {
-        consensus: consensus.clone(),
-        authenticator: authenticator.clone(),
-        tls: tls.clone(),
-        cluster: Arc::clone(cluster),
-        property_keys: property_keys.clone(),
-    };
-    let access = EdgeAccess::follow(consensus, authenticator, tls.clone(), tasks);
-    let (health_service, alone) = health::service(consensus, tasks, drain).await;
-    let parts = SyncParts {
-        consensus: consensus.clone(),
-        views,
-        edges: Arc::clone(&edges),
-        access: access.clone(),
-        property_keys: property_keys.clone(),
-        settings: sync::Settings::default(),
-        streams_max: config.edges_max,
-        alone,
-        drain: drain.clone(),
-    };
-    let quota_parts = QuotaParts {
-        quotas: Arc::clone(&quotas),
-        access,
-        drain: drain.clone(),
-    };
-    let admin = AdminParts {
-        consensus: consensus.clone(),
-        edges,
-        quotas,
-        peers,
-        tls: tls.clone(),
-        cluster: Arc::clone(cluster),
-        keys: Arc::clone(keys),
-        signing,
-        property_keys,
-        join,
-        attendance,
-        restricted_domains: config.restricted_domains.clone(),
-    };
-    Ok(tidegate_control_admin::routes(admin, calls)
-        .add_service(sync::service(parts, tasks))
-        .add_service(tidegate_control_quota::service(quota_parts, tasks))
-        .add_service(health_service)
-        .add_service(reflection().build_v1()?)
-        .add_service(reflection().build_v1alpha()?))
 }
 
 fn reflection() -> tonic_reflection::server::Builder<'static> {

@@ -57,7 +57,7 @@ impl Model {
     pub fn changed(&self, event: &Event) {
         if let Some(change) = &event.live {
             let content = change.object_hash.map(|hash| (hash, change.object_len));
-            self.learn((&change.kind, &change.id), event.revision, content);
+            self.learn(&change.kind, &change.id, event.revision, content);
         }
     }
 
@@ -73,7 +73,7 @@ impl Model {
             for object in &page.items {
                 let hash = query::hash_of(&object.record.object_hash).expect("a hash has 32 bytes");
                 let content = Some((hash, object.record.object_len));
-                self.learn((&object.kind, &object.id), object.revision, content);
+                self.learn(&object.kind, &object.id, object.revision, content);
                 gone.remove(&(object.kind.clone(), object.id.clone()));
             }
             after = page.next;
@@ -83,7 +83,7 @@ impl Model {
         }
         // Nobody published anything between their removal and this state.
         for (kind, id) in gone {
-            self.learn((&kind, &id), index, None);
+            self.learn(&kind, &id, index, None);
         }
     }
 
@@ -96,7 +96,7 @@ impl Model {
         live.map(|(key, _)| key.clone()).collect()
     }
 
-    fn learn(&self, (kind, id): (&str, &str), revision: u64, content: Content) {
+    fn learn(&self, kind: &str, id: &str, revision: u64, content: Content) {
         let mut objects = self.objects.lock();
         let versions = objects.entry((kind.to_owned(), id.to_owned())).or_default();
         let known = *versions.entry(revision).or_insert(content);

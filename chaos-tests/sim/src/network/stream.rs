@@ -22,7 +22,8 @@ pub struct Duplex<Out, In> {
 pub fn pipe<There: Send + 'static, Back: Send + 'static>(
     network: &Network,
     carrier: &Host,
-    (near, far): (Address, Address),
+    near: Address,
+    far: Address,
 ) -> (Duplex<There, Back>, Duplex<Back, There>) {
     let (outbox, there) = carry(network, carrier, near, far);
     let (back, inbox) = carry(network, carrier, far, near);

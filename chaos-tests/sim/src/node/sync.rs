@@ -157,7 +157,7 @@ pub(crate) async fn follow(world: &World, supply: &impl Supply, mut link: Link, 
     let mut newest = opening.newest.clone();
     let (mut session, effects) = NodeSession::open(opening, now_ms());
     let mut inputs = Vec::new();
-    if !perform(world, supply, &link, (&session, effects), &mut inputs).await {
+    if !perform(world, supply, &link, &session, effects, &mut inputs).await {
         return;
     }
     loop {
@@ -185,7 +185,7 @@ pub(crate) async fn follow(world: &World, supply: &impl Supply, mut link: Link, 
             }
         };
         let effects = session.handle(input, now_ms());
-        if !perform(world, supply, &link, (&session, effects), &mut inputs).await {
+        if !perform(world, supply, &link, &session, effects, &mut inputs).await {
             return;
         }
     }
@@ -200,7 +200,8 @@ async fn perform(
     world: &World,
     supply: &impl Supply,
     link: &Link,
-    (session, effects): (&NodeSession, Vec<Effect>),
+    session: &NodeSession,
+    effects: Vec<Effect>,
     inputs: &mut Vec<Input>,
 ) -> bool {
     for effect in effects {

@@ -200,7 +200,7 @@ async fn publish(world: World, views: Arc<Views>, consensus: Consensus) {
         let epoch = cluster.map_or(1, |cluster| cluster.value.epoch);
         let unpublished = views.forest.lock().unpublished(index, epoch);
         for view in unpublished {
-            let txn = manifest(&world, &view, (epoch, index));
+            let txn = manifest(&world, &view, epoch, index);
             // Unknown outcomes are tried again with what is newest then.
             let outcome = consensus.propose(txn, Duration::from_secs(5)).await;
             note!(world, "revision {index} is published: {outcome:?}");
@@ -208,7 +208,7 @@ async fn publish(world: World, views: Arc<Views>, consensus: Consensus) {
     }
 }
 
-fn manifest(world: &World, view: &Unpublished, (epoch, index): (u64, u64)) -> Txn {
+fn manifest(world: &World, view: &Unpublished, epoch: u64, index: u64) -> Txn {
     let signer = world.trust.signer();
     let root = Bytes::copy_from_slice(&view.tree.root());
     let manifest = Manifest {

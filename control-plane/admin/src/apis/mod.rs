@@ -495,9 +495,8 @@ impl api_service_server::ApiService for ApiService {
         let given = given.map_err(|violation| Fault::Invalid(vec![violation]))?;
         let new_id = mint::resource_id("plan", &intent.seed());
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
-        let decide = move |state: &dyn StateReader| {
-            plans::put(state, &target, (&api, &plan), &given, &new_id)
-        };
+        let decide =
+            move |state: &dyn StateReader| plans::put(state, &target, &api, &plan, &given, &new_id);
         let committed = self.store.write(&call, &intent, decide).await?;
         self.answer_plan(&call, &committed, environment, body.api)
             .await

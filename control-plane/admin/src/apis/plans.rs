@@ -68,7 +68,8 @@ const KEPT_MEMBERS: &[&str] = &["id", "status", "mode", "type", "crossId", "crea
 pub(super) fn put(
     state: &dyn StateReader,
     environment: &str,
-    (api, plan): (&str, &str),
+    api: &str,
+    plan: &str,
     given: &Value,
     new_id: &str,
 ) -> Result<Decision, Fault> {

@@ -45,26 +45,20 @@ pub(super) fn check(
     }
     let checked = [
         warning(
-            (
-                "EDGES_REJECTED",
-                "the control plane rejects the settings of edges",
-            ),
+            "EDGES_REJECTED",
+            "the control plane rejects the settings of edges",
             &rejected,
             "see why, then correct the edge or let it join with another token: tidegate edges describe EDGE",
         ),
         warning(
-            (
-                "EDGES_DUPLICATE",
-                "several processes use the identity of one edge",
-            ),
+            "EDGES_DUPLICATE",
+            "several processes use the identity of one edge",
             &duplicates,
             "stop the copies; every edge needs its own data directory and name, and joins by itself",
         ),
         warning(
-            (
-                "CLIENT_ADDRESS_UNTRUSTED",
-                "edges accept X-Forwarded-For from any client, and these rely on the client address",
-            ),
+            "CLIENT_ADDRESS_UNTRUSTED",
+            "edges accept X-Forwarded-For from any client, and these rely on the client address",
             &exposed(state, &edges)?,
             client_address::REMEDY,
         ),
@@ -82,7 +76,7 @@ pub(super) fn add(diagnosis: &mut Diagnosis, checked: Checked) {
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
 }
 
-fn warning((code, what): (&str, &str), found: &[String], remedy: &str) -> Option<Finding> {
+fn warning(code: &str, what: &str, found: &[String], remedy: &str) -> Option<Finding> {
     let message = format!("{what}: {}", names(found.iter().map(String::as_str)));
     (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
 }

@@ -78,7 +78,7 @@ impl DebugService {
         for (node, edge_id) in candidates.into_iter().take(EDGES_TRIED) {
             let deadline = call.deadline.at().min(Instant::now() + CHALLENGE_TIME);
             let question = ask::Kind::Challenge(ChallengeAsk {});
-            let asked = self.edges.ask((node, &edge_id), question, deadline).await;
+            let asked = self.edges.ask(node, &edge_id, question, deadline).await;
             match asked {
                 Ok(answer::Kind::Challenge(challenge)) => {
                     let challenge = Hash::try_from(challenge.as_ref())
@@ -114,8 +114,11 @@ impl DebugService {
         };
         let signed = SignedOrder::sign(&order, &*self.keys.current()?)?;
         let question = ask::Kind::Debug(tidegate_sync::order_to_wire(signed));
-        let edge = (opened.node, opened.edge_id.as_str());
-        let asked = self.edges.ask(edge, question, call.deadline.at()).await;
+        let deadline = call.deadline.at();
+        let asked = self
+            .edges
+            .ask(opened.node, &opened.edge_id, question, deadline);
+        let asked = asked.await;
         let ran = match asked.map_err(|error| unanswered(&opened.edge_id, error))? {
             answer::Kind::Debug(ran) => ran.kind,
             answer::Kind::Endpoints(_)

@@ -55,11 +55,12 @@ impl EdgeService {
     async fn watched(
         &self,
         call: &Call,
-        (node, edge): (u64, &PeerEdge),
+        node: u64,
+        edge: &PeerEdge,
     ) -> Result<EndpointReport, AskError> {
         let deadline = call.deadline.at().min(Instant::now() + ANSWER_TIMEOUT);
         let question = ask::Kind::Endpoints(EndpointsAsk {});
-        let asked = self.edges.ask((node, &edge.edge_id), question, deadline);
+        let asked = self.edges.ask(node, &edge.edge_id, question, deadline);
         match asked.await? {
             answer::Kind::Endpoints(report) => Ok(report),
             answer::Kind::Busy(_) => Err(AskError::Busy),
@@ -71,12 +72,13 @@ impl EdgeService {
     async fn sessions(
         &self,
         call: &Call,
-        (node, edge): (u64, PeerEdge),
+        node: u64,
+        edge: PeerEdge,
         api_id: String,
     ) -> EdgeKafkaSessions {
         let deadline = call.deadline.at().min(Instant::now() + ANSWER_TIMEOUT);
         let question = ask::Kind::KafkaSessions(KafkaSessionsAsk { api_id });
-        let asked = self.edges.ask((node, &edge.edge_id), question, deadline);
+        let asked = self.edges.ask(node, &edge.edge_id, question, deadline);
         let answered = match asked.await {
             Ok(answer::Kind::KafkaSessions(sessions)) => Ok(sessions),
             Ok(answer::Kind::Busy(_)) => Err(AskError::Busy),
@@ -102,7 +104,11 @@ impl edge_service_server::EdgeService for EdgeService {
         let revision = self.store.local_revision();
         let edges = self.list(&call).await?.into_iter();
         // A local read: edges must be listed while there is no leader, too.
-        let work = |state: &dyn StateReader| edges.map(|edge| render::edge(state, edge)).collect();
+        let work = |state: &dyn StateReader| {
+            edges
+                .map(|(node, edge)| render::edge(state, node, edge))
+                .collect()
+        };
         let edges = self.store.read_local(&call, work).await?;
         Ok(Response::new(ListEdgesResponse { edges, revision }))
     }
@@ -131,9 +137,9 @@ impl edge_service_server::EdgeService for EdgeService {
             .into_iter()
             .find(|(_, edge)| edge.edge_id == id);
         let (node, edge) = found.ok_or_else(|| Fault::not_found("edge", &id))?;
-        let watched = self.watched(&call, (node, &edge)).await;
+        let watched = self.watched(&call, node, &edge).await;
         let unanswered = watched.as_ref().err().map(ToString::to_string);
-        let work = move |state: &dyn StateReader| render::edge(state, (node, edge));
+        let work = move |state: &dyn StateReader| render::edge(state, node, edge);
         Ok(Response::new(Edge {
             watched: watched.ok(),
             unanswered: unanswered.unwrap_or_default(),
@@ -156,7 +162,7 @@ impl edge_service_server::EdgeService for EdgeService {
         let edges = self.list(&call).await?.into_iter();
         let asked = edges
             .filter(|(_, edge)| edge.connected && edge.environment == environment)
-            .map(|edge| self.sessions(&call, edge, api.clone()));
+            .map(|(node, edge)| self.sessions(&call, node, edge, api.clone()));
         // All at once: an edge that is slow delays nobody else.
         let edges = futures::future::join_all(asked).await;
         Ok(Response::new(ListKafkaSessionsResponse { edges, revision }))

@@ -32,10 +32,7 @@ pub(crate) fn state_of(state: &dyn StateReader, edge: &PeerEdge) -> Result<EdgeS
     })
 }
 
-pub(super) fn edge(
-    state: &dyn StateReader,
-    (node_id, edge): (u64, PeerEdge),
-) -> Result<Edge, Fault> {
+pub(super) fn edge(state: &dyn StateReader, node_id: u64, edge: PeerEdge) -> Result<Edge, Fault> {
     let edge_state = state_of(state, &edge)?;
     let mut published = edge.published_revision;
     if !edge.connected {

@@ -15,7 +15,9 @@ const CONTROL_MAX: usize = 32;
 /// Makes the bundle of a new token; `None` for tokens of people and programs.
 pub(super) fn make(
     request: &CreateTokenRequest,
-    (role, secret, environment): (Role, String, &str),
+    role: Role,
+    secret: String,
+    environment: &str,
     consensus: &Consensus,
     tls: &Tls,
 ) -> Result<Option<JoinBundle>, Fault> {

@@ -93,8 +93,14 @@ impl token_service_server::TokenService for TokenService {
             Role::Edge => environment(&body.environment)?,
             Role::Admin | Role::Viewer | Role::Node => String::new(),
         };
-        let granted = (role, token.reveal(), environment.as_str());
-        let bundle = bundle::make(&body, granted, self.store.consensus(), &self.tls)?;
+        let bundle = bundle::make(
+            &body,
+            role,
+            token.reveal(),
+            &environment,
+            self.store.consensus(),
+            &self.tls,
+        )?;
         let record = TokenRecord {
             id: token.id().to_owned(),
             name: body.name,

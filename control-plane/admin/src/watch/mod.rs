@@ -100,8 +100,7 @@ impl watch_service_server::WatchService for WatchService {
         let store = self.store.clone();
         self.tasks.spawn("watch", async move {
             let cursor = EventCursor::after_revision(start);
-            let watcher = (&call.identity, &filter);
-            if let Err(status) = follow(&store, watcher, cursor, &sender).await {
+            if let Err(status) = follow(&store, &call.identity, &filter, cursor, &sender).await {
                 let _ = sender.send(Err(status)).await;
             }
             drop(permit);
@@ -129,7 +128,8 @@ impl Filter {
 
 async fn follow(
     store: &Store,
-    watcher: (&Identity, &Filter),
+    identity: &Identity,
+    filter: &Filter,
     mut cursor: EventCursor,
     out: &mpsc::Sender<Result<WatchEvent, Status>>,
 ) -> Result<(), Status> {
@@ -139,7 +139,7 @@ async fn follow(
     loop {
         // Taken before reading: events up to it are in the state by then.
         let applied = store.consensus().status().applied;
-        cursor = match catch_up(store, watcher, cursor, out).await? {
+        cursor = match catch_up(store, identity, filter, cursor, out).await? {
             Some(cursor) => cursor.max(EventCursor::after_revision(applied)),
             None => return Ok(()),
         };
@@ -161,7 +161,8 @@ async fn follow(
 /// Sends all stored events after `cursor` while the token of the watcher is in force; `None` when the watcher has left.
 async fn catch_up(
     store: &Store,
-    (identity, filter): (&Identity, &Filter),
+    identity: &Identity,
+    filter: &Filter,
     mut cursor: EventCursor,
     out: &mpsc::Sender<Result<WatchEvent, Status>>,
 ) -> Result<Option<EventCursor>, Status> {

@@ -143,7 +143,8 @@ impl EdgeDirectory {
     /// Says why there is no answer.
     pub async fn ask(
         &self,
-        (node, edge_id): (u64, &str),
+        node: u64,
+        edge_id: &str,
         question: ask::Kind,
         deadline: Instant,
     ) -> Result<answer::Kind, AskError> {
@@ -181,9 +182,9 @@ impl EdgeDirectory {
         view_id: &str,
     ) -> (Connected, mpsc::Receiver<Asked>) {
         let (line, asked) = Line::new();
-        let stream = self.registry.lock().connect(hello, view_id, line, now_ms());
+        let (session, replaced) = self.registry.lock().connect(hello, view_id, line, now_ms());
         self.notify();
-        let connected = Connected::new(Arc::clone(self), hello.edge_id.clone(), stream);
+        let connected = Connected::new(Arc::clone(self), hello.edge_id.clone(), session, replaced);
         (connected, asked)
     }
 

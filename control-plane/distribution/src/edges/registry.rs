@@ -348,7 +348,8 @@ impl Connected {
     pub(super) fn new(
         directory: Arc<EdgeDirectory>,
         edge_id: String,
-        (session, replaced): (u64, CancellationToken),
+        session: u64,
+        replaced: CancellationToken,
     ) -> Self {
         Self {
             directory,

@@ -116,7 +116,7 @@ impl Feeds {
                     Err(RecvError::Closed) => return,
                 },
                 Some(ended) = self.calls.join_next() => match ended {
-                    Ok(outcome) => self.record(outcome).await,
+                    Ok((owner, outcome)) => self.record(owner, outcome).await,
                     Err(panic) => tracing::error!(%panic, "a fetch of entries panicked"),
                 },
                 () = sleep_until(due) => {}
@@ -189,7 +189,7 @@ impl Feeds {
     }
 
     /// Writes what a call changed into the log.
-    async fn record(&mut self, (owner, outcome): Outcome) {
+    async fn record(&mut self, owner: Owner, outcome: Result<Entries, String>) {
         let Some(known) = self.known.get_mut(&owner) else {
             return;
         };

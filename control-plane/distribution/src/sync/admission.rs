@@ -200,7 +200,7 @@ async fn try_admit(
     }
     wait_until_grown(parts, &view_id, deadline).await?;
     let epoch = query::cluster(&state)?.map_or(0, |cluster| cluster.value.epoch);
-    wait_for_edge(parts, (&hello, epoch), deadline).await?;
+    wait_for_edge(parts, &hello, epoch, deadline).await?;
     let newest = parts.views.watch(&view_id);
     let mut newest = newest.ok_or(Refused::NotGrown)?;
     // Before the keysets are read: they must hold the key that signed it.
@@ -320,7 +320,8 @@ async fn wait_until_grown(
 /// there unless it is cut off; then the edge is better served elsewhere.
 async fn wait_for_edge(
     parts: &SyncParts,
-    (hello, epoch): (&ValidHello, u64),
+    hello: &ValidHello,
+    epoch: u64,
     deadline: Instant,
 ) -> Result<(), Refused> {
     let Some(held) = hello.held else {

@@ -67,7 +67,7 @@ pub(super) async fn serve(
         // The edge has left meanwhile, and may have another stream, which this one would end.
         Ok(_) if outbox.is_closed() => {}
         Ok((admitted, turn)) => {
-            let (driver, first) = Driver::open(shared, (admitted, turn), outbox);
+            let (driver, first) = Driver::open(shared, admitted, turn, outbox);
             driver.run(first, inbound, &identity).await;
         }
         Err(refused) => {
@@ -158,7 +158,8 @@ struct Link {
 impl<'a> Driver<'a> {
     fn open(
         shared: &'a Shared,
-        (admitted, turn): (Admitted, Option<OwnedSemaphorePermit>),
+        admitted: Admitted,
+        turn: Option<OwnedSemaphorePermit>,
         outbox: Outbox,
     ) -> (Self, Vec<Effect>) {
         let edge_id = admitted.edge_id();

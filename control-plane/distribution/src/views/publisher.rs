@@ -94,7 +94,7 @@ async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -
     };
     let published = unpublished.into_iter().map(|view| {
         let view_id = view.view_id.clone();
-        let published = publish(view, (&cluster, index), consensus, &*signer);
+        let published = publish(view, &cluster, index, consensus, &*signer);
         async move { is_settled(&view_id, published.await) }
     });
     let settled = stream::iter(published).buffer_unordered(PUBLISHED_AT_ONCE);
@@ -123,7 +123,8 @@ fn is_settled(view_id: &str, published: Result<Reply, PublishError>) -> bool {
 /// `index` is the log index up to which the tree holds everything: the revision of the manifest.
 async fn publish(
     view: Unpublished,
-    (cluster, index): (&Resource<ClusterRecord>, u64),
+    cluster: &Resource<ClusterRecord>,
+    index: u64,
     consensus: &Consensus,
     signer: &dyn Signer,
 ) -> Result<Reply, PublishError> {

@@ -114,7 +114,8 @@ pub(crate) async fn create(
     cluster_id: &str,
     members: Vec<Member>,
     files: &KeyFiles,
-    (cluster, keys): (&ClusterFile, &dyn KeyHolder),
+    cluster: &ClusterFile,
+    keys: &dyn KeyHolder,
 ) -> Result<(), BootstrapError> {
     // After a crash the state may be behind the log, and a new root must never replace a real one.
     let begun = Instant::now();
@@ -133,7 +134,7 @@ pub(crate) async fn create(
         return Ok(());
     }
     members.iter().try_for_each(check_reachable)?;
-    let txn = first_transaction(cluster_id, files, (cluster, keys))?;
+    let txn = first_transaction(cluster_id, files, cluster, keys)?;
     consensus
         .bootstrap(members)
         .await
@@ -193,7 +194,8 @@ pub(crate) async fn await_cluster(consensus: &Consensus) -> Result<ClusterRecord
 fn first_transaction(
     cluster_id: &str,
     files: &KeyFiles,
-    (cluster, keys): (&ClusterFile, &dyn KeyHolder),
+    cluster: &ClusterFile,
+    keys: &dyn KeyHolder,
 ) -> Result<Txn, BootstrapError> {
     let root = files::root_key(&files.root_key)?;
     let kept = keys.make_signer()?;

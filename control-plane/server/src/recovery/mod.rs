@@ -177,15 +177,16 @@ async fn refound(
     let consensus = Consensus::open(options)
         .await
         .context("cannot open consensus")?;
-    let node = (file, config.placement.node_id);
-    let founded = raise_epoch(&consensus, node, &trust, beginning).await;
+    let node_id = config.placement.node_id;
+    let founded = raise_epoch(&consensus, file, node_id, &trust, beginning).await;
     consensus.shutdown().await;
     founded
 }
 
 async fn raise_epoch(
     consensus: &Consensus,
-    (file, node_id): (&NodeFile, u64),
+    file: &NodeFile,
+    node_id: u64,
     trust: &Trust,
     beginning: &Beginning,
 ) -> anyhow::Result<Founded> {

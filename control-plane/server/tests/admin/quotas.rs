@@ -123,11 +123,11 @@ fn hello(edge_id: &str, life: u64) -> Hello {
 
 /// A first report: so many requests wait.
 fn needs(key: &str, limit: u64, length_ms: u64, needed: u64) -> Report {
-    needs_named(Names::default(), key, (limit, length_ms, needed))
+    needs_named(Names::default(), key, limit, length_ms, needed)
 }
 
 /// The same of an edge that names counters as others do.
-fn needs_named(names: Names, key: &str, (limit, length_ms, needed): (u64, u64, u64)) -> Report {
+fn needs_named(names: Names, key: &str, limit: u64, length_ms: u64, needed: u64) -> Report {
     let CounterId(counter) = names.of(key);
     Report {
         counter_high: u64::try_from(counter >> 64).unwrap(),
@@ -158,7 +158,7 @@ async fn edges_share_a_limit_and_operators_see_how() {
     let node = Node::start(directory.path()).unwrap();
     let [one, other] = edges(&node, ["one", "other"]).await;
     let names = Names::new(&one.credentials.api_key_pepper);
-    let seven = needs_named(names, "plan:a", (10, MINUTE_MS, 7));
+    let seven = needs_named(names, "plan:a", 10, MINUTE_MS, 7);
     let mut one = Tokens::ready(&node, &one, 1).await.unwrap();
     let mut other = Tokens::ready(&node, &other, 1).await.unwrap();
 
@@ -251,7 +251,7 @@ async fn a_reset_outlives_the_node() {
     let node = Node::start(directory.path()).unwrap();
     let [edge] = edges(&node, ["edge"]).await;
     let names = Names::new(&edge.credentials.api_key_pepper);
-    let all = needs_named(names, "a", (80, MINUTE_MS * 60, 80));
+    let all = needs_named(names, "a", 80, MINUTE_MS * 60, 80);
     let mut tokens = Tokens::ready(&node, &edge, 1).await.unwrap();
     tokens.obtain(all.clone(), 80).await.unwrap();
     let mut admin = node.admin().await.unwrap();

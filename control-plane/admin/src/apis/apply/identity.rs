@@ -81,7 +81,8 @@ impl Batch<'_> {
     pub(super) fn prepare(
         &self,
         api: &ApiDocument,
-        (id, seed): (&str, &str),
+        id: &str,
+        seed: &str,
         before: Option<&Value>,
     ) -> Result<Prepared, Fault> {
         let mut canonical = match (self.parsed.mode, before) {

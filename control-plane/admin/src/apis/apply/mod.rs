@@ -304,7 +304,7 @@ impl<'a> Batch<'a> {
         })
     }
 
-    fn push(&mut self, (index, source): (usize, &str), result: ApplyResult, deploys: Deploys) {
+    fn push(&mut self, index: usize, source: &str, result: ApplyResult, deploys: Deploys) {
         let remarks = &self.parsed.remarks;
         let deployment = deploys.number().map(|number| Deployment {
             api_id: result.id.clone(),
@@ -319,7 +319,7 @@ impl<'a> Batch<'a> {
             awaits_deployment: deploys == Deploys::Later,
             ..result
         };
-        self.results.push((index, result));
+        self.results.push(index, result);
     }
 
     fn add(&mut self, index: usize, source: &str, document: &SourceDocument) -> Result<(), Fault> {
@@ -336,7 +336,7 @@ impl<'a> Batch<'a> {
                     &mint::resource_id("application", &seed),
                 )?;
                 match applied {
-                    Ok(result) => self.push((index, source), result, Deploys::No),
+                    Ok(result) => self.push(index, source, result, Deploys::No),
                     Err(violations) => self.violations.extend(violations),
                 }
             }
@@ -350,7 +350,7 @@ impl<'a> Batch<'a> {
                     notices: vec![render::notice(notice)],
                     ..ApplyResult::default()
                 };
-                self.push((index, source), result, Deploys::No);
+                self.push(index, source, result, Deploys::No);
             }
             SourceDocument::Unsupported { kind, name } => {
                 self.violations.push(unsupported(kind, name));
@@ -365,7 +365,7 @@ impl<'a> Batch<'a> {
         };
         let (document, started) = (wanted.document.clone(), wanted.started);
         match draft::check(self.groups(), document, started, &self.claims)? {
-            Ok(checked) => self.add_draft((index, source), &wanted, &checked),
+            Ok(checked) => self.add_draft(index, source, &wanted, &checked),
             Err(violations) => {
                 self.violations.extend(violations);
                 Ok(())
@@ -404,7 +404,7 @@ impl<'a> Batch<'a> {
             .map(|stored| lookup::document(&stored.value))
             .transpose()?;
         self.check_mode(api, stored.as_ref(), before.as_ref())?;
-        let (document, remarks) = match self.prepare(api, (&id, &seed), before.as_ref())? {
+        let (document, remarks) = match self.prepare(api, &id, &seed, before.as_ref())? {
             Ok(prepared) => prepared,
             Err(violations) => {
                 self.violations.extend(violations);
@@ -442,7 +442,8 @@ impl<'a> Batch<'a> {
 
     fn add_draft(
         &mut self,
-        (index, source): (usize, &str),
+        index: usize,
+        source: &str,
         wanted: &Wanted,
         checked: &CheckedDraft,
     ) -> Result<(), Fault> {
@@ -487,7 +488,7 @@ impl<'a> Batch<'a> {
             diff,
             ..ApplyResult::default()
         };
-        self.push((index, source), result, deploys);
+        self.push(index, source, result, deploys);
         Ok(())
     }
 

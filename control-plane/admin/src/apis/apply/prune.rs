@@ -67,7 +67,7 @@ impl Batch<'_> {
         self.refuse_subscribed(&leaving)?;
         for api in leaving {
             let ApiRecord { id, name, .. } = &api.value;
-            self.note_deletion("Api", (id, name), &api.value.document)?;
+            self.note_deletion("Api", id, name, &api.value.document)?;
             let decision = &mut self.decision;
             decision.relies_on(ResourceKind::Api, environment, id, api.revision);
             // Plans disappear only without open subscriptions: who subscribes right now is not lost silently.
@@ -113,7 +113,7 @@ impl Batch<'_> {
                 let AssetRecord {
                     id, name, document, ..
                 } = &asset.value;
-                self.note_deletion(kind.manifest_kind(), (id, name), document)?;
+                self.note_deletion(kind.manifest_kind(), id, name, document)?;
                 let key = query::asset_key(stored, id);
                 let decision = &mut self.decision;
                 decision.relies_on(ResourceKind::Asset, environment, &key, asset.revision);
@@ -174,7 +174,8 @@ impl Batch<'_> {
     fn note_deletion(
         &mut self,
         kind: &str,
-        (id, name): (&str, &str),
+        id: &str,
+        name: &str,
         document: &[u8],
     ) -> Result<(), Fault> {
         let allowed = self.parsed.prunable.as_deref().unwrap_or_default();
