@@ -20,7 +20,10 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Checks that the token is still there and in force.
+    /// Checks that the token still exists and has not expired.
+    ///
+    /// # Errors
+    /// Fails if the token is revoked or expired, or if the state cannot be read.
     pub fn check(&self, state: &dyn StateReader, now_ms: u64) -> Result<(), AuthError> {
         let stored = query::token(state, &self.token_id).map_err(AuthError::Unreadable)?;
         check_time(&stored.ok_or(AuthError::Invalid)?.value, now_ms)
@@ -51,7 +54,10 @@ impl Authenticator {
 
     /// Identifies the caller by the `authorization` header.
     ///
-    /// One point read of a small table: short enough to do where it is called.
+    /// This is one point read of a small table, so it does not need a blocking thread.
+    ///
+    /// # Errors
+    /// Fails if the header is missing, repeated or malformed, or if the token is unknown or expired.
     pub fn identify(&self, headers: &HeaderMap) -> Result<Identity, AuthError> {
         let mut values = headers.get_all(AUTHORIZATION).iter();
         let value = values.next().ok_or(AuthError::Missing)?;

@@ -30,7 +30,10 @@ pub enum FileError {
     TooLarge { path: PathBuf },
 }
 
-/// Reads a file; `None` if there is none.
+/// Reads a file; returns `None` if it does not exist.
+///
+/// # Errors
+/// Fails if the file exists and cannot be read.
 pub fn read(path: &Path) -> Result<Option<Vec<u8>>, FileError> {
     let failed = |source| FileError::Read {
         path: path.to_owned(),
@@ -49,7 +52,10 @@ pub fn read(path: &Path) -> Result<Option<Vec<u8>>, FileError> {
     fs::read(path).map(Some).map_err(failed)
 }
 
-/// Writes a file with mode 0600, durable when it returns; replaces an older one in one step. Several nodes may share it.
+/// Atomically and durably writes a file with mode 0600. Several nodes may share the file.
+///
+/// # Errors
+/// Fails on an I/O error.
 pub fn write(path: &Path, content: &[u8]) -> Result<(), FileError> {
     replace(path, content).map_err(|source| FileError::Write {
         path: path.to_owned(),

@@ -43,8 +43,11 @@ impl EdgeAccess {
         }
     }
 
-    /// Finds out which edge has shown a certificate to a relay. The relay has seen that the edge has its key; who issued it
-    /// is for this node to check.
+    /// Authenticates an edge by the certificate that it presented to a relay. The relay has verified that the edge
+    /// holds the key; this node verifies the issuer.
+    ///
+    /// # Errors
+    /// Fails if the certificate is invalid, or if the edge is unknown or revoked.
     pub fn relayed(&self, certificate: &[u8]) -> Result<EdgeIdentity, AuthError> {
         let certificate = certificate.into();
         let checked = self.tls.check(

@@ -23,7 +23,10 @@ pub struct Token {
 pub struct RandomError;
 
 impl Token {
-    /// Makes a token nobody can guess.
+    /// Generates a random token.
+    ///
+    /// # Errors
+    /// Fails if the system random number generator fails.
     pub fn generate() -> Result<Self, RandomError> {
         Ok(Self {
             id: random_hex::<ID_BYTES>()?,
@@ -84,7 +87,10 @@ impl std::fmt::Debug for Token {
     }
 }
 
-/// `N` random bytes as lower-case hexadecimal digits.
+/// Returns `N` random bytes as lower-case hexadecimal digits.
+///
+/// # Errors
+/// Fails if the system random number generator fails.
 pub fn random_hex<const N: usize>() -> Result<String, RandomError> {
     Ok(hex(&random_bytes::<N>()?))
 }
@@ -93,7 +99,10 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// `N` random bytes.
+/// Returns `N` random bytes.
+///
+/// # Errors
+/// Fails if the system random number generator fails.
 pub fn random_bytes<const N: usize>() -> Result<[u8; N], RandomError> {
     let mut bytes = [0; N];
     SystemRandom::new()

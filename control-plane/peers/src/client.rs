@@ -76,7 +76,10 @@ impl Peers {
         ids.filter(|id| *id != self.own.node_id).collect()
     }
 
-    /// Reaches a member, and says who asks.
+    /// Returns a client for a member, and the stamp that identifies this node.
+    ///
+    /// # Errors
+    /// Fails if `node` is not a member, or if its address is invalid.
     pub fn member(&self, node: u64) -> Result<(PeerServiceClient<Channel>, ClusterStamp), Status> {
         let members = self.own.consensus.status().members;
         let member = members.into_iter().find(|member| member.id == node);
@@ -85,7 +88,10 @@ impl Peers {
         Ok((PeerServiceClient::new(channel), self.stamp.clone()))
     }
 
-    /// Asks the node at an address who and how it is; it may be no member, or this node.
+    /// Queries the identity and status of the node at `address`, which may be a non-member or this node.
+    ///
+    /// # Errors
+    /// Fails if the node is unreachable or does not respond in time.
     pub async fn describe(&self, address: &str) -> Result<Described, Status> {
         let mut client = PeerServiceClient::new(self.channel(address)?);
         let mut request = Request::new(DescribeNodeRequest {

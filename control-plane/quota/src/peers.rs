@@ -23,7 +23,10 @@ use crate::{
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Quotas {
-    /// Counters of an environment on all owners that answer, those with the least left first.
+    /// Lists the counters of an environment on all reachable owners, fullest first.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
     pub async fn list(
         self: &Arc<Self>,
         request: &ListQuotasRequest,
@@ -124,7 +127,10 @@ impl Quotas {
         Ok((client, timed(request)))
     }
 
-    /// Answers a peer with counters of this node.
+    /// Serves a peer's request to list this node's counters.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
     pub async fn answer_list(
         self: &Arc<Self>,
         request: Option<ListQuotasRequest>,
@@ -133,7 +139,10 @@ impl Quotas {
         listed.map_err(|error| unreadable(&error))
     }
 
-    /// Answers a peer with one counter of this node.
+    /// Serves a peer's request for one counter of this node.
+    ///
+    /// # Errors
+    /// Fails with `NOT_FOUND` if this node has no such counter.
     pub fn answer_get(&self, request: Option<GetQuotaRequest>) -> Result<Quota, Status> {
         let found = self.get_own(&request.unwrap_or_default());
         let found = found.map_err(|error| unreadable(&error))?;

@@ -14,7 +14,10 @@ use crate::{Quotas, peers::unreadable};
 const WRITE_TIMEOUT: Duration = Duration::from_millis(1800);
 
 impl Quotas {
-    /// Resets a counter of this node, and returns it as it was before.
+    /// Resets a counter of this node and returns its previous state.
+    ///
+    /// # Errors
+    /// Fails if this node has no such counter, or if the reset cannot be committed.
     pub async fn reset_own(&self, request: GetQuotaRequest) -> Result<Quota, Status> {
         let deadline = Instant::now() + WRITE_TIMEOUT;
         // A mark that was acknowledged after the reset, but written before it, would let tokens go without any mark.

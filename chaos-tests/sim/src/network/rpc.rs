@@ -13,7 +13,7 @@ use tokio::{sync::mpsc, time::sleep};
 use tonic::{Status, body::Body};
 use tower::{Service as _, service_fn, util::BoxCloneSyncService};
 
-use super::{Address, Fate, Network};
+use super::links::{Address, Fate, Network};
 use crate::scheduler::Host;
 
 /// Time after which a connection whose peer does not answer counts as broken, as the keep-alive of the product has it.

@@ -2,7 +2,7 @@
 
 use tokio::sync::mpsc;
 
-use super::{Address, Network};
+use super::links::{Address, Network};
 use crate::scheduler::Host;
 
 /// Messages that fit into a connection before its sender waits.

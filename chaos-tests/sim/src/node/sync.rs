@@ -20,7 +20,7 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-use super::{Node, VIEW};
+use super::{VIEW, process::Node};
 use crate::{
     network::{Address, Duplex},
     world::World,

@@ -1,6 +1,6 @@
 //! Clocks that are wrong.
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::faults::wait;
 
 /// Revisions order everything; the time of day orders nothing.

@@ -1,6 +1,6 @@
 //! Nodes that die, stand still or lose their disks.
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     faults::{any, broken_disk, crash, divide, freeze, leader_or_any, nearly_full_disk, wait},
     world::{Crash, World},

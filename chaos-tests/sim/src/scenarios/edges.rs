@@ -1,6 +1,6 @@
 //! Edges that were away, are slow, come from elsewhere or are lied to.
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     client::{deploy, remove},
     faults::{any, crash, heal, wait},

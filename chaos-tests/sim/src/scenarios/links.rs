@@ -1,6 +1,6 @@
 //! Networks that lose, delay, double or hide.
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     faults::{
         any, bad_links, bridge, deafen_leader, depose_leader, heal, leader_or_any, move_away,

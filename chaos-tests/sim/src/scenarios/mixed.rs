@@ -2,7 +2,7 @@
 
 use futures::future::join;
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     faults::{
         any, bad_links, bridge, broken_disk, crash, divide, freeze, leader_or_any,

@@ -1,6 +1,6 @@
 //! Nodes that are too far behind for the log.
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     client::deploy,
     faults::{any, crash, heal, leader_or_any, wait},

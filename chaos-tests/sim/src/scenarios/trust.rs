@@ -9,7 +9,7 @@ use tidegate_state::{
 use tidegate_view::Signer as _;
 use tokio::time::sleep;
 
-use super::Scenario;
+use super::registry::Scenario;
 use crate::{
     client::{Outcome, deploy, propose, transaction},
     edge::Edge,

@@ -14,7 +14,8 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::{Call, ClusterService, Fault};
+use super::service::ClusterService;
+use crate::{Call, Fault};
 
 /// Chunks read ahead of the network.
 const PARTS_AHEAD: usize = 4;

@@ -9,8 +9,8 @@ use tidegate_proto::{
 use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{Call, ClusterService, Fault, doctor_edges};
-use crate::{has_joined_by, lasting_join_tokens};
+use super::{doctor_edges, service::ClusterService};
+use crate::{Call, Fault, has_joined_by, lasting_join_tokens};
 
 /// Entries a member may lack without anybody being told.
 const LAG_MAX: u64 = 1_000;

@@ -3,8 +3,8 @@
 use tidegate_proto::admin::v1::RaiseFeatureLevelResponse;
 use tidegate_state::{ResourceKind, op::SetFeatureLevel, query};
 
-use super::{Call, ClusterService, Fault};
-use crate::{Decision, Intent};
+use super::service::ClusterService;
+use crate::{Call, Decision, Fault, Intent};
 
 impl ClusterService {
     /// Raises the level to the lowest of all members. A member that does not answer may be of an older release, which

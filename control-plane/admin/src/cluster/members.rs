@@ -12,8 +12,8 @@ use tidegate_proto::{
 use tidegate_state::{NodeRecord, StateReader, Txn, level, op::PutNode, query};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{Call, ClusterService, Fault};
-use crate::{Decision, Intent};
+use super::service::ClusterService;
+use crate::{Call, Decision, Fault, Intent};
 
 /// Pause between two looks at a node that is being filled.
 const LOOK_EVERY: Duration = Duration::from_millis(100);

@@ -7,7 +7,8 @@ use tidegate_control_peers::Described;
 use tidegate_proto::admin::v1::{ClusterStatus, Member};
 use tidegate_state::{ClusterRecord, StateReader, query};
 
-use super::{Call, ClusterService, Fault};
+use super::service::ClusterService;
+use crate::{Call, Fault};
 
 /// Time a leader gets to prove that a majority follows it, when this node does not reach one itself.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);

@@ -9,10 +9,11 @@ use tidegate_proto::admin::v1::{
 use tidegate_state::StateReader;
 
 use super::{
-    SubscriptionService, check_metadata,
     create::{NewSubscription, Origin, create, existing},
     keys,
+    metadata::check_metadata,
     render::{self, Names},
+    service::SubscriptionService,
 };
 use crate::{Call, Fault, Intent, environment};
 

@@ -8,7 +8,10 @@ use tidegate_state::{ReadError, StateReader, TokenRecord, query};
 /// Shortest lifetime of a long-lived token. Others are for one machine, and used at once.
 const LIFE_MIN_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// Long-lived join tokens that still have uses. Expired ones are included until they are revoked.
+/// Returns the long-lived join tokens that have uses left. Expired ones are included until they are revoked.
+///
+/// # Errors
+/// Fails if the state cannot be read.
 pub fn lasting_join_tokens(state: &dyn StateReader) -> Result<Vec<TokenRecord>, ReadError> {
     let mut lasting = Vec::new();
     let mut after = None;

@@ -67,7 +67,10 @@ struct Content {
 }
 
 impl ClusterFile {
-    /// Makes a new cluster key, and the first authority by `first`.
+    /// Generates a cluster key, and the first CA with `first`.
+    ///
+    /// # Errors
+    /// Fails if the key cannot be generated, or if `first` fails.
     pub fn make(
         first: impl FnOnce(&SealedKeys) -> Result<AuthorityRecord, ClusterFileError>,
     ) -> Result<Self, ClusterFileError> {
@@ -121,7 +124,10 @@ impl ClusterFile {
         Ok(())
     }
 
-    /// Reads a file; `None` if there is none.
+    /// Reads a file; returns `None` if it does not exist.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or is malformed.
     pub fn read(path: &Path) -> Result<Option<Self>, ClusterFileError> {
         match private_file::read(path)? {
             None => Ok(None),
@@ -144,7 +150,10 @@ impl ClusterFile {
         (!authorities.is_empty()).then(|| Self::of(&pkcs8, key, authorities))
     }
 
-    /// Reads a file, waiting for the node that bootstraps to make it.
+    /// Reads a file, waiting for the bootstrapping node to create it.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read, is malformed, or does not appear in time.
     pub async fn wait_for(path: &Path) -> Result<Self, ClusterFileError> {
         let waiting = async {
             let mut looks: u32 = 0;
@@ -165,7 +174,10 @@ impl ClusterFile {
         }
     }
 
-    /// Writes the file, for its owner only.
+    /// Writes the file with owner-only permissions.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be written.
     pub fn write(&self, path: &Path) -> Result<(), ClusterFileError> {
         Ok(private_file::write(path, self.text.as_bytes())?)
     }

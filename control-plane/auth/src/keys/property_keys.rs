@@ -38,7 +38,10 @@ impl PropertyKeys {
         }
     }
 
-    /// The key as edges of `environment` receive it.
+    /// Returns the raw key that edges of `environment` receive.
+    ///
+    /// # Errors
+    /// Fails if the cluster key cannot sign.
     pub fn secret(&self, environment: &str) -> Result<[u8; KEY_BYTES], SignError> {
         if let Some(known) = self.known.lock().get(environment) {
             return Ok(*known);
@@ -52,12 +55,19 @@ impl PropertyKeys {
         Ok(secret)
     }
 
-    /// The key of `environment`, ready to seal and to open.
+    /// Returns the sealing key of `environment`.
+    ///
+    /// # Errors
+    /// Fails if the cluster key cannot sign.
     pub fn key(&self, environment: &str) -> Result<SealingKey, KeyError> {
         SealingKey::new(&self.secret(environment)?).ok_or(KeyError::Malformed)
     }
 
-    /// What stands for a request that may hold secrets: a plain hash would let a reader of the state check guesses.
+    /// Returns a keyed digest of a request that may contain secrets. A plain hash would let a reader of the state test
+    /// guesses.
+    ///
+    /// # Errors
+    /// Fails if the cluster key cannot sign.
     pub fn digest(&self, environment: &str, content: &[u8]) -> Result<[u8; 32], SignError> {
         Ok(*blake3::keyed_hash(&self.secret(environment)?, content).as_bytes())
     }

@@ -28,6 +28,10 @@ impl std::fmt::Debug for SealedKeys {
 }
 
 impl SealedKeys {
+    /// Derives the sealing key from the cluster key.
+    ///
+    /// # Errors
+    /// Fails if the cluster key cannot sign.
     pub fn new(cluster_key: &dyn Signer) -> Result<Self, KeyError> {
         let signature = cluster_key.sign(CONTEXT, b"")?;
         let secret = blake3::derive_key("tidegate 2026 key of sealed keys", &signature);

@@ -32,7 +32,10 @@ impl SigningKeys {
         }
     }
 
-    /// The newest keyset; `None` before the cluster is created.
+    /// Returns the latest keyset; `None` before the cluster is created.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read or the keyset is malformed.
     pub fn keyset(&self) -> Result<Option<(SignedKeyset, Keyset)>, SignError> {
         let failed = |error: &dyn std::fmt::Display| SignError::Signer(error.to_string());
         let known = keysets(&self.state, 0).map_err(|error| failed(&error))?;
@@ -44,7 +47,10 @@ impl SigningKeys {
         Ok(Some((signed, keyset)))
     }
 
-    /// The key that signs now.
+    /// Returns the current signing key.
+    ///
+    /// # Errors
+    /// Fails if the state has no signing key, or if the key cannot be unsealed.
     pub fn current(&self) -> Result<Arc<dyn Signer>, SignError> {
         let failed = |text: &str| SignError::Signer(text.to_owned());
         let (_, keyset) = self
@@ -64,7 +70,10 @@ impl SigningKeys {
     }
 }
 
-/// All keysets above a version, oldest first.
+/// Returns all keysets after a version, oldest first.
+///
+/// # Errors
+/// Fails if the state cannot be read.
 pub fn keysets(state: &dyn StateReader, after: u64) -> Result<Vec<KeysetRecord>, ReadError> {
     let (mut all, mut newest) = (Vec::new(), after);
     loop {

@@ -18,7 +18,7 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::transport::server::TcpIncoming;
 
-use super::{Tls, connection::Connection};
+use super::{certificates::Tls, connection::Connection};
 
 /// Most connections whose handshake is not finished; others wait in the backlog.
 const WAITING_MAX: usize = 16 * 1024;
@@ -144,7 +144,8 @@ mod tests {
     use time::OffsetDateTime;
     use tokio_rustls::TlsConnector;
 
-    use super::{super::tests::tls_since, *};
+    use super::*;
+    use crate::tls::certificates::tests::tls_since;
 
     #[tokio::test]
     async fn a_client_that_says_nothing_takes_nobodys_turn() {

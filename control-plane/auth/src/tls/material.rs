@@ -15,7 +15,7 @@ use tidegate_state::AuthorityRecord;
 use time::{Duration, OffsetDateTime};
 use tonic::transport::{ClientTlsConfig, Identity};
 
-use super::TlsError;
+use super::error::TlsError;
 use crate::keys::{AuthorityKey, KeyHolder};
 
 const HTTP2: &[u8] = b"h2";

@@ -21,7 +21,7 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
-use super::EdgeDirectory;
+use super::directory::EdgeDirectory;
 use crate::overdue::Overdue;
 
 /// Edges in one log entry.

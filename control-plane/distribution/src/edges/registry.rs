@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::{
-    EdgeDirectory,
+    directory::EdgeDirectory,
     duplicate::{self, Processes},
     last_refusal,
     line::{AskError, Line},

@@ -11,7 +11,7 @@ use tidegate_model::{
 };
 use tidegate_state::{AssetKind as StoredKind, FeedRecord, ReadError, StateReader, query};
 
-use super::LastEntries;
+use super::scheduler::LastEntries;
 
 /// Feeds and environments read at once.
 const PAGE: usize = 500;

@@ -11,7 +11,13 @@ use tidegate_model::{
 };
 use tidegate_state::FeedRecord;
 
-use super::{Entries, Fetcher, Owner, Reach, Source, SystemProxy, change, fetch::FetchError};
+use super::{
+    Reach, SystemProxy,
+    entries::Entries,
+    fetch::{FetchError, Fetcher},
+    scheduler::change,
+    source::{Owner, Source},
+};
 
 fn owner() -> Owner {
     Owner {

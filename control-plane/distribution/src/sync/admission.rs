@@ -29,7 +29,10 @@ use tokio::{
 };
 use tonic::Status;
 
-use super::{Shared, SyncParts, new_views::PER_EDGE_MAX};
+use super::{
+    new_views::PER_EDGE_MAX,
+    service::{Shared, SyncParts},
+};
 use crate::views::Newest;
 
 /// How long an edge waits here for its whole view before it is sent elsewhere.

@@ -13,9 +13,9 @@ use tidegate_sync::node::{Effect, Input, NodeSession, Opening};
 use tokio::sync::mpsc;
 
 use super::{
-    Shared,
     admission::{self, Refused},
     questions::Questions,
+    service::Shared,
 };
 
 /// Edges that one relay may have.

@@ -26,12 +26,12 @@ use tokio::{
 use tonic::Status;
 
 use super::{
-    Shared,
     admission::{self, Admitted, Refused},
     alone::left_alone,
     questions::Questions,
     refusals::EdgeRefusals,
     relayed::Relayed,
+    service::Shared,
 };
 use crate::{
     edges::{Asked, Connected},

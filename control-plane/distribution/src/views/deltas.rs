@@ -134,7 +134,10 @@ impl Drop for Maker {
     }
 }
 
-/// Encodes the changes between two trees; `None` when an object is gone, or when they are too many.
+/// Encodes the changes between two trees; `None` if an object is gone or the changes are too many.
+///
+/// # Errors
+/// Fails if the state cannot be read.
 pub fn make(
     state: &dyn StateReader,
     from: &ViewTree,
@@ -167,7 +170,10 @@ pub fn make(
     Ok(Some(Delta::encode(from.root(), target, changes)))
 }
 
-/// Reads the objects an edge asked for; `None` when one is gone.
+/// Reads the objects that an edge requested; `None` if one is gone.
+///
+/// # Errors
+/// Fails if the state cannot be read.
 pub fn read_objects(
     state: &dyn StateReader,
     wanted: Vec<Wanted>,

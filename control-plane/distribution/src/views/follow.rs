@@ -8,9 +8,9 @@ use tidegate_storage::StateView;
 use tokio::sync::broadcast::{Receiver, error::RecvError};
 
 use super::{
-    Views,
     forest::{Forest, GrownView, LiveObject, RootMismatch},
     growth::{Grown, Growth, MISSED_MAX},
+    store::Views,
 };
 
 /// Entries read from the state at a time.

@@ -72,7 +72,10 @@ impl<'a> From<&'a LiveChange> for LiveObject<'a> {
 }
 
 impl<'a> LiveObject<'a> {
-    /// An object that the state holds.
+    /// Converts a live object read from the state.
+    ///
+    /// # Errors
+    /// Fails if the stored record is malformed.
     pub fn read(environment: &'a str, found: &'a query::LiveObject) -> Result<Self, ReadError> {
         let record = &found.record;
         let plan_tags = record.plan_tags.iter();
@@ -110,7 +113,10 @@ pub struct GrownView {
 }
 
 impl GrownView {
-    /// An empty view as of the content at `index`; objects present then follow by [`GrownView::fill`].
+    /// Creates an empty view at `index`. Add the objects live at that index with [`GrownView::fill`].
+    ///
+    /// # Errors
+    /// Fails if the tags of the view are invalid.
     pub fn new(record: &ViewRecord, index: u64) -> Result<Self, TagError> {
         let tags: Vec<String> = record
             .inclusions
@@ -201,7 +207,10 @@ impl GrownView {
         known.or_else(same).map(|(_, tree)| tree.clone())
     }
 
-    /// Takes a published manifest; `None` when this node cannot tell the tree it describes.
+    /// Applies a published manifest; returns `None` if this node does not have the tree that it describes.
+    ///
+    /// # Errors
+    /// Fails if the root of the manifest differs from that of the local tree.
     pub fn publish(
         &mut self,
         manifest: &tidegate_state::PublishedView,
@@ -266,7 +275,10 @@ impl Forest {
         }
     }
 
-    /// As [`GrownView::publish`]; `None` also for a view that is not there.
+    /// Like [`GrownView::publish`]; also returns `None` for an unknown view.
+    ///
+    /// # Errors
+    /// Fails if the root of the manifest differs from that of the local tree.
     pub fn publish(
         &mut self,
         manifest: &tidegate_state::PublishedView,

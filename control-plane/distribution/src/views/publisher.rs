@@ -16,7 +16,7 @@ use tidegate_telemetry::clock::now_ms;
 use tidegate_view::{FORMAT, Manifest, SignedManifest, Signer};
 use tokio::time::{Instant, sleep_until};
 
-use super::{Views, coalesce::Coalescer, forest::Unpublished};
+use super::{coalesce::Coalescer, forest::Unpublished, store::Views};
 
 /// Time one proposal may take before its outcome counts as unknown; the retry is idempotent.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -5,7 +5,7 @@ use std::path::Path;
 use tidegate_control_auth::{Token, private_file, random_hex};
 use tidegate_view::FileSigner;
 
-use super::BootstrapError;
+use super::error::BootstrapError;
 
 /// File with the name of the cluster.
 const CLUSTER_ID: &str = "cluster-id";

@@ -6,7 +6,7 @@ use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_input::read_text;
 use tidegate_model::Secret;
 
-use super::ConfigError;
+use super::error::ConfigError;
 
 /// A join bundle, or the file that holds it.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,6 +1,12 @@
 use std::fs;
 
-use super::*;
+use tidegate_input::parse_settings;
+
+use super::{
+    load::{LISTS, read_file},
+    *,
+};
+use crate::node::NodeFile;
 
 fn raw() -> RawConfig {
     RawConfig::default()

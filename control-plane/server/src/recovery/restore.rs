@@ -11,7 +11,11 @@ use tidegate_consensus::{Refill, found_on};
 use tidegate_storage::StateDb;
 use tidegate_view::RootPin;
 
-use super::{BeginningArguments, KeyPaths, Own, check_level, member, refound, say};
+use super::{
+    beginning::BeginningArguments,
+    cluster_key::KeyPaths,
+    single_node::{Own, check_level, member, refound, say},
+};
 use crate::{
     bootstrap,
     config::{Config, RawConfig},

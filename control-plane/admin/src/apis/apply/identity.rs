@@ -16,7 +16,9 @@ use super::{
         closed_plans,
         definition::{assign_ids, plan_id, plans_of, text, updated},
     },
-    Batch, Parsed, properties,
+    batch::Batch,
+    properties,
+    request::Parsed,
 };
 use crate::{EditConflict, Fault, etag, lookup, mint};
 

@@ -16,7 +16,7 @@ use tidegate_state::{
     query,
 };
 
-use super::{super::history::unified, Batch};
+use super::{super::history::unified, batch::Batch};
 use crate::{Fault, assets::stored_kind, bounded, page};
 
 /// Entries read at once.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tidegate_model::{Api, ApiObject, Violation, document::AssetDocument};
 
-use super::Batch;
+use super::batch::Batch;
 use crate::{
     Fault,
     assets::{self, Groups},
@@ -36,7 +36,7 @@ impl Batch<'_> {
             Ok(applied) => {
                 self.groups.extend(applied.group);
                 self.bytes += applied.bytes;
-                self.push((index, source), applied.result, applied.deploys);
+                self.push(index, source, applied.result, applied.deploys);
             }
             Err(violations) => self.violations.extend(violations),
         }

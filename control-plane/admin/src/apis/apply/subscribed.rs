@@ -3,7 +3,10 @@
 use tidegate_model::{Violation, document::SourceDocument};
 use tidegate_state::StateReader;
 
-use super::{Batch, Deploys, rehearsal};
+use super::{
+    batch::{Batch, Deploys},
+    rehearsal,
+};
 use crate::{Fault, subscriptions};
 
 impl Batch<'_> {
@@ -27,7 +30,7 @@ impl Batch<'_> {
             match subscriptions::declare(&after, &parsed.environment, document, seed) {
                 Ok((result, decision)) => {
                     rehearsal::join(&mut after, &mut self.decision, decision)?;
-                    self.push((index, source), result, Deploys::No);
+                    self.push(index, source, result, Deploys::No);
                 }
                 Err(Fault::NotFound { kind, name, .. }) => {
                     let path = format!("spec.{}", kind.to_lowercase());

@@ -1,0 +1,144 @@
+//! The lifecycle of one simulated node.
+
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+use tidegate_consensus::{Compaction, Consensus, Ground, Member, Options, PeerTls, Timing};
+use tidegate_storage::{LogLimits, LogWriter, MemoryDisk};
+use tokio::time::sleep;
+
+use super::{disk, views::Views};
+use crate::{
+    network::{Address, Wire, raft_address},
+    sabotage::Sabotage,
+    scheduler::Host,
+    world::World,
+};
+
+/// Space a node keeps free, in bytes.
+pub const RESERVE_BYTES: u64 = 1 << 20;
+
+/// A running node.
+#[derive(Debug, Clone)]
+pub struct Node {
+    /// Its address, which is its id.
+    pub id: Address,
+    /// Its process.
+    pub host: Arc<Host>,
+    /// Its part in consensus.
+    pub consensus: Consensus,
+    /// What it publishes to edges.
+    pub views: Arc<Views>,
+}
+
+/// What is particular about a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct NodeOptions {
+    /// How fast its monotonic clock runs, in permille of the others'.
+    pub clock_permille: u32,
+    /// How patient it is, by its own clock.
+    pub timing: Timing,
+    /// When it compacts its log.
+    pub compaction: Compaction,
+}
+
+impl Default for NodeOptions {
+    fn default() -> Self {
+        Self {
+            clock_permille: 1000,
+            timing: Timing::dev(),
+            // Small, so that nodes that were away need a snapshot.
+            compaction: Compaction {
+                snapshot_entries: 60,
+                kept_entries: 20,
+            },
+        }
+    }
+}
+
+/// How the members know a node.
+#[must_use]
+pub fn member(id: Address) -> Member {
+    Member {
+        id,
+        raft_address: raft_address(id),
+        grpc_address: format!("node-{id}:7400"),
+    }
+}
+
+impl Node {
+    /// Starts a node on its disk; runs as a task of `host`.
+    pub(crate) async fn start(
+        world: World,
+        host: Arc<Host>,
+        id: Address,
+        disk: MemoryDisk,
+        options: NodeOptions,
+    ) -> Option<Self> {
+        let log = disk::log(&disk, world.sabotage == Some(Sabotage::EntriesWithoutFsync));
+        let opened = disk.open_with_log(log, LogLimits::default());
+        let (storage, writer) = opened.expect("a simulated disk can be opened");
+        host.run(write_log(world.clone(), writer));
+        let ground = Ground {
+            storage,
+            connect: Arc::new(Wire {
+                from: id,
+                network: world.network.clone(),
+                endpoints: world.endpoints.clone(),
+            }),
+            compaction: options.compaction,
+        };
+        let consensus = Consensus::open_on(ground, consensus_options(id, options)).await;
+        let consensus = match consensus {
+            Ok(consensus) => consensus,
+            Err(error) => {
+                world.violated(format!("node {id} does not start: {error}"));
+                return None;
+            }
+        };
+        let service = consensus.raft_service();
+        world.endpoints.listen(id, Arc::clone(&host), service);
+        let views = Views::start(&world, &host, consensus.clone());
+        Some(Self {
+            id,
+            host,
+            consensus,
+            views,
+        })
+    }
+}
+
+/// Writes the log as the thread of a real node does, with the latency of a disk.
+async fn write_log(world: World, writer: LogWriter) {
+    loop {
+        // A write waits for the one before, and for the next look.
+        sleep(Duration::from_millis(world.dice.within(2..9))).await;
+        writer.write_queued();
+    }
+}
+
+/// A clock that runs fast is a node that waits less: nothing in consensus asks for the time of day.
+fn consensus_options(id: Address, options: NodeOptions) -> Options {
+    let timing = options.timing;
+    let local = |duration: Duration| duration * 1000 / options.clock_permille;
+    Options {
+        node_id: id,
+        incarnation: [0; 16],
+        cluster_id: "simulated".to_owned(),
+        data_dir: PathBuf::from(format!("node-{id}")),
+        raft_address: raft_address(id),
+        grpc_address: member(id).grpc_address,
+        tls: PeerTls {
+            ca_pem: String::new(),
+            cert_pem: String::new(),
+            key_pem: String::new(),
+            server_name: String::new(),
+        },
+        timing: Timing {
+            heartbeat: local(timing.heartbeat),
+            election_min: local(timing.election_min),
+            election_max: local(timing.election_max),
+        },
+        peers: Vec::new(),
+        reserve_bytes: RESERVE_BYTES,
+    }
+}

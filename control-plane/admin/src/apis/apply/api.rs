@@ -1,0 +1,246 @@
+//! Adds one API document to a batch: its draft and its deployment.
+
+use serde_json::Value;
+use tidegate_model::{Notice, Violation, document::ApiDocument};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
+use tidegate_state::{ApiRecord, Op, Resource, ResourceKind};
+
+use super::batch::{Batch, Deploys};
+use crate::{
+    Fault,
+    apis::{
+        definition::deployed_part,
+        deploy,
+        draft::{self, CheckedDraft},
+        history::unified,
+        render,
+    },
+    etag, lookup, mint,
+};
+
+/// An API document with the API it is about.
+struct Wanted {
+    stored: Option<Resource<ApiRecord>>,
+    before: Option<Value>,
+    /// With all ids.
+    document: Value,
+    started: bool,
+    notices: Vec<Notice>,
+}
+
+impl Wanted {
+    /// What changes, for people: the document, and the state if that changes too.
+    fn diff(&self, draft: &CheckedDraft, source: &str) -> String {
+        let (before, after) = (self.before.as_ref(), &draft.document);
+        let was_started = self.stored.as_ref().map(|stored| stored.value.started);
+        match (before, was_started) {
+            (Some(before), Some(was_started)) if was_started != self.started => {
+                let (before, after) = (stated(before, was_started), stated(after, self.started));
+                unified(&before, &after, "stored", source)
+            }
+            (before, _) => unified(before.unwrap_or(&Value::Null), after, "stored", source),
+        }
+    }
+}
+
+/// A document that says whether its API is started.
+fn stated(document: &Value, is_started: bool) -> Value {
+    let mut stated = document.clone();
+    if let Value::Object(members) = &mut stated {
+        let state = if is_started { "started" } else { "stopped" };
+        members.insert("state".to_owned(), Value::from(state));
+    }
+    stated
+}
+
+impl<'a> Batch<'a> {
+    pub(super) fn add_api(
+        &mut self,
+        index: usize,
+        source: &str,
+        api: &ApiDocument,
+    ) -> Result<(), Fault> {
+        let Some(wanted) = self.identify(index, api)? else {
+            return Ok(());
+        };
+        let (document, started) = (wanted.document.clone(), wanted.started);
+        match draft::check(self.groups(), document, started, &self.claims)? {
+            Ok(checked) => self.add_draft(index, source, &wanted, &checked),
+            Err(violations) => {
+                self.violations.extend(violations);
+                Ok(())
+            }
+        }
+    }
+
+    /// Finds out which API a document is about and gives it ids; `None` after a violation.
+    fn identify(&mut self, index: usize, api: &ApiDocument) -> Result<Option<Wanted>, Fault> {
+        let stored = match self.target(api)? {
+            Ok(stored) => stored,
+            Err(violation) => {
+                self.violations.push(violation);
+                return Ok(None);
+            }
+        };
+        let seed = format!("{}/{index}", self.parsed.seed);
+        let id = match (&stored, &api.id) {
+            (Some(stored), _) => stored.value.id.clone(),
+            (None, Some(id)) => id.clone(),
+            (None, None) => mint::resource_id("api", &seed),
+        };
+        for (set, member, value) in [
+            (&mut self.ids, "id", &id),
+            (&mut self.names, "name", &api.name),
+        ] {
+            if !set.insert(value.clone()) {
+                let expected = "an API that no other document of the request describes";
+                self.violations
+                    .push(Violation::new(member, value, expected));
+                return Ok(None);
+            }
+        }
+        let before = stored
+            .as_ref()
+            .map(|stored| lookup::document(&stored.value))
+            .transpose()?;
+        self.check_mode(api, stored.as_ref(), before.as_ref())?;
+        let (document, remarks) = match self.prepare(api, &id, &seed, before.as_ref())? {
+            Ok(prepared) => prepared,
+            Err(violations) => {
+                self.violations.extend(violations);
+                return Ok(None);
+            }
+        };
+        let mut notices = [api.notices.as_slice(), &remarks].concat();
+        // Who only creates an API starts it with a call of its own, whatever the document says.
+        let creates = self.parsed.mode == ApplyMode::Create;
+        let started = match (api.desired_started.filter(|_| !creates), &stored) {
+            (Some(started), _) => started,
+            (None, Some(stored)) => stored.value.started,
+            (None, None) => !creates,
+        };
+        let same_state = stored
+            .as_ref()
+            .is_some_and(|stored| stored.value.started == started);
+        if before.as_ref() != Some(&document) || !same_state {
+            self.check_etag(
+                api,
+                stored.as_ref(),
+                before.as_ref(),
+                &document,
+                &mut notices,
+            )?;
+        }
+        Ok(Some(Wanted {
+            stored,
+            before,
+            document,
+            started,
+            notices,
+        }))
+    }
+
+    fn add_draft(
+        &mut self,
+        index: usize,
+        source: &str,
+        wanted: &Wanted,
+        checked: &CheckedDraft,
+    ) -> Result<(), Fault> {
+        let stored = wanted.stored.as_ref();
+        let unchanged = wanted.before.as_ref() == Some(&checked.document);
+        let id = &checked.record.id;
+        self.claims.extend(checked.claims.iter().cloned());
+        let plan_ids = checked.record.plan_ids.iter();
+        self.plans
+            .extend(plan_ids.map(|plan| (plan.clone(), id.clone())));
+        self.bytes += checked.record.document.len();
+        // A file that lists a plan as closed closes it for good, even if a rollback has closed it already.
+        let was_rolled_back =
+            stored.is_some_and(|stored| !stored.value.rolled_back_plan_ids.is_empty());
+        if !unchanged || was_rolled_back {
+            let revision = stored.map_or(0, |stored| stored.revision);
+            let environment = &self.parsed.environment;
+            draft::put(&mut self.decision, environment, checked, revision);
+        }
+        let deploys = self.add_deployment(checked, stored, unchanged)?;
+        let outcome = match stored {
+            None => Outcome::Created,
+            Some(stored) if unchanged && stored.value.started == checked.record.started => {
+                Outcome::Unchanged
+            }
+            Some(_) => Outcome::Updated,
+        };
+        let diff = match self.parsed.dry_run {
+            true => wanted.diff(checked, source),
+            false => String::new(),
+        };
+        let notices = wanted.notices.iter().chain(&checked.notices);
+        // Equal documents may be written in another order: what counts is what is stored.
+        let kept = stored.filter(|_| unchanged).map(|stored| &stored.value);
+        let result = ApplyResult {
+            kind: "Api".to_owned(),
+            name: checked.record.name.clone(),
+            id: id.clone(),
+            outcome: outcome.into(),
+            etag: etag::of_api(kept.unwrap_or(&checked.record), checked.record.started),
+            notices: notices.map(render::notice).collect(),
+            diff,
+            ..ApplyResult::default()
+        };
+        self.push(index, source, result, deploys);
+        Ok(())
+    }
+
+    /// Adds what changes on edges: a deployment if one is asked for and there is something new to
+    /// deploy, and the state if the document wants another one.
+    fn add_deployment(
+        &mut self,
+        draft: &CheckedDraft,
+        stored: Option<&Resource<ApiRecord>>,
+        unchanged: bool,
+    ) -> Result<Deploys, Fault> {
+        let environment = &self.parsed.environment;
+        let record = &draft.record;
+        let live = lookup::live_object(self.state, environment, &record.id)?;
+        let number = stored.map_or(0, |stored| stored.value.deployed_number);
+        let definition = deployed_part(&draft.document);
+        let same = live
+            .as_ref()
+            .is_some_and(|live| live.definition == definition)
+            && self.runs_same_groups(&definition, live.as_ref())?;
+        let deploys = match (self.parsed.deploy, same) {
+            (false, true) => Deploys::No,
+            (false, false) => Deploys::Later,
+            (true, true) => Deploys::Already(number),
+            (true, false) => Deploys::Now(number + 1),
+        };
+        let deploys_now = matches!(deploys, Deploys::Now(_));
+        let stored_differs =
+            unchanged && stored.is_some_and(|stored| stored.value.started != record.started);
+        let live_differs = live
+            .as_ref()
+            .is_some_and(|live| live.started != record.started);
+        let mut ops: Vec<Op> = Vec::new();
+        if stored_differs || (live_differs && !deploys_now) {
+            ops.push(deploy::state_change(environment, &record.id, live, record.started)?.into());
+        }
+        if deploys_now {
+            let remarks = &self.parsed.remarks;
+            match deploy::deployment(self.groups(), record, &draft.document, number + 1, remarks)? {
+                Err(violations) => self.violations.extend(violations),
+                Ok(deployed) => {
+                    self.bytes += deployed.object.len();
+                    ops.push(deployed.into());
+                }
+            }
+        }
+        if let Some(stored) = stored.filter(|_| unchanged && !ops.is_empty()) {
+            let kind = ResourceKind::Api;
+            self.decision
+                .relies_on(kind, environment, &record.id, stored.revision);
+        }
+        self.decision.ops.extend(ops);
+        Ok(deploys)
+    }
+}

@@ -1,0 +1,183 @@
+//! The `TokenService` handlers.
+
+use bytes::Bytes;
+use prost::Message as _;
+use tidegate_control_auth::{Role, Token, tls::Tls};
+use tidegate_proto::admin::v1::{
+    CreateTokenRequest, CreateTokenResponse, Identity, ListTokensRequest, ListTokensResponse,
+    RevokeTokenRequest, RevokeTokenResponse, WhoAmIRequest, token_service_server,
+};
+use tidegate_state::{
+    ResourceKind, StateReader, TokenRecord, level,
+    op::{DeleteToken, PutToken},
+    query,
+};
+use tidegate_telemetry::clock::now_ms;
+use tonic::{Request, Response, Status};
+
+use super::{
+    bundle,
+    render::{render, wire_role},
+    validate::{check, keep_an_admin},
+};
+use crate::{Call, Decision, Fault, Intent, Mint, Store, environment};
+
+/// Lifetime of tokens for joining that were given none: they are used at once, or forgotten.
+const JOIN_TTL_SECONDS: u64 = 3600;
+/// Most tokens listed.
+pub(super) const LIST_MAX: usize = query::PAGE_MAX;
+
+/// Serves `tidegate.admin.v1.TokenService`.
+#[derive(Debug)]
+pub(crate) struct TokenService {
+    store: Store,
+    mint: Mint,
+    tls: Tls,
+}
+
+impl TokenService {
+    pub(crate) fn new(store: Store, mint: Mint, tls: Tls) -> Self {
+        Self { store, mint, tls }
+    }
+}
+
+#[tonic::async_trait]
+impl token_service_server::TokenService for TokenService {
+    async fn who_am_i(
+        &self,
+        request: Request<WhoAmIRequest>,
+    ) -> Result<Response<Identity>, Status> {
+        let identity = Call::of(&request)?.identity;
+        Ok(Response::new(Identity {
+            token_id: identity.token_id,
+            name: identity.name,
+            role: wire_role(Some(identity.role)).into(),
+            expires_ms: identity.expires_ms.unwrap_or_default(),
+        }))
+    }
+
+    async fn create_token(
+        &self,
+        request: Request<CreateTokenRequest>,
+    ) -> Result<Response<CreateTokenResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let content = body.encode_to_vec();
+        let intent = Intent::new(&call, "CreateToken", &body.idempotency_key, &content)?;
+        let role = check(&body)?;
+        let secret = self
+            .mint
+            .secret("token", &intent.seed())
+            .map_err(Fault::from)?;
+        let token = Token::minted(&secret);
+        let joins = matches!(role, Role::Edge | Role::Node);
+        let ttl_seconds = match body.ttl_seconds {
+            0 if joins => JOIN_TTL_SECONDS,
+            seconds => seconds,
+        };
+        let ttl_ms = ttl_seconds.saturating_mul(1000);
+        let environment = match role {
+            Role::Edge => environment(&body.environment)?,
+            Role::Admin | Role::Viewer | Role::Node => String::new(),
+        };
+        let bundle = bundle::make(
+            &body,
+            role,
+            token.reveal(),
+            &environment,
+            self.store.consensus(),
+            &self.tls,
+        )?;
+        let record = TokenRecord {
+            id: token.id().to_owned(),
+            name: body.name,
+            role: role.stored().into(),
+            secret_hash: Bytes::copy_from_slice(token.secret_hash().as_bytes()),
+            created_ms: now_ms(),
+            expires_ms: (ttl_ms > 0).then(|| now_ms().saturating_add(ttl_ms)),
+            tags: body.tags,
+            region: body.region,
+            environment,
+            uses_left: joins.then(|| body.uses.max(1)),
+            relays: body.relays,
+        };
+        let id = record.id.clone();
+        let decide = move |state: &dyn StateReader| {
+            // An older node would forget it of the token.
+            if record.relays && query::feature_level(state)? < level::RELAYS {
+                let message =
+                    "the cluster is at an older feature level: tidegate cluster raise-level first";
+                return Err(Fault::refused("FEATURE_LEVEL", message));
+            }
+            let mut decision = Decision::default();
+            // Id and secret follow from the idempotency key: it exists only if this call was done.
+            if query::token(state, &record.id)?.is_none() {
+                decision.relies_on(ResourceKind::Token, "", &record.id, 0);
+                decision.ops.push(
+                    PutToken {
+                        record: record.clone(),
+                    }
+                    .into(),
+                );
+            }
+            Ok(decision)
+        };
+        let committed = self.store.write(&call, &intent, decide).await?;
+        let work = move |state: &dyn StateReader| {
+            let stored = query::token(state, &id)?;
+            stored
+                .map(|stored| render(&stored))
+                .ok_or_else(|| Fault::not_found("token", &id))
+        };
+        let rendered = self.store.read_after(&call, &committed, work).await?;
+        Ok(Response::new(CreateTokenResponse {
+            token: Some(rendered),
+            secret: token.reveal(),
+            bundle: bundle.map_or_else(String::new, |bundle| bundle.to_text()),
+        }))
+    }
+
+    async fn list_tokens(
+        &self,
+        request: Request<ListTokensRequest>,
+    ) -> Result<Response<ListTokensResponse>, Status> {
+        let call = Call::of(&request)?;
+        let work = |state: &dyn StateReader, revision| {
+            let found = query::tokens(state, None, LIST_MAX)?;
+            Ok(ListTokensResponse {
+                revision,
+                tokens: found.items.iter().map(render).collect(),
+            })
+        };
+        Ok(Response::new(
+            self.store.read_with_revision(&call, work).await?,
+        ))
+    }
+
+    async fn revoke_token(
+        &self,
+        request: Request<RevokeTokenRequest>,
+    ) -> Result<Response<RevokeTokenResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let content = body.encode_to_vec();
+        let intent = Intent::new(&call, "RevokeToken", &body.idempotency_key, &content)?;
+        let decide = move |state: &dyn StateReader| {
+            let id = body.id.clone();
+            let known = !id.is_empty() && !id.chars().any(char::is_control);
+            let stored = if known {
+                query::token(state, &id)?
+            } else {
+                None
+            };
+            let stored = stored.ok_or_else(|| Fault::not_found("token", &id))?;
+            let mut decision = Decision::default();
+            keep_an_admin(state, &mut decision, &stored.value)?;
+            decision.relies_on(ResourceKind::Token, "", &id, stored.revision);
+            decision.ops.push(DeleteToken { id }.into());
+            Ok(decision)
+        };
+        self.store.write(&call, &intent, decide).await?;
+        Ok(Response::new(RevokeTokenResponse {}))
+    }
+}

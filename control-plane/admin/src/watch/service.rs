@@ -1,0 +1,84 @@
+//! The `WatchService` handlers.
+
+use std::sync::Arc;
+
+use tidegate_proto::admin::v1::{WatchEvent, WatchRequest, watch_service_server};
+use tidegate_state::{
+    StateReader,
+    query::{self, EventCursor},
+};
+use tidegate_telemetry::tasks::Tasks;
+use tokio::sync::{Semaphore, mpsc};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status};
+
+use super::stream::{Filter, KINDS, follow};
+use crate::{Call, Fault, Store, environment};
+
+/// Watchers of one node.
+const WATCHERS_MAX: usize = 1024;
+/// Events waiting for a slow watcher; beyond it, reading pauses.
+const QUEUE: usize = 64;
+
+/// Serves `tidegate.admin.v1.WatchService`.
+#[derive(Debug)]
+pub(crate) struct WatchService {
+    store: Store,
+    tasks: Tasks,
+    watchers: Arc<Semaphore>,
+}
+
+impl WatchService {
+    pub(crate) fn new(store: Store, tasks: Tasks) -> Self {
+        Self {
+            store,
+            tasks,
+            watchers: Arc::new(Semaphore::new(WATCHERS_MAX)),
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl watch_service_server::WatchService for WatchService {
+    type WatchStream = ReceiverStream<Result<WatchEvent, Status>>;
+
+    async fn watch(
+        &self,
+        request: Request<WatchRequest>,
+    ) -> Result<Response<Self::WatchStream>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let filter = Filter {
+            environment: environment(&body.environment)?,
+            kind: body.kind,
+        };
+        if !filter.kind.is_empty() && !KINDS.contains(&filter.kind.as_str()) {
+            return Err(Fault::field("kind", &format!("one of {}", KINDS.join(", "))).into());
+        }
+        let permit = Arc::clone(&self.watchers)
+            .try_acquire_owned()
+            .map_err(|_full| Fault::Exhausted("this node serves all the watchers it can"))?;
+        let after = body.after_revision;
+        let work =
+            move |state: &dyn StateReader, applied| Ok((query::events_pruned_to(state)?, applied));
+        let (pruned, applied) = self.store.read_with_revision(&call, work).await?;
+        let start = match after {
+            0 => applied,
+            // One that nobody has reached is from before a restore: waiting for it would hide every change until then.
+            after if after < pruned || after > applied => {
+                return Err(Fault::RevisionGone(after).into());
+            }
+            after => after,
+        };
+        let (sender, receiver) = mpsc::channel(QUEUE);
+        let store = self.store.clone();
+        self.tasks.spawn("watch", async move {
+            let cursor = EventCursor::after_revision(start);
+            if let Err(status) = follow(&store, &call.identity, &filter, cursor, &sender).await {
+                let _ = sender.send(Err(status)).await;
+            }
+            drop(permit);
+        });
+        Ok(Response::new(ReceiverStream::new(receiver)))
+    }
+}

@@ -1,0 +1,158 @@
+//! Streams the stored events that match a filter to one watcher.
+
+use std::time::Duration;
+
+use tidegate_control_auth::Identity;
+use tidegate_proto::admin::v1::{WatchEvent, watch_event::Operation};
+use tidegate_state::{
+    Event, ResourceKind, StateReader,
+    query::{self, EventCursor},
+};
+use tidegate_telemetry::clock::now_ms;
+use tokio::{
+    sync::{broadcast::error::RecvError, mpsc},
+    time::{MissedTickBehavior, interval},
+};
+use tonic::Status;
+
+use crate::{Fault, Store};
+
+/// Events read at once.
+const PAGE: usize = 256;
+/// How often a watcher learns how far it is when nothing happens.
+const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
+/// Kinds a client may ask for.
+pub(super) const KINDS: &[&str] = &[
+    "api",
+    "application",
+    "subscription",
+    "deployment",
+    "token",
+    "identity",
+    "authority",
+    "keyset",
+    "view",
+    "environment",
+    "shared-policy-group",
+    "dictionary",
+    "organization",
+];
+
+/// What a watcher wants to see.
+#[derive(Debug, Clone)]
+pub(super) struct Filter {
+    pub(super) environment: String,
+    /// Empty for all.
+    pub(super) kind: String,
+}
+
+impl Filter {
+    fn accepts(&self, event: &Event) -> bool {
+        let (kind, _) = named(event);
+        (event.environment.is_empty() || event.environment == self.environment)
+            && KINDS.contains(&kind)
+            && (self.kind.is_empty() || self.kind == kind)
+    }
+}
+
+pub(super) async fn follow(
+    store: &Store,
+    identity: &Identity,
+    filter: &Filter,
+    mut cursor: EventCursor,
+    out: &mpsc::Sender<Result<WatchEvent, Status>>,
+) -> Result<(), Status> {
+    let mut feed = store.consensus().events();
+    let mut bookmarks = interval(BOOKMARK_INTERVAL);
+    bookmarks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        // Taken before reading: events up to it are in the state by then.
+        let applied = store.consensus().status().applied;
+        cursor = match catch_up(store, identity, filter, cursor, out).await? {
+            Some(cursor) => cursor.max(EventCursor::after_revision(applied)),
+            None => return Ok(()),
+        };
+        tokio::select! {
+            _ = out.closed() => return Ok(()),
+            _ = bookmarks.tick() => {
+                if out.send(Ok(bookmark(cursor.revision))).await.is_err() {
+                    return Ok(());
+                }
+            }
+            received = feed.recv() => match received {
+                Ok(_) | Err(RecvError::Lagged(_)) => {}
+                Err(RecvError::Closed) => return Err(Fault::Shutdown.into()),
+            },
+        }
+    }
+}
+
+/// Sends all stored events after `cursor` while the token of the watcher is in force; `None` when the watcher has left.
+async fn catch_up(
+    store: &Store,
+    identity: &Identity,
+    filter: &Filter,
+    mut cursor: EventCursor,
+    out: &mpsc::Sender<Result<WatchEvent, Status>>,
+) -> Result<Option<EventCursor>, Status> {
+    loop {
+        let identity = identity.clone();
+        let work = move |state: &dyn StateReader| {
+            if let Err(refused) = identity.check(state, now_ms()) {
+                return Ok(Err(refused));
+            }
+            if query::events_pruned_to(state)? > cursor.revision {
+                return Err(Fault::RevisionGone(cursor.revision));
+            }
+            Ok(Ok(query::events(state, cursor, PAGE)?))
+        };
+        let events = store.read_unbounded(work).await?;
+        let events = events.map_err(|refused| refused.status())?;
+        let last_page = events.len() < PAGE;
+        for (at, event) in events {
+            cursor = at;
+            if filter.accepts(&event) && out.send(Ok(render(event))).await.is_err() {
+                return Ok(None);
+            }
+        }
+        if last_page {
+            return Ok(Some(cursor));
+        }
+    }
+}
+
+/// Kind and id as watchers know them: assets share one kind in the state.
+fn named(event: &Event) -> (&str, &str) {
+    match event.kind {
+        ResourceKind::Asset => event.id.split_once('/').unwrap_or(("asset", &event.id)),
+        kind => (kind.name(), &event.id),
+    }
+}
+
+fn render(event: Event) -> WatchEvent {
+    let (kind, id) = named(&event);
+    let (kind, id) = (kind.to_owned(), id.to_owned());
+    let operation = if event.deleted {
+        Operation::Delete
+    } else {
+        Operation::Put
+    };
+    WatchEvent {
+        operation: operation.into(),
+        kind,
+        id,
+        name: event.name,
+        revision: event.revision,
+        time_ms: event.time_ms,
+        actor: event.actor,
+    }
+}
+
+fn bookmark(revision: u64) -> WatchEvent {
+    WatchEvent {
+        operation: Operation::Bookmark.into(),
+        revision,
+        time_ms: now_ms(),
+        ..WatchEvent::default()
+    }
+}

@@ -1,0 +1,128 @@
+//! Forms a new cluster, or waits until this node is part of one.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use tidegate_consensus::{Consensus, Member, ProposeError};
+use tidegate_control_auth::keys::{AUTHORITY_LIFE, ClusterFile, KeyError, KeyHolder};
+use tidegate_control_peers::Scope;
+use tidegate_identity::first_authority;
+use tidegate_state::{AuthorityRecord, ClusterRecord, Reply, query};
+use tidegate_telemetry::service_manager;
+use time::OffsetDateTime;
+use tokio::time::Instant;
+
+use super::{error::BootstrapError, first_transaction::first_transaction};
+use crate::{config::KeyFiles, health::standing};
+
+/// Time one attempt to propose gets; attempts go on until a quorum is there.
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Pause between attempts.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Makes the file with the cluster key and the first certificate authority.
+pub(crate) fn cluster_file(cluster_id: &str) -> Result<ClusterFile, BootstrapError> {
+    let made = ClusterFile::make(|keys| {
+        let kept = keys.make_authority()?;
+        let validity = (OffsetDateTime::now_utc(), AUTHORITY_LIFE);
+        let certificate = first_authority(&keys.authority(&kept)?, cluster_id, validity);
+        Ok(AuthorityRecord {
+            number: 1,
+            certificate: Bytes::copy_from_slice(&certificate.map_err(KeyError::from)?),
+            key: kept,
+            ..AuthorityRecord::default()
+        })
+    });
+    Ok(made?)
+}
+
+/// Refuses a first member that the others, who come later, would look for where nobody is.
+pub(crate) fn check_reachable(member: &Member) -> Result<(), BootstrapError> {
+    let mut addresses = [&member.raft_address, &member.grpc_address].into_iter();
+    match addresses.find(|address| Scope::of(address) == Scope::Unspecified) {
+        Some(address) => Err(BootstrapError::Unreachable(address.clone())),
+        None => Ok(()),
+    }
+}
+
+/// Forms the cluster of `members` and writes its first records, unless they exist.
+pub(crate) async fn create(
+    consensus: &Consensus,
+    cluster_id: &str,
+    members: Vec<Member>,
+    files: &KeyFiles,
+    cluster: &ClusterFile,
+    keys: &dyn KeyHolder,
+) -> Result<(), BootstrapError> {
+    // After a crash the state may be behind the log, and a new root must never replace a real one.
+    let begun = Instant::now();
+    while consensus.is_initialized() {
+        let confirmed = consensus.read_index(PROPOSE_TIMEOUT).await;
+        if confirmed.is_ok() {
+            break;
+        }
+        tracing::info!("waiting for a quorum to see whether the cluster exists");
+        if let Some(standing) = standing(&confirmed, begun.elapsed()) {
+            service_manager::ready(standing);
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    if query::cluster(&consensus.state())?.is_some() {
+        return Ok(());
+    }
+    members.iter().try_for_each(check_reachable)?;
+    let txn = first_transaction(cluster_id, files, cluster, keys)?;
+    consensus
+        .bootstrap(members)
+        .await
+        .map_err(BootstrapError::Form)?;
+    loop {
+        match consensus.propose(txn.clone(), PROPOSE_TIMEOUT).await {
+            Ok(Reply::Done { .. }) => {
+                let root_key = files.root_key.display();
+                tracing::info!(cluster_id, %root_key, "cluster created; take the root key offline");
+                return Ok(());
+            }
+            // Somebody else, or this node before a crash, was first.
+            Ok(Reply::Conflict { .. }) => return Ok(()),
+            Ok(Reply::Rejected {
+                code,
+                message,
+                path,
+            }) => {
+                return Err(BootstrapError::Refused(format!(
+                    "{code} at {path}: {message}"
+                )));
+            }
+            Err(ProposeError::NoLeader | ProposeError::Timeout) => {
+                tracing::info!("waiting for a quorum to create the cluster");
+                service_manager::ready("waiting for a majority of the voters");
+                tokio::time::sleep(PAUSE).await;
+            }
+            Err(error) => return Err(BootstrapError::Propose(error)),
+        }
+    }
+}
+
+/// Waits until this node has applied the first transaction.
+pub(crate) async fn await_cluster(consensus: &Consensus) -> Result<ClusterRecord, BootstrapError> {
+    let mut status = consensus.watch_status();
+    let mut told = false;
+    loop {
+        status.mark_unchanged();
+        if let Some(cluster) = query::cluster(&consensus.state())? {
+            return Ok(cluster.value);
+        }
+        if !told {
+            tracing::info!("waiting for a cluster; see tidegate cluster add");
+            service_manager::ready(
+                "waiting to be added to the cluster: tidegate cluster add HOST:PORT",
+            );
+            told = true;
+        }
+        status
+            .changed()
+            .await
+            .map_err(|_closed| BootstrapError::Shutdown)?;
+    }
+}

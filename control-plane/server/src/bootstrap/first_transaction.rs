@@ -1,0 +1,127 @@
+//! The first transaction of a cluster: its keys, admin token and default environment.
+
+use bytes::Bytes;
+use tidegate_control_admin::ENVIRONMENT_DEFAULT;
+use tidegate_control_auth::{
+    Role, Token,
+    keys::{ClusterFile, KeyHolder},
+    random_bytes,
+};
+use tidegate_state::{
+    Op, Precondition, ResourceKind, SigningKeyRecord, TokenRecord, Txn, level,
+    op::{
+        PutAuthority, PutCluster, PutEnvironment, PutKeyset, PutSigningKey, PutToken,
+        SetFeatureLevel,
+    },
+};
+use tidegate_telemetry::clock::now_ms;
+use tidegate_view::{Keyset, OnlineKey, PublicKey, SignedKeyset, Signer};
+
+use super::{error::BootstrapError, files};
+use crate::config::KeyFiles;
+
+/// Epoch of a new cluster.
+const EPOCH: u64 = 1;
+
+/// Everything a new cluster begins with, as one transaction.
+pub(super) fn first_transaction(
+    cluster_id: &str,
+    files: &KeyFiles,
+    cluster: &ClusterFile,
+    keys: &dyn KeyHolder,
+) -> Result<Txn, BootstrapError> {
+    let root = files::root_key(&files.root_key)?;
+    let kept = keys.make_signer()?;
+    let signer = keys.signer(&kept)?;
+    let keyset = first_keyset(cluster_id, &root, &*signer);
+    let signed = SignedKeyset::sign(&keyset, &[&root])?;
+    let admin = files::token(&files.admin_token)?;
+    let pepper = random_bytes::<32>()?;
+    let now_ms = now_ms();
+    let mut ops: Vec<Op> = vec![
+        PutCluster {
+            cluster_id: cluster_id.to_owned(),
+            trust_domain: cluster_id.to_owned(),
+            epoch: EPOCH,
+        }
+        .into(),
+        SetFeatureLevel {
+            level: level::SUPPORTED,
+        }
+        .into(),
+        PutKeyset {
+            version: 1,
+            bytes: Bytes::from(signed.encode()),
+        }
+        .into(),
+        PutEnvironment {
+            id: ENVIRONMENT_DEFAULT.to_owned(),
+            api_key_pepper: Bytes::copy_from_slice(&pepper),
+        }
+        .into(),
+        PutSigningKey {
+            record: SigningKeyRecord {
+                id: signer.key_id().to_owned(),
+                key: kept,
+            },
+            forgotten: Vec::new(),
+        }
+        .into(),
+        PutToken {
+            record: admin_record(&admin, now_ms),
+        }
+        .into(),
+    ];
+    ops.extend(cluster.authorities.iter().map(|record| {
+        let record = record.clone();
+        Op::from(PutAuthority {
+            record,
+            predecessor_until_ms: 0,
+        })
+    }));
+    Ok(Txn {
+        // The pepper differs from attempt to attempt; the precondition is what makes it once.
+        idempotency_key: String::new(),
+        actor: "bootstrap".to_owned(),
+        time_ms: now_ms,
+        preconditions: vec![Precondition {
+            kind: ResourceKind::Cluster,
+            environment: String::new(),
+            id: String::new(),
+            revision: 0,
+        }],
+        ops,
+        ..Txn::default()
+    })
+}
+
+/// One root vouches for one signing key.
+fn first_keyset(cluster_id: &str, root: &dyn Signer, signer: &dyn Signer) -> Keyset {
+    Keyset {
+        version: 1,
+        epoch: EPOCH,
+        trust_domain: cluster_id.to_owned(),
+        roots: vec![PublicKey {
+            id: root.key_id().to_owned(),
+            public_key: root.public_key(),
+        }],
+        root_threshold: 1,
+        online_keys: vec![OnlineKey {
+            id: signer.key_id().to_owned(),
+            public_key: signer.public_key(),
+            not_after_ms: 0,
+        }],
+        revoked: Vec::new(),
+    }
+}
+
+fn admin_record(token: &Token, now_ms: u64) -> TokenRecord {
+    TokenRecord {
+        id: token.id().to_owned(),
+        name: "admin".to_owned(),
+        role: Role::Admin.stored().into(),
+        secret_hash: Bytes::copy_from_slice(token.secret_hash().as_bytes()),
+        created_ms: now_ms,
+        ..TokenRecord::default()
+    }
+}
