@@ -10,9 +10,9 @@
 mod authenticator;
 mod certificate;
 mod error;
-mod gate;
 pub mod join;
 pub mod keys;
+mod layer;
 pub mod private_file;
 mod revocations;
 mod role;
@@ -24,7 +24,7 @@ pub use self::{
     authenticator::{Authenticator, Identity},
     certificate::EdgeIdentity,
     error::AuthError,
-    gate::{Deadline, GateLayer, Gated},
+    layer::{Deadline, GateLayer, Gated},
     revocations::EdgeAccess,
     role::Role,
     token::{RandomError, Token, random_bytes, random_hex},

@@ -4,11 +4,11 @@
 //! quota owners and the admin services send their own requests. The crate does not know those requests.
 
 mod client;
-mod facts;
+mod context;
 mod scope;
 
 pub use self::{
     client::{ANSWER_TIMEOUT, ASKED_AT_ONCE, Described, Peers},
-    facts::Facts,
+    context::Facts,
     scope::Scope,
 };

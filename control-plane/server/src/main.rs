@@ -19,6 +19,7 @@ use std::{
 
 use anyhow::Context as _;
 use clap::Parser as _;
+use tidegate_telemetry::LogFormat;
 
 use self::config::{Config, RawConfig};
 
@@ -31,6 +32,31 @@ const FILES_MIN: u64 = 4_096;
 /// member that is down, which would be a million lines a day.
 const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,openraft::replication=error,\
                           openraft::engine::handler::replication_handler=error";
+/// Released log targets, and where their modules are now. `tidegate_control` itself is a prefix of all of them.
+const LOG_ALIASES: &[(&str, &str)] = &[
+    ("tidegate_control::admin", "tidegate_control_admin"),
+    ("tidegate_control::auth", "tidegate_control_auth"),
+    ("tidegate_control::join", "tidegate_control_auth::join"),
+    ("tidegate_control::keys", "tidegate_control_auth::keys"),
+    ("tidegate_control::tls", "tidegate_control_auth::tls"),
+    (
+        "tidegate_control::edges",
+        "tidegate_control_distribution::edges",
+    ),
+    (
+        "tidegate_control::feeds",
+        "tidegate_control_distribution::dynamic_values",
+    ),
+    (
+        "tidegate_control::sync",
+        "tidegate_control_distribution::sync",
+    ),
+    (
+        "tidegate_control::views",
+        "tidegate_control_distribution::views",
+    ),
+    ("tidegate_control::quota", "tidegate_control_quota"),
+];
 
 /// Runs one node of the Tidegate control plane.
 #[derive(Debug, clap::Parser)]
@@ -94,13 +120,13 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
         nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
             .context("cannot bind this process to its parent")?;
     }
-    tidegate_telemetry::init(config.log_format, LOG_FILTER)?;
+    tidegate_telemetry::init_with_aliases(config.log_format, LOG_FILTER, LOG_ALIASES)?;
     tidegate_telemetry::open_files::raise_limit(FILES_MIN);
     runtime()?.block_on(startup::run(config))
 }
 
 fn perform(task: Task) -> anyhow::Result<()> {
-    tidegate_telemetry::init(tidegate_telemetry::LogFormat::default(), "warn")?;
+    tidegate_telemetry::init_with_aliases(LogFormat::default(), "warn", LOG_ALIASES)?;
     let runtime = runtime()?;
     match task {
         Task::Recover(arguments) => runtime.block_on(recovery::recover(*arguments)),

@@ -11,4 +11,4 @@ pub mod service_manager;
 pub mod simulation;
 pub mod tasks;
 
-pub use logging::{LogFormat, LoggingError, init};
+pub use logging::{LogFormat, LoggingError, init, init_with_aliases};

@@ -19,11 +19,12 @@ use tokio::{
 };
 
 use super::{
+    connected::Connected,
     line::{AskError, Asked, Line},
     lookout::Lookout,
     peers::{self, Elsewhere},
     refused,
-    registry::{self, Connected, Registry},
+    registry::{self, Registry},
 };
 
 /// How long an answer of the peers is good for everybody who waits for edges.

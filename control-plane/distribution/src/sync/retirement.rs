@@ -10,7 +10,7 @@ use tidegate_state::{
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use crate::{edges::EdgeDirectory, overdue::Overdue, views::Views};
+use crate::{edges::EdgeDirectory, elapsed_timer::Overdue, views::Views};
 
 /// How often the leader looks which views are used.
 const LOOK_INTERVAL: Duration = Duration::from_secs(10 * 60);

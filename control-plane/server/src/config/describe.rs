@@ -2,7 +2,7 @@
 
 use std::{fmt::Write as _, path::Path};
 
-use tidegate_control_distribution::feeds::SystemProxy;
+use tidegate_control_distribution::dynamic_values::SystemProxy;
 use tidegate_telemetry::LogFormat;
 
 use super::{

@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use tidegate_control_admin::RestrictedDomains;
-use tidegate_control_distribution::feeds::Reach;
+use tidegate_control_distribution::dynamic_values::Reach;
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;
 

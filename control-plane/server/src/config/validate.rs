@@ -8,7 +8,7 @@ use std::{
 };
 
 use tidegate_control_admin::{InvalidDomains, RestrictedDomains};
-use tidegate_control_distribution::feeds::{InvalidProxy, Reach, SystemProxy};
+use tidegate_control_distribution::dynamic_values::{InvalidProxy, Reach, SystemProxy};
 use tidegate_telemetry::LogFormat;
 
 use super::{

@@ -11,7 +11,7 @@ use tidegate_control_auth::{
     Authenticator, GateLayer,
     tls::{self, Port},
 };
-use tidegate_control_distribution::{edges::EdgeDirectory, feeds, sync};
+use tidegate_control_distribution::{dynamic_values, edges::EdgeDirectory, sync};
 use tidegate_control_peers::{Facts, Peers};
 use tidegate_control_quota::Quotas;
 use tidegate_telemetry::{service_manager, tasks::Tasks};
@@ -196,7 +196,7 @@ impl Node {
         let consensus = &self.consensus;
         self.join().await?;
         self.file.joined()?;
-        feeds::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
+        dynamic_values::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
             .context("cannot prepare calls to providers of entries")?;
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let metrics = metrics::router(metrics::Sources {

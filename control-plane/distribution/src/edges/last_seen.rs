@@ -22,7 +22,7 @@ use tokio::{
 };
 
 use super::directory::EdgeDirectory;
-use crate::overdue::Overdue;
+use crate::elapsed_timer::Overdue;
 
 /// Edges in one log entry.
 const BATCH: usize = 1_000;
