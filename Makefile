@@ -68,7 +68,7 @@ bench: setup release ## Compare with peers on this machine; writes benches/resul
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md
-	cargo bench --locked --quiet --package tidegate-edge-http --bench phases
+	cargo bench --locked --quiet --package tidegate-benches --bench phases
 
 instructions: setup ## Count the instructions of a request through the edge; needs valgrind
 	cargo build --locked --release --package tidegate-edge-http --example gateway

@@ -10,7 +10,6 @@ mod page;
 mod peer;
 mod process;
 mod rounds;
-mod section;
 
 use clap::Parser as _;
 

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use crate::section::with_section;
+use tidegate_benches::section::with_section;
 
 /// Prints a section, and puts it where the one with its title was, or at the end.
 pub(crate) fn publish(title: &str, body: &str) -> anyhow::Result<()> {

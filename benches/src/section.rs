@@ -3,7 +3,8 @@
 const HEADING: &str = "\n## ";
 
 /// The page with a section in the place of the one that has its title, or at the end.
-pub(crate) fn with_section(page: &str, title: &str, body: &str) -> String {
+#[must_use]
+pub fn with_section(page: &str, title: &str, body: &str) -> String {
     let new = format!("{title}\n\n{}\n", body.trim_end());
     let mut parts: Vec<&str> = page.split(HEADING).collect();
     let known = parts

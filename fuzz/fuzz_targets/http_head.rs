@@ -5,7 +5,7 @@
 use bytes::{Bytes, BytesMut};
 use http::Method;
 use libfuzzer_sys::fuzz_target;
-use tidegate_edge_http::h1::{
+use tidegate_edge_transport::h1::{
     ChunkDecoder, ChunkError, Decoded, HeadLimits, parse_request, parse_response,
 };
 

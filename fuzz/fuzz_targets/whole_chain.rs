@@ -2,7 +2,6 @@
 
 #![no_main]
 
-#[path = "../src/whole_chain.rs"]
-mod whole_chain;
+use tidegate_edge_testkit::whole_chain;
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| whole_chain::check(data));

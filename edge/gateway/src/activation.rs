@@ -5,9 +5,11 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use tidegate_edge_http::compile::{self, CompiledSnapshot, NodeFacts};
-use tidegate_edge_kafka::{Front, KafkaRoutes};
-use tidegate_edge_tcp::Routes;
+use tidegate_edge_core::{
+    compile::NodeFacts,
+    data_plane::{DataPlane, StagedConfig},
+    plan::pinned_certificates,
+};
 use tidegate_model::{
     ApiId, ConfigSnapshot, Epoch, ObjectKind, Revision, Secret, SharedObjects, SubscriptionObject,
     TagSelector,
@@ -17,7 +19,7 @@ use tidegate_view::VerifiedView;
 
 use crate::{
     cache::{Withheld, Withholding},
-    data_plane::Shared,
+    data_planes::DataPlanes,
     node_state::{ActiveFacts, NodeState},
     objects::{Fallbacks, Objects},
 };
@@ -26,10 +28,8 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct Activation {
     node: NodeFacts,
-    /// How Kafka clients reach native APIs.
-    front: Front,
     environment: String,
-    shared: Shared,
+    planes: DataPlanes,
     withholding: Withholding,
     work: Mutex<Work>,
 }
@@ -55,14 +55,58 @@ struct Prepared {
 
 /// One configuration, compiled for every protocol.
 struct Compiled {
-    http: Arc<CompiledSnapshot>,
-    tcp: Arc<Routes>,
-    kafka: Arc<KafkaRoutes>,
+    /// One for each data plane.
+    staged: Vec<Box<dyn StagedConfig>>,
+    /// Fingerprints of the client certificates of all subscriptions.
+    pinned: Vec<[u8; 32]>,
     subscriptions: usize,
 }
 
-/// What the HTTP and TCP compilers take unchanged objects and last good versions from.
-type Previous<'a> = (Option<&'a CompiledSnapshot>, &'a Routes);
+impl Compiled {
+    /// Starts from the active configuration of each data plane.
+    fn stage(planes: &DataPlanes, tags_changed: bool) -> Self {
+        Self {
+            staged: planes
+                .iter()
+                .map(|plane| plane.stage(tags_changed))
+                .collect(),
+            pinned: Vec::new(),
+            subscriptions: 0,
+        }
+    }
+
+    /// Compiles `snapshot` for every data plane, and returns what they reject.
+    fn compile(
+        &mut self,
+        snapshot: &ConfigSnapshot,
+        node: &NodeFacts,
+    ) -> Vec<PreparedObjectRefusal> {
+        self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
+        self.subscriptions = snapshot.subscriptions.len();
+        let staged = self.staged.iter_mut();
+        let refused = staged.flat_map(|staged| staged.compile(snapshot, node));
+        let refusals = refused.map(|refused| PreparedObjectRefusal {
+            kind: refused.kind.as_str().to_owned(),
+            id: refused.id,
+            code: refused.code.to_owned(),
+            path: refused.path,
+            message: refused.message,
+            kept_deployment: None,
+        });
+        refusals.collect()
+    }
+
+    fn serves(&self, api: &str) -> bool {
+        self.staged.iter().any(|staged| staged.serves(api))
+    }
+
+    fn activate(self, planes: &DataPlanes) {
+        planes.pinned.store(self.pinned);
+        for staged in self.staged {
+            staged.activate();
+        }
+    }
+}
 
 /// Kinds whose fallbacks are tried together. APIs come last: they may have been rejected only for a missing group.
 const FALLBACK_ORDER: [&[ObjectKind]; 2] = [
@@ -81,10 +125,10 @@ impl fmt::Debug for Work {
 
 impl Activation {
     pub(crate) fn new(
-        (node, front): (NodeFacts, Front),
+        node: NodeFacts,
         environment: String,
         pepper: Secret<Vec<u8>>,
-        shared: Shared,
+        planes: DataPlanes,
         withholding: Withholding,
     ) -> Self {
         let work = Mutex::new(Work {
@@ -93,9 +137,8 @@ impl Activation {
         });
         Self {
             node,
-            front,
             environment,
-            shared,
+            planes,
             withholding,
             work,
         }
@@ -107,8 +150,8 @@ impl Activation {
     }
 
     /// Where the active configurations are.
-    pub(crate) fn data_plane(&self) -> &Shared {
-        &self.shared
+    pub(crate) fn data_planes(&self) -> &DataPlanes {
+        &self.planes
     }
 
     /// The subscriptions to an API that the newest view holds, whether or not it is served.
@@ -116,9 +159,12 @@ impl Activation {
         self.work().objects.subscriptions_of(api)
     }
 
-    /// The tags by which the newest view was chosen, and by which plans are.
-    pub(crate) fn tags(&self) -> TagSelector {
-        self.work().tags.clone()
+    /// Returns this edge with the tags that selected the newest view, and that select plans.
+    pub(crate) fn node(&self) -> NodeFacts {
+        NodeFacts {
+            tags: self.work().tags.clone(),
+            ..self.node.clone()
+        }
     }
 
     /// Takes the key of encrypted properties for the next compilation.
@@ -128,7 +174,7 @@ impl Activation {
 
     /// Requests served since the start.
     pub(crate) fn requests_total(&self) -> u64 {
-        self.shared.metrics.requests_total()
+        self.planes.iter().map(DataPlane::requests_total).sum()
     }
 
     /// Decodes and compiles `view`, and says what of it cannot be used. The last good version of a
@@ -183,22 +229,17 @@ impl Activation {
             work.objects = Objects::default();
             work.tags.clone_from(&node.tags);
         }
-        let has_active_tags = work.active_tags == node.tags;
         let undecoded = work.objects.follow(view, withholding);
-        let (http, tcp) = (self.shared.live.load(), self.shared.tcp_live.load());
-        let active = (http.as_deref().filter(|_| has_active_tags), &**tcp);
+        let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
         let mut fallbacks = Fallbacks::default();
-        let (mut compiled, mut rejected) =
-            self.compile_with((view, &work), &fallbacks, active, &node);
+        let mut rejected = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
         work.objects.settle(&[&*undecoded, &*rejected].concat());
         for kinds in FALLBACK_ORDER {
-            let is_served = |id: &str| compiled.http.serves(id);
+            let is_served = |id: &str| compiled.serves(id);
             if !fallbacks.add(work.objects.fallbacks(view, kinds, is_served)) {
                 continue;
             }
-            let previous = (Some(&*compiled.http), &*compiled.tcp);
-            let (next, again) = self.compile_with((view, &work), &fallbacks, previous, &node);
-            compiled = next;
+            let again = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
             // The live version of an object stays rejected while its fallback runs.
             let (of_fallbacks, of_others): (Vec<_>, _) =
                 again.into_iter().partition(|one| fallbacks.covers(one));
@@ -229,42 +270,6 @@ impl Activation {
         refusals
     }
 
-    /// Compiles the objects of `work`, with `fallbacks` in place of those they stand for.
-    fn compile_with(
-        &self,
-        (view, work): (&VerifiedView, &Work),
-        fallbacks: &Fallbacks,
-        (http, tcp): Previous<'_>,
-        node: &NodeFacts,
-    ) -> (Compiled, Vec<PreparedObjectRefusal>) {
-        let mut snapshot = self.snapshot(view, work, fallbacks);
-        let http = compile::compile(&snapshot, http, node);
-        snapshot.apis = work.objects.other_apis(fallbacks);
-        let (tcp, tcp_refused) = tidegate_edge_tcp::compile(&snapshot, tcp, node);
-        let (kafka, kafka_refused) =
-            tidegate_edge_kafka::compile(&snapshot, &self.shared.kafka_live, node, &self.front);
-        let refused = http
-            .refused
-            .into_iter()
-            .chain(tcp_refused)
-            .chain(kafka_refused);
-        let refusals = refused.map(|refused| PreparedObjectRefusal {
-            kind: refused.kind.as_str().to_owned(),
-            id: refused.id,
-            code: refused.code.to_owned(),
-            path: refused.path,
-            message: refused.message,
-            kept_deployment: None,
-        });
-        let compiled = Compiled {
-            http: Arc::new(http.snapshot),
-            tcp: Arc::new(tcp),
-            kafka: Arc::new(kafka),
-            subscriptions: snapshot.subscriptions.len(),
-        };
-        (compiled, refusals.collect())
-    }
-
     /// This edge with the tags that its token has left it, which the view is named after.
     fn node_in(&self, view: &VerifiedView) -> NodeFacts {
         let tags = tidegate_sync::tags_of_view(&view.manifest().view_id);
@@ -285,9 +290,7 @@ impl Activation {
             );
             return;
         };
-        self.shared.live.store(prepared.compiled.http);
-        self.shared.tcp_live.store(prepared.compiled.tcp);
-        self.shared.kafka_live.store(prepared.compiled.kafka);
+        prepared.compiled.activate(&self.planes);
         state.set_active(prepared.facts);
         self.work().active_tags = prepared.tags;
         tracing::info!(

@@ -1,12 +1,13 @@
 //! One Tidegate edge gateway: serves HTTP by signed configuration of the control plane.
 
 mod activation;
+mod addresses;
 mod answers;
 mod cache;
 mod cache_retry;
 mod certificates;
 mod config;
-mod data_plane;
+mod data_planes;
 mod membership;
 mod node_state;
 mod objects;
@@ -16,6 +17,7 @@ mod relay;
 mod startup;
 mod sync_client;
 mod technical;
+mod wiring;
 
 use std::{
     io::{self, Write as _},
@@ -80,7 +82,6 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
             .context("cannot bind this process to its parent")?;
     }
     tidegate_telemetry::init(config.log_format, "info")?;
-    tidegate_telemetry::open_files::raise_limit(data_plane::files_max(&config));
     // An error means that a provider is installed already, which is as good.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     startup::run(&config)

@@ -1,25 +1,21 @@
 //! Wires one edge together, runs it, and stops it in order.
 
 use std::{
-    collections::BTreeMap,
-    fs,
-    io::{self, Write as _},
+    fs, io,
     net::SocketAddr,
-    path::Path,
     pin::pin,
     sync::{Arc, Mutex},
     time::Duration,
 };
 
 use anyhow::Context as _;
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     compile::{NodeFacts, ServerIds},
-    trace::TraceSettings,
+    outbound::ServiceSettings,
 };
-use tidegate_edge_kafka::KafkaEdge;
 use tidegate_model::TagSelector;
 use tidegate_sync::edge::{self, Alarm, AlarmCode, EdgeFacts, EdgeSession};
-use tidegate_telemetry::{service_manager, tasks::Tasks};
+use tidegate_telemetry::{open_files, service_manager, tasks::Tasks};
 use tokio::{
     net::TcpListener,
     sync::watch,
@@ -29,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     activation::Activation,
+    addresses::{Endpoints, announce},
     answers::Answers,
     cache::{
         Boot, Cache, CacheWriter, Part,
@@ -36,14 +33,14 @@ use crate::{
     },
     cache_retry,
     config::{Config, JoinSource},
-    data_plane::{DataPlane, Shared, gateway_settings},
+    data_planes::{DataPlanes, RunningPlanes},
     membership::{self, Membership},
     node_state::NodeState,
     proving,
     quota::{Counting, SharedCounters},
     relay::{self, Relay, Reports},
     sync_client::{Local, Sources, SyncClient},
-    technical,
+    technical, wiring,
 };
 
 /// Threads of the control side: the stream, timers, nothing heavy.
@@ -57,50 +54,10 @@ const START_MAX: Duration = Duration::from_secs(30);
 /// How often to check whether this edge is ready.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// Where this edge listens, as `endpoints.json` and the ready line say it.
-#[derive(Debug, Clone, serde::Serialize)]
-struct Endpoints {
-    id: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    http: Option<SocketAddr>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    https: Option<SocketAddr>,
-    /// Listeners of TCP APIs, by id.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    tcp: BTreeMap<String, SocketAddr>,
-    /// Kafka clients with TLS.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    kafka: Option<SocketAddr>,
-    technical: SocketAddr,
-    /// For edges that follow through this one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    relay: Option<SocketAddr>,
-}
-
-impl Endpoints {
-    fn of(
-        id: String,
-        data_plane: &DataPlane,
-        (technical, relay): (SocketAddr, Option<SocketAddr>),
-    ) -> Self {
-        let addresses = data_plane.workers.addresses();
-        let tcp = data_plane.tcp.iter();
-        Self {
-            id,
-            http: addresses.http,
-            https: addresses.https,
-            tcp: tcp
-                .flat_map(|tcp| tcp.addresses().iter().cloned())
-                .collect(),
-            kafka: data_plane.kafka.as_ref().and_then(KafkaEdge::address),
-            technical,
-            relay,
-        }
-    }
-}
-
 /// Runs an edge until it is told to stop.
 pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
+    let (planes, query_sources) = wiring::data_planes(config);
+    open_files::raise_limit(planes.files_max());
     fs::create_dir_all(&config.data_dir)
         .with_context(|| format!("cannot make {}", config.data_dir.display()))?;
     let runtime = control_runtime().context("cannot start the control runtime")?;
@@ -117,13 +74,12 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     for alarm in &boot.alarms {
         state.raise(alarm);
     }
-    let shared = Shared::new(config);
     let node = node_facts(config, &edge_id)?;
     let activation = Arc::new(Activation::new(
-        (node.clone(), config.listen.kafka.front.clone()),
+        node.clone(),
         member.environment().to_owned(),
         boot.pepper.clone(),
-        shared.clone(),
+        planes.clone(),
         boot.withholding.clone(),
     ));
     activation.set_property_key(boot.property_key.expose());
@@ -132,34 +88,39 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     let refusals = activate_cached(&boot, &activation, &state);
 
     let drain = CancellationToken::new();
-    let environment = (member.environment(), boot.pepper.expose().as_slice());
-    let counting = Counting::new(&config.counters, environment)?;
-    let limiter = Arc::clone(&counting.limiter);
+    let counting = Counting::new(&config.counters, member.environment(), boot.pepper.expose())?;
+    // One for all workers: the limits of clients hold for them together.
+    let services = ServiceSettings {
+        limiter: Arc::clone(&counting.limiter),
+        ..wiring::service_settings(config)
+    };
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
-    let mut data_plane = DataPlane::start(config, &node, &shared, limiter, drain)?;
-    let told = (shared, counting.shared(), data_plane.kafka.as_ref());
-    let facts = technical_facts((config, &member), &edge_id, &state, told);
+    let mut running = planes.start(config, &node, &services)?;
+    let facts = technical_facts(config, &member, &edge_id, &state, planes, counting.shared());
     let technical = technical::start(config.listen.technical, facts)?;
-    let ports = (technical, relay.as_ref().map(|relay| relay.address));
-    let endpoints = Endpoints::of(edge_id, &data_plane, ports);
+    let relay_address = relay.as_ref().map(|relay| relay.address);
+    let endpoints = Endpoints::of(edge_id, running.addresses(), technical, relay_address);
     announce(&endpoints, &config.data_dir)?;
 
-    let session = session((config, &member), &endpoints, boot, refusals);
-    let gateway = gateway_settings(config);
-    let settings = TraceSettings { node, gateway };
+    let session = session(config, &member, &endpoints, boot, refusals);
     let local = Arc::new(Local {
         cache: Mutex::new(CacheWriter::new(cache)),
-        answers: Arc::new(Answers::new(&activation, &state, settings)),
+        answers: Arc::new(Answers::new(&activation, &state, query_sources)),
         activation,
         state,
         counters: counting.shared(),
     });
     let (sender, credentials) = watch::channel(None);
-    let quotas = (endpoints.id, member.control());
+    let control = member.control();
     let (relay, relaying) = relay.map(RelayPort::split).unzip();
     let sources = sources(config, &member);
-    let following = (credentials.clone(), Arc::clone(&local));
-    let client = SyncClient::new(session, sources, following, relay);
+    let client = SyncClient::new(
+        session,
+        sources,
+        credentials.clone(),
+        Arc::clone(&local),
+        relay,
+    );
     let tasks = Tasks::new();
     {
         let _entered = runtime.enter();
@@ -169,19 +130,20 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
         if let Some((relay, listener)) = relaying {
             Relay::serve(&relay, listener, credentials.clone(), &tasks);
         }
-        counting.start(&tasks, credentials, quotas);
-        look_after(config, &mut data_plane, &local, &tasks);
+        counting.start(&tasks, credentials, endpoints.id, control);
+        look_after(config, &mut running, &local, &tasks);
     }
 
     runtime.block_on(serve_until(stop, &local, config));
-    stop_all(data_plane, &tasks, runtime);
+    drain.cancel();
+    stop_all(running, &tasks, runtime);
     cache_retry::retry(&local);
     Ok(())
 }
 
 /// Keeps certificates of listeners and the proof of configurations up to date.
-fn look_after(config: &Config, data_plane: &mut DataPlane, local: &Arc<Local>, tasks: &Tasks) {
-    if let Some(certificates) = data_plane.certificates.take() {
+fn look_after(config: &Config, running: &mut RunningPlanes, local: &Arc<Local>, tasks: &Tasks) {
+    if let Some(certificates) = running.certificates.take() {
         tasks.spawn("certificates", certificates.follow());
     }
     if !config.probation.is_zero() {
@@ -209,8 +171,7 @@ async fn tell_ready(state: Arc<NodeState>) {
 /// Whom this edge may follow.
 fn sources(config: &Config, member: &Membership) -> Sources {
     let (nodes, start) = (member.control(), rand::random_range(0..usize::MAX));
-    let urls = (&nodes[..], &config.control.via[..]);
-    Sources::new(urls, &config.identity.region, start)
+    Sources::new(&nodes, &config.control.via, &config.identity.region, start)
 }
 
 /// Where other edges will follow through this one.
@@ -273,8 +234,8 @@ async fn serve_until(stop: impl Future<Output = ()>, local: &Local, config: &Con
 }
 
 /// Lets exchanges in flight finish, then ends everything else.
-fn stop_all(data_plane: DataPlane, tasks: &Tasks, runtime: tokio::runtime::Runtime) {
-    let in_time = data_plane.drain();
+fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runtime) {
+    let in_time = running.drain();
     runtime.block_on(tasks.stop(STOP_TIMEOUT));
     runtime.shutdown_timeout(STOP_TIMEOUT);
     if !in_time {
@@ -284,10 +245,12 @@ fn stop_all(data_plane: DataPlane, tasks: &Tasks, runtime: tokio::runtime::Runti
 
 /// What the technical port tells.
 fn technical_facts(
-    (config, member): (&Config, &Membership),
+    config: &Config,
+    member: &Membership,
     edge_id: &str,
     state: &Arc<NodeState>,
-    (shared, counters, kafka): (Shared, Option<Arc<SharedCounters>>, Option<&KafkaEdge>),
+    planes: DataPlanes,
+    counters: Option<Arc<SharedCounters>>,
 ) -> technical::Facts {
     technical::Facts {
         edge_id: edge_id.to_owned(),
@@ -295,9 +258,8 @@ fn technical_facts(
         environment: member.environment().to_owned(),
         tags: config.identity.tags.clone(),
         state: Arc::clone(state),
-        registry: technical::registry(Arc::clone(state), &shared, counters),
-        watched: shared.watched(),
-        kafka_ports: kafka.map(|kafka| kafka.plain().clone()),
+        registry: technical::registry(Arc::clone(state), &planes, counters),
+        planes,
     }
 }
 
@@ -368,29 +330,12 @@ fn activate_cached(
 }
 
 fn session(
-    (config, member): (&Config, &Membership),
+    config: &Config,
+    member: &Membership,
     endpoints: &Endpoints,
     boot: Boot,
     refusals: Vec<edge::PreparedObjectRefusal>,
 ) -> EdgeSession {
-    let named = [
-        ("http", endpoints.http),
-        ("https", endpoints.https),
-        ("kafka", endpoints.kafka),
-        ("technical", Some(endpoints.technical)),
-        ("relay", endpoints.relay),
-    ];
-    let named = named
-        .into_iter()
-        .filter_map(|(name, address)| Some((name.to_owned(), address?)));
-    let tcp = endpoints
-        .tcp
-        .iter()
-        .map(|(id, address)| (id.clone(), *address));
-    let addresses = named
-        .chain(tcp)
-        .map(|(name, address)| (name, address.to_string()))
-        .collect();
     let boot_id = uuid::Uuid::new_v4();
     let facts = EdgeFacts {
         edge_id: endpoints.id.clone(),
@@ -399,7 +344,7 @@ fn session(
         region: config.identity.region.clone(),
         environment: member.environment().to_owned(),
         tags: config.identity.tags.clone(),
-        addresses,
+        addresses: endpoints.by_name(),
         trusts_all_clients: config.forwarding.trusted.is_none(),
     };
     let boot = edge::Boot {
@@ -453,18 +398,6 @@ fn edge_id(config: &Config) -> anyhow::Result<String> {
         }
         Err(error) => Err(error).with_context(|| format!("cannot read {}", path.display())),
     }
-}
-
-/// Tells scripts and users where the edge listens. "Ready" means that it listens; whether it has
-/// a configuration is the business of `/health/ready`.
-fn announce(endpoints: &Endpoints, data_dir: &Path) -> anyhow::Result<()> {
-    let mut value = serde_json::to_value(endpoints)?;
-    let path = data_dir.join("endpoints.json");
-    let temporary = path.with_extension("json.new");
-    fs::write(&temporary, format!("{value}\n")).context("cannot write endpoints.json")?;
-    fs::rename(&temporary, &path).context("cannot write endpoints.json")?;
-    value["ready"] = serde_json::Value::Bool(true);
-    writeln!(io::stdout().lock(), "{value}").context("cannot print the ready line")
 }
 
 /// Resolves on SIGTERM or SIGINT.

@@ -4,16 +4,17 @@
 //! `gateway LISTEN DEFINITION [KEY]`, where the definition is canonical JSON and KEY an API key for its first plan; for
 //! example `gateway 127.0.0.1:8082 keyless.json`.
 
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::sync::Arc;
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc};
 
 use aws_lc_rs::hmac;
-use tidegate_edge_http::bind::{Binds, start_workers};
-use tidegate_edge_http::compile::{NodeFacts, ServerIds, compile};
-use tidegate_edge_http::metrics::Metrics;
-use tidegate_edge_http::server::Limits;
-use tidegate_edge_http::{Gateway, GatewayParts, GatewaySettings, Live};
+use tidegate_edge_core::compile::{NodeFacts, ServerIds};
+use tidegate_edge_http::{
+    Gateway, GatewayParts, GatewaySettings, Live, compile::compile, metrics::Metrics,
+};
+use tidegate_edge_transport::{
+    bind::{Binds, start_workers},
+    server::Limits,
+};
 use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
     SubscriptionId, SubscriptionObject, TagSelector,

@@ -9,15 +9,14 @@ use http::{
     header::{ACCEPT, CONNECTION, CONTENT_TYPE},
 };
 use serde::Serialize;
-use tidegate_expression::{CompileError, Template};
-use tidegate_model::api::ResponseTemplates;
-use tidegate_policy::{ErrorFacts, Exchange, Failure, Headers, Services};
-
-use crate::{
+use tidegate_edge_transport::{
     body::Body,
     grpc::{Code, GrpcProtocol},
     message,
 };
+use tidegate_expression::{CompileError, Template};
+use tidegate_model::api::ResponseTemplates;
+use tidegate_policy::{ErrorFacts, Exchange, Failure, Headers, Services};
 
 /// Key of the templates for failures without templates of their own.
 const DEFAULT_KEY: &str = "DEFAULT";

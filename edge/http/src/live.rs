@@ -1,10 +1,13 @@
 //! The configuration that is served now.
 
-use std::sync::Arc;
+use std::{any::Any, fmt::Debug, sync::Arc};
 
 use arc_swap::ArcSwapOption;
+use tidegate_edge_core::{
+    discovery::DiscoveredGroup, endpoint::CompiledGroup, health::CheckedEndpoint, watch::Watched,
+};
 
-use crate::compile::CompiledSnapshot;
+use crate::{compile::CompiledSnapshot, endpoint::HttpBlueprint};
 
 /// The active configuration; workers look at it once per request, a change swaps it whole.
 ///
@@ -38,4 +41,34 @@ impl Live {
             (Some(_), None) | (None, Some(_)) => false,
         }
     }
+}
+
+impl Watched for Live {
+    fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
+        Some(self.load()?)
+    }
+
+    fn discovered(&self) -> Vec<DiscoveredGroup> {
+        of_groups(self, DiscoveredGroup::of)
+    }
+
+    fn checked(&self) -> Vec<CheckedEndpoint> {
+        of_groups(self, CheckedEndpoint::of)
+    }
+}
+
+/// What `find` finds in the groups of all APIs.
+fn of_groups<T, F: IntoIterator<Item = T>>(
+    live: &Live,
+    find: impl Fn(&str, &CompiledGroup<HttpBlueprint>) -> F,
+) -> Vec<T> {
+    let snapshot = live.load();
+    let apis = snapshot.iter().flat_map(|snapshot| snapshot.apis());
+    let mut found = Vec::new();
+    for served in apis {
+        for group in served.api.endpoints.groups() {
+            found.extend(find(served.api.id.as_str(), group));
+        }
+    }
+    found
 }

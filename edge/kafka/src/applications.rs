@@ -5,7 +5,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
-use tidegate_edge_http::metrics::OTHER_APIS;
+use tidegate_edge_core::metrics::OTHER_APIS;
 use tokio::time::Instant;
 
 use crate::sessions::KafkaSession;

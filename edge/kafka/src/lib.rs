@@ -10,6 +10,7 @@ mod applications;
 mod authentication;
 mod cluster;
 mod conduit;
+mod data_plane;
 mod edition;
 mod frames;
 mod listen;
@@ -32,10 +33,13 @@ mod streams;
 mod throttle;
 mod usage;
 
-pub use listen::{KafkaEdge, KafkaLimits, KafkaListen, KafkaParts, StartError};
-pub use live::KafkaLive;
-pub use metrics::KafkaMetrics;
-pub use naming::{Naming, NamingError};
-pub use ports::PlainPorts;
-pub use routes::{Front, KafkaApi, KafkaRoutes, compile};
-pub use sessions::{KafkaSession, KafkaSessions};
+pub use self::{
+    data_plane::{KafkaDataPlane, KafkaSettings},
+    listen::{KafkaEdge, KafkaLimits, KafkaListen, KafkaParts, StartError},
+    live::KafkaLive,
+    metrics::KafkaMetrics,
+    naming::{Naming, NamingError},
+    ports::PlainPorts,
+    routes::{Front, KafkaApi, KafkaRoutes, compile},
+    sessions::{KafkaSession, KafkaSessions},
+};

@@ -15,13 +15,11 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_http::{
-    GatewaySettings,
-    access_log::AccessLog,
-    compile::NodeFacts,
-    forwarding::TrustedProxies,
+use tidegate_edge_core::{access_log::AccessLog, compile::NodeFacts, outbound::ServiceSettings};
+use tidegate_edge_transport::{
     io::{listen, long_lived},
-    server::ClientVerifier,
+    tls::ClientVerifier,
+    trusted_proxies::TrustedProxies,
     upstream::UpstreamPools,
 };
 use tidegate_kafka_codec::Text;
@@ -144,7 +142,7 @@ pub struct KafkaParts {
     /// The edge.
     pub node: NodeFacts,
     /// What policies may use.
-    pub settings: GatewaySettings,
+    pub settings: ServiceSettings,
     /// Limits.
     pub limits: KafkaLimits,
     /// Threads that serve connections.

@@ -12,7 +12,7 @@ use std::{
 
 use ahash::RandomState;
 use parking_lot::Mutex;
-use tidegate_edge_http::io::listen;
+use tidegate_edge_transport::io::listen;
 use tidegate_model::ApiId;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};

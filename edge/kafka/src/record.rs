@@ -11,7 +11,7 @@ use std::{
 
 use ahash::RandomState;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use tidegate_edge_http::access_log::AccessRecord;
+use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Text, Value};
 use uuid::Uuid;
 

@@ -8,12 +8,12 @@ use std::{
 
 use ahash::RandomState;
 use serde_json::Value as Json;
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     compile::{
-        DeployValues, NodeFacts, ObjectRefusal, RefusedApi, Terms, are_same, by_api, contained,
+        DeployValues, NodeFacts, ObjectRefusal, RefusedApi, Terms, are_same, contained,
         has_same_values,
     },
-    plan::ApiSubscriptions,
+    plan::{ApiSubscriptions, by_api},
 };
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, SubscriptionObject,

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use tidegate_edge_http::compile::{DeployValues, RefusedApi};
+use tidegate_edge_core::compile::{DeployValues, RefusedApi};
 use tidegate_expression::Text;
 use tidegate_kafka_rewrite as rewrite;
 use tidegate_model::{
@@ -56,7 +56,7 @@ impl Steps {
                     &flow.subscribe,
                 ];
                 for ((phase, steps), chains) in PHASES.into_iter().zip(steps).zip(&mut phases) {
-                    chains.push(values.steps(object, (steps, &path), phase)?);
+                    chains.push(values.steps(object, steps, &path, phase)?);
                 }
             }
             Ok(phases)

@@ -6,7 +6,7 @@ use std::{
     task::{Context, Poll},
 };
 
-use tidegate_edge_http::io::Io;
+use tidegate_edge_transport::io::Io;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf, ReadHalf, WriteHalf},
     net::{

@@ -8,10 +8,10 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_http::{
-    access_log::AccessLog,
-    forwarding::TrustedProxies,
+use tidegate_edge_core::access_log::AccessLog;
+use tidegate_edge_transport::{
     proxy_protocol::{self, Ends, HeaderError},
+    trusted_proxies::TrustedProxies,
 };
 use tokio::net::TcpStream;
 use tokio_rustls::LazyConfigAcceptor;

@@ -2,11 +2,11 @@
 
 use std::{any::Any, sync::Arc};
 
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     endpoint::Balanced,
     health::{Asking, CheckedHealth, HealthCheck},
-    upstream::UpstreamPools,
 };
+use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_model::api::HealthCheckRule;
 
 use crate::target::Target;

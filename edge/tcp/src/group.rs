@@ -1,29 +1,25 @@
 //! The endpoints of a TCP API: those of its definition, and those that are found while it is deployed.
 
-use std::sync::Arc;
+use std::{any::Any, sync::Arc};
 
 use rustls_pki_types::ServerName;
-use tidegate_edge_http::{
-    balance::Algorithm,
+use tidegate_edge_core::{
     compile::{DeployValues, NodeFacts},
     discovery::{Blueprint, DiscoveredGroup, Discovery, GroupPlan, Instance},
-    endpoint::{Balanced as _, BuildError, CompiledGroup, Member, first_violation, tls_options},
+    endpoint::{Balanced as _, BuildError, CompiledGroup, Member, algorithm, first_violation},
     health::CheckedEndpoint,
-    upstream::ClientTls,
     watch::Watched,
 };
+use tidegate_edge_transport::upstream::{ClientTls, tls_options};
 use tidegate_model::{
     ApiObject, Violation,
-    api::{
-        Api, DiscoveryConfiguration, EndpointGroup, HealthCheckRule, LoadBalancer, Service,
-        TCP_PROXY,
-    },
+    api::{Api, DiscoveryConfiguration, EndpointGroup, HealthCheckRule, Service, TCP_PROXY},
 };
 
 use crate::{
     endpoint::TcpEndpoint,
     live::TcpLive,
-    routes::{Problem, first},
+    routes::{Problem, Routes, first},
     target::{Connector, Target},
 };
 
@@ -72,6 +68,10 @@ fn problem(error: &BuildError) -> Problem {
 }
 
 impl Watched for TcpLive {
+    fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
+        Some(Arc::<Routes>::clone(&self.load()))
+    }
+
     fn discovered(&self) -> Vec<DiscoveredGroup> {
         let routes = self.load();
         let apis = routes.apis();
@@ -108,7 +108,8 @@ impl TcpBlueprint {
         let configuration = first_violation(group.discovered_tcp_configuration(), PLACE)?;
         let connector = Connector::compile(&configuration, node, PLACE)?;
         let place = format!("{PLACE}.sharedConfiguration");
-        let tls = tls_options(&configuration.ssl, &place).and_then(|options| {
+        let tls = tls_options(&configuration.ssl, &place).map_err(BuildError::from);
+        let tls = tls.and_then(|options| {
             ClientTls::plain(&group.name, &options).map_err(|error| {
                 let path = format!("{place}.ssl");
                 BuildError::Invalid(Violation::new(path, error.to_string(), "usable settings"))
@@ -198,13 +199,4 @@ fn members(
         list.push((Arc::new(built), endpoint.weight));
     }
     Ok((primaries, secondaries))
-}
-
-fn algorithm(load_balancer: LoadBalancer) -> Algorithm {
-    match load_balancer {
-        LoadBalancer::RoundRobin => Algorithm::RoundRobin,
-        LoadBalancer::Random => Algorithm::Random,
-        LoadBalancer::WeightedRoundRobin => Algorithm::WeightedRoundRobin,
-        LoadBalancer::WeightedRandom => Algorithm::WeightedRandom,
-    }
 }

@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 mod connection;
+mod data_plane;
 mod endpoint;
 mod group;
 mod listen;
@@ -16,8 +17,11 @@ mod record;
 mod routes;
 mod target;
 
-pub use listen::{StartError, TcpEdge, TcpLimits, TcpListen, TcpParts};
-pub use live::TcpLive;
-pub use metrics::TcpMetrics;
-pub use routes::{Routes, TcpApi, compile};
-pub use target::{Target, TargetError};
+pub use self::{
+    data_plane::{TcpDataPlane, TcpSettings},
+    listen::{StartError, TcpEdge, TcpLimits, TcpListen, TcpParts},
+    live::TcpLive,
+    metrics::TcpMetrics,
+    routes::{Routes, TcpApi, compile},
+    target::{Target, TargetError},
+};

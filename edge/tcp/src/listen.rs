@@ -4,10 +4,10 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_http::{
-    access_log::AccessLog,
-    forwarding::TrustedProxies,
+use tidegate_edge_core::access_log::AccessLog;
+use tidegate_edge_transport::{
     io::{listen, long_lived},
+    trusted_proxies::TrustedProxies,
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::Semaphore};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};

@@ -13,7 +13,7 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric as _, NoLabelSet},
     metrics::{MetricType, gauge::ConstGauge},
 };
-use tidegate_edge_http::metrics::{ApiCells, PerApi};
+use tidegate_edge_core::metrics::{ApiCells, PerApi};
 use tidegate_telemetry::names;
 
 use crate::pipe::Passed;

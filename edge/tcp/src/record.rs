@@ -5,7 +5,8 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use tidegate_edge_http::{access_log::AccessRecord, proxy_protocol::Ends};
+use tidegate_edge_core::access_log::AccessRecord;
+use tidegate_edge_transport::proxy_protocol::Ends;
 use uuid::Uuid;
 
 use crate::{metrics::Ending, pipe::Passed, routes::TcpApi, target::Target};

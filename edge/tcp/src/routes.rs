@@ -6,7 +6,7 @@ use std::{
 };
 
 use ahash::RandomState;
-use tidegate_edge_http::compile::{
+use tidegate_edge_core::compile::{
     DeployValues, NodeFacts, ObjectRefusal, RefusedApi, contained, has_same_values,
 };
 use tidegate_model::{

@@ -3,11 +3,13 @@
 use std::{io, sync::Arc, time::Duration};
 
 use rustls_pki_types::ServerName;
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     compile::NodeFacts,
-    endpoint::{BuildError, proxy_options, time_limit, tls_options},
+    endpoint::{BuildError, proxy_options, time_limit},
+};
+use tidegate_edge_transport::{
     io::long_lived,
-    upstream::{ClientTls, ProxyError, ProxyOptions, TlsError, tunnel},
+    upstream::{ClientTls, ProxyError, ProxyOptions, TlsError, tls_options, tunnel},
 };
 use tidegate_model::api::{SslOptions, TcpEndpointConfiguration};
 use tokio::net::TcpStream;
@@ -111,7 +113,7 @@ impl Target {
         let host = host.trim_start_matches('[').trim_end_matches(']');
         let server = ServerName::try_from(host.to_owned()).map_err(|_invalid| TargetError::Host)?;
         let tls = if configuration.secured {
-            let options = tls_options(&configuration.ssl, path)?;
+            let options = tls_options(&configuration.ssl, path).map_err(BuildError::from)?;
             Some((ClientTls::plain(name, &options)?, server))
         } else {
             None

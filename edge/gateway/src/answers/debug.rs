@@ -13,7 +13,7 @@ use tidegate_proto::{
 use tidegate_view::VerifiedOrder;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::trace::to_wire;
+use super::{QuerySources, trace::to_wire};
 use crate::activation::Activation;
 
 /// Longest time of one request, whatever the order says.
@@ -23,11 +23,11 @@ const TIME_MAX: Duration = Duration::from_secs(60);
 /// that ends, whether or not somebody still waits for the result.
 pub(super) async fn run(
     activation: &Activation,
-    settings: &TraceSettings,
+    sources: &QuerySources,
     order: &VerifiedOrder,
     permit: OwnedSemaphorePermit,
 ) -> DebugResult {
-    let ran = match start(activation, settings, order, permit) {
+    let ran = match start(activation, sources, order, permit) {
         Ok(ran) => ran.await,
         Err(refusal) => return refused(refusal),
     };
@@ -38,7 +38,7 @@ pub(super) async fn run(
 
 fn start(
     activation: &Activation,
-    settings: &TraceSettings,
+    sources: &QuerySources,
     order: &VerifiedOrder,
     permit: OwnedSemaphorePermit,
 ) -> Result<oneshot::Receiver<DebugResult>, DebugRefusal> {
@@ -48,7 +48,7 @@ fn start(
         serde_json::from_slice(&order.object).map_err(|error| unreadable(&error))?;
     let request = order.request.unwrap_or_default();
     let request = request_of(request).ok_or_else(|| unreadable(&"the request is malformed"))?;
-    let active = activation.data_plane().live.load();
+    let active = sources.trace_config.load();
     let active = active.ok_or_else(|| refusal("NOT_READY", "the edge has no configuration yet"))?;
     let api = object.id.to_string();
     tracing::info!(api, "a request is traced through a draft");
@@ -56,8 +56,10 @@ fn start(
         subscriptions: activation.subscriptions_of(&object.id),
         object: Arc::new(object),
     };
-    let mut settings = settings.clone();
-    settings.node.tags = activation.tags();
+    let settings = TraceSettings {
+        node: activation.node(),
+        gateway: sources.trace_settings.clone(),
+    };
     let time_max = Duration::from_millis(order.time_ms.into()).min(TIME_MAX);
     let (done, ran) = oneshot::channel();
     let thread = std::thread::Builder::new().name("debug".to_owned());

@@ -2,14 +2,14 @@
 
 use std::collections::HashMap;
 
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     discovery::{self, DiscoveryReport, DiscoveryStatus},
     health::{self, EndpointReport as HealthReport, HealthStatus},
 };
 use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};
 use tidegate_sync::limits::shorten;
 
-use crate::{data_plane::Shared, node_state::NodeState};
+use crate::{data_planes::DataPlanes, node_state::NodeState};
 
 /// Endpoints, and groups, of one report: more than anybody reads, and a few hundred kilobytes at most.
 const ENTRIES_MAX: usize = 500;
@@ -17,7 +17,7 @@ const ENTRIES_MAX: usize = 500;
 const ADDRESSES_MAX: usize = 20;
 
 /// Reports what needs attention first.
-pub(super) fn report(data_plane: &Shared, state: &NodeState) -> EndpointReport {
+pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointReport {
     let sides = data_plane.watched();
     let endpoints = sides.iter().flat_map(|side| health::report(&**side));
     let mut endpoints: Vec<HealthReport> = endpoints.collect();

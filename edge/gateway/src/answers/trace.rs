@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tidegate_edge_core::trace::{Change, FailureTrace, FlowTrace, StepOutcome, StepTrace};
 use tidegate_edge_http::trace;
 use tidegate_proto::report::v1 as pb;
 
@@ -29,7 +30,7 @@ fn plan(plan: trace::PlanTrace) -> pb::PlanTrace {
     }
 }
 
-fn flow(flow: trace::FlowTrace) -> pb::FlowTrace {
+fn flow(flow: FlowTrace) -> pb::FlowTrace {
     pb::FlowTrace {
         place: flow.place,
         name: flow.name,
@@ -38,9 +39,8 @@ fn flow(flow: trace::FlowTrace) -> pb::FlowTrace {
     }
 }
 
-fn step(step: trace::StepTrace) -> pb::StepTrace {
+fn step(step: StepTrace) -> pb::StepTrace {
     use pb::step_trace::Outcome;
-    use trace::StepOutcome;
     let (outcome, failed) = match step.outcome {
         StepOutcome::Unfinished => (Outcome::Unspecified, None),
         StepOutcome::Continued => (Outcome::Continued, None),
@@ -68,7 +68,7 @@ fn step(step: trace::StepTrace) -> pb::StepTrace {
     }
 }
 
-fn change(change: trace::Change) -> pb::Change {
+fn change(change: Change) -> pb::Change {
     pb::Change {
         part: change.part.to_owned(),
         name: change.name,
@@ -107,7 +107,7 @@ fn message(message: trace::TracedMessage) -> pb::TracedMessage {
     }
 }
 
-fn failure(failure: trace::FailureTrace) -> pb::FailureTrace {
+fn failure(failure: FailureTrace) -> pb::FailureTrace {
     pb::FailureTrace {
         status: failure.status.as_u16().into(),
         key: failure.key.unwrap_or_default(),

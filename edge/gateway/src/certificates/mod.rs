@@ -5,15 +5,12 @@ mod key_pair;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use arc_swap::ArcSwap;
 use rustls::{
-    RootCertStore, ServerConfig,
+    RootCertStore,
     server::{VerifierBuilderError, WebPkiClientVerifier, danger::ClientCertVerifier},
 };
-use tidegate_edge_http::{
-    Live,
-    server::{CertificateResolver, ClientVerifier},
-};
+use tidegate_edge_core::tls::{ListenerTls, TlsMaterial};
+use tidegate_edge_transport::tls::{CertificateResolver, PinnedCertificates};
 
 use self::key_pair::{DIRECTORY_MAX, KeyPair, PemFile};
 use crate::config::{ClientAuth, Tls};
@@ -50,31 +47,12 @@ pub(crate) enum CertificateError {
     ClientVerifier(#[from] VerifierBuilderError),
 }
 
-/// A configuration that listeners share and this module replaces.
-pub(crate) type Shown = Arc<ArcSwap<ServerConfig>>;
-
 /// The certificates of an edge, as its listeners use them.
 #[derive(Debug)]
 pub(crate) struct Certificates {
     files: Tls,
     content: Content,
-    live: Arc<Live>,
-    /// For HTTPS clients, who choose between HTTP/2 and HTTP/1.1.
-    pub(crate) https: Shown,
-    /// For clients of TCP APIs.
-    pub(crate) tcp: Shown,
-    /// For clients of Kafka APIs.
-    pub(crate) kafka: Shown,
-    /// The verifier of `https` and `kafka`.
-    pub(crate) client_verifier: Arc<ArcSwap<ClientVerifier>>,
-}
-
-/// What [`Certificates`] holds for one content of the files.
-struct Configs {
-    https: ServerConfig,
-    tcp: ServerConfig,
-    kafka: ServerConfig,
-    client_verifier: Arc<ClientVerifier>,
+    pub(crate) listeners: ListenerTls,
 }
 
 /// What the files hold. Compared as a whole: times of files say little where they are links or restored.
@@ -92,18 +70,17 @@ impl std::fmt::Debug for Content {
 }
 
 impl Certificates {
-    /// Reads the files of `tls`. The certificates of the subscriptions in `live` are trusted too.
-    pub(crate) fn load(tls: &Tls, live: &Arc<Live>) -> Result<Self, CertificateError> {
+    /// Reads the files of `tls`. The `pinned` certificates are trusted too.
+    pub(crate) fn load(
+        tls: &Tls,
+        pinned: Arc<PinnedCertificates>,
+    ) -> Result<Self, CertificateError> {
         let content = Content::read(tls)?;
-        let configs = content.compile(tls, live)?;
+        let material = content.compile(tls)?;
         Ok(Self {
             files: tls.clone(),
             content,
-            live: Arc::clone(live),
-            https: Arc::new(ArcSwap::from_pointee(configs.https)),
-            tcp: Arc::new(ArcSwap::from_pointee(configs.tcp)),
-            kafka: Arc::new(ArcSwap::from_pointee(configs.kafka)),
-            client_verifier: Arc::new(ArcSwap::new(configs.client_verifier)),
+            listeners: ListenerTls::new(material, pinned),
         })
     }
 
@@ -131,12 +108,9 @@ impl Certificates {
             if content == self.content || refused.as_ref() == Some(&content) {
                 continue;
             }
-            match content.compile(&self.files, &self.live) {
-                Ok(configs) => {
-                    self.client_verifier.store(configs.client_verifier);
-                    self.https.store(Arc::new(configs.https));
-                    self.tcp.store(Arc::new(configs.tcp));
-                    self.kafka.store(Arc::new(configs.kafka));
+            match content.compile(&self.files) {
+                Ok(material) => {
+                    self.listeners.replace(material);
                     self.content = content;
                     refused = None;
                     tracing::info!("certificates replaced");
@@ -148,11 +122,6 @@ impl Certificates {
             }
         }
     }
-}
-
-fn with_http_protocols(mut config: ServerConfig) -> ServerConfig {
-    config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    config
 }
 
 impl Content {
@@ -169,24 +138,13 @@ impl Content {
         })
     }
 
-    fn compile(&self, tls: &Tls, live: &Arc<Live>) -> Result<Configs, CertificateError> {
+    fn compile(&self, tls: &Tls) -> Result<TlsMaterial, CertificateError> {
         let others: Result<_, _> = self.others.iter().map(KeyPair::parse).collect();
         let resolver = Arc::new(CertificateResolver::new(self.default.parse()?, others?));
-        let config = |verifier: Option<Arc<dyn ClientCertVerifier>>| {
-            let verifier = verifier.unwrap_or_else(WebPkiClientVerifier::no_client_auth);
-            let builder = ServerConfig::builder().with_client_cert_verifier(verifier);
-            builder.with_cert_resolver(Arc::clone(&resolver) as _)
-        };
-        let authorities = self.authorities(&tls.client_auth)?;
-        let client_verifier = Arc::new(ClientVerifier::new(authorities.clone(), Arc::clone(live)));
-        let is_requested = tls.client_auth != ClientAuth::None;
-        let with_pins = || config(is_requested.then(|| Arc::clone(&client_verifier) as _));
-        Ok(Configs {
-            https: with_http_protocols(with_pins()),
-            kafka: with_pins(),
-            // TCP APIs have no plans, so no subscription admits a client to them.
-            tcp: config(authorities),
-            client_verifier,
+        Ok(TlsMaterial {
+            resolver,
+            authorities: self.authorities(&tls.client_auth)?,
+            requests_client_certificate: tls.client_auth != ClientAuth::None,
         })
     }
 

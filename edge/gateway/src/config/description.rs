@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use tidegate_edge_http::{GatewaySettings, server::Limits};
+use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_kafka::KafkaLimits;
+use tidegate_edge_transport::server::Limits;
 
 use super::{
     COUNTERS, DATA_DIR, DRAIN_TIMEOUT, PROBATION, RawConfig, available_workers, is_bundle, kafka,

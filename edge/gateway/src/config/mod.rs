@@ -15,14 +15,17 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     access_log::{AccessLogTarget, Share},
-    forwarding::{Forwarding, ForwardingError, TrustedProxies},
     outbound::OutboundSettings,
     plan::KeyPlace,
+};
+use tidegate_edge_http::forwarding::Forwarding;
+use tidegate_edge_kafka::NamingError;
+use tidegate_edge_transport::{
+    trusted_proxies::{ForwardingError, TrustedProxies},
     upstream::{AddressRule, ProxyOptions},
 };
-use tidegate_edge_kafka::NamingError;
 use tidegate_identity::{InvalidBundle, JoinBundle, PeerKind, is_edge_name};
 use tidegate_input::{ReadError, SettingsError, parse_settings, read_text};
 use tidegate_model::{Secret, TagSelector};

@@ -25,9 +25,6 @@ use crate::{
 /// Code of an API that is used as far as others have not taken its paths or names.
 const CONFLICT: &str = "path-conflict";
 
-/// Types of listeners that other protocols than HTTP have.
-const OTHER_PROTOCOLS: [&str; 2] = ["tcp", "kafka"];
-
 type Key = (ObjectKind, Box<str>);
 
 /// The objects that are used of a view.
@@ -64,8 +61,6 @@ enum Object {
 struct Api {
     object: Arc<ApiObject>,
     facts: Arc<ApiFacts>,
-    /// Whether it speaks another protocol than HTTP.
-    is_other: bool,
 }
 
 impl fmt::Debug for Objects {
@@ -155,17 +150,6 @@ impl Objects {
     /// What people are told of the APIs.
     pub(crate) fn api_facts(&self) -> Vec<Arc<ApiFacts>> {
         self.apis().map(|api| Arc::clone(&api.facts)).collect()
-    }
-
-    /// The APIs that speak other protocols than HTTP.
-    pub(crate) fn other_apis(&self, fallbacks: &Fallbacks) -> Vec<Arc<ApiObject>> {
-        let apis = self
-            .with(fallbacks)
-            .filter_map(|decoded| match &decoded.object {
-                Object::Api(api) if api.is_other => Some(Arc::clone(&api.object)),
-                _ => None,
-            });
-        apis.collect()
     }
 
     /// The subscriptions to an API.
@@ -353,10 +337,8 @@ impl Api {
             started: object.started,
             deployment_number: object.deployment_number,
         };
-        let mut others = OTHER_PROTOCOLS.iter();
         Self {
             facts: Arc::new(facts),
-            is_other: others.any(|protocol| object.definition.has_listener(protocol)),
             object,
         }
     }
@@ -445,12 +427,10 @@ mod tests {
         let first = [api("a", "http"), api("b", "http"), api("c", "kafka")];
         assert_eq!(objects.follow(&view(&first), &all), []);
         let before = apis(&objects);
-        assert_eq!(ids(&objects.other_apis(&Fallbacks::default())), ["c"]);
         let second = [api("a", "http"), api("b", "tcp"), api("d", "http")];
         assert_eq!(objects.follow(&view(&second), &all), []);
         let after = apis(&objects);
         assert_eq!(ids(&after), ["a", "b", "d"]);
-        assert_eq!(ids(&objects.other_apis(&Fallbacks::default())), ["b"]);
         assert!(Arc::ptr_eq(&before[0], &after[0]));
         assert_ne!(before[1], after[1]);
     }

@@ -33,7 +33,8 @@ impl Counting {
     /// `pepper` is that of the environment, as far as it is known.
     pub(crate) fn new(
         settings: &Counters,
-        (environment, pepper): (&str, &[u8]),
+        environment: &str,
+        pepper: &[u8],
     ) -> Result<Self, InvalidRedisUrl> {
         let alone = EdgeLimiter::new(settings.alone_max());
         Ok(match &settings.store {
@@ -77,7 +78,8 @@ impl Counting {
         self,
         tasks: &Tasks,
         credentials: watch::Receiver<Option<Arc<Credentials>>>,
-        (edge_id, control): (String, Vec<String>),
+        edge_id: String,
+        control: Vec<String>,
     ) {
         match self.side {
             Side::Nothing => {}

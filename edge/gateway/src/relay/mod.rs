@@ -123,5 +123,5 @@ impl Relay {
 
 /// Binds the address for edges that follow through this one.
 pub(crate) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
-    TcpListener::from_std(tidegate_edge_http::io::listen(address)?)
+    TcpListener::from_std(tidegate_edge_transport::io::listen(address)?)
 }

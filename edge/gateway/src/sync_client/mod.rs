@@ -81,7 +81,8 @@ impl SyncClient {
     pub(crate) fn new(
         session: EdgeSession,
         sources: Sources,
-        (credentials, local): (watch::Receiver<Option<Arc<Credentials>>>, Arc<Local>),
+        credentials: watch::Receiver<Option<Arc<Credentials>>>,
+        local: Arc<Local>,
         relay: Option<(Arc<Relay>, Reports)>,
     ) -> Self {
         Self {

@@ -63,7 +63,7 @@ impl Source {
 
 impl Sources {
     /// `start` spreads edges over the nodes, and over the relays if there are any.
-    pub(crate) fn new((urls, relays): (&[String], &[String]), region: &str, start: usize) -> Self {
+    pub(crate) fn new(urls: &[String], relays: &[String], region: &str, start: usize) -> Self {
         let relays = relays.iter().map(|url| Source {
             is_relay: true,
             ..Source::new(url.clone())
@@ -208,7 +208,7 @@ mod tests {
         let urls: Vec<String> = (0..count)
             .map(|index| format!("https://n{index}:1"))
             .collect();
-        Sources::new((&urls, &[]), "eu", 0)
+        Sources::new(&urls, &[], "eu", 0)
     }
 
     fn told(nodes: &[(&str, &str)]) -> Vec<Told> {
@@ -235,7 +235,7 @@ mod tests {
     #[test]
     fn edges_stay_spread_over_the_nodes_that_they_are_told_of() {
         let first = |start| {
-            let mut sources = Sources::new((&["https://n0:1".to_owned()], &[]), "", start);
+            let mut sources = Sources::new(&["https://n0:1".to_owned()], &[], "", start);
             sources.replace(told(&[("n0", ""), ("n1", ""), ("n2", "")]));
             tries(&mut sources, 1).remove(0)
         };
@@ -254,7 +254,7 @@ mod tests {
     fn relays_come_before_every_node_and_are_returned_to() {
         let now = Instant::now();
         let url = |name: &str| format!("https://{name}:1");
-        let mut sources = Sources::new((&[url("n0")], &[url("r0"), url("r1")]), "", 2);
+        let mut sources = Sources::new(&[url("n0")], &[url("r0"), url("r1")], "", 2);
         assert_eq!(tries(&mut sources, 3), ["r0", "r1", "n0"]);
         assert!(sources.is_relay(&url("r1")) && !sources.is_relay(&url("n0")));
         assert!(sources.taken(&url("n0"), now).is_some());

@@ -11,15 +11,13 @@ use prometheus_client::{
     metrics::MetricType,
     registry::Registry,
 };
-use tidegate_edge_http::{
-    discovery::DiscoveryMetrics, health::HealthMetrics, traffic::TrafficMetrics,
-};
+use tidegate_edge_core::{discovery::DiscoveryMetrics, health::HealthMetrics};
 use tidegate_sync::edge::AlarmCode;
 use tidegate_telemetry::names;
 
 use super::with_type;
 use crate::{
-    data_plane::Shared,
+    data_planes::DataPlanes,
     node_state::NodeState,
     quota::{QuotaMetrics, SharedCounters},
 };
@@ -30,17 +28,15 @@ const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset
 /// All metrics of this edge.
 pub(crate) fn registry(
     state: Arc<NodeState>,
-    data_plane: &Shared,
+    planes: &DataPlanes,
     counters: Option<Arc<SharedCounters>>,
 ) -> Registry {
     let mut registry = Registry::default();
-    registry.register_collector(Box::new(data_plane.metrics.clone()));
-    registry.register_collector(Box::new(data_plane.tcp_metrics.clone()));
-    registry.register_collector(Box::new(data_plane.kafka_metrics.clone()));
-    registry.register_collector(Box::new(HealthMetrics::new(data_plane.watched())));
-    registry.register_collector(Box::new(DiscoveryMetrics::new(data_plane.watched())));
-    let live = Arc::clone(&data_plane.live);
-    registry.register_collector(Box::new(TrafficMetrics::new(live)));
+    for plane in planes.iter() {
+        plane.register_metrics(&mut registry);
+    }
+    registry.register_collector(Box::new(HealthMetrics::new(planes.watched())));
+    registry.register_collector(Box::new(DiscoveryMetrics::new(planes.watched())));
     registry.register_collector(Box::new(ControlSide { state }));
     if let Some(counters) = counters {
         registry.register_collector(Box::new(QuotaMetrics::new(counters)));

@@ -17,12 +17,12 @@ use http_body_util::Full;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde_json::json;
-use tidegate_edge_http::{discovery, health, proxy_protocol, watch::Watched};
-use tidegate_edge_kafka::PlainPorts;
+use tidegate_edge_core::{discovery, health};
+use tidegate_edge_transport::proxy_protocol;
 use tokio::{io::AsyncReadExt as _, sync::Semaphore, time::timeout};
 
 pub(crate) use self::metrics::registry;
-use crate::node_state::NodeState;
+use crate::{data_planes::DataPlanes, node_state::NodeState};
 
 /// Connections served at a time: probes and scrapers, nothing else.
 const CONNECTIONS_MAX: usize = 64;
@@ -37,10 +37,7 @@ pub(crate) struct Facts {
     pub(crate) environment: String,
     pub(crate) tags: Vec<String>,
     pub(crate) state: Arc<NodeState>,
-    /// Configurations whose endpoints are watched.
-    pub(crate) watched: Vec<Arc<dyn Watched>>,
-    /// Where Kafka clients without TLS connect.
-    pub(crate) kafka_ports: Option<PlainPorts>,
+    pub(crate) planes: DataPlanes,
     pub(crate) registry: prometheus_client::registry::Registry,
 }
 
@@ -146,10 +143,22 @@ fn respond(facts: &Facts, method: &Method, path: &str) -> Response<Full<Bytes>> 
             json_response(StatusCode::OK, &json!(apis))
         }
         "/_node/endpoints" => json_response(StatusCode::OK, &endpoints(facts)),
-        "/_node/kafka" => json_response(StatusCode::OK, &kafka(facts)),
         "/_node/discovery" => json_response(StatusCode::OK, &groups(facts)),
-        _ => json_response(StatusCode::NOT_FOUND, &json!({"message": "no such path"})),
+        _ => match plane_status(facts, path) {
+            Some(status) => json_response(StatusCode::OK, &status),
+            None => json_response(StatusCode::NOT_FOUND, &json!({"message": "no such path"})),
+        },
     }
+}
+
+/// Returns the status of the data plane that `path` names, if it has one.
+fn plane_status(facts: &Facts, path: &str) -> Option<serde_json::Value> {
+    let name = path.strip_prefix("/_node/")?;
+    facts
+        .planes
+        .iter()
+        .find(|plane| plane.name() == name)?
+        .status()
 }
 
 fn node(facts: &Facts) -> serde_json::Value {
@@ -183,8 +192,8 @@ fn node(facts: &Facts) -> serde_json::Value {
 
 /// The health of endpoints, as far as it is checked.
 fn endpoints(facts: &Facts) -> serde_json::Value {
-    let sides = facts.watched.iter();
-    let reports = sides.flat_map(|side| health::report(&**side));
+    let sides = facts.planes.watched().into_iter();
+    let reports = sides.flat_map(|side| health::report(&*side));
     let items = reports.map(|report| {
         json!({
             "api": report.api,
@@ -198,18 +207,10 @@ fn endpoints(facts: &Facts) -> serde_json::Value {
     items.collect()
 }
 
-/// Where clients of native APIs connect that do not speak TLS.
-fn kafka(facts: &Facts) -> serde_json::Value {
-    let ports = facts.kafka_ports.iter();
-    let addresses = ports.flat_map(PlainPorts::addresses);
-    let items = addresses.map(|(api, address)| json!({"api": api.as_str(), "address": address}));
-    items.collect()
-}
-
 /// The groups whose endpoints are discovered, and what was found.
 fn groups(facts: &Facts) -> serde_json::Value {
-    let sides = facts.watched.iter();
-    let reports = sides.flat_map(|side| discovery::report(&**side));
+    let sides = facts.planes.watched().into_iter();
+    let reports = sides.flat_map(|side| discovery::report(&*side));
     let groups = reports.map(|report| {
         let endpoints = report.instances.iter().map(|instance| {
             json!({
@@ -259,20 +260,24 @@ mod tests {
     use tokio::{io::AsyncWriteExt as _, net::TcpStream};
 
     use super::*;
-    use crate::node_state::ActiveFacts;
+    use crate::{
+        config::{Config, RawConfig},
+        node_state::ActiveFacts,
+        wiring,
+    };
 
     fn facts() -> Facts {
         let state = Arc::new(NodeState::default());
-        let shared = crate::data_plane::Shared::default();
+        let config = Config::load(RawConfig::default(), None).unwrap();
+        let (planes, _) = wiring::data_planes(&config);
         Facts {
             edge_id: "edge-1".to_owned(),
             region: "eu".to_owned(),
             environment: "DEFAULT".to_owned(),
             tags: vec!["a".to_owned()],
-            registry: registry(Arc::clone(&state), &shared, None),
+            registry: registry(Arc::clone(&state), &planes, None),
             state,
-            watched: shared.watched(),
-            kafka_ports: None,
+            planes,
         }
     }
 

@@ -5,6 +5,7 @@ mod cache;
 mod certificates;
 mod client_certificates;
 mod limits;
+mod settings;
 mod soak;
 mod support;
 

@@ -7,11 +7,11 @@ use http::{
     HeaderMap, HeaderName, Method, StatusCode, Uri,
     header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, PROXY_AUTHORIZATION, SET_COOKIE},
 };
-use serde::Serialize;
+use tidegate_edge_core::access_log::{ExchangeLog, LoggedMessage};
+use tidegate_edge_transport::body::Body;
 use tidegate_policy::LogMask;
 
 use super::Parts;
-use crate::body::Body;
 
 /// Longest part of a payload that is kept, in bytes.
 const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
@@ -46,45 +46,6 @@ struct Copied {
     message: LoggedMessage,
     content_type: Option<String>,
     payload: Rc<RefCell<Vec<u8>>>,
-}
-
-/// Messages of one exchange, as a record carries them.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub struct ExchangeLog {
-    /// What the client sent.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub entrypoint_request: Option<LoggedMessage>,
-    /// What the endpoint was sent.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub endpoint_request: Option<LoggedMessage>,
-    /// What the endpoint answered.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub endpoint_response: Option<LoggedMessage>,
-    /// What the client was answered.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub entrypoint_response: Option<LoggedMessage>,
-}
-
-/// One logged message. Credentials in headers are hidden, masks of policies are applied.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub struct LoggedMessage {
-    /// Method of a request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub method: Option<String>,
-    /// Path of a request; without its query in logs, which may carry a key.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub uri: Option<String>,
-    /// Status of a response.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub status: Option<u16>,
-    /// Headers by lower-case name, if they are logged.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub headers: Option<BTreeMap<String, Vec<String>>>,
-    /// The beginning of the body, if it is logged and is text.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub body: Option<String>,
 }
 
 impl Capture {

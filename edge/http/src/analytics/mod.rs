@@ -12,8 +12,7 @@ use serde_json::Value;
 use tidegate_expression::{CompileError, Condition};
 use tidegate_model::api::Analytics as AnalyticsRules;
 
-pub(crate) use capture::Capture;
-pub use capture::{ExchangeLog, LoggedMessage};
+pub(crate) use self::capture::Capture;
 
 /// Compiled analytics of an API.
 #[derive(Debug, Default)]

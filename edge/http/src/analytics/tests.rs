@@ -4,11 +4,11 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use http_body::Body as _;
 use serde_json::json;
+use tidegate_edge_transport::body::Body;
 use tidegate_model::api::Analytics as AnalyticsRules;
 use tidegate_policy::LogMask;
 
 use super::{Analytics, Capture, Parts};
-use crate::body::Body;
 
 #[derive(Debug)]
 struct Digits;
@@ -93,7 +93,7 @@ struct Pieces(Vec<Bytes>);
 
 impl http_body::Body for Pieces {
     type Data = Bytes;
-    type Error = crate::body::BodyError;
+    type Error = tidegate_edge_transport::body::BodyError;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,

@@ -1,50 +1,29 @@
 //! One API object, compiled.
 
-use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use http::HeaderName;
-use tidegate_expression::{Text, Value, ValueMap};
+use tidegate_edge_core::{
+    compile::{ApiContext, NodeFacts, RefusedApi, Shared, facts, flow_mode, refusal},
+    flow::Flows,
+    plan::{CompiledPlan, Security, SecurityChain},
+    trace::Recorder,
+};
+use tidegate_expression::Text;
 use tidegate_model::{
-    ApiId, ApiObject, Violation,
-    api::{
-        Api, ApiKind, FlowMode as ModelFlowMode, HttpListener, Listener, Plan, PlanMode,
-        SecurityKind,
-    },
+    ApiId, ApiObject,
+    api::{Api, ApiKind, HttpListener, Listener},
 };
-use tidegate_policies::{
-    access::api_key::ApiKeyConfig,
-    access::jwt::{JwtConfig, JwtVerifier},
-    access::oauth2::{OAuth2Config, OAuth2Verifier},
-};
-use tidegate_policy::{ApiFacts, PlanFacts};
+use tidegate_policy::ApiFacts;
 
-use super::{
-    NodeFacts, Parsed,
-    flows::{FlowContext, compile_flows, condition},
-    properties,
-    scope::DeployScope,
-    shared::{ApiGroups, Shared, overlaid},
-    targets::targets,
-};
 use crate::{
     analytics::Analytics,
-    clock::SystemAmbient,
     cors::Cors,
     endpoint::{self, Endpoints, Failover},
     error_response::ErrorTemplates,
-    flow::{FlowMode, Flows},
     path_mapping::PathMappings,
-    plan::{CompiledPlan, KeyPlace, Security, SecurityChain},
     routing::normalise,
-    trace::Recorder,
-    traffic::Traffic,
 };
-
-/// Organisation of every API until organisations are configured.
-const DEFAULT_ORGANIZATION: &str = "DEFAULT";
 
 /// A host and path that lead to an API.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -116,71 +95,19 @@ impl CompiledApi {
     }
 }
 
-/// Why an API cannot be served.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{path}: {message}")]
-pub struct RefusedApi {
-    /// Place in the definition.
-    pub path: String,
-    /// What is wrong.
-    pub message: String,
-}
-
-impl From<Violation> for RefusedApi {
-    fn from(violation: Violation) -> Self {
-        let Violation {
-            path,
-            value,
-            expected,
-            ..
-        } = violation;
-        Self {
-            path,
-            message: format!("found {value}, expected {expected}"),
-        }
-    }
-}
-
-impl From<Vec<Violation>> for RefusedApi {
-    fn from(violations: Vec<Violation>) -> Self {
-        let more = violations.len().saturating_sub(1);
-        let first = violations.into_iter().next().map(Self::from);
-        let mut refused = first.unwrap_or_else(|| Self {
-            path: String::new(),
-            message: "invalid definition".to_owned(),
-        });
-        if more > 0 {
-            refused.message.push_str(&format!(" (and {more} more)"));
-        }
-        refused
-    }
-}
-
-/// Compiles one API with `compile`. One that a part of the compiler gives in to is refused, and does no other harm.
-///
-/// # Errors
-/// As `compile`, and if that panics.
-pub fn contained<T>(compile: impl FnOnce() -> Result<T, RefusedApi>) -> Result<T, RefusedApi> {
-    catch_unwind(AssertUnwindSafe(compile)).unwrap_or_else(|_panic| {
-        Err(RefusedApi {
-            path: String::new(),
-            message: "the compiler failed on this definition".to_owned(),
-        })
-    })
-}
-
 /// Compiles an API; `None` if this edge does not serve it. What `previous` discovered is known from the start. `trace`
 /// hears what the API does, for a single request.
 pub(super) fn compile_api(
-    (object, definition): Parsed<'_>,
+    object: &ApiObject,
+    definition: &serde_json::Value,
     node: &NodeFacts,
     shared: &Shared,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, RefusedApi> {
     let api = Api::from_canonical(definition)?;
-    properties::with_opened(api, shared.property_key.as_deref(), |api| {
-        compile_opened(object, api, (node, shared), previous, trace)
+    shared.with_opened(api, |api| {
+        compile_opened(object, api, node, shared, previous, trace)
     })
 }
 
@@ -188,7 +115,8 @@ pub(super) fn compile_api(
 fn compile_opened(
     object: &ApiObject,
     api: &Api,
-    (node, shared): (&NodeFacts, &Shared),
+    node: &NodeFacts,
+    shared: &Shared,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, RefusedApi> {
@@ -196,36 +124,25 @@ fn compile_opened(
     if api.kind != ApiKind::Proxy || acceptors.is_empty() {
         return Ok(None);
     }
-    let stale_properties = stale_properties(api);
-    let scope = deploy_scope(object, api, &stale_properties, (node, shared));
-    let facts = facts_with_resources(object, api, &scope)?;
-    let groups = ApiGroups {
-        references: &object.groups,
-        shared,
-    };
-    let ctx = FlowContext {
-        environment: &object.environment,
-        api: object.id.as_str(),
-        groups: &groups,
-        trace: trace.map(|recorder| (recorder, "")),
-    };
+    let ctx = ApiContext::new(object, api, node, shared, trace);
+    let facts = ctx.metadata()?;
     let mode = flow_mode(api.flow_execution.mode);
-    if !api.plans.iter().any(|plan| is_served(plan, node)) {
+    if !ctx.has_served_plan() {
         return Ok(None);
     }
-    let plans = compile_plans(&api.plans, mode, node, &ctx)?;
+    let plans = ctx.plans(mode)?;
     let analytics = Analytics::compile(&api.analytics, key_headers(&plans))
         .map_err(|error| refusal("analytics.logging.condition", &error))?;
     let seed = rand::random();
     let known = previous.map(|previous| &previous.endpoints);
-    let endpoints = endpoint::build(&api.endpoint_groups, node, &scope, seed, known)
+    let endpoints = endpoint::build(&api.endpoint_groups, node, ctx.scope(), seed, known)
         .map_err(|error| refusal(error.path(), &error))?;
     let mut api = CompiledApi {
         id: object.id.clone(),
-        stale_properties,
+        stale_properties: ctx.dynamic_property_keys(),
         acceptors,
         security: SecurityChain::new(plans).recorded(trace.cloned()),
-        flows: compile_flows(&api.flows, "flows", mode, &ctx)?,
+        flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
         endpoints,
         failover: Failover::compile(api.failover.as_ref()),
@@ -239,88 +156,6 @@ fn compile_opened(
     };
     api.is_plain = trace.is_none() && api.looks_at_nothing();
     Ok(Some(api))
-}
-
-/// What clients of an API meet whatever protocol it speaks.
-#[derive(Debug)]
-pub struct Terms {
-    /// What expressions, policies and logs know of the API.
-    pub facts: Arc<ApiFacts>,
-    /// Its plans.
-    pub security: SecurityChain,
-}
-
-/// Compiles what an API of another protocol shares with HTTP ones; `None` without a plan for this edge.
-pub(super) fn compile_terms(
-    object: &ApiObject,
-    api: &Api,
-    (node, shared): (&NodeFacts, &Shared),
-) -> Result<Option<Terms>, RefusedApi> {
-    if !api.plans.iter().any(|plan| is_served(plan, node)) {
-        return Ok(None);
-    }
-    let stale_properties = stale_properties(api);
-    let scope = deploy_scope(object, api, &stale_properties, (node, shared));
-    let facts = facts_with_resources(object, api, &scope)?;
-    let groups = ApiGroups {
-        references: &object.groups,
-        shared,
-    };
-    let ctx = FlowContext {
-        environment: &object.environment,
-        api: object.id.as_str(),
-        groups: &groups,
-        trace: None,
-    };
-    let plans = compile_plans(&api.plans, FlowMode::Default, node, &ctx)?;
-    Ok(Some(Terms {
-        facts: overlaid(&facts, &stale_properties, shared),
-        security: SecurityChain::new(plans),
-    }))
-}
-
-pub(super) fn deploy_scope(
-    object: &ApiObject,
-    api: &Api,
-    stale: &[Text],
-    (node, shared): (&NodeFacts, &Shared),
-) -> DeployScope {
-    DeployScope {
-        api: overlaid(&Arc::new(facts(object, api)), stale, shared),
-        node: node.for_policies(),
-        ambient: SystemAmbient,
-    }
-}
-
-fn facts_with_resources(
-    object: &ApiObject,
-    api: &Api,
-    scope: &DeployScope,
-) -> Result<Arc<ApiFacts>, RefusedApi> {
-    let resources = tidegate_edge_resources::build(object.id.as_str(), &api.resources, scope);
-    let resources = resources.map_err(|error| RefusedApi {
-        path: error.path,
-        message: error.reason,
-    })?;
-    Ok(Arc::new(ApiFacts {
-        resources: Arc::new(resources),
-        targets: Arc::new(targets(api, scope)),
-        ..facts(object, api)
-    }))
-}
-
-pub(super) fn stale_properties(api: &Api) -> Box<[Text]> {
-    let stale = api.properties.iter().filter(|property| property.dynamic);
-    stale
-        .map(|property| Text::from(property.key.as_str()))
-        .collect()
-}
-
-pub(super) const fn flow_mode(mode: ModelFlowMode) -> FlowMode {
-    match mode {
-        ModelFlowMode::Default => FlowMode::Default,
-        ModelFlowMode::BestMatch => FlowMode::BestMatch,
-    }
 }
 
 /// Headers that carry keys: a log never shows them.
@@ -388,110 +223,4 @@ fn acceptors(api: &Api, node: &NodeFacts) -> Box<[Acceptor]> {
             })
     });
     paths.collect()
-}
-
-/// The facts of an API; its resources and targets are added when they can see the rest.
-pub(super) fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
-    let mut properties = ValueMap::new();
-    for property in &api.properties {
-        properties.insert(
-            Text::from(property.key.as_str()),
-            Value::from(property.value.as_str()),
-        );
-    }
-    let mut endpoints = ValueMap::new();
-    for group in &api.endpoint_groups {
-        let names = group.endpoints.iter().map(|endpoint| &endpoint.name);
-        for name in std::iter::once(&group.name).chain(names) {
-            endpoints.insert(
-                Text::from(name.as_str()),
-                Value::from(format!("{name}:").as_str()),
-            );
-        }
-    }
-    ApiFacts {
-        id: object.id.as_str().into(),
-        name: api.name.as_str().into(),
-        version: api.version.as_str().into(),
-        organization: Text::constant(DEFAULT_ORGANIZATION),
-        environment: object.environment.as_str().into(),
-        properties: Arc::new(properties),
-        endpoints: Arc::new(endpoints),
-        targets: Arc::default(),
-        dictionaries: Arc::new(ValueMap::new()),
-        resources: Arc::default(),
-    }
-}
-
-/// Whether clients of this edge may use a plan.
-fn is_served(plan: &Plan, node: &NodeFacts) -> bool {
-    plan.status.is_served() && plan.mode == PlanMode::Standard && node.tags.accepts_plan(&plan.tags)
-}
-
-fn compile_plans(
-    plans: &[Plan],
-    mode: FlowMode,
-    node: &NodeFacts,
-    ctx: &FlowContext<'_>,
-) -> Result<Vec<CompiledPlan>, RefusedApi> {
-    let served = plans.iter().enumerate();
-    let served = served.filter(|(_, plan)| is_served(plan, node));
-    let compiled = served.map(|(index, plan)| {
-        let path = format!("plans[{index}]");
-        compile_plan(plan, &path, (mode, &node.keys), ctx)
-    });
-    compiled.collect()
-}
-
-fn compile_plan(
-    plan: &Plan,
-    path: &str,
-    (mode, keys): (FlowMode, &KeyPlace),
-    ctx: &FlowContext<'_>,
-) -> Result<CompiledPlan, RefusedApi> {
-    let place = format!("{path}.security");
-    let security = match &plan.security {
-        Some(security) => match security.kind {
-            SecurityKind::KeyLess => Security::KeyLess,
-            SecurityKind::ApiKey => {
-                let config = ApiKeyConfig::parse(&security.configuration)
-                    .map_err(|error| refusal(&place, &error))?;
-                let keys = keys.of_plan(&config);
-                Security::ApiKey(keys.map_err(|error| refusal(&place, &error))?)
-            }
-            SecurityKind::Jwt => {
-                let verifier = JwtConfig::parse(&security.configuration)
-                    .and_then(|config| JwtVerifier::compile(&config));
-                Security::Jwt(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
-            }
-            SecurityKind::OAuth2 => {
-                let verifier = OAuth2Config::parse(&security.configuration)
-                    .and_then(|config| OAuth2Verifier::compile(&config));
-                Security::OAuth2(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
-            }
-            SecurityKind::Mtls => Security::Mtls,
-        },
-        None => return Err(refusal(&place, &"a standard plan needs security")),
-    };
-    let selection_rule = match plan.selection_rule.as_deref().map(str::trim) {
-        None | Some("") => None,
-        Some(rule) => Some(condition(rule, &format!("{path}.selectionRule"))?),
-    };
-    Ok(CompiledPlan {
-        facts: Arc::new(PlanFacts {
-            id: plan.id.as_str().into(),
-            name: plan.name.as_str().into(),
-        }),
-        security,
-        selection_rule,
-        flows: compile_flows(&plan.flows, &format!("{path}.flows"), mode, ctx)?,
-        traffic: Traffic::default(),
-    })
-}
-
-pub(super) fn refusal(path: &str, error: &dyn std::fmt::Display) -> RefusedApi {
-    RefusedApi {
-        path: path.to_owned(),
-        message: error.to_string(),
-    }
 }

@@ -1,14 +1,19 @@
 //! One API on its own, beside the active configuration, for a traced request.
 
-use std::{collections::HashSet, sync::Arc};
+use std::sync::Arc;
 
+use tidegate_edge_core::{
+    compile::{NodeFacts, RefusedApi, contained},
+    trace::Recorder,
+};
 use tidegate_model::{ApiObject, SubscriptionObject};
 
 use super::{
-    CompiledSnapshot, NodeFacts, RefusedApi, ServedApi, Source, api, digest_of, facts_of,
-    index_subscriptions, routes::Routes,
+    CompiledSnapshot, ServedApi, api,
+    incremental::{digest_of, facts_of, index_subscriptions},
+    routes::Routes,
+    snapshot::Source,
 };
-use crate::trace::Recorder;
 
 /// Compiles a draft with what the `active` configuration shares; its parts tell `recorder` what they do.
 ///
@@ -23,10 +28,10 @@ pub(crate) fn compile_draft(
 ) -> Result<CompiledSnapshot, RefusedApi> {
     let shared = active.shared.traced(&active.environment, node, recorder)?;
     let known = active.find(object.id.as_str()).map(|served| &*served.api);
-    let parsed = (&**object, &object.definition.parse());
+    let definition = object.definition.parse();
     // As for a deployment: a definition that the compiler fails on must do no other harm.
     let compiled =
-        api::contained(|| api::compile_api(parsed, node, &shared, known, Some(recorder)))?;
+        contained(|| api::compile_api(object, &definition, node, &shared, known, Some(recorder)))?;
     let compiled = compiled.ok_or_else(|| RefusedApi {
         path: String::new(),
         message: "the edge would not serve it: it needs a published plan for the edge's tags"
@@ -34,7 +39,11 @@ pub(crate) fn compile_draft(
     })?;
     let api = Arc::new(compiled);
     let (facts, overlay) = facts_of(&api, None, &shared);
-    let source = Source::new(object, digest_of(object), shared.inputs_of(parsed));
+    let source = Source::new(
+        object,
+        digest_of(object),
+        shared.inputs_of(object, &definition),
+    );
     let apis = [ServedApi {
         api,
         facts,
@@ -50,8 +59,6 @@ pub(crate) fn compile_draft(
         });
     }
     Ok(CompiledSnapshot {
-        // A traced request has no TLS handshake.
-        pinned_certificates: HashSet::default(),
         epoch: active.epoch,
         revision: active.revision,
         root: active.root,

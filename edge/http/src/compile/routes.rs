@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use tidegate_edge_core::compile::ObjectRefusal;
 use tidegate_model::ObjectKind;
 
-use super::{CompiledSnapshot, ObjectRefusal, ServedApi};
+use super::{CompiledSnapshot, ServedApi};
 use crate::routing::{self, Bound, Duplicate, Routers};
 
 /// The routers of a configuration; their targets are positions of APIs.

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
+use tidegate_edge_core::compile::{NodeFacts, RefusedApi, ServerIds, contained};
 use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
     SubscriptionId, SubscriptionObject, TagSelector,
 };
 
-use super::{Compilation, CompiledSnapshot, NodeFacts, RefusedApi, ServerIds, compile, contained};
+use super::{Compilation, CompiledSnapshot, compile};
 
 pub(super) fn node(tags: &[&str]) -> NodeFacts {
     NodeFacts {

@@ -1,87 +1,30 @@
 //! From the definition's endpoint groups to callable endpoints.
 
-use std::{io, sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use http::{HeaderName, HeaderValue, Uri};
-use tidegate_expression::{Scope, Template};
-use tidegate_keystore::StoreError;
-use tidegate_model::{
-    Violation,
-    api::{
-        DiscoveryConfiguration, Endpoint, EndpointGroup, HTTP_PROXY, HttpEndpointConfiguration,
-        HttpOptions, HttpProxy, HttpVersion, LoadBalancer, ProxyKind, Service,
+use tidegate_edge_core::{
+    compile::NodeFacts,
+    discovery::{Discovery, GroupPlan},
+    endpoint::{
+        Balanced as _, BuildError, CompiledGroup, algorithm, deploy_text, first_violation, invalid,
+        proxy_options, time_limit,
     },
+    health::CheckTemplate,
+    traffic::Traffic,
+};
+use tidegate_edge_transport::upstream::{
+    Http2Options, TargetOptions, TargetPath, UpstreamTarget, UpstreamVersion, tls_options,
+};
+use tidegate_expression::Scope;
+use tidegate_model::api::{
+    DiscoveryConfiguration, Endpoint, EndpointGroup, HTTP_PROXY, HttpEndpointConfiguration,
+    HttpOptions, HttpVersion, Service,
 };
 
 use super::{
-    Balanced as _, CompiledEndpoint, CompiledGroup, Endpoints, Named, PassedFields,
-    tls::tls_options,
+    CompiledEndpoint, Endpoints, PassedFields, blueprint::HttpBlueprint, endpoints::Named,
 };
-use crate::{
-    balance::Algorithm,
-    compile::NodeFacts,
-    discovery::{Discovery, GroupPlan, HttpBlueprint},
-    forward::TargetPath,
-    health::CheckTemplate,
-    traffic::Traffic,
-    upstream::{
-        Http2Options, ProxyOptions, ProxyProtocol, ProxyUser, TargetError, TargetOptions,
-        UpstreamTarget, UpstreamVersion,
-    },
-};
-
-/// Longer than anybody waits for an endpoint, yet an end for connections that are idle and forgotten.
-const UNLIMITED: Duration = Duration::from_secs(24 * 60 * 60);
-
-/// An endpoint that cannot be built.
-#[derive(Debug, thiserror::Error)]
-pub enum BuildError {
-    /// The configuration does not fit the connector.
-    #[error("{0}")]
-    Invalid(Violation),
-    /// The target cannot be used.
-    #[error("unusable target")]
-    Target {
-        /// Place in the definition.
-        path: String,
-        /// What is wrong.
-        #[source]
-        source: TargetError,
-    },
-    /// A store of certificates or keys cannot be used.
-    #[error("unusable store: {source}")]
-    Store {
-        /// Place in the definition.
-        path: String,
-        /// What is wrong.
-        #[source]
-        source: StoreError,
-    },
-    /// A file the configuration names cannot be read on this edge.
-    #[error("cannot read {file}")]
-    File {
-        /// Place in the definition.
-        path: String,
-        /// The file.
-        file: String,
-        /// Why.
-        #[source]
-        source: io::Error,
-    },
-}
-
-impl BuildError {
-    /// Place in the definition.
-    #[must_use]
-    pub fn path(&self) -> &str {
-        match self {
-            BuildError::Invalid(violation) => &violation.path,
-            BuildError::Target { path, .. }
-            | BuildError::Store { path, .. }
-            | BuildError::File { path, .. } => path,
-        }
-    }
-}
 
 /// Builds all groups. Endpoints of other tenants are left out.
 ///
@@ -169,15 +112,6 @@ fn serves_tenant(endpoint: &Endpoint, tenant: Option<&str>) -> bool {
         || tenant.is_none_or(|tenant| endpoint.tenants.iter().any(|known| known == tenant))
 }
 
-fn algorithm(load_balancer: LoadBalancer) -> Algorithm {
-    match load_balancer {
-        LoadBalancer::RoundRobin => Algorithm::RoundRobin,
-        LoadBalancer::Random => Algorithm::Random,
-        LoadBalancer::WeightedRoundRobin => Algorithm::WeightedRoundRobin,
-        LoadBalancer::WeightedRandom => Algorithm::WeightedRandom,
-    }
-}
-
 /// A group with its discovery and its place in the definition.
 #[derive(Clone, Copy)]
 struct Discovered<'d> {
@@ -191,9 +125,9 @@ fn discovery(
     of: &Discovered<'_>,
     node: &NodeFacts,
     scope: &dyn Scope,
-    plan: GroupPlan,
-    previous: Option<&Arc<Discovery>>,
-) -> Result<Discovery, BuildError> {
+    plan: GroupPlan<CompiledEndpoint>,
+    previous: Option<&Arc<Discovery<HttpBlueprint>>>,
+) -> Result<Discovery<HttpBlueprint>, BuildError> {
     let Discovered {
         group,
         service,
@@ -228,20 +162,6 @@ fn discovery(
     };
     let previous = previous.map(AsRef::as_ref);
     Discovery::compile(service, &place, scope, blueprint, plan, previous)
-}
-
-/// What was read of the part of a definition at `path`.
-///
-/// # Errors
-/// The first thing that is wrong.
-pub fn first_violation<T>(read: Result<T, Vec<Violation>>, path: &str) -> Result<T, BuildError> {
-    read.map_err(|violations| {
-        let first = violations.into_iter().next();
-        first.map_or_else(
-            || invalid(path.to_owned(), "", "a configuration"),
-            |violation| BuildError::Invalid(violation.under(path)),
-        )
-    })
 }
 
 /// The fields that are set on every request to an endpoint.
@@ -367,79 +287,4 @@ fn target_options(
         frame_bytes_max: Some(http.http2.max_frame_bytes),
     };
     Ok(options)
-}
-
-/// The proxy in front of an endpoint whose definition is at `path`.
-///
-/// # Errors
-/// The definition asks for the system's proxy and this edge has none.
-pub fn proxy_options(
-    proxy: &HttpProxy,
-    node: &NodeFacts,
-    path: &str,
-) -> Result<Option<ProxyOptions>, BuildError> {
-    match proxy {
-        HttpProxy::Direct => Ok(None),
-        HttpProxy::System => match &node.system_proxy {
-            Some(proxy) => Ok(Some(proxy.clone())),
-            None => Err(invalid(
-                format!("{path}.sharedConfiguration.proxy.useSystemProxy"),
-                "true",
-                "false, or an edge with a system proxy in its settings",
-            )),
-        },
-        HttpProxy::Server {
-            kind,
-            host,
-            port,
-            username,
-            password,
-        } => {
-            let password = password.as_ref().map(|password| password.expose().clone());
-            let name = username.clone().filter(|name| !name.is_empty());
-            Ok(Some(ProxyOptions {
-                protocol: match kind {
-                    ProxyKind::Http => ProxyProtocol::Http,
-                    ProxyKind::Socks4 => ProxyProtocol::Socks4,
-                    ProxyKind::Socks5 => ProxyProtocol::Socks5,
-                },
-                host: host.clone(),
-                port: *port,
-                user: name.map(|name| ProxyUser {
-                    name,
-                    password: password.unwrap_or_default(),
-                }),
-            }))
-        }
-    }
-}
-
-/// A time limit in a definition, where 0 stands for none.
-#[must_use]
-pub fn time_limit(millis: u32) -> Duration {
-    match millis {
-        0 => UNLIMITED,
-        millis => Duration::from_millis(u64::from(millis)),
-    }
-}
-
-/// Evaluates text that may hold expressions, once, with what is known at deployment.
-///
-/// # Errors
-/// The text at `path` cannot be evaluated.
-pub fn deploy_text(source: &str, path: &str, scope: &dyn Scope) -> Result<String, BuildError> {
-    let template = Template::compile(source)
-        .map_err(|error| invalid(path.to_owned(), &error.to_string(), "text or expressions"))?;
-    let text = template.evaluate_text(scope).map_err(|error| {
-        invalid(
-            path.to_owned(),
-            &error.to_string(),
-            "an evaluable expression",
-        )
-    })?;
-    Ok(text.map(|text| text.trim().to_owned()).unwrap_or_default())
-}
-
-pub(crate) fn invalid(path: String, value: &str, expected: &str) -> BuildError {
-    BuildError::Invalid(Violation::new(path, value, expected))
 }

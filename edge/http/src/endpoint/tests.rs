@@ -4,15 +4,15 @@ use std::borrow::Cow;
 
 use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
+use tidegate_edge_core::{
+    clock::SystemAmbient,
+    compile::{NodeFacts, ServerIds},
+};
+use tidegate_edge_transport::upstream::{AddressRule, UpstreamVersion};
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::{Api, TagSelector};
 
 use super::{Endpoints, build};
-use crate::{
-    clock::SystemAmbient,
-    compile::{NodeFacts, ServerIds},
-    upstream::{AddressRule, UpstreamVersion},
-};
 
 struct NoVariables(SystemAmbient);
 

@@ -18,6 +18,12 @@ use http::{
     },
 };
 use http_body::{Body as _, Frame, SizeHint};
+use tidegate_edge_transport::{
+    InterimResponses,
+    body::{Body, BodyError},
+    message::{RequestParts, Response},
+    upstream::{TargetPath, UpgradedIo, UpstreamError, UpstreamReply, upstream_target},
+};
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
     BodyLimit, BoxFuture, Exchange, Failure, Headers, Interceptor, Invocation, Invoker,
@@ -32,13 +38,9 @@ use super::{
 };
 use crate::{
     analytics::Capture,
-    body::{Body, BodyError},
     compile::CompiledApi,
     endpoint::{CompiledEndpoint, Destination, Endpoints},
-    forward::{TargetPath, upstream_target},
     forwarding::{filter_trailers, remove_shadowing},
-    message::{InterimResponses, RequestParts, Response},
-    upstream::{UpgradedIo, UpstreamError, UpstreamReply},
 };
 
 /// A call that was made, for the access log.
@@ -378,7 +380,7 @@ fn destination<'s>(
         Some(routed) => {
             let text = text_of(routed)?;
             // A policy has chosen it, perhaps by what the client says.
-            let allowed = gateway.context.settings.outbound.addresses;
+            let allowed = gateway.context.settings.services.outbound.addresses;
             gateway.random(|random| endpoints.route(&text, random, allowed))
         }
     }

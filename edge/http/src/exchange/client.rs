@@ -4,9 +4,8 @@ use std::{net::IpAddr, sync::Arc};
 
 use aws_lc_rs::digest;
 use http::{HeaderName, HeaderValue};
+use tidegate_edge_core::plan::anonymous_subscription;
 use tidegate_policy::SubscriptionFacts;
-
-use crate::plan::anonymous_subscription;
 
 /// Carries the identifier in both directions.
 pub(super) static CLIENT_IDENTIFIER: HeaderName =

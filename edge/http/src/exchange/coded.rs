@@ -12,7 +12,7 @@ use tidegate_policy::{
 };
 
 use super::call::connection_error;
-use crate::body::coding::{self, CODINGS, CodingError};
+use crate::coding::{self, CODINGS, CodingError};
 
 /// Key of a request whose body has a coding that the edge does not know.
 const UNKNOWN_KEY: &str = "REQUEST_CONTENT_ENCODING_UNSUPPORTED";

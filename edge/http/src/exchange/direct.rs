@@ -11,7 +11,17 @@ use std::{
 };
 
 use futures::FutureExt as _;
-use http::{HeaderValue, StatusCode, Version, header::HOST, header::UPGRADE};
+use http::{
+    HeaderValue, StatusCode, Version,
+    header::{HOST, UPGRADE},
+};
+use tidegate_edge_core::{clock::now_ms, plan::CompiledPlan};
+use tidegate_edge_transport::{
+    body::Body,
+    message::{Request, RequestParts, Response},
+    server::{ConnectionFacts, Reply},
+    upstream::{UpstreamVersion, upstream_target},
+};
 use tidegate_policy::{Failure, Headers};
 
 use super::{
@@ -26,16 +36,9 @@ use super::{
     worker_snapshot::{Route, WorkerSnapshot},
 };
 use crate::{
-    body::Body,
-    clock::now_ms,
-    forward::upstream_target,
     forwarding::{filter_trailers, remove_shadowing},
-    message::{Request, RequestParts, Response},
     metrics::ApiCounters,
-    plan::CompiledPlan,
     routing::path_info,
-    server::{ConnectionFacts, Reply},
-    upstream::UpstreamVersion,
 };
 
 /// A request on the short way. Dropped without an answer, it counts as one whose client has left.

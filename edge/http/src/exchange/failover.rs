@@ -1,16 +1,14 @@
 //! Calling the endpoints of an API with failover. Source: Gravitee APIM 4.6.
 
 use http::StatusCode;
+use tidegate_edge_transport::upstream::UpstreamError;
 use tidegate_policy::{Exchange, Failure};
 
 use super::{
     Gateway,
     call::{AttemptError, Transfer, attempt, method},
 };
-use crate::{
-    endpoint::{Endpoints, Failover},
-    upstream::UpstreamError,
-};
+use crate::endpoint::{Endpoints, Failover};
 
 /// Attempts until an endpoint answers, each on the endpoint whose turn it is then.
 ///

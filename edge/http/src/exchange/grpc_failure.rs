@@ -1,9 +1,9 @@
 //! Decides which responses of a gRPC call are the gateway's own failures.
 
 use http::StatusCode;
+use tidegate_edge_transport::server::Reply;
 
 use super::life::Life;
-use crate::server::Reply;
 
 impl Life<'_> {
     /// Gives a gRPC client the gateway's failure as a `grpc-status`. Call it after the request is counted: metrics and

@@ -3,11 +3,22 @@
 use std::{pin::pin, sync::Arc};
 
 use bytes::Bytes;
-use http::uri::{Authority, PathAndQuery};
 use http::{
-    HeaderMap, HeaderValue, StatusCode, header::CONTENT_LENGTH, header::CONTENT_TYPE, header::HOST,
+    HeaderMap, HeaderValue, StatusCode,
+    header::{CONTENT_LENGTH, CONTENT_TYPE, HOST},
+    uri::{Authority, PathAndQuery},
 };
 use http_body::Body as _;
+use tidegate_edge_core::{
+    flow::{FlowMode, Flows, Selection},
+    plan::CompiledPlan,
+};
+use tidegate_edge_transport::{
+    body::Body,
+    grpc::GrpcProtocol,
+    message::{Request, Response},
+    server::{ConnectionFacts, Reply},
+};
 use tidegate_policy::{Exchange, Failure, Outcome, Phase, RequestFacts, Services};
 
 use super::{
@@ -21,16 +32,10 @@ use super::{
 };
 use crate::{
     analytics::Logging,
-    body::Body,
     compile::{CompiledApi, CompiledSnapshot, ServedApi},
     cors::{CorsRequest, take_without_security},
     error_response,
-    flow::{FlowMode, Flows, Selection},
     forwarding::EndpointIds,
-    grpc::GrpcProtocol,
-    message::{Request, Response},
-    plan::CompiledPlan,
-    server::{ConnectionFacts, Reply},
 };
 
 /// How a chain of steps ended a request early.

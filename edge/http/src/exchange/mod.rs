@@ -17,7 +17,6 @@ mod worker_snapshot;
 
 use std::{
     cell::RefCell,
-    collections::BTreeMap,
     net::IpAddr,
     panic::AssertUnwindSafe,
     pin::pin,
@@ -29,24 +28,19 @@ use std::{
 use futures::FutureExt as _;
 use http::{HeaderName, Method, StatusCode};
 use rand::rngs::SmallRng;
-use tidegate_model::Secret;
-use tidegate_policies::access::mtls;
-use tidegate_policy::{Compute, Headers, Limiter, LocalLimiter, NodeFacts as PolicyNode, Services};
-
-use crate::{
-    Live,
+use tidegate_edge_core::{
     access_log::AccessLog,
-    clock::{SystemAmbient, now_ms},
+    clock::now_ms,
     compile::NodeFacts,
-    error_response,
-    forwarding::Forwarding,
+    outbound::{ServiceSettings, WorkerLane},
+};
+use tidegate_edge_transport::{
     message::{Request, RequestParts},
-    metrics::{ApiCounters, WorkerMetrics},
-    outbound::{self, ComputeThreads, OutboundSettings, WorkerLane},
-    request_id::RequestIds,
     server::{ConnectionFacts, Handler, Refusal, Reply},
     upstream::UpstreamPools,
 };
+use tidegate_policies::access::mtls;
+use tidegate_policy::{Headers, NodeFacts as PolicyNode, Services};
 
 pub(crate) use self::traced::Ended;
 use self::{
@@ -55,6 +49,12 @@ use self::{
     life::Life,
     observed::{Account, Head},
     worker_snapshot::{Route, WorkerSnapshot},
+};
+use crate::{
+    Live, error_response,
+    forwarding::Forwarding,
+    metrics::{ApiCounters, WorkerMetrics},
+    request_id::RequestIds,
 };
 
 /// What holds for all requests of a worker.
@@ -66,16 +66,8 @@ pub struct GatewaySettings {
     pub content_bytes_max: u64,
     /// What is believed and told of clients behind proxies.
     pub forwarding: Forwarding,
-    /// What calls made by policies may reach.
-    pub outbound: OutboundSettings,
-    /// Settings that policies read by name, such as keys of token issuers.
-    pub policy_settings: Secret<Arc<BTreeMap<String, String>>>,
-    /// Counts what clients may do. Give all workers the same one: a limit holds for the edge as a whole.
-    pub limiter: Arc<dyn Limiter>,
-    /// Does what would hold up a worker, such as transformations. Give all workers the same one.
-    pub compute: Arc<dyn Compute>,
-    /// Runs scripts. Give all workers the same one.
-    pub scripts: Arc<dyn Compute>,
+    /// What policies may use.
+    pub services: ServiceSettings,
 }
 
 impl Default for GatewaySettings {
@@ -86,25 +78,7 @@ impl Default for GatewaySettings {
             // A worker holds hundreds of requests at once: this keeps the worst case in gigabytes.
             content_bytes_max: 10 * 1024 * 1024,
             forwarding: Forwarding::default(),
-            outbound: OutboundSettings::default(),
-            policy_settings: Secret::default(),
-            limiter: Arc::new(LocalLimiter::default()),
-            compute: Arc::new(ComputeThreads::default()),
-            scripts: Arc::new(ComputeThreads::default()),
-        }
-    }
-}
-
-impl GatewaySettings {
-    /// What policies may use on a worker whose connections to other systems `pools` keeps. Call it on its thread.
-    #[must_use]
-    pub fn services(&self, pools: &UpstreamPools) -> Services {
-        Services {
-            settings: Arc::clone(self.policy_settings.expose()),
-            limiter: Arc::clone(&self.limiter),
-            compute: Arc::clone(&self.compute),
-            scripts: Arc::clone(&self.scripts),
-            ..outbound::services(Arc::new(SystemAmbient), pools, &self.outbound)
+            services: ServiceSettings::default(),
         }
     }
 }
@@ -163,15 +137,16 @@ impl Gateway {
     #[must_use]
     pub fn new(parts: GatewayParts<'_>) -> Self {
         parts.metrics.watch_runtime();
-        let pools = UpstreamPools::counted(parts.workers, Arc::clone(&parts.metrics));
-        let certificate_field = parts.settings.policy_settings.expose();
+        let worker = parts.metrics.number();
+        let pools = UpstreamPools::counted(parts.workers, worker, parts.metrics.pools());
+        let certificate_field = parts.settings.services.policy_settings.expose();
         let certificate_field = certificate_field.get(mtls::HEADER_SETTING);
-        let lane = WorkerLane::new(parts.settings.clone(), parts.workers);
+        let lane = WorkerLane::new(parts.settings.services.clone(), parts.workers);
         let context = Context {
             certificate_field: certificate_field.and_then(|name| name.parse().ok()),
             services: Services {
                 slow_lane: Some(Rc::new(lane)),
-                ..parts.settings.services(&pools)
+                ..parts.settings.services.services(&pools)
             },
             node: parts.node.for_policies(),
             settings: parts.settings,

@@ -2,20 +2,22 @@
 
 use std::{sync::Arc, time::Duration};
 
-use http::{StatusCode, Version, header::CONTENT_LENGTH, header::HOST};
+use http::{
+    StatusCode, Version,
+    header::{CONTENT_LENGTH, HOST},
+};
 use http_body::Body as _;
+use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
+use tidegate_edge_transport::{
+    body::{BodyEnd, BodyError},
+    message::RequestParts,
+    server::{ConnectionFacts, Reply},
+};
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, NodeFacts, Reporting, Services};
 
 use super::{Arrival, forwarded::TransactionIds, life::Life};
-use crate::{
-    access_log::{AccessLog, AccessRecord},
-    analytics::Capture,
-    body::{BodyEnd, BodyError},
-    message::RequestParts,
-    metrics::WorkerMetrics,
-    server::{ConnectionFacts, Reply},
-};
+use crate::{analytics::Capture, metrics::WorkerMetrics};
 
 /// Key of a response that the client did not wait for.
 pub(super) const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";

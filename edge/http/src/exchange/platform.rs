@@ -3,6 +3,7 @@
 use std::pin::pin;
 
 use http::StatusCode;
+use tidegate_edge_transport::body::Body;
 use tidegate_policy::Failure;
 
 use super::{
@@ -10,7 +11,6 @@ use super::{
     life::{Interruption, Life},
     timeout::{Elapsed, within},
 };
-use crate::body::Body;
 
 impl Life<'_> {
     /// 1: runs the request steps of the organisation's flows. All are chosen first: they run on the response even if one of

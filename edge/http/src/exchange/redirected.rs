@@ -8,18 +8,17 @@ use http::{
     header::UPGRADE,
     uri::{Authority, PathAndQuery, Scheme},
 };
+use tidegate_edge_core::outbound::redirect;
+use tidegate_edge_transport::{
+    body::Body,
+    message::RequestParts,
+    upstream::{UpstreamError, UpstreamReply, UpstreamTarget, retarget},
+};
 use tidegate_policy::RequestFacts;
 use url::Url;
 
 use super::Gateway;
-use crate::{
-    body::Body,
-    endpoint::{CompiledEndpoint, retarget},
-    forwarding::ForwardedField,
-    message::RequestParts,
-    outbound::redirect,
-    upstream::{UpstreamError, UpstreamReply, UpstreamTarget},
-};
+use crate::{endpoint::CompiledEndpoint, forwarding::ForwardedField};
 
 /// Most redirects of one request; then the client gets the last one. The reference's client has the same number.
 const REDIRECTS_MAX: usize = 16;
@@ -84,7 +83,7 @@ impl Sent {
                     break;
                 }
                 // Like a policy's call it must not reach what the edge alone can.
-                let allowed = gateway.context.settings.outbound.addresses;
+                let allowed = gateway.context.settings.services.outbound.addresses;
                 let Some(elsewhere) = retarget(&target, request.uri(), allowed) else {
                     break;
                 };

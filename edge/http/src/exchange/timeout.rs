@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use crate::timers::Deadline;
+use tidegate_edge_transport::timers::Deadline;
 
 /// The limit passed before the future was done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,16 +5,16 @@ use std::{panic::AssertUnwindSafe, pin::pin, sync::Arc, time::Duration};
 
 use futures::FutureExt as _;
 use http::HeaderName;
+use tidegate_edge_core::{access_log::ExchangeLog, clock::now_ms};
+use tidegate_edge_transport::{
+    message::Request,
+    server::{ConnectionFacts, Reply},
+};
 use tidegate_policy::{Failure, LogMask};
 use tokio::time::{Instant as Deadline, timeout_at};
 
 use super::{Arrival, Gateway, call::Called, life::Life};
-use crate::{
-    analytics::{Capture, ExchangeLog},
-    clock::now_ms,
-    message::Request,
-    server::{ConnectionFacts, Reply},
-};
+use crate::analytics::Capture;
 
 /// Longest response that is read to its end; what is shown of it is less.
 const RESPONSE_BYTES_MAX: u64 = 8 * 1024 * 1024;

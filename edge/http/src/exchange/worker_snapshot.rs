@@ -3,11 +3,11 @@
 use std::{cell::OnceCell, sync::Arc};
 
 use http::header::HOST;
+use tidegate_edge_transport::message::RequestParts;
 use tidegate_policy::{ApiFacts, other_readings};
 
 use crate::{
     compile::{CompiledSnapshot, ServedApi},
-    message::RequestParts,
     metrics::{ApiCounters, WorkerMetrics},
 };
 

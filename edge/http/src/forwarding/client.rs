@@ -3,9 +3,10 @@
 use std::net::{IpAddr, SocketAddr};
 
 use http::header::FORWARDED;
+use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_policy::Headers;
 
-use super::{TrustedProxies, fields::X_FORWARDED_FOR};
+use super::fields::X_FORWARDED_FOR;
 
 /// The first address of `X-Forwarded-For`, whoever wrote it.
 pub(super) fn claimed(request: &Headers) -> Option<IpAddr> {

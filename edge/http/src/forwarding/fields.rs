@@ -3,9 +3,10 @@
 use std::{fmt::Write as _, net::IpAddr, str::FromStr};
 
 use http::{HeaderName, HeaderValue, Version, header, uri::Authority};
+use tidegate_edge_transport::trusted_proxies::ForwardingError;
 use tidegate_policy::{Headers, RequestFacts};
 
-use super::{Forwarding, ForwardingError};
+use super::Forwarding;
 
 pub(super) static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 

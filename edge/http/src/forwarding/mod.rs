@@ -12,13 +12,14 @@ mod trailers;
 use std::{net::IpAddr, str::FromStr};
 
 use http::{HeaderName, HeaderValue};
-use ipnet::IpNet;
+use tidegate_edge_transport::{
+    proxy_headers::is_proxy_assertion,
+    trusted_proxies::{ForwardingError, TrustedProxies},
+};
 use tidegate_policy::{Headers, are_lookalike_names};
 
-pub(crate) use assertions::is_proxy_assertion;
-pub use fields::ForwardedField;
-pub(crate) use lookalikes::remove_shadowing;
-pub(crate) use trailers::filter_trailers;
+pub use self::fields::ForwardedField;
+pub(crate) use self::{lookalikes::remove_shadowing, trailers::filter_trailers};
 
 /// How an edge passes on who the client is.
 #[derive(Debug, Clone, Default)]
@@ -31,10 +32,6 @@ pub struct Forwarding {
     pub endpoint_ids: EndpointIds,
 }
 
-/// Addresses and networks of proxies.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TrustedProxies(Box<[IpNet]>);
-
 /// What becomes of request and transaction ids that an endpoint put on its answer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum EndpointIds {
@@ -45,47 +42,6 @@ pub enum EndpointIds {
     Merge,
     /// They stay, and the edge's stand in where there are none.
     Keep,
-}
-
-/// A setting that is none.
-#[derive(Debug, thiserror::Error)]
-#[error("{found:?} is not {expected}")]
-pub struct ForwardingError {
-    found: String,
-    expected: &'static str,
-}
-
-impl ForwardingError {
-    fn new(found: &str, expected: &'static str) -> Self {
-        Self {
-            found: found.to_owned(),
-            expected,
-        }
-    }
-}
-
-impl FromStr for TrustedProxies {
-    type Err = ForwardingError;
-
-    /// Addresses and networks, comma-separated; none of them trusts nobody.
-    fn from_str(text: &str) -> Result<Self, ForwardingError> {
-        let members = text.split(',').map(str::trim);
-        let networks = members.filter(|member| !member.is_empty()).map(|member| {
-            let address = member.parse::<IpAddr>().map(IpNet::from);
-            address
-                .or_else(|_| member.parse())
-                .map_err(|_invalid| ForwardingError::new(member, "an address or a network"))
-        });
-        networks.collect::<Result<_, _>>().map(Self)
-    }
-}
-
-impl TrustedProxies {
-    pub(crate) fn contain(&self, address: IpAddr) -> bool {
-        // Sockets of both families show IPv4 addresses inside IPv6.
-        let address = address.to_canonical();
-        self.0.iter().any(|network| network.contains(&address))
-    }
 }
 
 impl FromStr for EndpointIds {

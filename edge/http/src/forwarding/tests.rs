@@ -1,9 +1,10 @@
 use std::net::IpAddr;
 
 use http::{HeaderMap, HeaderName, HeaderValue, Method, uri::PathAndQuery};
+use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_policy::{Headers, RequestFacts};
 
-use super::{EndpointIds, ForwardedField, Forwarding, TrustedProxies};
+use super::{EndpointIds, ForwardedField, Forwarding};
 
 fn headers(fields: &[(&'static str, &str)]) -> Headers {
     let mut headers = HeaderMap::new();
@@ -179,7 +180,6 @@ fn endpoints_are_told_what_they_are_to_know() {
 
 #[test]
 fn settings_are_names_and_networks() {
-    assert_eq!("".parse::<TrustedProxies>().unwrap().0.len(), 0);
     for wrong in ["10.0.0.0/33", "proxy", "10.0.0.1;10.0.0.2"] {
         wrong.parse::<TrustedProxies>().unwrap_err();
     }

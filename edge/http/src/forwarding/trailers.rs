@@ -7,13 +7,12 @@ use std::{
 
 use bytes::Bytes;
 use http_body::{Body as _, Frame, SizeHint};
-use tidegate_policy::{Headers, are_lookalike_names};
-
-use super::is_proxy_assertion;
-use crate::{
+use tidegate_edge_transport::{
     body::{Body, BodyError},
+    proxy_headers::is_proxy_assertion,
     upstream::UpstreamVersion,
 };
+use tidegate_policy::{Headers, are_lookalike_names};
 
 /// Removes the trailers that repeat one of `headers` or that only a proxy may send. A body whose trailers cannot
 /// reach the upstream is returned as it is.

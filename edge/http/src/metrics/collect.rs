@@ -7,10 +7,11 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, NoLabelSet},
     metrics::MetricType,
 };
+use tidegate_edge_transport::tally::Tally;
 use tidegate_telemetry::names;
 use tokio::runtime::RuntimeMetrics;
 
-use super::{DURATION_BOUNDS_US, Metrics, STATUS_CLASSES, Tally, UPSTREAM_ERRORS, WorkerMetrics};
+use super::{DURATION_BOUNDS_US, Metrics, STATUS_CLASSES, UPSTREAM_ERRORS, WorkerMetrics};
 
 const MICROS_PER_SECOND: f64 = 1_000_000.0;
 
@@ -145,7 +146,7 @@ fn encode_connections(
         (
             names::EDGE_UPSTREAM_CONNECTIONS,
             "Connections to endpoints open now",
-            |worker| [&worker.upstream_opened, &worker.upstream_closed],
+            |worker| [&worker.pools.opened, &worker.pools.closed],
         ),
     ];
     for (name, help, tallies) in sides {

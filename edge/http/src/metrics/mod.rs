@@ -5,33 +5,28 @@
 //! sets, never from requests.
 
 mod collect;
-mod per_api;
 #[cfg(test)]
 mod tests;
+mod traffic;
 
 use std::{
     collections::HashMap,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
 use http::StatusCode;
 use parking_lot::Mutex;
+use tidegate_edge_core::metrics::{APIS_COUNTED_MAX, OTHER_APIS};
+use tidegate_edge_transport::{
+    server::Refusal,
+    tally::Tally,
+    upstream::{OpenUpstream, PoolMetrics, UpstreamError},
+};
 use tidegate_model::ApiId;
 use tokio::runtime::RuntimeMetrics;
 
-use crate::{server::Refusal, upstream::UpstreamError};
-
-pub use self::per_api::{ApiCells, PerApi};
-
-/// APIs counted apart per worker; requests of further ones go under [`OTHER_APIS`].
-pub const APIS_COUNTED_MAX: usize = 2048;
-
-/// The `api` label of APIs beyond [`APIS_COUNTED_MAX`].
-pub const OTHER_APIS: &str = "_other";
+pub use self::traffic::TrafficMetrics;
 
 /// The `api` label of requests that no API answers.
 pub const NO_API: &str = "_none";
@@ -44,25 +39,6 @@ const DURATION_BOUNDS_US: [u64; 14] = [
 
 /// Names of the status classes; the last is for statuses outside 100–599.
 const STATUS_CLASSES: [&str; 6] = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
-
-/// A counter with a single writer.
-///
-/// Because only its worker adds to it, a plain load and store suffice: no locked instruction.
-#[derive(Debug, Default)]
-struct Tally(AtomicU64);
-
-impl Tally {
-    fn add(&self, amount: u64) {
-        self.0.store(
-            self.0.load(Ordering::Relaxed).wrapping_add(amount),
-            Ordering::Relaxed,
-        );
-    }
-
-    fn get(&self) -> u64 {
-        self.0.load(Ordering::Relaxed)
-    }
-}
 
 /// All metrics of the edge. Register it as a collector; hand each worker a part of its own.
 #[derive(Debug, Clone, Default)]
@@ -112,8 +88,7 @@ pub struct WorkerMetrics {
     opened: Tally,
     closed: Tally,
     refused: Mutex<HashMap<&'static str, u64>>,
-    upstream_opened: Tally,
-    upstream_closed: Tally,
+    pools: Arc<PoolMetrics>,
     upstream_errors: [Tally; UPSTREAM_ERRORS.len()],
     access_log_dropped: Tally,
     runtime: OnceLock<RuntimeMetrics>,
@@ -198,10 +173,9 @@ impl WorkerMetrics {
         if opened { &self.opened } else { &self.closed }.add(1);
     }
 
-    /// Counts a connection to an upstream until the result is dropped, on this worker's thread.
-    pub(crate) fn upstream_connection(self: &Arc<Self>) -> OpenUpstream {
-        self.upstream_opened.add(1);
-        OpenUpstream(Arc::clone(self))
+    /// Returns the counters for this worker's connection pools.
+    pub(crate) fn pools(&self) -> Arc<PoolMetrics> {
+        Arc::clone(&self.pools)
     }
 
     /// Counts a record the access log had no room for.
@@ -223,16 +197,6 @@ impl WorkerMetrics {
             id
         };
         Arc::clone(apis.entry(id.into()).or_default())
-    }
-}
-
-/// A connection to an upstream while it is open.
-#[derive(Debug)]
-pub(crate) struct OpenUpstream(Arc<WorkerMetrics>);
-
-impl Drop for OpenUpstream {
-    fn drop(&mut self) {
-        self.0.upstream_closed.add(1);
     }
 }
 

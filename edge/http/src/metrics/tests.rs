@@ -4,10 +4,11 @@ use std::{io, time::Duration};
 
 use http::StatusCode;
 use prometheus_client::{encoding::text::encode, registry::Registry};
+use tidegate_edge_core::metrics::APIS_COUNTED_MAX;
+use tidegate_edge_transport::{server::Refusal, upstream::UpstreamError};
 use tidegate_model::ApiId;
 
-use super::{APIS_COUNTED_MAX, Metrics};
-use crate::{server::Refusal, upstream::UpstreamError};
+use super::Metrics;
 
 fn scrape(metrics: &Metrics) -> String {
     let mut registry = Registry::default();

@@ -15,9 +15,11 @@ use std::collections::HashMap;
 
 use ahash::RandomState;
 
-pub use builder::{Duplicate, RouterBuilder, normalise};
-use path_table::PathTable;
-pub use servers::{Bound, Routers, SERVER_IDS, build};
+use self::path_table::PathTable;
+pub use self::{
+    builder::{Duplicate, RouterBuilder, normalise},
+    servers::{Bound, Routers, build},
+};
 
 /// Longest host name looked up without going to the heap; DNS names end at 253 bytes.
 const HOST_BYTES_MAX: usize = 261;

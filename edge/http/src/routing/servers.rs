@@ -1,9 +1,8 @@
 //! One router per server of the edge, for listeners that are bound to some of them only.
 
-use super::{Duplicate, Router, RouterBuilder};
+use tidegate_edge_core::compile::SERVER_IDS;
 
-/// The servers of an edge: ids that `servers` of a listener may name.
-pub const SERVER_IDS: [&str; 2] = ["http", "https"];
+use super::{Duplicate, Router, RouterBuilder};
 
 /// The acceptors of one configuration, by the server that took the connection.
 ///

@@ -3,11 +3,15 @@
 use std::{borrow::Cow, fmt, sync::Arc};
 
 use http::header::AUTHORIZATION;
+use tidegate_edge_core::{
+    plan::KeyPlace,
+    trace::{FailureTrace, StepOutcome},
+};
+use tidegate_edge_transport::message::RequestParts;
 use tidegate_model::ApiObject;
 use tidegate_policy::LogMask;
 
-use super::{FailureTrace, StepOutcome, Trace, TracedMessage};
-use crate::{message::RequestParts, plan::KeyPlace};
+use super::{Trace, TracedMessage};
 
 /// What stands for a secret.
 const HIDDEN: &str = "*****";

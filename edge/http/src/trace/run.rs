@@ -1,39 +1,36 @@
 //! Runs one request through a draft, on a worker that is made for it.
 
 use std::{
-    cell::Cell,
     io,
     net::{IpAddr, Ipv4Addr, SocketAddr},
-    rc::Rc,
     sync::Arc,
     time::Duration,
 };
 
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Request, Uri, header::CONTENT_LENGTH};
+use tidegate_edge_core::{
+    access_log::LoggedMessage,
+    compile::{NodeFacts, RefusedApi, SERVER_IDS},
+    discovery::DiscoveredGroup,
+    outbound::ServiceSettings,
+    plan::{KeyPlace, Security},
+    trace::{Change, Recorder},
+    watch::Watched as _,
+};
+use tidegate_edge_transport::{
+    body::Body, h1, message::Request as Message, server::ConnectionFacts,
+};
 use tidegate_model::{ApiObject, SubscriptionObject};
 use tidegate_policy::LocalLimiter;
 use tokio::time::Instant;
 
-use super::{
-    Change, EndpointAttempts, EndpointTrace, PlanTrace, Recorder, Trace, TracedMessage,
-    mask::Secrets,
-};
+use super::{EndpointAttempts, EndpointTrace, PlanTrace, Trace, TracedMessage, mask::Secrets};
 use crate::{
     Gateway, GatewayParts, GatewaySettings, Live,
-    analytics::LoggedMessage,
-    body::Body,
-    compile::{self, CompiledApi, CompiledSnapshot, NodeFacts, RefusedApi},
-    discovery::{self, DiscoveredGroup},
+    compile::{self, CompiledApi, CompiledSnapshot},
     exchange::Ended,
-    h1,
-    message::Request as Message,
     metrics::Metrics,
-    plan::{KeyPlace, Security},
-    routing::SERVER_IDS,
-    server::ConnectionFacts,
-    upstream::UpstreamPools,
-    watch::Watched as _,
 };
 
 /// Time that the sources of discovered endpoints have for their first answer.
@@ -116,7 +113,10 @@ pub fn run(
             access_log: None,
             node: &node,
             settings: GatewaySettings {
-                limiter: Arc::new(LocalLimiter::default()),
+                services: ServiceSettings {
+                    limiter: Arc::new(LocalLimiter::default()),
+                    ..gateway.services
+                },
                 ..gateway
             },
             workers: 1,
@@ -140,10 +140,7 @@ async fn discover(live: &Live, deadline: Instant) {
     let groups = live.discovered();
     let before: Vec<u64> = groups.iter().map(tried).collect();
     for group in &groups {
-        let (pools, changed) = (UpstreamPools::apart(), Rc::new(Cell::new(false)));
-        let (api, name) = (group.api.clone(), group.group.clone());
-        let found = Arc::clone(&group.discovery);
-        tokio::task::spawn_local(discovery::run(found, api, name, pools, changed));
+        group.spawn_discovery();
     }
     let is_open = |(group, before): (&DiscoveredGroup, &u64)| tried(group) == *before;
     while groups.iter().zip(&before).any(is_open) && Instant::now() < deadline {

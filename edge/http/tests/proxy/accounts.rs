@@ -3,11 +3,12 @@
 use std::io::{Read as _, Write as _};
 
 use serde_json::{Value, json};
-use tidegate_edge_http::{GatewaySettings, access_log::Share};
+use tidegate_edge_core::access_log::Share;
+use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{api, flow, key_plan, object, snapshot, subscription};
 
 use crate::{
     client::{connect, get, parse, send},
-    definition::{api, flow, key_plan, object, snapshot, subscription},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };

@@ -16,14 +16,17 @@ use rustls_pki_types::{PrivateKeyDer, ServerName};
 use serde_json::json;
 use tidegate_edge_http::{
     GatewaySettings,
+    forwarding::{ForwardedField, Forwarding},
+};
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
+use tidegate_edge_transport::{
     bind::{Balancers, Binds},
-    forwarding::{ForwardedField, Forwarding, TrustedProxies},
     server::Limits,
+    trusted_proxies::TrustedProxies,
 };
 
 use crate::{
     client::{Answer, connect, get, parse},
-    definition::{add_header, api, flow, object, snapshot},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };

@@ -7,11 +7,12 @@ use std::{
 
 use flate2::{Compression, write::GzEncoder};
 use serde_json::{Value, json};
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
 use crate::{
     client::{Answer, connect, get, parse},
-    definition::{add_header, api, flow, object, snapshot},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -100,7 +101,10 @@ fn a_worker_does_not_decode_long_bodies() {
     let mut definition = api("api", "/", &[&upstream.url()]);
     definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);
     let settings = GatewaySettings {
-        compute: Arc::new(BusyThreads::default()),
+        services: ServiceSettings {
+            compute: Arc::new(BusyThreads::default()),
+            ..ServiceSettings::default()
+        },
         ..GatewaySettings::default()
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{add_header, api, flow, key_plan, object, snapshot};
 use tidegate_model::OrganizationObject;
 
 use crate::{
     client::{Answer, get, send},
-    definition::{add_header, api, flow, key_plan, object, snapshot},
     edge::Edge,
     upstream::Upstream,
 };

@@ -3,11 +3,11 @@
 //! Hosts `backend-1` and `backend-2` stand for upstreams of the test.
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{self, object, snapshot, subscription};
 use tidegate_model::document::{ApiDocument, SourceDocument, parse_source};
 
 use crate::{
     client::{Answer, get, send},
-    definition::{object, snapshot, subscription},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };
@@ -237,8 +237,8 @@ fn a_definition_of_the_second_version_is_converted_and_served() {
 #[test]
 fn equal_limits_of_one_plan_count_together_unless_they_have_keys() {
     let upstream = Upstream::echo("a");
-    let mut definition = crate::definition::api("api", "/", &[&upstream.url()]);
-    definition["plans"] = json!([crate::definition::key_plan("gold")]);
+    let mut definition = definition::api("api", "/", &[&upstream.url()]);
+    definition["plans"] = json!([definition::key_plan("gold")]);
     let limit = |limit: u64, key: &str| {
         json!({"policy": "rate-limit", "enabled": true, "configuration": {"addHeaders": true, "rate":
             {"limit": limit, "key": key, "periodTime": 10, "periodTimeUnit": "MINUTES"}}})
@@ -272,8 +272,8 @@ fn equal_limits_of_one_plan_count_together_unless_they_have_keys() {
 
 #[test]
 fn a_template_is_chosen_by_the_exact_media_type() {
-    let mut definition = crate::definition::api("api", "/", &["http://127.0.0.1:1"]);
-    definition["plans"] = json!([crate::definition::key_plan("gold")]);
+    let mut definition = definition::api("api", "/", &["http://127.0.0.1:1"]);
+    definition["plans"] = json!([definition::key_plan("gold")]);
     let template = |body: &str| json!({"status": 403, "body": body});
     definition["responseTemplates"] = json!({
         "GATEWAY_PLAN_UNRESOLVABLE": {"application/json": template("json"), "text/xml": template("xml")}});

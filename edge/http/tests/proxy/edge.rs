@@ -10,24 +10,27 @@ use std::{
 
 use prometheus_client::{encoding::text::encode, registry::Registry};
 use serde_json::Value;
-use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live,
+use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    bind::{Binds, Workers, start_workers},
-    compile::{Compilation, NodeFacts, ServerIds, compile},
+    compile::{NodeFacts, ServerIds},
     discovery::DiscoveryMetrics,
     health::HealthMetrics,
-    metrics::Metrics,
-    server::Limits,
-    traffic::TrafficMetrics,
     watch::Watch,
+};
+use tidegate_edge_http::{
+    Gateway, GatewayParts, GatewaySettings, Live,
+    compile::{Compilation, compile},
+    metrics::{Metrics, TrafficMetrics},
+};
+use tidegate_edge_testkit::definition::{object, snapshot};
+use tidegate_edge_transport::{
+    bind::{Binds, Workers, start_workers},
+    server::Limits,
 };
 use tidegate_model::{ConfigSnapshot, TagSelector};
 use tidegate_policy::{Compute, Job, Overloaded};
 use tidegate_testkit::HANGING;
 use tokio_util::sync::CancellationToken;
-
-use crate::definition::{object, snapshot};
 
 const WORKERS: usize = 2;
 
@@ -102,7 +105,7 @@ impl Edge {
             encrypted: workers.addresses().https,
             metrics,
             workers: Some(workers),
-            _watch: Watch::start(Arc::clone(&live), Vec::new()).unwrap(),
+            _watch: Watch::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
             live,
         };
         let refused = edge.swap(configuration).refused;
@@ -193,7 +196,7 @@ impl LogFile {
 }
 
 pub struct Swapped {
-    pub refused: Vec<tidegate_edge_http::compile::ObjectRefusal>,
+    pub refused: Vec<tidegate_edge_core::compile::ObjectRefusal>,
 }
 
 impl Drop for Edge {

@@ -12,10 +12,10 @@ use std::{
 };
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::api;
 
 use crate::{
     client::{connect, get, send},
-    definition::api,
     edge::Edge,
     upstream::Upstream,
 };

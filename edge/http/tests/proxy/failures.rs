@@ -9,11 +9,12 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{add_header, api, key_plan, object, snapshot};
 
 use crate::{
     client::{get, send},
-    definition::{add_header, api, key_plan, object, snapshot},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -58,7 +59,10 @@ fn a_worker_does_not_parse_long_bodies_for_what_it_says_of_a_failure() {
     // The step itself is the first job.
     for (jobs, said) in [(1, ""), (2, "Ada")] {
         let settings = GatewaySettings {
-            compute: Arc::new(BusyThreads::with_time_for(jobs)),
+            services: ServiceSettings {
+                compute: Arc::new(BusyThreads::with_time_for(jobs)),
+                ..ServiceSettings::default()
+            },
             ..GatewaySettings::default()
         };
         let edge = Edge::with(&configuration, settings, None);

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use serde_json::json;
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
 use crate::{
     client::{get, send},
-    definition::{add_header, api, flow, object, snapshot},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -295,7 +296,10 @@ fn a_worker_does_not_parse_long_bodies_to_choose_flows() {
         "selectors": [{"type": "condition", "condition": condition}],
     }]);
     let settings = GatewaySettings {
-        compute: Arc::new(BusyThreads::default()),
+        services: ServiceSettings {
+            compute: Arc::new(BusyThreads::default()),
+            ..ServiceSettings::default()
+        },
         ..GatewaySettings::default()
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);

@@ -5,13 +5,9 @@ use tidegate_edge_http::{
     GatewaySettings,
     forwarding::{EndpointIds, ForwardedField, Forwarding},
 };
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
-use crate::{
-    client::get,
-    definition::{add_header, api, flow, object, snapshot},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{client::get, edge::Edge, upstream::Upstream};
 
 pub fn edge(definition: serde_json::Value, forwarding: Forwarding) -> Edge {
     let settings = GatewaySettings {

@@ -4,6 +4,7 @@ use std::{io::Write as _, net::SocketAddr};
 
 use http_body_util::BodyExt as _;
 use serde_json::json;
+use tidegate_edge_testkit::definition::{api, key_plan};
 use tokio::net::TcpListener;
 use tonic::{
     Code,
@@ -17,7 +18,6 @@ use tonic_health::{
 
 use crate::{
     client::send,
-    definition::{api, key_plan},
     edge::Edge,
     http2::{self, run},
     upstream::Upstream,

@@ -5,9 +5,10 @@ use std::{
     net::{Shutdown, TcpStream},
 };
 
+use tidegate_edge_testkit::definition::api;
+
 use crate::{
     client::{connect, read_head, read_response},
-    definition::api,
     edge::Edge,
     upstream::{ManualUpstream, Upstream},
     ways::both_ways,

@@ -12,10 +12,10 @@ use http_body_util::{BodyExt as _, StreamBody};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde_json::{Value, json};
 use tidegate_edge_http::forwarding::Forwarding;
+use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use crate::{
     client::{connect, get, read_head},
-    definition::{add_header, api, flow},
     edge::Edge,
     forwarding::edge,
     http2,

@@ -6,13 +6,9 @@ use std::sync::{
 };
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{api, object, snapshot};
 
-use crate::{
-    client::get,
-    definition::{api, object, snapshot},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{client::get, edge::Edge, upstream::Upstream};
 
 /// An upstream with a health page that can be switched to failing.
 fn switchable(name: &'static str) -> (Upstream, Arc<AtomicBool>) {

@@ -9,10 +9,10 @@ use hyper::client::conn::http2::{SendRequest, handshake};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde_json::json;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 use tokio::{net::TcpStream, task::JoinHandle};
 
 use crate::{
-    definition::{add_header, api, flow, object, snapshot},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };

@@ -3,10 +3,10 @@
 use std::io::{Read as _, Write as _};
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::api;
 
 use crate::{
     client::{connect, read_head},
-    definition::api,
     edge::Edge,
     upstream::ManualUpstream,
 };

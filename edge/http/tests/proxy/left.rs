@@ -9,11 +9,11 @@ use std::{
 use serde_json::{Value, json};
 use socket2::SockRef;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{api, object, snapshot};
 use tidegate_testkit::PATIENCE;
 
 use crate::{
     client::connect,
-    definition::{api, object, snapshot},
     edge::{Edge, LogFile},
     http2,
     upstream::Upstream,

@@ -8,8 +8,9 @@ use std::{
 };
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::api;
 
-use crate::{client::get, definition::api, edge::Edge, upstream::Upstream};
+use crate::{client::get, edge::Edge, upstream::Upstream};
 
 /// A proxy that tells where it was asked to connect to.
 fn proxy(

@@ -3,12 +3,15 @@
 use std::sync::Arc;
 
 use serde_json::json;
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{
+    api, key_plan, keyless_plan, object, snapshot, subscription,
+};
 use tidegate_model::SubscriptionObject;
 
 use crate::{
     client::{Answer, get, send},
-    definition::{api, key_plan, keyless_plan, object, snapshot, subscription},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -162,7 +165,10 @@ fn a_rule_about_a_long_body_that_nobody_has_time_for_is_no_verdict() {
     open["selectionRule"] = json!("#request.jsonContent.name == 'Ada'");
     definition["plans"] = json!([open]);
     let settings = GatewaySettings {
-        compute: Arc::new(BusyThreads::default()),
+        services: ServiceSettings {
+            compute: Arc::new(BusyThreads::default()),
+            ..ServiceSettings::default()
+        },
         ..GatewaySettings::default()
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);

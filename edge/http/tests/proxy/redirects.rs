@@ -1,10 +1,10 @@
 //! Redirects of endpoints: for the client, or followed in its place.
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::api;
 
 use crate::{
     client::{get, send},
-    definition::api,
     edge::Edge,
     upstream::{Received, Upstream},
 };

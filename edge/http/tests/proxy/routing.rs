@@ -1,13 +1,9 @@
 //! Paths, hosts, balancing and what reaches the endpoint.
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::{self, api, snapshot};
 
-use crate::{
-    client::get,
-    definition::{api, snapshot},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{client::get, edge::Edge, upstream::Upstream};
 
 #[test]
 fn the_longest_prefix_answers_and_the_context_path_is_cut() {
@@ -104,11 +100,7 @@ fn a_secondary_serves_only_without_primaries() {
         assert_eq!(get(edge.address, "/", &[]).header("x-upstream"), Some("a"));
     }
     definition["endpointGroups"][0]["endpoints"][0]["secondary"] = json!(true);
-    edge.swap(&snapshot(
-        2,
-        vec![crate::definition::object(definition)],
-        vec![],
-    ));
+    edge.swap(&snapshot(2, vec![definition::object(definition)], vec![]));
     assert!(get(edge.address, "/", &[]).header("x-upstream").is_some());
 }
 

@@ -1,14 +1,13 @@
 //! What steps see of an exchange, and what becomes of conditions that fail.
 
-use std::sync::mpsc;
-use std::time::Duration;
+use std::{sync::mpsc, time::Duration};
 
 use serde_json::{Value, json};
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
 use crate::{
     client::get,
-    definition::{add_header, api, flow, object, snapshot},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };

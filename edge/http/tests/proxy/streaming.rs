@@ -8,11 +8,11 @@ use std::{
 };
 
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{api, object, snapshot};
 use tidegate_testkit::{HANGING, PATIENCE};
 
 use crate::{
     client::connect,
-    definition::{api, object, snapshot},
     edge::{Edge, LogFile},
     upstream::{Upstream, chunk},
 };

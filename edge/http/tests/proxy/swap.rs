@@ -10,14 +10,10 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::{add_header, api, object, snapshot};
 use tidegate_testkit::PATIENCE;
 
-use crate::{
-    client::get,
-    definition::{add_header, api, object, snapshot},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{client::get, edge::Edge, upstream::Upstream};
 
 #[test]
 fn swaps_under_load_lose_nothing_and_never_mix_versions() {

@@ -14,8 +14,9 @@ use rustls::{
 };
 use rustls_pki_types::{PrivateKeyDer, pem::PemObject as _};
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::api;
 
-use crate::{client::get, definition::api, edge::Edge};
+use crate::{client::get, edge::Edge};
 
 /// An authority with a server's and a client's certificate.
 struct Authority {

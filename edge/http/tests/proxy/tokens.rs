@@ -5,13 +5,16 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{
+    api, key_plan, keyless_plan, object, snapshot, subscription,
+};
 use tidegate_model::{Secret, SubscriptionObject};
 use tidegate_policy::{Compute, Job, Overloaded};
 
 use crate::{
     client::{Answer, get},
-    definition::{api, key_plan, keyless_plan, object, snapshot, subscription},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };
@@ -116,7 +119,10 @@ fn a_node_may_take_tokens_without_subscriptions_and_still_tells_clients_apart() 
     ] {
         let known = [("api.validateSubscription".to_owned(), setting.to_owned())];
         let settings = GatewaySettings {
-            policy_settings: Secret::new(Arc::new(BTreeMap::from(known))),
+            services: ServiceSettings {
+                policy_settings: Secret::new(Arc::new(BTreeMap::from(known))),
+                ..ServiceSettings::default()
+            },
             ..GatewaySettings::default()
         };
         let configuration = snapshot(1, vec![object(definition.clone())], Vec::new());
@@ -221,7 +227,10 @@ fn what_was_not_checked_of_a_token_is_for_rules_alone() {
     let template = json!({"body": "{#context.attributes['jwt'] == null}"});
     definition["responseTemplates"] = json!({"DEFAULT": {"*/*": template}});
     let settings = GatewaySettings {
-        compute: Arc::new(Stuck),
+        services: ServiceSettings {
+            compute: Arc::new(Stuck),
+            ..ServiceSettings::default()
+        },
         request_timeout: Some(Duration::from_millis(200)),
         ..GatewaySettings::default()
     };

@@ -5,15 +5,16 @@ use std::{net::TcpListener, sync::Arc, time::Duration};
 use bytes::Bytes;
 use http::Request;
 use serde_json::{Value, json};
+use tidegate_edge_core::trace::Change;
 use tidegate_edge_http::{
     GatewaySettings,
-    trace::{Change, Draft, Trace, TraceError, TraceSettings, run},
+    trace::{Draft, Trace, TraceError, TraceSettings, run},
 };
+use tidegate_edge_testkit::definition::{add_header, api, flow, key_plan, object, subscription};
 use tidegate_model::SubscriptionObject;
 
 use crate::{
     client::get,
-    definition::{add_header, api, flow, key_plan, object, subscription},
     edge::{Edge, node},
     upstream::Upstream,
 };

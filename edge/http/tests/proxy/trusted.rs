@@ -22,12 +22,14 @@ use rustls::{
 };
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use serde_json::{Value, json};
+use tidegate_edge_core::outbound::ServiceSettings;
 use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live,
-    bind::{Binds, start_workers},
-    compile::compile,
-    forwarding::Forwarding,
+    Gateway, GatewayParts, GatewaySettings, Live, compile::compile, forwarding::Forwarding,
     metrics::Metrics,
+};
+use tidegate_edge_testkit::definition::{self, api, keyless_plan, object, snapshot, subscription};
+use tidegate_edge_transport::{
+    bind::{Binds, start_workers},
     server::Limits,
 };
 use tidegate_model::{Secret, SubscriptionObject};
@@ -35,7 +37,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     client::{Answer, get, parse},
-    definition::{api, keyless_plan, object, snapshot, subscription},
     edge::{Edge, node},
     upstream::Upstream,
 };
@@ -358,7 +359,10 @@ fn a_certificate_in_a_field_counts_only_if_a_trusted_proxy_has_written_it() {
         (Some("127.0.0.1"), true),
     ] {
         let settings = GatewaySettings {
-            policy_settings: Secret::new(Arc::new(policy_settings.clone())),
+            services: ServiceSettings {
+                policy_settings: Secret::new(Arc::new(policy_settings.clone())),
+                ..ServiceSettings::default()
+            },
             forwarding: Forwarding {
                 trusted: trusted.map(|proxies| proxies.parse().unwrap()),
                 ..Forwarding::default()
@@ -393,13 +397,10 @@ fn a_client_certificate_is_the_subscription() {
     let known = authority.issue("known.test");
     let upstream = Upstream::echo("a");
     let mut definition = definition(&upstream, &json!([plan("gold", "mtls", &json!({}))]));
-    definition["flows"] = json!([crate::definition::flow(
+    definition["flows"] = json!([definition::flow(
         "/",
         "STARTS_WITH",
-        &json!([crate::definition::add_header(
-            "x-name",
-            "{#request.ssl.client.cn}"
-        )]),
+        &json!([definition::add_header("x-name", "{#request.ssl.client.cn}")]),
         &json!([]),
     )]);
     let digest = digest::digest(&digest::SHA256, &known.0);

@@ -6,12 +6,13 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_http::{GatewaySettings, bind::Binds, server::Limits};
+use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{api, object, snapshot};
+use tidegate_edge_transport::{bind::Binds, server::Limits};
 use tidegate_testkit::HANGING;
 
 use crate::{
     client::{connect, read_head},
-    definition::{api, object, snapshot},
     edge::Edge,
     upstream::ManualUpstream,
     ways::{both_definitions, both_ways},

@@ -1,10 +1,10 @@
 //! An API that only passes requests on takes a short way through the edge. Nobody can tell it from the long one.
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use crate::{
     client::{Answer, send},
-    definition::{add_header, api, flow},
     edge::Edge,
     upstream::Upstream,
 };

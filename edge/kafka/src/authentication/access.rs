@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     compile::Terms,
     plan::{ApiKeyHasher, ApiSubscriptions, Security, SecurityChain},
 };

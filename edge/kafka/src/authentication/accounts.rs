@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use ahash::RandomState;
-use tidegate_edge_http::plan::{ApiSubscriptions, KeyHash, parse_key_hash};
+use tidegate_edge_core::plan::{ApiSubscriptions, KeyHash, parse_key_hash};
 use tidegate_model::KeyObject;
 use tidegate_sasl::accounts::{Accounts, KeyAccount};
 use tracing::warn;

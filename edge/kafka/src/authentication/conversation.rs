@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tidegate_edge_http::plan::KeyHash;
+use tidegate_edge_core::plan::KeyHash;
 use tidegate_sasl::{
     Malformed, Mechanism, accounts, oauthbearer, plain,
     scram::{Challenge, ClientFirst, Hash},

@@ -3,10 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, Method, header::AUTHORIZATION, uri::PathAndQuery};
-use tidegate_edge_http::{
-    plan::{CompiledPlan, KeyHash, Security},
-    server::ssl,
-};
+use tidegate_edge_core::plan::{CompiledPlan, KeyHash, Security};
+use tidegate_edge_transport::tls::ssl;
 use tidegate_expression::{Text, Value};
 use tidegate_policies::access::mtls;
 use tidegate_policy::{

@@ -181,7 +181,7 @@ impl Verdict {
 
 #[cfg(test)]
 mod tests {
-    use tidegate_edge_http::plan::Security;
+    use tidegate_edge_core::plan::Security;
     use tidegate_kafka_codec::Text;
     use tidegate_sasl::{Login as Credentials, scram::Hash};
 

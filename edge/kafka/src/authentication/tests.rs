@@ -12,7 +12,7 @@ use std::{
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     compile::Terms,
     flow::Flows,
     plan::{ApiSubscriptions, CompiledPlan, KeyPlace, Security, SecurityChain},

@@ -6,9 +6,8 @@ use std::{fs, io, sync::Arc};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rustls::ClientConfig;
-use tidegate_edge_http::{
-    compile::RefusedApi, endpoint::tls_options, upstream::plain_client_config,
-};
+use tidegate_edge_core::compile::RefusedApi;
+use tidegate_edge_transport::upstream::{plain_client_config, tls_options};
 use tidegate_model::{
     Secret,
     api::{KeyStore, SslOptions, StoreSource},

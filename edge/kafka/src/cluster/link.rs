@@ -4,7 +4,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use rustls_pki_types::ServerName;
-use tidegate_edge_http::io::{Io, long_lived};
+use tidegate_edge_transport::io::{Io, long_lived};
 use tidegate_kafka_codec::Frame;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;

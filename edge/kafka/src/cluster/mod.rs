@@ -19,7 +19,7 @@ use std::{
 
 use ahash::RandomState;
 use parking_lot::Mutex;
-use tidegate_edge_http::{compile::RefusedApi, endpoint::deploy_text};
+use tidegate_edge_core::{compile::RefusedApi, endpoint::deploy_text};
 use tidegate_expression::Scope;
 use tidegate_kafka_codec::Text;
 use tidegate_model::api::{KafkaEndpointConfiguration, bootstrap_servers};

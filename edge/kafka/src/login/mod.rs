@@ -13,7 +13,7 @@ mod token;
 use std::{io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use tidegate_edge_http::compile::RefusedApi;
+use tidegate_edge_core::compile::RefusedApi;
 use tidegate_expression::Scope;
 use tidegate_kafka_codec::{Frame, ReadError, typed::WriteError};
 use tidegate_model::api::{KafkaSasl, PasswordMechanism, SaslExtension};
@@ -25,7 +25,6 @@ use self::{
     phrase::Phrase,
     token::{Request, TokenError, TokenSource, TokenSources, scope_parameter},
 };
-
 pub(crate) use self::{salted::SaltedPasswords, talk::log_in};
 
 /// A connection to a broker on which requests can be made one by one. While a client uses it, its own requests wait.

@@ -4,10 +4,10 @@ use std::{net::SocketAddr, sync::Arc};
 
 use arc_swap::ArcSwap;
 use rustls::server::Acceptor;
-use tidegate_edge_http::{
+use tidegate_edge_transport::{
     io::Io,
     proxy_protocol::{self, Ends, HeaderError},
-    server::TlsFacts,
+    tls::TlsFacts,
 };
 use tidegate_kafka_codec::Text;
 use tidegate_policy::KafkaClient;

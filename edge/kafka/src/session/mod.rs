@@ -19,11 +19,8 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_http::{
-    access_log::{AccessLog, AccessRecord},
-    forwarding::TrustedProxies,
-    server::ClientVerifier,
-};
+use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
+use tidegate_edge_transport::{tls::ClientVerifier, trusted_proxies::TrustedProxies};
 use tidegate_kafka_codec::Text;
 use tidegate_policy::KafkaConnection;
 use tokio::{io::AsyncWriteExt as _, sync::Semaphore, time::timeout};

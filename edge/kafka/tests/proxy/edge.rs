@@ -5,10 +5,10 @@ use std::{collections::BTreeMap, fs, net::SocketAddr, path::PathBuf, sync::Arc};
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use serde_json::{Value, json};
-use tidegate_edge_http::{
-    GatewaySettings,
+use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
     compile::{NodeFacts, ServerIds},
+    outbound::ServiceSettings,
 };
 use tidegate_edge_kafka::{
     Front, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts, KafkaSessions,
@@ -158,7 +158,7 @@ impl Edge {
             sessions: sessions.clone(),
             access_log: None,
             node: node(),
-            settings: GatewaySettings::default(),
+            settings: ServiceSettings::default(),
             limits: KafkaLimits::default(),
             threads: 2,
         };

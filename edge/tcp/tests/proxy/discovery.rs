@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, time::Instant};
 
 use serde_json::{Value, json};
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     discovery::{DiscoveryStatus, report},
     health::{self, HealthStatus},
 };

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use tidegate_edge_http::health::{EndpointReport, HealthStatus, report};
+use tidegate_edge_core::health::{EndpointReport, HealthStatus, report};
 use tokio::{io::AsyncReadExt as _, time::timeout};
 
 use crate::{BRIGHT, PATIENCE, Rig, answer, api, ask, discovery::wait_until, nobody, target};

@@ -20,7 +20,7 @@ use arc_swap::ArcSwap;
 use rustls::{ClientConfig, RootCertStore, ServerConfig, crypto::CryptoProvider};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use serde_json::{Value, json};
-use tidegate_edge_http::{
+use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
     compile::{NodeFacts, ServerIds},
     watch::Watch,
@@ -186,7 +186,7 @@ impl Rig {
             address: edge.addresses()[0].1,
             internal: edge.addresses()[1].1,
             edge: Some(edge),
-            _watch: Watch::start(Arc::default(), vec![Arc::clone(&live) as Arc<_>]).unwrap(),
+            _watch: Watch::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
             live,
             metrics,
             certificate,

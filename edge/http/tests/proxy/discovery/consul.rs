@@ -3,17 +3,14 @@
 use std::{thread, time::Duration};
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{object, snapshot};
 
 use super::{
     Traffic, answering,
     catalog::{Agent, Catalog, SERVICE, StandIn, TOKEN},
     current, discovered, known, wait_for, wait_until,
 };
-use crate::{
-    definition::{object, snapshot},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{edge::Edge, upstream::Upstream};
 
 fn consul(url: &str) -> Value {
     let configuration = json!({"url": url, "service": SERVICE, "acl": TOKEN});
@@ -40,7 +37,7 @@ fn follows(catalog: &dyn Catalog) {
     catalog.register("web-1", one.address, &meta);
     wait_for(&edge, &known("consul", 2));
     traffic.stop();
-    let report = tidegate_edge_http::discovery::report(&*edge.live);
+    let report = tidegate_edge_core::discovery::report(&*edge.live);
     let weights: Vec<(&str, u32)> = report[0]
         .instances
         .iter()
@@ -73,7 +70,7 @@ fn an_outage_keeps_what_is_known_and_its_end_is_noticed() {
     let traffic = Traffic::start(edge.address);
     catalog.set_down(true);
     wait_for(&edge, &current("consul", 0));
-    let report = &tidegate_edge_http::discovery::report(&*edge.live)[0];
+    let report = &tidegate_edge_core::discovery::report(&*edge.live)[0];
     assert_eq!(report.cause, "the source answered with status 500");
     wait_for(&edge, &known("consul", 1));
     catalog.register("web-2", two.address, &json!({}));
@@ -117,7 +114,7 @@ fn a_refused_token_is_a_failure_with_its_cause() {
     let configuration = json!({"url": catalog.url(), "service": SERVICE, "acl": "wrong"});
     let edge = Edge::serving(vec![discovered("consul-service-discovery", &configuration)]);
     let cause = || {
-        tidegate_edge_http::discovery::report(&*edge.live)[0]
+        tidegate_edge_core::discovery::report(&*edge.live)[0]
             .cause
             .clone()
     };

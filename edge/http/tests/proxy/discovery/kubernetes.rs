@@ -322,7 +322,7 @@ fn an_api_server_of_another_authority_is_not_trusted() {
     configuration["caFile"] = json!(other.directory.path().join("ca.crt"));
     let edge = Edge::serving(vec![api]);
     let cause = || {
-        tidegate_edge_http::discovery::report(&*edge.live)[0]
+        tidegate_edge_core::discovery::report(&*edge.live)[0]
             .cause
             .clone()
     };

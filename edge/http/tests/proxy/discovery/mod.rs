@@ -18,9 +18,10 @@ use std::{
 };
 
 use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::api;
 use tidegate_testkit::PATIENCE;
 
-use crate::{client::get, definition::api, edge::Edge};
+use crate::{client::get, edge::Edge};
 
 /// API `a` on `/a` without endpoints of its own, whose endpoints `kind` finds.
 fn discovered(kind: &str, configuration: &Value) -> Value {

@@ -6,9 +6,10 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::api;
 
 use super::{answer, exchange};
-use crate::{definition::api, edge::Edge, upstream::Upstream};
+use crate::{edge::Edge, upstream::Upstream};
 
 const GET: &str = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 

@@ -7,6 +7,7 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::{api, flow};
 use tidegate_testkit::HANGING;
 
 use super::frames::{
@@ -14,11 +15,7 @@ use super::frames::{
     FLOW_CONTROL_ERROR, FRAME_SIZE_ERROR, Frames, GOAWAY, HEADERS, Outcome, PING, PROTOCOL_ERROR,
     PUSH_PROMISE, RST_STREAM, SETTINGS, STREAM_CLOSED, WINDOW_UPDATE, block,
 };
-use crate::{
-    definition::{api, flow},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{edge::Edge, upstream::Upstream};
 
 const GET: [(&str, &str); 4] = [
     (":method", "GET"),

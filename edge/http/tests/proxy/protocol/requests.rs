@@ -1,7 +1,9 @@
 //! What reaches the endpoint of what a client sends (RFC 9110, 9112).
 
+use tidegate_edge_testkit::definition::api;
+
 use super::answer;
-use crate::{definition::api, edge::Edge, upstream::Upstream};
+use crate::{edge::Edge, upstream::Upstream};
 
 #[test]
 fn targets_reach_the_endpoint_as_they_were_sent() {

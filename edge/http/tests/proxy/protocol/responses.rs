@@ -3,13 +3,10 @@
 use std::io::Write as _;
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use super::{answer, exchange};
-use crate::{
-    definition::{add_header, api, flow},
-    edge::Edge,
-    upstream::Upstream,
-};
+use crate::{edge::Edge, upstream::Upstream};
 
 fn edge_before(response: &'static str) -> Edge {
     let upstream = Upstream::scripted(move |_, stream| {

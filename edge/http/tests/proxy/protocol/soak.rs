@@ -9,8 +9,9 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::api;
 
-use crate::{client::connect, definition::api, edge::Edge, upstream::Upstream};
+use crate::{client::connect, edge::Edge, upstream::Upstream};
 
 const CLIENTS: usize = 8;
 const ROUNDS: usize = 40;

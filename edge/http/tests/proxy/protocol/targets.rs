@@ -1,18 +1,13 @@
 //! Which targets a client may ask for: the same whatever version of HTTP it speaks.
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use super::{
     answer,
     frames::{END_HEADERS, END_STREAM, Frames, HEADERS, Outcome, block},
 };
-use crate::{
-    client::get,
-    definition::{add_header, api, flow},
-    edge::Edge,
-    upstream::Upstream,
-    ways::both_ways,
-};
+use crate::{client::get, edge::Edge, upstream::Upstream, ways::both_ways};
 
 #[test]
 fn every_version_takes_the_same_targets() {

@@ -7,11 +7,11 @@ use std::{
 };
 
 use serde_json::json;
+use tidegate_edge_testkit::definition::api;
 
 use super::answer;
 use crate::{
     client::connect,
-    definition::api,
     edge::Edge,
     upstream::{Received, Upstream},
 };

@@ -10,17 +10,13 @@ use http_body_util::Empty;
 use hyper::{body::Incoming, client::conn::http2::SendRequest, ext::Protocol};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde_json::json;
+use tidegate_edge_testkit::definition::{api, key_plan};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
 };
 
-use crate::{
-    definition::{api, key_plan},
-    edge::Edge,
-    http2::run,
-    upstream::Upstream,
-};
+use crate::{edge::Edge, http2::run, upstream::Upstream};
 
 /// A masked text frame "Hello" (RFC 6455 §5.7).
 const FRAME: [u8; 11] = [

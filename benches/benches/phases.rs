@@ -1,0 +1,361 @@
+//! What the phases of a request cost in time and allocations, without sockets, and what it costs to have many APIs.
+//! Writes its sections of `benches/results.md`; run it with `make phases`.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    reason = "a benchmark that cannot run ends"
+)]
+
+use std::{
+    fmt::Write as _,
+    fs,
+    hint::black_box,
+    io::Write as _,
+    net::SocketAddr,
+    path::Path,
+    rc::Rc,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use http::{Method, uri::PathAndQuery};
+use serde_json::{Value, json};
+use tidegate_benches::section;
+use tidegate_edge_core::{
+    clock::SystemAmbient,
+    compile::{NodeFacts, ServerIds},
+};
+use tidegate_edge_http::{
+    Gateway, GatewayParts, GatewaySettings, Live,
+    compile::{CompiledSnapshot, compile},
+    metrics::Metrics,
+};
+use tidegate_edge_testkit::definition::{
+    add_header, api, flow, key_plan, keyless_plan, object, snapshot, subscription,
+};
+use tidegate_edge_transport::{
+    body::Body,
+    h1::{HeadLimits, parse_request},
+    message::Request,
+    server::{ConnectionFacts, Handler as _, Reply},
+};
+use tidegate_expression::Condition;
+use tidegate_model::{ApiObject, ConfigSnapshot, TagSelector};
+use tidegate_policy::{Exchange, NodeFacts as PolicyNode, RequestFacts, Services};
+
+/// APIs of an edge that has many.
+const MANY: usize = 10_000;
+/// Time of one round of measuring, and how many there are; the median counts.
+const ROUND: Duration = Duration::from_millis(20);
+const ROUNDS: usize = 9;
+/// Runs whose allocations are counted.
+const COUNTED: u64 = 100;
+
+const HEAD: &str = "GET /bench/items?page=2 HTTP/1.1\r\nhost: api.example.com\r\n\
+    user-agent: Mozilla/5.0 (X11; Linux x86_64)\r\naccept: application/json\r\n\
+    accept-encoding: gzip, deflate, br\r\nx-tenant: acme\r\nx-gravitee-api-key: a-key\r\n\r\n";
+
+/// One row of the page.
+struct Row {
+    what: String,
+    nanos: f64,
+    allocations: f64,
+    bytes: f64,
+}
+
+/// Measures something that can be done again and again.
+fn measure<T>(what: &str, mut work: impl FnMut() -> T) -> Row {
+    black_box(work());
+    let counted = allocation_counter::measure(|| {
+        for _ in 0..COUNTED {
+            black_box(work());
+        }
+    });
+    let mut times: Vec<f64> = (0..ROUNDS).map(|_| round(&mut work)).collect();
+    times.sort_by(f64::total_cmp);
+    row(what, times[ROUNDS / 2], &counted, COUNTED)
+}
+
+/// Nanoseconds of one run, as the mean of a round.
+fn round<T>(work: &mut impl FnMut() -> T) -> f64 {
+    let (begun, mut runs) = (Instant::now(), 0_u32);
+    while begun.elapsed() < ROUND {
+        // The clock is asked seldom: it costs as much as a short phase.
+        for _ in 0..100 {
+            black_box(work());
+        }
+        runs += 100;
+    }
+    nanos(begun.elapsed()) / f64::from(runs)
+}
+
+/// Measures something that takes long and is done a few times.
+fn measure_long<T>(what: &str, mut work: impl FnMut() -> T) -> Row {
+    let counted = allocation_counter::measure(|| drop(black_box(work())));
+    let mut times: Vec<f64> = (0..ROUNDS)
+        .map(|_| {
+            let begun = Instant::now();
+            let made = black_box(work());
+            let taken = nanos(begun.elapsed());
+            drop(made);
+            taken
+        })
+        .collect();
+    times.sort_by(f64::total_cmp);
+    row(what, times[ROUNDS / 2], &counted, 1)
+}
+
+#[expect(
+    clippy::cast_precision_loss,
+    reason = "none of these numbers has 53 bits"
+)]
+fn row(what: &str, nanos: f64, counted: &allocation_counter::AllocationInfo, runs: u64) -> Row {
+    Row {
+        what: what.to_owned(),
+        nanos,
+        allocations: counted.count_total as f64 / runs as f64,
+        bytes: counted.bytes_total as f64 / runs as f64,
+    }
+}
+
+fn nanos(duration: Duration) -> f64 {
+    duration.as_secs_f64() * 1e9
+}
+
+fn main() {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build_local(tokio::runtime::LocalOptions::default());
+    let sections = runtime.unwrap().block_on(async {
+        let phases = table("Phase", &phases()) + "\n" + &table("Whole request", &requests());
+        [
+            ("Phases of a request", phases),
+            (
+                "10,000 APIs on one edge",
+                table("What the edge does", &many_apis()),
+            ),
+        ]
+    });
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("results.md");
+    let mut results = fs::read_to_string(&file).unwrap();
+    let occasion = occasion();
+    let mut said = std::io::stdout();
+    for (title, tables) in sections {
+        let body = format!("{occasion}\n\n{tables}");
+        results = section::with_section(&results, title, &body);
+        writeln!(said, "## {title}\n\n{body}").unwrap();
+    }
+    fs::write(file, results).unwrap();
+}
+
+/// Single phases, each on its own.
+fn phases() -> Vec<Row> {
+    let head = Bytes::from_static(HEAD.as_bytes());
+    let limits = HeadLimits::default();
+    let exchange = exchange();
+    let header = Condition::compile("{#request.headers['X-Tenant'][0] == 'acme'}").unwrap();
+    let flows = (0..10).map(|number| {
+        let steps = json!([add_header("X-Flow", "1")]);
+        flow(
+            &format!("/items/{number}"),
+            "STARTS_WITH",
+            &steps,
+            &json!([]),
+        )
+    });
+    let mut with_flows = api("flows", "/flows", &["http://127.0.0.1:1"]);
+    with_flows["flows"] = flows.collect();
+    let with_flows = compiled(&snapshot(1, vec![object(with_flows)], vec![]));
+    let flows = &with_flows.apis()[0].api.flows;
+    vec![
+        measure("read the head of a request", || {
+            parse_request(&head, &limits)
+        }),
+        measure("choose among ten flows", || flows.find(0, &exchange)),
+        measure("evaluate a condition on a header", || {
+            header.holds(&exchange)
+        }),
+    ]
+}
+
+/// Whole requests from head to answer, which a `mock` policy gives instead of an endpoint.
+fn requests() -> Vec<Row> {
+    let mock = json!({"policy": "mock", "configuration": {"status": "200", "content": "hello"}});
+    let limit = json!({"policy": "rate-limit", "configuration": {
+        "rate": {"limit": 1_000_000_000, "periodTime": 1, "periodTimeUnit": "MINUTES"}}});
+    let mut conditional = add_header("X-Bench", "yes");
+    conditional["condition"] = json!("{#request.headers['X-Tenant'][0] == 'acme'}");
+    let keyless = keyless_plan();
+    let cases: [(&str, Value, Vec<Value>); 5] = [
+        ("key-less, `mock`", keyless.clone(), vec![]),
+        (
+            "the same with `transform-headers`",
+            keyless.clone(),
+            vec![add_header("X-Bench", "yes")],
+        ),
+        ("the same on a condition", keyless, vec![conditional]),
+        ("API key, `mock`", key_plan("plan"), vec![]),
+        ("the same with `rate-limit`", key_plan("plan"), vec![limit]),
+    ];
+    let cases = cases.into_iter().map(|(what, plan, mut steps)| {
+        steps.push(mock.clone());
+        let mut definition = api("bench", "/bench", &["http://127.0.0.1:1"]);
+        definition["plans"] = json!([plan]);
+        definition["flows"] = json!([flow("/", "STARTS_WITH", &steps.into(), &json!([]))]);
+        let known = subscription("subscription", "bench", "plan", "a-key");
+        let gateway = gateway(&snapshot(1, vec![object(definition)], vec![known]));
+        let connection = connection();
+        measure(what, || {
+            let answering = gateway.handle(request(), &connection);
+            let reply = answering.now_or_never().expect("a mock answers at once");
+            assert!(matches!(&reply, Reply::Response(response) if response.status == 200));
+            reply
+        })
+    });
+    cases.collect()
+}
+
+/// Finding an API among many, and following changes of one of them.
+fn many_apis() -> Vec<Row> {
+    let before = configuration(MANY);
+    let (one, active) = (compiled(&configuration(1)), compiled(&before));
+    let find = |snapshot: &CompiledSnapshot, path: &str| {
+        let found = snapshot.routers().of("http").find(Some("a.test"), path);
+        found.expect("the path is served").target
+    };
+    let changed = |change: &dyn Fn(&mut Value)| {
+        let mut definition = before.apis[MANY / 2].definition.parse();
+        change(&mut definition);
+        let mut apis: Vec<Arc<ApiObject>> = before.apis.clone();
+        apis[MANY / 2] = object(definition);
+        snapshot(2, apis, vec![])
+    };
+    let steps = json!([add_header("X-New", "1")]);
+    let new_step = changed(&|definition| {
+        definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);
+    });
+    let new_path = changed(&|definition| {
+        definition["listeners"][0]["paths"][0]["path"] = json!("/moved");
+    });
+    vec![
+        measure("find the API of a request where there is no other", || {
+            find(&one, "/api-0/items")
+        }),
+        measure("find the API of a request", || {
+            find(&active, "/api-7777/items")
+        }),
+        measure_long("compile all of them", || compiled(&before)),
+        measure_long("compile a changed flow of one", || {
+            compile(&new_step, Some(&active), &node())
+        }),
+        measure_long("compile a changed path of one", || {
+            compile(&new_path, Some(&active), &node())
+        }),
+    ]
+}
+
+fn configuration(apis: usize) -> ConfigSnapshot {
+    let apis = (0..apis).map(|number| {
+        let id = format!("api-{number}");
+        object(api(&id, &format!("/{id}"), &["http://127.0.0.1:1"]))
+    });
+    snapshot(1, apis.collect(), vec![])
+}
+
+fn compiled(configuration: &ConfigSnapshot) -> CompiledSnapshot {
+    let compilation = compile(configuration, None, &node());
+    assert_eq!(compilation.refused, []);
+    compilation.snapshot
+}
+
+fn node() -> NodeFacts {
+    NodeFacts {
+        id: "edge".to_owned(),
+        tags: TagSelector::parse::<&str>(&[]).unwrap(),
+        tenant: None,
+        region: None,
+        version: "0".to_owned(),
+        system_proxy: None,
+        servers: ServerIds::default(),
+        keys: Default::default(),
+    }
+}
+
+fn gateway(configuration: &ConfigSnapshot) -> Gateway {
+    let live = Arc::new(Live::new());
+    live.store(Arc::new(compiled(configuration)));
+    Gateway::new(GatewayParts {
+        live,
+        metrics: Metrics::new().worker(),
+        access_log: None,
+        node: &node(),
+        settings: GatewaySettings::default(),
+        workers: 1,
+    })
+}
+
+fn connection() -> Rc<ConnectionFacts> {
+    Rc::new(ConnectionFacts {
+        remote: SocketAddr::from(([192, 0, 2, 1], 50_000)),
+        local: SocketAddr::from(([192, 0, 2, 2], 80)),
+        tls: None,
+        server_id: "http",
+    })
+}
+
+fn request() -> Request {
+    let head = Bytes::from_static(HEAD.as_bytes());
+    let head = parse_request(&head, &HeadLimits::default()).unwrap();
+    Request {
+        parts: head.parts,
+        body: Body::Empty,
+    }
+}
+
+fn exchange() -> Exchange {
+    let target = PathAndQuery::from_static("/flows/items/9");
+    let mut facts = RequestFacts::new(Method::GET, target, Arc::from("/flows/"));
+    let Request { parts, .. } = request();
+    facts.headers = parts.headers;
+    let served = compiled(&configuration(1));
+    let node = PolicyNode {
+        id: "edge".into(),
+        version: "0".into(),
+        tenant: None,
+        sharding_tags: Vec::new(),
+        zone: None,
+    };
+    let services = Services::isolated(Arc::new(SystemAmbient));
+    let api = Arc::clone(&served.apis()[0].facts);
+    Exchange::new(facts, api, Arc::new(node), &services)
+}
+
+/// When and where this is measured.
+fn occasion() -> String {
+    let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = cpu
+        .lines()
+        .find_map(|line| line.strip_prefix("model name\t: "));
+    format!(
+        "`make phases` on {}: {}. One thread, without sockets; the median of {ROUNDS} rounds.",
+        time::OffsetDateTime::now_utc().date(),
+        model.unwrap_or("an unknown processor")
+    )
+}
+
+fn table(title: &str, rows: &[Row]) -> String {
+    let mut table =
+        format!("| {title} | time | allocations | bytes |\n| --- | --- | --- | --- |\n");
+    for row in rows {
+        let time = match row.nanos {
+            nanos if nanos < 1e3 => format!("{nanos:.0} ns"),
+            nanos if nanos < 1e6 => format!("{:.2} µs", nanos / 1e3),
+            nanos => format!("{:.1} ms", nanos / 1e6),
+        };
+        let (what, allocations, bytes) = (&row.what, row.allocations, row.bytes);
+        writeln!(table, "| {what} | {time} | {allocations:.0} | {bytes:.0} |").unwrap();
+    }
+    table
+}

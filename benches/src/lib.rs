@@ -1,0 +1,3 @@
+//! What the benchmark program and the `phases` benchmark share.
+
+pub mod section;

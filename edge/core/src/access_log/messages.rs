@@ -1,0 +1,44 @@
+//! The requests and responses that an access-log record includes if its API logs them.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+/// Messages of one exchange, as a record carries them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct ExchangeLog {
+    /// What the client sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entrypoint_request: Option<LoggedMessage>,
+    /// What the endpoint was sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint_request: Option<LoggedMessage>,
+    /// What the endpoint answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint_response: Option<LoggedMessage>,
+    /// What the client was answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entrypoint_response: Option<LoggedMessage>,
+}
+
+/// One logged message. Credentials in headers are hidden, masks of policies are applied.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct LoggedMessage {
+    /// Method of a request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// Path of a request; without its query in logs, which may carry a key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uri: Option<String>,
+    /// Status of a response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<u16>,
+    /// Headers by lower-case name, if they are logged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub headers: Option<BTreeMap<String, Vec<String>>>,
+    /// The beginning of the body, if it is logged and is text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+}

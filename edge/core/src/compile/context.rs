@@ -1,0 +1,107 @@
+//! One API while it is compiled.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Scope, Text};
+use tidegate_model::{Api, ApiObject};
+use tidegate_policy::ApiFacts;
+
+use super::{
+    NodeFacts, RefusedApi, Shared,
+    flows::{FlowContext, compile_flows},
+    metadata::{deploy_scope, facts_with_resources, stale_properties},
+    plans::{compile_plans, is_served},
+    scope::DeployScope,
+    shared::ApiGroups,
+};
+use crate::{
+    flow::{FlowMode, Flows},
+    plan::CompiledPlan,
+    trace::Recorder,
+};
+
+/// Compiles the parts of one API that do not depend on its protocol.
+#[derive(Debug)]
+pub struct ApiContext<'a> {
+    object: &'a ApiObject,
+    api: &'a Api,
+    node: &'a NodeFacts,
+    groups: ApiGroups<'a>,
+    trace: Option<&'a Arc<Recorder>>,
+    scope: DeployScope,
+}
+
+impl<'a> ApiContext<'a> {
+    /// Prepares to compile `api`, the decrypted definition of `object`. With `trace`, flows and steps report to that recorder.
+    #[must_use]
+    pub fn new(
+        object: &'a ApiObject,
+        api: &'a Api,
+        node: &'a NodeFacts,
+        shared: &'a Shared,
+        trace: Option<&'a Arc<Recorder>>,
+    ) -> Self {
+        Self {
+            object,
+            api,
+            node,
+            groups: ApiGroups {
+                references: &object.groups,
+                shared,
+            },
+            trace,
+            scope: deploy_scope(object, api, &stale_properties(api), node, shared),
+        }
+    }
+
+    /// Returns the scope of expressions that are evaluated once, at deployment.
+    #[must_use]
+    pub fn scope(&self) -> &dyn Scope {
+        &self.scope
+    }
+
+    /// Returns the keys of the dynamic properties in the definition, which newly fetched values replace.
+    #[must_use]
+    pub fn dynamic_property_keys(&self) -> Box<[Text]> {
+        stale_properties(self.api)
+    }
+
+    /// Whether the API has a plan that this edge serves.
+    #[must_use]
+    pub fn has_served_plan(&self) -> bool {
+        self.api.plans.iter().any(|plan| is_served(plan, self.node))
+    }
+
+    /// Builds the resources of the API, and returns them with all else that expressions and policies see of it.
+    ///
+    /// # Errors
+    /// A resource is invalid.
+    pub fn metadata(&self) -> Result<Arc<ApiFacts>, RefusedApi> {
+        facts_with_resources(self.object, self.api, &self.scope)
+    }
+
+    /// Compiles the plans that this edge serves, in the order of the definition.
+    ///
+    /// # Errors
+    /// The security, the selection rule or a flow of a plan is invalid.
+    pub fn plans(&self, mode: FlowMode) -> Result<Vec<CompiledPlan>, RefusedApi> {
+        compile_plans(&self.api.plans, mode, self.node, &self.flow_context())
+    }
+
+    /// Compiles the request and response steps of the API's own flows.
+    ///
+    /// # Errors
+    /// A selector or a step is invalid.
+    pub fn flows(&self, mode: FlowMode) -> Result<Flows, RefusedApi> {
+        compile_flows(&self.api.flows, "flows", mode, &self.flow_context())
+    }
+
+    fn flow_context(&self) -> FlowContext<'_> {
+        FlowContext {
+            environment: &self.object.environment,
+            api: self.object.id.as_str(),
+            groups: &self.groups,
+            trace: self.trace.map(|recorder| (recorder, "")),
+        }
+    }
+}

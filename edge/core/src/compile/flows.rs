@@ -1,0 +1,131 @@
+//! Flows of an API, a plan or the organisation, compiled.
+
+use std::sync::Arc;
+
+use tidegate_expression::Condition;
+use tidegate_model::api::{Flow, FlowMode as ModelFlowMode, PathOperator, Selector, Step};
+use tidegate_policies::{
+    StepWrapper, compile_wrapped_steps, routing::shared_policy_group::PolicyGroups,
+};
+use tidegate_policy::{Chain, CompileContext, Phase};
+
+use super::{
+    files::NodeFiles,
+    rejection::{RefusedApi, refusal},
+};
+use crate::{
+    flow::{CompiledFlow, Coverage, FlowMode, Flows, HttpSelector, Methods, PathPattern},
+    trace::{FlowRecorder, Recorder, StepRecorder},
+};
+
+/// What flows are compiled for.
+#[derive(Clone, Copy)]
+pub(super) struct FlowContext<'a> {
+    /// Environment of the view.
+    pub(super) environment: &'a str,
+    /// Id of the API; empty for flows of all APIs.
+    pub(super) api: &'a str,
+    /// The groups that steps may name.
+    pub(super) groups: &'a dyn PolicyGroups,
+    /// Who hears what flows and steps do, and what stands in front of their places; nobody but for a traced request.
+    pub(super) trace: Option<(&'a Arc<Recorder>, &'static str)>,
+}
+
+pub(super) fn compile_flows(
+    flows: &[Flow],
+    path: &str,
+    mode: FlowMode,
+    ctx: &FlowContext<'_>,
+) -> Result<Flows, RefusedApi> {
+    let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
+    let compiled: Result<Vec<CompiledFlow>, RefusedApi> = enabled
+        .map(|(index, flow)| compile_flow(flow, &format!("{path}[{index}]"), ctx))
+        .collect();
+    let compiled = Flows::new(compiled?, mode);
+    Ok(match ctx.trace {
+        None => compiled,
+        Some((recorder, prefix)) => {
+            let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
+            let places = enabled
+                .map(|(index, flow)| (format!("{prefix}{path}[{index}]"), flow.name.clone()));
+            compiled.observed(FlowRecorder::new(recorder, places.collect()))
+        }
+    })
+}
+
+fn compile_flow(
+    flow: &Flow,
+    path: &str,
+    ctx: &FlowContext<'_>,
+) -> Result<CompiledFlow, RefusedApi> {
+    let mut compiled = CompiledFlow {
+        http: None,
+        condition: None,
+        is_foreign: false,
+        request: steps(&flow.request, Phase::Request, path, ctx)?,
+        response: steps(&flow.response, Phase::Response, path, ctx)?,
+    };
+    for (index, selector) in flow.selectors.iter().enumerate() {
+        let place = format!("{path}.selectors[{index}]");
+        match selector {
+            Selector::Http {
+                path: pattern,
+                path_operator,
+                methods,
+            } => {
+                let coverage = match path_operator {
+                    PathOperator::Equals => Coverage::Whole,
+                    PathOperator::StartsWith => Coverage::Beginning,
+                };
+                compiled.http = Some(HttpSelector {
+                    path: PathPattern::compile(pattern, coverage)
+                        .map_err(|error| refusal(&format!("{place}.path"), &error))?,
+                    methods: Methods::parse(methods)
+                        .map_err(|error| refusal(&format!("{place}.methods"), &error))?,
+                });
+            }
+            Selector::Condition { condition: source } => {
+                compiled.condition = Some(condition(source, &format!("{place}.condition"))?);
+            }
+            Selector::Channel { .. } | Selector::Other(_) => compiled.is_foreign = true,
+        }
+    }
+    Ok(compiled)
+}
+
+fn steps(
+    steps: &[Step],
+    phase: Phase,
+    path: &str,
+    ctx: &FlowContext<'_>,
+) -> Result<Chain, RefusedApi> {
+    let policies = CompileContext {
+        phase,
+        environment: ctx.environment,
+        api: ctx.api,
+        files: Some(&NodeFiles),
+    };
+    let flow = ctx.trace.map(|(_, prefix)| format!("{prefix}{path}"));
+    let recorder = ctx.trace.zip(flow.as_deref());
+    let recorder = recorder.map(|((recorder, prefix), flow)| StepRecorder {
+        recorder,
+        flow,
+        prefix,
+    });
+    let wrapper = recorder.as_ref().map(|wrapper| wrapper as &dyn StepWrapper);
+    let path = format!("{path}.{}", phase.flow_member());
+    compile_wrapped_steps(steps, &path, &policies, ctx.groups, wrapper).map_err(RefusedApi::from)
+}
+
+pub(super) fn condition(source: &str, path: &str) -> Result<Condition, RefusedApi> {
+    let condition = Condition::compile(source).map_err(|error| refusal(path, &error))?;
+    Ok(condition.located(path))
+}
+
+/// Returns the flow mode that a definition names.
+pub const fn flow_mode(mode: ModelFlowMode) -> FlowMode {
+    match mode {
+        ModelFlowMode::Default => FlowMode::Default,
+        ModelFlowMode::BestMatch => FlowMode::BestMatch,
+    }
+}

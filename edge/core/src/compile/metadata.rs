@@ -1,0 +1,90 @@
+//! What expressions, policies and logs know of an API.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Text, Value, ValueMap};
+use tidegate_model::{ApiObject, api::Api};
+use tidegate_policy::ApiFacts;
+
+use super::{
+    node::NodeFacts,
+    rejection::RefusedApi,
+    scope::DeployScope,
+    shared::{Shared, overlaid},
+    targets::targets,
+};
+use crate::clock::SystemAmbient;
+
+/// Organisation of every API until organisations are configured.
+const DEFAULT_ORGANIZATION: &str = "DEFAULT";
+
+pub(super) fn deploy_scope(
+    object: &ApiObject,
+    api: &Api,
+    stale: &[Text],
+    node: &NodeFacts,
+    shared: &Shared,
+) -> DeployScope {
+    DeployScope {
+        api: overlaid(&Arc::new(facts(object, api)), stale, shared),
+        node: node.for_policies(),
+        ambient: SystemAmbient,
+    }
+}
+
+pub(super) fn facts_with_resources(
+    object: &ApiObject,
+    api: &Api,
+    scope: &DeployScope,
+) -> Result<Arc<ApiFacts>, RefusedApi> {
+    let resources = tidegate_edge_resources::build(object.id.as_str(), &api.resources, scope);
+    let resources = resources.map_err(|error| RefusedApi {
+        path: error.path,
+        message: error.reason,
+    })?;
+    Ok(Arc::new(ApiFacts {
+        resources: Arc::new(resources),
+        targets: Arc::new(targets(api, scope)),
+        ..facts(object, api)
+    }))
+}
+
+pub(super) fn stale_properties(api: &Api) -> Box<[Text]> {
+    let stale = api.properties.iter().filter(|property| property.dynamic);
+    stale
+        .map(|property| Text::from(property.key.as_str()))
+        .collect()
+}
+
+/// The facts of an API; its resources and targets are added when they can see the rest.
+pub fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
+    let mut properties = ValueMap::new();
+    for property in &api.properties {
+        properties.insert(
+            Text::from(property.key.as_str()),
+            Value::from(property.value.as_str()),
+        );
+    }
+    let mut endpoints = ValueMap::new();
+    for group in &api.endpoint_groups {
+        let names = group.endpoints.iter().map(|endpoint| &endpoint.name);
+        for name in std::iter::once(&group.name).chain(names) {
+            endpoints.insert(
+                Text::from(name.as_str()),
+                Value::from(format!("{name}:").as_str()),
+            );
+        }
+    }
+    ApiFacts {
+        id: object.id.as_str().into(),
+        name: api.name.as_str().into(),
+        version: api.version.as_str().into(),
+        organization: Text::constant(DEFAULT_ORGANIZATION),
+        environment: object.environment.as_str().into(),
+        properties: Arc::new(properties),
+        endpoints: Arc::new(endpoints),
+        targets: Arc::default(),
+        dictionaries: Arc::new(ValueMap::new()),
+        resources: Arc::default(),
+    }
+}

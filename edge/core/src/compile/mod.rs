@@ -1,0 +1,25 @@
+//! The parts of compiling an API that all protocols share: the scope of expressions that are evaluated at deployment, encrypted
+//! properties, plans, flows, and the objects that several APIs use.
+
+mod context;
+mod files;
+mod flows;
+mod metadata;
+mod node;
+mod plans;
+mod properties;
+mod rejection;
+mod scope;
+mod shared;
+mod targets;
+
+pub use self::{
+    context::ApiContext,
+    flows::flow_mode,
+    metadata::facts,
+    node::{NodeFacts, SERVER_IDS, ServerIds},
+    plans::Terms,
+    rejection::{ObjectRefusal, RefusedApi, contained, refusal},
+    scope::{DeployValues, are_same, has_same_values},
+    shared::{Inputs, Overlay, Shared},
+};

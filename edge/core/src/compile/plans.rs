@@ -1,0 +1,122 @@
+//! Compiles the plans of an API.
+
+use std::sync::Arc;
+
+use tidegate_model::{
+    ApiObject,
+    api::{Api, Plan, PlanMode, SecurityKind},
+};
+use tidegate_policies::access::{
+    api_key::ApiKeyConfig,
+    jwt::{JwtConfig, JwtVerifier},
+    oauth2::{OAuth2Config, OAuth2Verifier},
+};
+use tidegate_policy::{ApiFacts, PlanFacts};
+
+use super::{
+    ApiContext,
+    flows::{FlowContext, compile_flows, condition},
+    node::NodeFacts,
+    rejection::{RefusedApi, refusal},
+    shared::{Shared, overlaid},
+};
+use crate::{
+    flow::FlowMode,
+    plan::{CompiledPlan, KeyPlace, Security, SecurityChain},
+    traffic::Traffic,
+};
+
+/// What clients of an API meet whatever protocol it speaks.
+#[derive(Debug)]
+pub struct Terms {
+    /// What expressions, policies and logs know of the API.
+    pub facts: Arc<ApiFacts>,
+    /// Its plans.
+    pub security: SecurityChain,
+}
+
+/// Compiles what an API of another protocol shares with HTTP ones; `None` without a plan for this edge.
+pub(super) fn compile_terms(
+    object: &ApiObject,
+    api: &Api,
+    node: &NodeFacts,
+    shared: &Shared,
+) -> Result<Option<Terms>, RefusedApi> {
+    let ctx = ApiContext::new(object, api, node, shared, None);
+    if !ctx.has_served_plan() {
+        return Ok(None);
+    }
+    let facts = ctx.metadata()?;
+    let plans = ctx.plans(FlowMode::Default)?;
+    Ok(Some(Terms {
+        facts: overlaid(&facts, &ctx.dynamic_property_keys(), shared),
+        security: SecurityChain::new(plans),
+    }))
+}
+
+/// Whether clients of this edge may use a plan.
+pub(super) fn is_served(plan: &Plan, node: &NodeFacts) -> bool {
+    plan.status.is_served() && plan.mode == PlanMode::Standard && node.tags.accepts_plan(&plan.tags)
+}
+
+pub(super) fn compile_plans(
+    plans: &[Plan],
+    mode: FlowMode,
+    node: &NodeFacts,
+    ctx: &FlowContext<'_>,
+) -> Result<Vec<CompiledPlan>, RefusedApi> {
+    let served = plans.iter().enumerate();
+    let served = served.filter(|(_, plan)| is_served(plan, node));
+    let compiled = served.map(|(index, plan)| {
+        let path = format!("plans[{index}]");
+        compile_plan(plan, &path, mode, &node.keys, ctx)
+    });
+    compiled.collect()
+}
+
+fn compile_plan(
+    plan: &Plan,
+    path: &str,
+    mode: FlowMode,
+    keys: &KeyPlace,
+    ctx: &FlowContext<'_>,
+) -> Result<CompiledPlan, RefusedApi> {
+    let place = format!("{path}.security");
+    let security = match &plan.security {
+        Some(security) => match security.kind {
+            SecurityKind::KeyLess => Security::KeyLess,
+            SecurityKind::ApiKey => {
+                let config = ApiKeyConfig::parse(&security.configuration)
+                    .map_err(|error| refusal(&place, &error))?;
+                let keys = keys.of_plan(&config);
+                Security::ApiKey(keys.map_err(|error| refusal(&place, &error))?)
+            }
+            SecurityKind::Jwt => {
+                let verifier = JwtConfig::parse(&security.configuration)
+                    .and_then(|config| JwtVerifier::compile(&config));
+                Security::Jwt(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
+            }
+            SecurityKind::OAuth2 => {
+                let verifier = OAuth2Config::parse(&security.configuration)
+                    .and_then(|config| OAuth2Verifier::compile(&config));
+                Security::OAuth2(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
+            }
+            SecurityKind::Mtls => Security::Mtls,
+        },
+        None => return Err(refusal(&place, &"a standard plan needs security")),
+    };
+    let selection_rule = match plan.selection_rule.as_deref().map(str::trim) {
+        None | Some("") => None,
+        Some(rule) => Some(condition(rule, &format!("{path}.selectionRule"))?),
+    };
+    Ok(CompiledPlan {
+        facts: Arc::new(PlanFacts {
+            id: plan.id.as_str().into(),
+            name: plan.name.as_str().into(),
+        }),
+        security,
+        selection_rule,
+        flows: compile_flows(&plan.flows, &format!("{path}.flows"), mode, ctx)?,
+        traffic: Traffic::default(),
+    })
+}

@@ -1,0 +1,18 @@
+//! The interface between the gateway and the code that serves one protocol.
+//!
+//! ```text
+//!              ┌─ stage ──▶ StagedConfig ── compile (once or more) ── activate      for every new configuration
+//! DataPlane ───┤
+//!              └─ start ──▶ Listeners ───── stop ── drain                           once per process
+//! ```
+//!
+//! The two are independent: an edge activates its cached configuration before it listens, and a data plane without listeners
+//! still compiles, so that every edge reports the same rejections.
+
+mod listeners;
+mod plane;
+
+pub use self::{
+    listeners::{BoundListener, ListenerSettings, Listeners, StartContext, StartError},
+    plane::{DataPlane, StagedConfig},
+};

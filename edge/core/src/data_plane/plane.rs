@@ -1,0 +1,71 @@
+//! A data plane and its configurations.
+
+use std::{fmt::Debug, sync::Arc};
+
+use prometheus_client::registry::Registry;
+use tidegate_model::ConfigSnapshot;
+
+use super::{Listeners, StartContext, StartError};
+use crate::{
+    compile::{NodeFacts, ObjectRefusal},
+    watch::Watched,
+};
+
+/// Serves the APIs of one protocol. It owns its active configuration and its metrics.
+///
+/// The gateway calls it for control only: no request or connection passes through this trait.
+pub trait DataPlane: Debug + Send + Sync {
+    /// Returns the name of the protocol in lower case, such as `kafka`.
+    fn name(&self) -> &'static str;
+
+    /// Starts a new configuration from the active one.
+    ///
+    /// `tags_changed` says that the active one was compiled for other sharding tags, so it may have other plans.
+    fn stage(&self, tags_changed: bool) -> Box<dyn StagedConfig>;
+
+    /// Binds the listeners and serves on threads of its own. Returns `None` if no listener is configured.
+    ///
+    /// # Errors
+    /// An address cannot be bound, or a thread cannot be started.
+    fn start(&self, ctx: StartContext<'_>) -> Result<Option<Box<dyn Listeners>>, StartError>;
+
+    /// Returns how many connections it may serve at once. The gateway reserves two file descriptors for each.
+    fn connections_max(&self) -> usize;
+
+    /// Adds its collectors to `registry`.
+    fn register_metrics(&self, registry: &mut Registry);
+
+    /// Returns its endpoints, if they need health checks or discovery.
+    fn watched(&self) -> Option<Arc<dyn Watched>> {
+        None
+    }
+
+    /// Returns the number of requests since the start, for heartbeats.
+    fn requests_total(&self) -> u64 {
+        0
+    }
+
+    /// Returns what the technical port serves at `/_node/<name>`, if anything.
+    fn status(&self) -> Option<serde_json::Value> {
+        None
+    }
+}
+
+/// The next configuration of one data plane. Clients see none of it before it is activated; dropping it discards it.
+pub trait StagedConfig: Send {
+    /// Compiles the APIs of its protocol in `snapshot`, ignores all others, and returns what it rejects. May block.
+    ///
+    /// An invalid object is rejected alone, and its previous version stays. The gateway calls this again with fallback
+    /// versions in place of rejected objects; each call replaces the result of the one before.
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal>;
+
+    /// Whether a version of the API `id` is known to be in the compiled configuration.
+    ///
+    /// If so, and only recompiling the running version has failed, the gateway keeps that version instead of a fallback.
+    fn serves(&self, _id: &str) -> bool {
+        false
+    }
+
+    /// Replaces the active configuration in one atomic swap. It cannot fail, so no data plane stays behind the others.
+    fn activate(self: Box<Self>);
+}

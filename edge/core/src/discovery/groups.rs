@@ -1,0 +1,52 @@
+//! A discovered group, whatever protocol its endpoints speak.
+
+use std::{cell::Cell, fmt::Debug, rc::Rc, sync::Arc};
+
+use tidegate_edge_transport::upstream::UpstreamPools;
+
+use super::{Blueprint, DiscoveryReport, Followed, run};
+use crate::endpoint::CompiledGroup;
+
+/// A group whose endpoints are found.
+pub struct DiscoveredGroup {
+    pub(crate) api: String,
+    pub(crate) group: String,
+    pub(crate) discovery: Arc<dyn Followed>,
+}
+
+impl DiscoveredGroup {
+    /// The group of an API, if its endpoints are found.
+    #[must_use]
+    pub fn of<B: Blueprint>(api: &str, group: &CompiledGroup<B>) -> Option<Self> {
+        let discovery = Arc::clone(group.discovery()?);
+        Some(Self {
+            api: api.to_owned(),
+            group: group.name().to_owned(),
+            discovery,
+        })
+    }
+
+    /// Polls the source of the group on the current local runtime until that shuts down, over connections of its own.
+    pub fn spawn_discovery(&self) {
+        let (pools, changed) = (UpstreamPools::apart(), Rc::new(Cell::new(false)));
+        let (api, name) = (self.api.clone(), self.group.clone());
+        let found = Arc::clone(&self.discovery);
+        tokio::task::spawn_local(run(found, api, name, pools, changed));
+    }
+
+    /// Returns the current state of its discovery.
+    #[must_use]
+    pub fn report(&self) -> DiscoveryReport {
+        let (api, group) = (self.api.clone(), self.group.clone());
+        self.discovery.report(api, group)
+    }
+}
+
+impl Debug for DiscoveredGroup {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("DiscoveredGroup")
+            .field("api", &self.api)
+            .field("group", &self.group)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,145 @@
+//! What a group makes of what was found.
+
+use std::sync::Arc;
+
+use serde_json::json;
+use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_model::api::Service;
+
+use super::{Blueprint, Change, Discovery, DiscoveryStatus, Followed as _, GroupPlan, Instance};
+use crate::{
+    balance::Algorithm,
+    clock::SystemAmbient,
+    endpoint::{Balanced, BuildError, CompiledGroup},
+    health::CheckedHealth,
+};
+
+struct NoVariables(SystemAmbient);
+
+impl Scope for NoVariables {
+    fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
+        Lookup::Undefined
+    }
+
+    fn ambient(&self) -> &dyn Ambient {
+        &self.0
+    }
+}
+
+#[derive(Debug)]
+struct NamedEndpoint(Box<str>);
+
+impl Balanced for NamedEndpoint {
+    fn name(&self) -> &str {
+        &self.0
+    }
+
+    fn health(&self) -> Option<&Arc<CheckedHealth>> {
+        None
+    }
+}
+
+#[derive(Debug)]
+struct NameOnly;
+
+impl Blueprint for NameOnly {
+    type Endpoint = NamedEndpoint;
+
+    fn endpoint(&self, _instance: &Instance, name: Box<str>) -> Result<NamedEndpoint, BuildError> {
+        Ok(NamedEndpoint(name))
+    }
+}
+
+/// A group on an edge of the tenant `eu` that resolves `name`, with the secondary endpoint `fixed`.
+fn group(name: &str) -> CompiledGroup<NameOnly> {
+    let service = Service {
+        kind: "dns-service-discovery".to_owned(),
+        enabled: true,
+        override_configuration: false,
+        configuration: json!({"name": name, "port": 8080}),
+    };
+    let plan = GroupPlan {
+        algorithm: Algorithm::RoundRobin,
+        seed: 1,
+        tenant: Some("eu".to_owned()),
+        primaries: Vec::new(),
+        secondaries: vec![(Arc::new(NamedEndpoint("fixed".into())), 1)],
+    };
+    let scope = NoVariables(SystemAmbient);
+    let discovery = Discovery::compile(&service, "", &scope, |_| Ok(NameOnly), plan, None);
+    CompiledGroup::discovered("g", discovery.unwrap())
+}
+
+fn discovery(group: &CompiledGroup<NameOnly>) -> &Arc<Discovery<NameOnly>> {
+    group.discovery().unwrap()
+}
+
+fn names(group: &CompiledGroup<NameOnly>) -> Vec<String> {
+    let all = group.endpoints();
+    all.iter()
+        .map(|endpoint| endpoint.name().to_owned())
+        .collect()
+}
+
+fn instance(id: &str) -> Instance {
+    Instance::new(id, &format!("{id}.test"), 80)
+}
+
+#[test]
+fn an_endpoint_that_stays_is_the_same_one_whatever_its_weight() {
+    let endpoints = group("web.test");
+    discovery(&endpoints).publish(vec![instance("a"), instance("b")]);
+    let before = endpoints.endpoints();
+    let heavier = Instance {
+        weight: 5,
+        ..instance("a")
+    };
+    let change = discovery(&endpoints).publish(vec![heavier.clone()]);
+    let expected = Change {
+        added: 0,
+        removed: 1,
+        is_changed: true,
+        left_out: 0,
+    };
+    assert_eq!(change, expected);
+    assert!(Arc::ptr_eq(&before[0], &endpoints.endpoints()[0]));
+    let again = discovery(&endpoints).publish(vec![heavier]);
+    assert_eq!(again, Change::default(), "nothing changes twice");
+}
+
+#[test]
+fn tenants_priorities_and_names_are_respected() {
+    let endpoints = group("web.test");
+    let of = |tenant: &str, id: &str| Instance {
+        tenant: Some(tenant.into()),
+        ..instance(id)
+    };
+    let later = Instance {
+        priority: 10,
+        ..instance("later")
+    };
+    let odd = Instance::new("x:1/y", "x.test", 80);
+    let same = Instance::new("fixed", "y.test", 80);
+    discovery(&endpoints).publish(vec![of("us", "us"), of("eu", "eu"), later, odd, same]);
+    assert_eq!(
+        names(&endpoints),
+        ["eu", "fixed-2", "x-1-y", "fixed", "later"]
+    );
+}
+
+#[test]
+fn a_failure_keeps_what_is_known() {
+    let endpoints = group("web.test");
+    let discovery = discovery(&endpoints);
+    discovery.failed("no route".to_owned());
+    let report = || discovery.report("a".to_owned(), "g".to_owned());
+    assert_eq!(report().status, DiscoveryStatus::Waiting);
+    discovery.publish(vec![instance("a")]);
+    assert_eq!(report().status, DiscoveryStatus::Current);
+    discovery.failed("no route".to_owned());
+    let progress = report();
+    assert_eq!(progress.status, DiscoveryStatus::Stale);
+    assert_eq!(progress.cause, "no route");
+    assert_eq!((progress.answers, progress.failures), (1, 2));
+    assert_eq!(names(&endpoints), ["a", "fixed"]);
+}

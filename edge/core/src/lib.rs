@@ -1,0 +1,21 @@
+//! What the data planes of an edge share, whatever protocol they serve: compiling plans, flows and endpoints, health checks,
+//! discovery, the services of policies, listener certificates and the access log.
+//!
+//! [`data_plane::DataPlane`] is the interface through which the gateway runs each of them.
+
+pub mod access_log;
+pub mod balance;
+pub mod clock;
+pub mod compile;
+pub mod data_plane;
+pub mod discovery;
+pub mod endpoint;
+pub mod flow;
+pub mod health;
+pub mod metrics;
+pub mod outbound;
+pub mod plan;
+pub mod tls;
+pub mod trace;
+pub mod traffic;
+pub mod watch;

@@ -1,0 +1,26 @@
+//! Addresses of names that policies ask for.
+
+use std::{net::IpAddr, rc::Rc, time::Duration};
+
+use tidegate_edge_transport::upstream::Resolver;
+use tidegate_policy::{BoxFuture, CallError, NameResolver};
+
+/// Time for one lookup: the system's resolver would try for half a minute.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Looks names up as the endpoints' connections do.
+#[derive(Debug)]
+pub(super) struct Names(pub(super) Rc<Resolver>);
+
+impl NameResolver for Names {
+    fn resolve<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Vec<IpAddr>, CallError>> {
+        Box::pin(async move {
+            let lookup = tokio::time::timeout(LOOKUP_TIMEOUT, self.0.addresses(host, 0));
+            match lookup.await {
+                Err(_elapsed) => Err(CallError::Timeout),
+                Ok(Err(_unknown)) => Err(CallError::UnknownHost(host.to_owned())),
+                Ok(Ok(found)) => Ok(found.into_iter().map(|address| address.ip()).collect()),
+            }
+        })
+    }
+}

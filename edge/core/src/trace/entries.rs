@@ -1,0 +1,92 @@
+//! The entries of a trace that describe flows and steps.
+
+use std::time::Duration;
+
+use http::StatusCode;
+
+/// Whether one flow ran.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FlowTrace {
+    /// Its place in the definition; `organization.` stands in front of the organisation's.
+    pub place: String,
+    /// Its name.
+    pub name: String,
+    /// Why it did not run; `None` if it did.
+    pub reason: Option<&'static str>,
+}
+
+/// What one step did.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StepTrace {
+    /// Whether it ran on the request or on the response.
+    pub phase: &'static str,
+    /// Place of its flow.
+    pub flow: String,
+    /// Its own place; steps of a shared policy group have that of the step that names the group in front.
+    pub place: String,
+    /// Its policy.
+    pub policy: String,
+    /// Its name, else the policy's.
+    pub name: String,
+    /// What its condition said, or why that cannot be told; `None` without one.
+    pub condition: Option<Result<bool, String>>,
+    /// How it ended.
+    pub outcome: StepOutcome,
+    /// Time it took, steps inside of it included.
+    pub duration: Duration,
+    /// What it changed.
+    pub changes: Vec<Change>,
+}
+
+/// How a step ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum StepOutcome {
+    /// It had not ended when the request did.
+    Unfinished,
+    /// The next step ran.
+    Continued,
+    /// Its condition did not hold.
+    Skipped,
+    /// It gave the response itself.
+    Answered,
+    /// It ended the request with an error.
+    Failed(FailureTrace),
+}
+
+/// Something that is different after a step.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Change {
+    /// What kind of thing, such as `request.header`.
+    pub part: &'static str,
+    /// Its name if there are several of the kind.
+    pub name: String,
+    /// What it was, if it was there.
+    pub before: Option<String>,
+    /// What it is, if it is there.
+    pub after: Option<String>,
+}
+
+/// An error.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FailureTrace {
+    /// Its status.
+    pub status: StatusCode,
+    /// Its key for response templates.
+    pub key: Option<String>,
+    /// What the client is told.
+    pub message: Option<String>,
+    /// What only operators are told.
+    pub cause: Option<String>,
+}
+
+impl From<&tidegate_policy::Failure> for FailureTrace {
+    fn from(failure: &tidegate_policy::Failure) -> Self {
+        let text = |text: &Option<tidegate_expression::Text>| text.as_deref().map(str::to_owned);
+        Self {
+            status: failure.status,
+            key: text(&failure.key),
+            message: text(&failure.message),
+            cause: failure.cause.clone(),
+        }
+    }
+}

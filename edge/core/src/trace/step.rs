@@ -1,0 +1,140 @@
+//! Steps that tell what they do.
+
+use std::{sync::Arc, time::Instant};
+
+use tidegate_expression::Condition;
+use tidegate_policies::{StepPlace, StepWrapper};
+use tidegate_policy::{
+    AsyncPolicy, CompiledPolicy, CompiledStep, Exchange, Outcome, Phase, Progress, Services,
+};
+
+use super::{
+    change::Picture,
+    entries::{StepOutcome, StepTrace},
+    recorder::Recorder,
+};
+
+/// Puts a record around the steps of one flow.
+#[derive(Debug)]
+pub(crate) struct StepRecorder<'a> {
+    pub(crate) recorder: &'a Arc<Recorder>,
+    /// Place of the flow, and what stands in front of the places of its steps.
+    pub(crate) flow: &'a str,
+    pub(crate) prefix: &'a str,
+}
+
+impl StepWrapper for StepRecorder<'_> {
+    fn wrap(&self, place: &StepPlace<'_>, step: CompiledStep) -> CompiledStep {
+        let traced = TracedStep {
+            recorder: Arc::clone(self.recorder),
+            flow: self.flow.to_owned(),
+            place: format!("{}{}", self.prefix, place.path),
+            policy_name: place.policy.to_owned(),
+            name: Arc::clone(&step.name),
+            policy: step.policy,
+            condition: step.condition,
+        };
+        CompiledStep {
+            name: step.name,
+            policy: CompiledPolicy::Async(Arc::new(traced)),
+            // It is asked inside, where the answer is recorded.
+            condition: None,
+            needs: step.needs,
+        }
+    }
+}
+
+#[derive(Debug)]
+struct TracedStep {
+    recorder: Arc<Recorder>,
+    flow: String,
+    place: String,
+    policy_name: String,
+    name: Arc<str>,
+    policy: CompiledPolicy,
+    condition: Option<Condition>,
+}
+
+impl TracedStep {
+    async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
+        let condition = self.condition.as_ref().map(|condition| {
+            let said = condition.evaluate(exchange);
+            said.map_err(|error| error.to_string())
+        });
+        let is_skipped = matches!(condition, Some(Ok(false) | Err(_)));
+        let step = self.recorder.begin(StepTrace {
+            phase: if phase == Phase::Response {
+                "RESPONSE"
+            } else {
+                "REQUEST"
+            },
+            flow: self.flow.clone(),
+            place: self.place.clone(),
+            policy: self.policy_name.clone(),
+            name: self.name.to_string(),
+            condition,
+            outcome: if is_skipped {
+                StepOutcome::Skipped
+            } else {
+                StepOutcome::Unfinished
+            },
+            duration: std::time::Duration::ZERO,
+            changes: Vec::new(),
+        });
+        if is_skipped {
+            return Outcome::Continue;
+        }
+        let before = Picture::of(exchange);
+        let begun = Instant::now();
+        let outcome = self.run_policy(phase, exchange, services).await;
+        let duration = begun.elapsed();
+        if let Some(step) = step {
+            let ended = match &outcome {
+                Outcome::Continue => StepOutcome::Continued,
+                Outcome::Respond(_) => StepOutcome::Answered,
+                Outcome::Fail(failure) => StepOutcome::Failed((&**failure).into()),
+            };
+            let changes = before.changes(&Picture::of(exchange));
+            self.recorder.end(step, ended, duration, changes);
+        }
+        outcome
+    }
+
+    async fn run_policy(
+        &self,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let progress = match (&self.policy, phase) {
+            (CompiledPolicy::Inline(policy), Phase::Response) => {
+                return policy.on_response(exchange);
+            }
+            (CompiledPolicy::Inline(policy), _) => return policy.on_request(exchange),
+            (CompiledPolicy::Async(policy), Phase::Response) => {
+                policy.on_response(exchange, services)
+            }
+            (CompiledPolicy::Async(policy), _) => policy.on_request(exchange, services),
+            (CompiledPolicy::Kafka(_), _) => return Outcome::Continue,
+        };
+        progress.outcome().await
+    }
+}
+
+impl AsyncPolicy for TracedStep {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        Progress::waiting(self.run(Phase::Request, exchange, services))
+    }
+
+    fn on_response<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        Progress::waiting(self.run(Phase::Response, exchange, services))
+    }
+}

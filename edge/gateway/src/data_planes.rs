@@ -1,0 +1,138 @@
+//! Runs all data planes together, with what they share: certificates, the access log and the endpoint watch.
+
+use std::{io, sync::Arc, time::Duration};
+
+use tidegate_edge_core::{
+    access_log::{AccessLog, AccessLogWriter},
+    compile::NodeFacts,
+    data_plane::{BoundListener, DataPlane, Listeners, StartContext, StartError},
+    outbound::ServiceSettings,
+    watch::{Watch, Watched},
+};
+use tidegate_edge_transport::tls::PinnedCertificates;
+
+use crate::{
+    certificates::{CertificateError, Certificates},
+    config::Config,
+};
+
+/// Time for the last records to be written.
+const ACCESS_LOG_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Why the data plane cannot start.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum DataPlaneError {
+    #[error(transparent)]
+    Certificates(#[from] CertificateError),
+    #[error("the access log cannot be opened")]
+    AccessLog(#[source] io::Error),
+    #[error("endpoints cannot be watched")]
+    Watch(#[source] io::Error),
+    #[error(transparent)]
+    Start(#[from] StartError),
+}
+
+/// The data planes of this edge. Clones share them.
+#[derive(Debug, Clone)]
+pub(crate) struct DataPlanes {
+    planes: Arc<[Box<dyn DataPlane>]>,
+    /// The client certificates of the active subscriptions, to APIs of any protocol.
+    pub(crate) pinned: Arc<PinnedCertificates>,
+}
+
+/// The data planes while they serve clients.
+#[derive(Debug)]
+pub(crate) struct RunningPlanes {
+    listeners: Vec<Box<dyn Listeners>>,
+    /// To be followed; absent without TLS.
+    pub(crate) certificates: Option<Certificates>,
+    access_log: Option<AccessLogWriter>,
+    watch: Watch,
+}
+
+impl DataPlanes {
+    /// Takes the data planes in the order in which they start, activate and drain.
+    pub(crate) fn new(planes: Vec<Box<dyn DataPlane>>) -> Self {
+        Self {
+            planes: planes.into(),
+            pinned: Arc::default(),
+        }
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &dyn DataPlane> {
+        self.planes.iter().map(AsRef::as_ref)
+    }
+
+    /// The configurations whose endpoints are watched.
+    pub(crate) fn watched(&self) -> Vec<Arc<dyn Watched>> {
+        self.iter().filter_map(DataPlane::watched).collect()
+    }
+
+    /// Files open when as many clients are connected as may be: one for each, and one for its endpoint.
+    pub(crate) fn files_max(&self) -> u64 {
+        let connections = self.iter().map(DataPlane::connections_max);
+        let connections = connections.fold(0, usize::saturating_add);
+        u64::try_from(connections).map_or(u64::MAX, |connections| connections.saturating_mul(2))
+    }
+
+    /// Binds all listeners and serves whatever configuration is active.
+    pub(crate) fn start(
+        &self,
+        config: &Config,
+        node: &NodeFacts,
+        services: &ServiceSettings,
+    ) -> Result<RunningPlanes, DataPlaneError> {
+        let certificates = config.listen.tls.as_ref();
+        let mut certificates = certificates
+            .map(|tls| Certificates::load(tls, Arc::clone(&self.pinned)))
+            .transpose()?;
+        let (log, writer) = match config.access_log.clone() {
+            None => (None, None),
+            Some(target) => {
+                let (log, writer) = AccessLog::start(target).map_err(DataPlaneError::AccessLog)?;
+                (Some(log.with_share(config.access_log_share)), Some(writer))
+            }
+        };
+        let mut listeners = Vec::new();
+        for plane in self.iter() {
+            listeners.extend(plane.start(StartContext {
+                node,
+                services,
+                access_log: log.as_ref(),
+                tls: certificates.as_mut().map(|loaded| &mut loaded.listeners),
+            })?);
+        }
+        Ok(RunningPlanes {
+            listeners,
+            certificates,
+            access_log: writer,
+            watch: Watch::start(self.watched()).map_err(DataPlaneError::Watch)?,
+        })
+    }
+}
+
+impl RunningPlanes {
+    pub(crate) fn addresses(&self) -> Vec<BoundListener> {
+        let listeners = self.listeners.iter();
+        listeners
+            .flat_map(|listeners| listeners.addresses())
+            .collect()
+    }
+
+    /// Stops taking connections and lets exchanges in flight finish; false if some did not in time.
+    pub(crate) fn drain(self) -> bool {
+        // All sides drain at the same time.
+        for listeners in &self.listeners {
+            listeners.stop();
+        }
+        let mut in_time = true;
+        for listeners in self.listeners {
+            in_time &= listeners.drain();
+        }
+        drop(self.watch);
+        if let Some(writer) = self.access_log {
+            writer.join_within(ACCESS_LOG_TIMEOUT);
+        }
+        in_time
+    }
+}

@@ -1,0 +1,157 @@
+//! Makes the data planes from the settings. No other module knows which ones there are.
+
+use std::sync::Arc;
+
+use tidegate_edge_core::{data_plane::ListenerSettings, outbound::ServiceSettings};
+use tidegate_edge_http::{GatewaySettings, HttpDataPlane, HttpSettings, Live};
+use tidegate_edge_kafka::{KafkaDataPlane, KafkaLimits, KafkaSessions, KafkaSettings};
+use tidegate_edge_tcp::{TcpDataPlane, TcpLimits, TcpSettings};
+use tidegate_edge_transport::server::Limits;
+
+use crate::{
+    answers::QuerySources,
+    config::{Config, Server},
+    data_planes::DataPlanes,
+};
+
+/// Returns the data planes of an edge, and the state of theirs that queries of the control plane read.
+pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
+    let (live, sessions) = (Arc::<Live>::default(), KafkaSessions::default());
+    let planes = DataPlanes::new(vec![
+        Box::new(HttpDataPlane::new(http(config), Arc::clone(&live))),
+        Box::new(TcpDataPlane::new(tcp(config))),
+        Box::new(KafkaDataPlane::new(kafka(config), sessions.clone())),
+    ]);
+    let sources = QuerySources {
+        trace_config: live,
+        trace_settings: gateway_settings(config),
+        sessions,
+    };
+    (planes, sources)
+}
+
+fn http(config: &Config) -> HttpSettings {
+    let https = config.listen.https.as_ref();
+    HttpSettings {
+        http: listener(config, &config.listen.http),
+        https: https.map(|server| listener(config, server)),
+        workers: config.workers,
+        limits: limits(config),
+        gateway: gateway_settings(config),
+    }
+}
+
+fn tcp(config: &Config) -> TcpSettings {
+    let servers = config.listen.tcp.iter();
+    TcpSettings {
+        listeners: servers.map(|server| listener(config, server)).collect(),
+        limits: TcpLimits {
+            drain_timeout: config.drain_timeout,
+            ..TcpLimits::default()
+        },
+        threads: config.workers,
+    }
+}
+
+fn kafka(config: &Config) -> KafkaSettings {
+    let listen = &config.listen.kafka;
+    KafkaSettings {
+        tls_address: listen.tls,
+        front: listen.front.clone(),
+        balancers: config.balancers(&listen.front.id),
+        plain_host: listen.plain_host.clone(),
+        limits: KafkaLimits {
+            drain_timeout: config.drain_timeout,
+            session_lifetime: listen.session_lifetime,
+            keep_time: listen.keep_time,
+            connections_max: listen.connections_max,
+            ..KafkaLimits::default()
+        },
+        threads: config.workers,
+    }
+}
+
+fn listener(config: &Config, server: &Server) -> ListenerSettings {
+    ListenerSettings {
+        id: server.id.clone(),
+        address: server.address,
+        balancers: config.balancers(&server.id),
+    }
+}
+
+/// Returns what policies may use, with a limiter and compute threads of its own.
+pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
+    ServiceSettings {
+        outbound: config.outbound.clone(),
+        policy_settings: config.policy_settings.clone(),
+        ..ServiceSettings::default()
+    }
+}
+
+/// What the settings of the edge say about requests.
+fn gateway_settings(config: &Config) -> GatewaySettings {
+    let usual = GatewaySettings::default();
+    let limits = config.limits;
+    GatewaySettings {
+        request_timeout: limits.request_timeout.unwrap_or(usual.request_timeout),
+        content_bytes_max: limits.content_bytes_max.unwrap_or(usual.content_bytes_max),
+        forwarding: config.forwarding.clone(),
+        services: service_settings(config),
+    }
+}
+
+/// The limits of each worker.
+fn limits(config: &Config) -> Limits {
+    let mut limits = Limits {
+        drain_timeout: config.drain_timeout,
+        request_body_bytes_max: config.limits.body_bytes_max,
+        ..Limits::default()
+    };
+    if let Some(time) = config.limits.idle_timeout {
+        limits.idle_timeout = time;
+    }
+    if let Some(bytes) = config.limits.head_bytes_max {
+        limits.http2.header_list_bytes_max = bytes;
+        limits.head_bytes_max = usize::try_from(bytes).unwrap_or(usize::MAX);
+        limits.target_bytes_max = limits.target_bytes_max.min(limits.head_bytes_max);
+    }
+    if let Some(connections) = config.limits.connections_max {
+        limits.connections_max = connections.div_ceil(config.workers);
+    }
+    limits
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::RawConfig;
+
+    #[test]
+    fn every_kind_of_client_needs_files() {
+        let address = || Some("127.0.0.1:0".to_owned());
+        let tcp = RawConfig {
+            tcp: address(),
+            ..RawConfig::default()
+        };
+        let kafka = RawConfig {
+            kafka: address(),
+            kafka_connections_max: Some(5000),
+            ..RawConfig::default()
+        };
+        for (raw, clients) in [
+            (RawConfig::default(), 1000),
+            (tcp, 1000 + 16_384),
+            (kafka, 1000 + 5000 + 512),
+        ] {
+            let raw = RawConfig {
+                workers: Some(4),
+                connections_max: Some(1000),
+                tls_cert: Some("edge.pem".into()),
+                tls_key: Some("edge.key".into()),
+                ..raw
+            };
+            let config = Config::load(raw, None).unwrap();
+            assert_eq!(data_planes(&config).0.files_max(), 2 * clients);
+        }
+    }
+}

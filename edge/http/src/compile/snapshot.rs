@@ -1,0 +1,111 @@
+//! One compiled configuration, as workers serve it.
+
+use std::sync::{Arc, Weak};
+
+use aws_lc_rs::digest;
+use tidegate_edge_core::{
+    compile::{Inputs, Overlay, Shared},
+    flow::Flows,
+    plan::{ApiKeyHasher, ApiSubscriptions},
+};
+use tidegate_model::{ApiObject, Epoch, Revision};
+use tidegate_policy::ApiFacts;
+
+use super::{api::CompiledApi, routes::Routes};
+use crate::routing::Routers;
+
+/// One configuration, ready to serve. Immutable; shared by all workers.
+#[derive(Debug)]
+pub struct CompiledSnapshot {
+    /// Epoch of the view.
+    pub epoch: Epoch,
+    /// Revision of the view.
+    pub revision: Revision,
+    /// Signed root of the view.
+    pub root: [u8; 32],
+    /// Environment of the view.
+    pub environment: String,
+    pub(super) apis: Box<[ServedApi]>,
+    pub(super) routes: Arc<Routes>,
+    pub(super) hasher: Arc<ApiKeyHasher>,
+    pub(super) pepper_digest: [u8; 32],
+    pub(super) shared: Shared,
+}
+
+/// An API with the subscriptions to it.
+#[derive(Debug)]
+pub struct ServedApi {
+    /// The compiled API.
+    pub api: Arc<CompiledApi>,
+    /// What expressions, policies and logs know of it now: values that were fetched or are shared are in here.
+    pub facts: Arc<ApiFacts>,
+    /// Its accepted subscriptions.
+    pub subscriptions: Arc<ApiSubscriptions>,
+    pub(super) source: Source,
+    pub(super) overlay: Overlay,
+}
+
+/// Recognises an unchanged object without keeping its definition in memory.
+#[derive(Debug, Clone)]
+pub(super) struct Source {
+    object: Weak<ApiObject>,
+    pub(super) digest: [u8; 32],
+    pub(super) inputs: Inputs,
+}
+
+impl Source {
+    pub(super) fn new(object: &Arc<ApiObject>, digest: [u8; 32], inputs: Inputs) -> Self {
+        Self {
+            object: Arc::downgrade(object),
+            digest,
+            inputs,
+        }
+    }
+
+    /// A weak pointer keeps its address taken, so equal addresses are the same object.
+    pub(super) fn is_same_object(&self, object: &Arc<ApiObject>) -> bool {
+        std::ptr::eq(self.object.as_ptr(), Arc::as_ptr(object))
+    }
+}
+
+impl CompiledSnapshot {
+    /// The APIs served, by the numbers the router gives.
+    #[must_use]
+    pub fn apis(&self) -> &[ServedApi] {
+        &self.apis
+    }
+
+    /// The routers; their targets are positions in [`CompiledSnapshot::apis`].
+    #[must_use]
+    pub fn routers(&self) -> &Routers {
+        &self.routes.routers
+    }
+
+    /// The flows around those of every API.
+    #[must_use]
+    pub fn platform(&self) -> &Flows {
+        self.shared.platform()
+    }
+
+    /// Hashes API keys for look-ups.
+    #[must_use]
+    pub fn hasher(&self) -> &ApiKeyHasher {
+        &self.hasher
+    }
+
+    /// Whether an API of this id is served.
+    #[must_use]
+    pub fn serves(&self, id: &str) -> bool {
+        position_of(&self.apis, id).is_some()
+    }
+
+    pub(super) fn find(&self, id: &str) -> Option<&ServedApi> {
+        self.apis.get(position_of(&self.apis, id)?)
+    }
+}
+
+/// Where the API of an id is among sorted ones.
+pub(super) fn position_of(apis: &[ServedApi], id: &str) -> Option<usize> {
+    apis.binary_search_by(|served| served.api.id.as_str().cmp(id))
+        .ok()
+}

@@ -1,0 +1,187 @@
+//! HTTP as a [`DataPlane`].
+
+use std::sync::Arc;
+
+use prometheus_client::registry::Registry;
+use tidegate_edge_core::{
+    compile::{NodeFacts, ObjectRefusal},
+    data_plane::{
+        BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
+        StartError,
+    },
+    tls::{ListenerTls, TlsProfile},
+    watch::Watched,
+};
+use tidegate_edge_transport::{
+    bind::{Balancers, Binds, Workers, start_workers},
+    server::Limits,
+};
+use tidegate_model::ConfigSnapshot;
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    Gateway, GatewayParts, GatewaySettings, Live,
+    compile::{CompiledSnapshot, compile},
+    metrics::{Metrics, TrafficMetrics},
+};
+
+const TLS: TlsProfile = TlsProfile {
+    alpn: &[b"h2", b"http/1.1"],
+    accepts_pinned: true,
+};
+
+/// The settings of the HTTP data plane.
+#[derive(Debug)]
+pub struct HttpSettings {
+    /// The clear-text listener.
+    pub http: ListenerSettings,
+    /// The TLS listener, if there is one.
+    pub https: Option<ListenerSettings>,
+    /// Number of worker threads.
+    pub workers: usize,
+    /// The connection limits of each worker.
+    pub limits: Limits,
+    /// The request settings. Their `services` are replaced by those of the [`StartContext`].
+    pub gateway: GatewaySettings,
+}
+
+/// Serves HTTP proxy APIs on worker threads that share nothing but the active configuration.
+#[derive(Debug)]
+pub struct HttpDataPlane {
+    settings: HttpSettings,
+    live: Arc<Live>,
+    metrics: Metrics,
+}
+
+impl HttpDataPlane {
+    /// Creates the data plane, which keeps its active configuration in `live`.
+    #[must_use]
+    pub fn new(settings: HttpSettings, live: Arc<Live>) -> Self {
+        Self {
+            settings,
+            live,
+            metrics: Metrics::new(),
+        }
+    }
+
+    fn binds(&self, tls: Option<&mut ListenerTls>) -> Binds {
+        let (http, https) = (&self.settings.http, self.settings.https.as_ref());
+        Binds {
+            http: Some(http.address),
+            client_verifier: tls.as_deref().map(ListenerTls::client_verifier),
+            https: https
+                .zip(tls)
+                .map(|(https, tls)| (https.address, tls.server_config(TLS))),
+            balancers: Balancers {
+                http: http.balancers.clone(),
+                https: https.and_then(|https| https.balancers.clone()),
+            },
+        }
+    }
+}
+
+impl DataPlane for HttpDataPlane {
+    fn name(&self) -> &'static str {
+        "http"
+    }
+
+    fn stage(&self, tags_changed: bool) -> Box<dyn StagedConfig> {
+        Box::new(StagedHttp {
+            live: Arc::clone(&self.live),
+            compiled: self.live.load().filter(|_| !tags_changed),
+        })
+    }
+
+    fn start(&self, ctx: StartContext<'_>) -> Result<Option<Box<dyn Listeners>>, StartError> {
+        let binds = self.binds(ctx.tls);
+        let (live, metrics) = (Arc::clone(&self.live), self.metrics.clone());
+        let (node, access_log) = (ctx.node.clone(), ctx.access_log.cloned());
+        let workers = self.settings.workers;
+        let settings = GatewaySettings {
+            services: ctx.services.clone(),
+            ..self.settings.gateway.clone()
+        };
+        let make_handler = move |_worker: usize| {
+            Gateway::new(GatewayParts {
+                live: Arc::clone(&live),
+                node: &node,
+                metrics: metrics.worker(),
+                access_log: access_log.clone(),
+                settings: settings.clone(),
+                workers,
+            })
+        };
+        let (limits, drain) = (&self.settings.limits, CancellationToken::new());
+        let workers = start_workers(workers, &binds, make_handler, limits, drain);
+        Ok(Some(Box::new(HttpListeners(
+            workers.map_err(StartError::new)?,
+        ))))
+    }
+
+    fn connections_max(&self) -> usize {
+        let per_worker = self.settings.limits.connections_max;
+        per_worker.saturating_mul(self.settings.workers)
+    }
+
+    fn register_metrics(&self, registry: &mut Registry) {
+        registry.register_collector(Box::new(self.metrics.clone()));
+        registry.register_collector(Box::new(TrafficMetrics::new(Arc::clone(&self.live))));
+    }
+
+    fn watched(&self) -> Option<Arc<dyn Watched>> {
+        Some(Arc::clone(&self.live) as _)
+    }
+
+    fn requests_total(&self) -> u64 {
+        self.metrics.requests_total()
+    }
+}
+
+struct StagedHttp {
+    live: Arc<Live>,
+    compiled: Option<Arc<CompiledSnapshot>>,
+}
+
+impl StagedConfig for StagedHttp {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+        let compilation = compile(snapshot, self.compiled.as_deref(), node);
+        self.compiled = Some(Arc::new(compilation.snapshot));
+        compilation.refused
+    }
+
+    fn serves(&self, id: &str) -> bool {
+        self.compiled
+            .as_ref()
+            .is_some_and(|compiled| compiled.serves(id))
+    }
+
+    fn activate(self: Box<Self>) {
+        if let Some(compiled) = self.compiled {
+            self.live.store(compiled);
+        }
+    }
+}
+
+#[derive(Debug)]
+struct HttpListeners(Workers);
+
+impl Listeners for HttpListeners {
+    fn addresses(&self) -> Vec<BoundListener> {
+        let bound = self.0.addresses();
+        let http = bound
+            .http
+            .map(|address| BoundListener::new("http", address));
+        let https = bound
+            .https
+            .map(|address| BoundListener::new("https", address));
+        http.into_iter().chain(https).collect()
+    }
+
+    fn stop(&self) {
+        self.0.stop();
+    }
+
+    fn drain(self: Box<Self>) -> bool {
+        self.0.drain()
+    }
+}

@@ -1,0 +1,147 @@
+//! How discovered instances become HTTP endpoints.
+
+use std::sync::Arc;
+
+use rand::{SeedableRng as _, rngs::SmallRng};
+use serde_json::{Value, json};
+use tidegate_edge_core::{
+    clock::SystemAmbient,
+    compile::{NodeFacts, ServerIds},
+    discovery::{Discovery, INSTANCES_MAX, Instance},
+};
+use tidegate_edge_transport::upstream::AddressRule;
+use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_model::{Api, TagSelector};
+
+use super::HttpBlueprint;
+use crate::endpoint::{Endpoints, build};
+
+struct NoVariables(SystemAmbient);
+
+impl Scope for NoVariables {
+    fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
+        Lookup::Undefined
+    }
+
+    fn ambient(&self) -> &dyn Ambient {
+        &self.0
+    }
+}
+
+fn compiled(name: &str, shared: &Value, previous: Option<&Endpoints>) -> Result<Endpoints, String> {
+    let definition = json!({
+        "id": "a", "name": "a", "apiVersion": "1", "type": "proxy",
+        "listeners": [{"type": "http", "paths": [{"path": "/"}],
+                       "entrypoints": [{"type": "http-proxy"}]}],
+        "endpointGroups": [{"name": "g", "type": "http-proxy", "sharedConfiguration": shared,
+            "endpoints": [{"name": "fixed", "type": "http-proxy", "secondary": true,
+                           "configuration": {"target": "http://fixed.test"}}],
+            "services": {"discovery": {"type": "dns-service-discovery",
+                                       "configuration": {"name": name, "port": 8080}}}}],
+        "plans": []
+    });
+    let api = Api::from_canonical(&definition).unwrap();
+    let node = NodeFacts {
+        id: "edge".to_owned(),
+        tags: TagSelector::parse::<&str>(&[]).unwrap(),
+        tenant: Some("eu".to_owned()),
+        region: None,
+        version: "test".to_owned(),
+        system_proxy: None,
+        servers: ServerIds::default(),
+        keys: Default::default(),
+    };
+    let scope = NoVariables(SystemAmbient);
+    build(&api.endpoint_groups, &node, &scope, 1, previous).map_err(|error| error.path().to_owned())
+}
+
+fn group(name: &str) -> Endpoints {
+    compiled(name, &json!({}), None).unwrap()
+}
+
+fn discovery(endpoints: &Endpoints) -> &Arc<Discovery<HttpBlueprint>> {
+    endpoints.groups()[0].discovery().unwrap()
+}
+
+fn names(endpoints: &Endpoints) -> Vec<String> {
+    let all = endpoints.groups()[0].endpoints();
+    all.iter()
+        .map(|endpoint| endpoint.name.to_string())
+        .collect()
+}
+
+fn instance(id: &str) -> Instance {
+    Instance::new(id, &format!("{id}.test"), 80)
+}
+
+#[test]
+fn what_is_found_joins_what_is_written() {
+    let endpoints = group("web.test");
+    let mut random = SmallRng::seed_from_u64(1);
+    assert_eq!(&*endpoints.next(&mut random).unwrap().name, "fixed");
+    let change = discovery(&endpoints).publish(vec![instance("b"), instance("a")]);
+    assert_eq!((change.added, change.removed), (2, 0));
+    assert_eq!(names(&endpoints), ["a", "b", "fixed"]);
+    assert_eq!(&*endpoints.next(&mut random).unwrap().name, "a");
+    let named = endpoints.route("b:/x", &mut random, AddressRule::Any);
+    assert_eq!(&*named.unwrap().endpoint.name, "b");
+    let unknown = endpoints.route("c:/x", &mut random, AddressRule::Any);
+    assert!(unknown.is_none());
+    discovery(&endpoints).publish(Vec::new());
+    assert_eq!(names(&endpoints), ["fixed"]);
+}
+
+#[test]
+fn nothing_that_a_source_says_goes_beyond_the_limits() {
+    let endpoints = group("web.test");
+    let many = (0..INSTANCES_MAX + 7).map(|number| instance(&format!("i{number}")));
+    let mut found: Vec<Instance> = many.collect();
+    found.push(Instance::new("bad", "not a host", 80));
+    found.push(Instance::new(&"é".repeat(5000), "long.test", 80));
+    let change = discovery(&endpoints).publish(found);
+    assert!(change.left_out >= 8, "{change:?}");
+    let all = endpoints.groups()[0].endpoints();
+    assert!(all.len() <= INSTANCES_MAX + 1);
+    assert!(all.iter().all(|endpoint| endpoint.name.len() <= 260));
+}
+
+#[test]
+fn a_new_definition_begins_with_what_the_one_before_knew_of_the_same_source() {
+    let before = group("web.test");
+    discovery(&before).publish(vec![instance("a")]);
+    let shared = json!({"http": {"readTimeout": 50}});
+    let same = compiled("web.test", &shared, Some(&before)).unwrap();
+    assert_eq!(names(&same), ["a", "fixed"]);
+    let read_timeout = same.groups()[0].endpoints()[0]
+        .target
+        .options()
+        .read_timeout;
+    assert_eq!(read_timeout.as_millis(), 50, "the new options hold");
+    let other = compiled("other.test", &shared, Some(&before)).unwrap();
+    assert_eq!(names(&other), ["fixed"]);
+}
+
+#[test]
+fn found_endpoints_are_called_by_the_name_they_were_found_under() {
+    let endpoints = group("web.test");
+    let named = Instance {
+        name: Some("web.test".into()),
+        secured: Some(true),
+        path: Some("/base".into()),
+        ..Instance::new("one", "10.0.0.1", 8443)
+    };
+    discovery(&endpoints).publish(vec![named]);
+    let endpoint = &endpoints.groups()[0].endpoints()[0];
+    assert_eq!(endpoint.target.authority(), "web.test:8443");
+    assert_eq!(endpoint.target.options().host, "10.0.0.1");
+    assert!(endpoint.target.options().tls.is_some());
+    assert_eq!(endpoint.path.base(), "/base");
+}
+
+#[test]
+fn what_cannot_be_used_is_refused_with_its_place() {
+    assert_eq!(
+        compiled("a..b", &json!({}), None).unwrap_err(),
+        "endpointGroups[0].services.discovery.configuration.name"
+    );
+}

@@ -1,0 +1,82 @@
+//! The result of a traced request.
+
+use std::time::Duration;
+
+use tidegate_edge_core::trace::{FailureTrace, FlowTrace, StepTrace};
+
+/// What became of one request.
+#[derive(Debug, Clone, Default)]
+pub struct Trace {
+    /// The plans in the order in which they are tried.
+    pub plans: Vec<PlanTrace>,
+    /// Flows that were looked at, chosen or not.
+    pub flows: Vec<FlowTrace>,
+    /// Steps in the order in which they began.
+    pub steps: Vec<StepTrace>,
+    /// Steps that did not fit.
+    pub steps_left_out: usize,
+    /// The call of the endpoint, if there was one.
+    pub endpoint: Option<EndpointTrace>,
+    /// What the client would have got; `None` if nothing came in time.
+    pub response: Option<TracedMessage>,
+    /// Why the response is an error of the edge, if it is one.
+    pub failure: Option<FailureTrace>,
+    /// From the request's arrival to the end of the response.
+    pub duration: Duration,
+    /// Whether the time was over before the response was.
+    pub is_timed_out: bool,
+}
+
+/// What the security chain thought of one plan.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PlanTrace {
+    /// Id of the plan.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// How its clients identify themselves.
+    pub security: &'static str,
+    /// Why it was not chosen; `None` for the chosen one.
+    pub reason: Option<String>,
+}
+
+/// The call of the endpoint.
+#[derive(Debug, Clone, Default)]
+pub struct EndpointTrace {
+    /// Where the last attempt went.
+    pub url: String,
+    /// Time to the response head of that.
+    pub duration: Duration,
+    /// What was sent.
+    pub request: TracedMessage,
+    /// What came back, if anything did.
+    pub response: Option<TracedMessage>,
+    /// Every endpoint that was called.
+    pub attempts: Vec<EndpointAttempts>,
+}
+
+/// Calls of one endpoint.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EndpointAttempts {
+    /// Its group.
+    pub group: String,
+    /// Its name.
+    pub endpoint: String,
+    /// Calls that it answered.
+    pub answered: u64,
+    /// Calls that it did not.
+    pub unanswered: u64,
+}
+
+/// A message as it passed.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TracedMessage {
+    /// Method of a request.
+    pub method: Option<String>,
+    /// Status of a response.
+    pub status: Option<u16>,
+    /// Fields by name.
+    pub headers: Vec<(String, String)>,
+    /// The beginning of the body if it is text.
+    pub body: String,
+}

@@ -1,0 +1,176 @@
+//! Kafka as a [`DataPlane`].
+
+use std::{net::SocketAddr, sync::Arc};
+
+use prometheus_client::registry::Registry;
+use serde_json::json;
+use tidegate_edge_core::{
+    compile::{NodeFacts, ObjectRefusal},
+    data_plane::{BoundListener, DataPlane, Listeners, StagedConfig, StartContext, StartError},
+    tls::TlsProfile,
+};
+use tidegate_edge_transport::trusted_proxies::TrustedProxies;
+use tidegate_model::ConfigSnapshot;
+
+use crate::{
+    Front, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts, KafkaRoutes,
+    KafkaSessions, PlainPorts, compile,
+};
+
+const TLS: TlsProfile = TlsProfile {
+    alpn: &[],
+    accepts_pinned: true,
+};
+
+/// Pipes that Kafka clients and brokers may have between them. Each takes two files, as a client with its endpoint does.
+const KAFKA_PIPES: usize = 512;
+
+/// The settings of the Kafka data plane.
+#[derive(Debug)]
+pub struct KafkaSettings {
+    /// The address of the TLS listener, if there is one.
+    pub tls_address: Option<SocketAddr>,
+    /// The names and plain-text ports by which clients reach APIs.
+    pub front: Front,
+    /// Load balancers that must start each connection with a PROXY protocol header.
+    pub balancers: Option<TrustedProxies>,
+    /// The host advertised to plain-text clients; by default the address that they connected to.
+    pub plain_host: Option<String>,
+    /// Connection limits and timeouts.
+    pub limits: KafkaLimits,
+    /// Number of threads that serve connections.
+    pub threads: usize,
+}
+
+/// Serves native Kafka APIs.
+#[derive(Debug)]
+pub struct KafkaDataPlane {
+    settings: KafkaSettings,
+    live: Arc<KafkaLive>,
+    metrics: KafkaMetrics,
+    sessions: KafkaSessions,
+}
+
+impl KafkaDataPlane {
+    /// Creates the data plane, which lists its open connections in `sessions`.
+    #[must_use]
+    pub fn new(settings: KafkaSettings, sessions: KafkaSessions) -> Self {
+        Self {
+            settings,
+            live: Arc::default(),
+            metrics: KafkaMetrics::default(),
+            sessions,
+        }
+    }
+
+    fn is_enabled(&self) -> bool {
+        self.settings.tls_address.is_some() || self.settings.front.plain.is_some()
+    }
+}
+
+impl DataPlane for KafkaDataPlane {
+    fn name(&self) -> &'static str {
+        "kafka"
+    }
+
+    fn stage(&self, _tags_changed: bool) -> Box<dyn StagedConfig> {
+        Box::new(StagedKafka {
+            live: Arc::clone(&self.live),
+            front: self.settings.front.clone(),
+            routes: self.live.load_full(),
+        })
+    }
+
+    fn start(&self, ctx: StartContext<'_>) -> Result<Option<Box<dyn Listeners>>, StartError> {
+        if !self.is_enabled() {
+            return Ok(None);
+        }
+        let settings = &self.settings;
+        let listen = settings
+            .tls_address
+            .zip(ctx.tls)
+            .map(|(address, tls)| KafkaListen {
+                address,
+                tls: tls.server_config(TLS),
+                client_verifier: Some(tls.client_verifier()),
+            });
+        let edge = KafkaEdge::start(KafkaParts {
+            listen,
+            front: settings.front.clone(),
+            balancers: settings.balancers.clone(),
+            plain_host: settings.plain_host.clone(),
+            live: Arc::clone(&self.live),
+            metrics: self.metrics.clone(),
+            sessions: self.sessions.clone(),
+            access_log: ctx.access_log.cloned(),
+            node: ctx.node.clone(),
+            settings: ctx.services.clone(),
+            limits: settings.limits.clone(),
+            threads: settings.threads,
+        });
+        Ok(Some(Box::new(edge.map_err(StartError::new)?)))
+    }
+
+    fn connections_max(&self) -> usize {
+        if self.is_enabled() {
+            self.settings
+                .limits
+                .connections_max
+                .saturating_add(KAFKA_PIPES)
+        } else {
+            0
+        }
+    }
+
+    fn register_metrics(&self, registry: &mut Registry) {
+        registry.register_collector(Box::new(self.metrics.clone()));
+    }
+
+    /// Where clients of native APIs connect that do not speak TLS.
+    fn status(&self) -> Option<serde_json::Value> {
+        let ports = PlainPorts {
+            ports: self.live.plain.get().map(|(ports, _)| Arc::clone(ports)),
+            live: Arc::clone(&self.live),
+        };
+        let addresses = ports.addresses().into_iter();
+        let items =
+            addresses.map(|(api, address)| json!({"api": api.as_str(), "address": address}));
+        Some(items.collect())
+    }
+}
+
+struct StagedKafka {
+    live: Arc<KafkaLive>,
+    front: Front,
+    routes: Arc<KafkaRoutes>,
+}
+
+impl StagedConfig for StagedKafka {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+        // Always against the active routes: they say which API holds a contested name or port.
+        let (routes, rejected) = compile(snapshot, &self.live, node, &self.front);
+        self.routes = Arc::new(routes);
+        rejected
+    }
+
+    fn activate(self: Box<Self>) {
+        self.live.store(self.routes);
+    }
+}
+
+impl Listeners for KafkaEdge {
+    fn addresses(&self) -> Vec<BoundListener> {
+        let tls = self
+            .address()
+            .map(|address| BoundListener::new("kafka", address));
+        tls.into_iter().collect()
+    }
+
+    fn stop(&self) {
+        Self::stop(self);
+    }
+
+    fn drain(self: Box<Self>) -> bool {
+        Self::drain(*self)
+    }
+}

@@ -1,0 +1,149 @@
+//! TCP as a [`DataPlane`].
+
+use std::sync::Arc;
+
+use prometheus_client::registry::Registry;
+use tidegate_edge_core::{
+    compile::{NodeFacts, ObjectRefusal},
+    data_plane::{
+        BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
+        StartError,
+    },
+    tls::TlsProfile,
+    watch::Watched,
+};
+use tidegate_model::ConfigSnapshot;
+
+use crate::{Routes, TcpEdge, TcpLimits, TcpListen, TcpLive, TcpMetrics, TcpParts, compile};
+
+const TLS: TlsProfile = TlsProfile {
+    alpn: &[],
+    // TCP APIs have no plans, so no subscription admits a client to them.
+    accepts_pinned: false,
+};
+
+/// The settings of the TCP data plane.
+#[derive(Debug)]
+pub struct TcpSettings {
+    /// The listeners; all use TLS. Empty if this edge serves no TCP APIs.
+    pub listeners: Vec<ListenerSettings>,
+    /// Connection limits and timeouts.
+    pub limits: TcpLimits,
+    /// Number of threads that serve connections.
+    pub threads: usize,
+}
+
+/// Serves TCP proxy APIs.
+#[derive(Debug)]
+pub struct TcpDataPlane {
+    settings: TcpSettings,
+    live: Arc<TcpLive>,
+    metrics: TcpMetrics,
+}
+
+impl TcpDataPlane {
+    /// Creates the data plane, without any API.
+    #[must_use]
+    pub fn new(settings: TcpSettings) -> Self {
+        Self {
+            settings,
+            live: Arc::default(),
+            metrics: TcpMetrics::default(),
+        }
+    }
+
+    fn is_enabled(&self) -> bool {
+        !self.settings.listeners.is_empty()
+    }
+}
+
+impl DataPlane for TcpDataPlane {
+    fn name(&self) -> &'static str {
+        "tcp"
+    }
+
+    fn stage(&self, _tags_changed: bool) -> Box<dyn StagedConfig> {
+        Box::new(StagedTcp {
+            live: Arc::clone(&self.live),
+            routes: Arc::clone(&self.live.load()),
+        })
+    }
+
+    fn start(&self, ctx: StartContext<'_>) -> Result<Option<Box<dyn Listeners>>, StartError> {
+        let Some(tls) = ctx.tls.filter(|_| self.is_enabled()) else {
+            return Ok(None);
+        };
+        let tls = tls.server_config(TLS);
+        let listeners = self.settings.listeners.iter().map(|listener| TcpListen {
+            id: listener.id.clone(),
+            address: listener.address,
+            tls: Arc::clone(&tls),
+            balancers: listener.balancers.clone(),
+        });
+        let edge = TcpEdge::start(TcpParts {
+            listeners: listeners.collect(),
+            live: Arc::clone(&self.live),
+            metrics: self.metrics.clone(),
+            access_log: ctx.access_log.cloned(),
+            edge_id: ctx.node.id.clone(),
+            limits: self.settings.limits.clone(),
+            threads: self.settings.threads,
+        });
+        Ok(Some(Box::new(edge.map_err(StartError::new)?)))
+    }
+
+    fn connections_max(&self) -> usize {
+        if self.is_enabled() {
+            self.settings.limits.connections_max
+        } else {
+            0
+        }
+    }
+
+    fn register_metrics(&self, registry: &mut Registry) {
+        registry.register_collector(Box::new(self.metrics.clone()));
+    }
+
+    fn watched(&self) -> Option<Arc<dyn Watched>> {
+        // An edge that serves no TCP APIs may have no route to their endpoints.
+        self.is_enabled().then(|| Arc::clone(&self.live) as _)
+    }
+}
+
+struct StagedTcp {
+    live: Arc<TcpLive>,
+    routes: Arc<Routes>,
+}
+
+impl StagedConfig for StagedTcp {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+        let (routes, rejected) = compile(snapshot, &self.routes, node);
+        self.routes = Arc::new(routes);
+        rejected
+    }
+
+    fn activate(self: Box<Self>) {
+        self.live.store(self.routes);
+    }
+}
+
+impl Listeners for TcpEdge {
+    fn addresses(&self) -> Vec<BoundListener> {
+        let listeners = Self::addresses(self)
+            .iter()
+            .map(|(id, address)| BoundListener {
+                name: id.clone(),
+                group: Some("tcp"),
+                address: *address,
+            });
+        listeners.collect()
+    }
+
+    fn stop(&self) {
+        Self::stop(self);
+    }
+
+    fn drain(self: Box<Self>) -> bool {
+        Self::drain(*self)
+    }
+}

@@ -1,0 +1,74 @@
+//! HTTP/1.1: parses and writes heads, decodes and frames bodies, strictly by RFC 9112.
+//!
+//! Bytes go in, values come out; only `incoming`, `outgoing`, `pump` and `wire` touch a stream. The server and the upstream
+//! side drive it.
+
+mod bytes_class;
+mod chunked;
+mod encode;
+mod error;
+mod fields;
+mod framing;
+mod incoming;
+mod outgoing;
+mod path;
+mod pump;
+mod request;
+mod response;
+mod scan;
+#[cfg(test)]
+mod tests;
+mod wire;
+
+pub(crate) use self::{
+    bytes_class::{is_host, is_target},
+    encode::{
+        RequestFraming, ResponseFraming, interim_head, request_head, response_head, upgrade_head,
+    },
+    fields::{list, strip_for_http2},
+    framing::{BodyDecoder, BodyEncoder},
+    incoming::Incoming,
+    outgoing::Outgoing,
+    pump::{PumpError, Pumped, Small, poll_pump},
+    request::RequestLines,
+    response::{ResponseLines, has_no_body},
+    scan::HeadScan,
+    wire::{Wire, begin_batches, write_batch},
+};
+pub use self::{
+    chunked::{ChunkDecoder, Decoded},
+    error::{ChunkError, HeadError},
+    fields::strip_hop_by_hop,
+    framing::Framing,
+    path::plainly_spelled,
+    request::{RequestHead, parse_request},
+    response::{ResponseHead, parse_response},
+};
+
+/// What one direction of a connection carries.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Messages {
+    Requests,
+    Responses,
+}
+
+/// Limits of one head.
+#[derive(Clone, Copy, Debug)]
+pub struct HeadLimits {
+    /// Largest head in bytes, first line and empty line included.
+    pub head_bytes_max: usize,
+    /// Most field lines.
+    pub fields_max: usize,
+    /// Longest request target in bytes.
+    pub target_bytes_max: usize,
+}
+
+impl Default for HeadLimits {
+    fn default() -> HeadLimits {
+        HeadLimits {
+            head_bytes_max: 64 * 1024,
+            fields_max: 128,
+            target_bytes_max: 16 * 1024,
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! One spelling for each path (RFC 3986 §6.2.2).
+//!
+//! Routes, flows and endpoints must mean the same by a path. What an endpoint reads differently is a way past the plan
+//! and the policies of another path.
+
+use bytes::Bytes;
+use http::uri::PathAndQuery;
+
+use super::HeadError;
+
+/// Takes the escapes out of a target's path that it does not need: `/%61dmin` is `/admin`. The query stays as it is.
+///
+/// # Errors
+/// The path has a segment that an endpoint may take for `.` or `..`, and so leads elsewhere than its route. Clients
+/// resolve such segments before they send a request (RFC 3986 §5.2.4). Or it has a `%` that begins no escape, or
+/// `%00`, at which some endpoints end the path.
+pub fn plainly_spelled(target: PathAndQuery) -> Result<PathAndQuery, HeadError> {
+    let path = target.path().as_bytes();
+    if is_usual(path) {
+        return Ok(target);
+    }
+    let is_valid = |at| escaped_byte(&path[at..]).is_some_and(|byte| byte != 0);
+    if !memchr::memchr_iter(b'%', path).all(is_valid) {
+        return Err(HeadError::Target);
+    }
+    let plain = unescaped(path);
+    let read = plain.as_deref().unwrap_or(path);
+    if has_dot_segment(read) {
+        return Err(HeadError::Target);
+    }
+    let Some(plain) = plain else {
+        return Ok(target);
+    };
+    let query = &target.as_str().as_bytes()[path.len()..];
+    let spelled = Bytes::from([plain.as_slice(), query].concat());
+    PathAndQuery::from_maybe_shared(spelled).map_err(|_invalid| HeadError::Target)
+}
+
+/// Whether a path has neither escapes nor segments that begin with a dot, as most.
+fn is_usual(path: &[u8]) -> bool {
+    let mut marks = memchr::memchr2_iter(b'%', b'.', path);
+    marks.all(|at| path[at] == b'.' && at > 0 && path[at - 1] != b'/')
+}
+
+/// A path without the escapes that it does not need; `None` if it has none of these.
+fn unescaped(path: &[u8]) -> Option<Vec<u8>> {
+    let mut plain = Vec::new();
+    let mut copied = 0;
+    for at in memchr::memchr_iter(b'%', path) {
+        if let Some(character) = needlessly_escaped(&path[at..]) {
+            plain.extend_from_slice(&path[copied..at]);
+            plain.push(character);
+            copied = at + 3;
+        }
+    }
+    if copied == 0 {
+        return None;
+    }
+    plain.extend_from_slice(&path[copied..]);
+    Some(plain)
+}
+
+/// Decodes the escape at the front of `text`.
+fn escaped_byte(text: &[u8]) -> Option<u8> {
+    let [b'%', high, low, ..] = text else {
+        return None;
+    };
+    let digit = |byte: u8| char::from(byte).to_digit(16);
+    u8::try_from(digit(*high)? * 16 + digit(*low)?).ok()
+}
+
+/// What the escape at the front of `text` stands for, if that can stand there itself (RFC 3986 §2.3).
+fn needlessly_escaped(text: &[u8]) -> Option<u8> {
+    let character = escaped_byte(text)?;
+    let is_unreserved =
+        character.is_ascii_alphanumeric() || matches!(character, b'-' | b'.' | b'_' | b'~');
+    is_unreserved.then_some(character)
+}
+
+/// Whether an endpoint may find `.` or `..` between two slashes. Some take the parameters of a segment off first.
+fn has_dot_segment(path: &[u8]) -> bool {
+    memchr::memchr_iter(b'.', path).any(|at| {
+        let (before, dots) = path.split_at(at);
+        let behind = dots.strip_prefix(b"..").unwrap_or(&dots[1..]);
+        let is_first = before.ends_with(b"/") || before.last_chunk().is_some_and(is_slash);
+        let is_last = matches!(behind.first(), None | Some(b'/' | b';'))
+            || behind
+                .first_chunk()
+                .is_some_and(|escape| is_slash(escape) || escape.eq_ignore_ascii_case(b"%3b"));
+        is_first && is_last
+    })
+}
+
+/// Whether an endpoint may read an escape as a slash. Some take backslashes for slashes.
+fn is_slash(escape: &[u8; 3]) -> bool {
+    escape.eq_ignore_ascii_case(b"%2f") || escape.eq_ignore_ascii_case(b"%5c")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn spelled(target: &'static str) -> Option<String> {
+        let spelled = plainly_spelled(PathAndQuery::from_static(target));
+        spelled.ok().map(|target| target.to_string())
+    }
+
+    #[test]
+    fn a_path_has_no_escapes_that_it_does_not_need() {
+        for (target, expected) in [
+            ("/admin", "/admin"),
+            ("/%61dmin", "/admin"),
+            ("/%7euser/a%2Db%5F%2e%30?q=%61", "/~user/a-b_.0?q=%61"),
+            ("/a%20b%2Fc%C3%A9%25", "/a%20b%2Fc%C3%A9%25"),
+            ("/%2561dmin", "/%2561dmin"),
+            ("/%61?", "/a?"),
+            ("/?/../%61", "/?/../%61"),
+            ("/.well-known/a.b/...", "/.well-known/a.b/..."),
+            ("/a/..b/c../d;x=..", "/a/..b/c../d;x=.."),
+            ("*", "*"),
+        ] {
+            assert_eq!(spelled(target).as_deref(), Some(expected), "{target}");
+        }
+    }
+
+    #[test]
+    fn a_path_that_may_lead_elsewhere_is_refused() {
+        for target in [
+            "/a/../b",
+            "/a/..",
+            "/..?q",
+            "/./a",
+            "/a/.",
+            "/a/%2e%2E/b",
+            "/a/.%2e/b",
+            "/a/..;x=1/b",
+            "/a/.;/b",
+            "/a/..%3Bx/b",
+            "/a/..%2fb",
+            "/a%2F..%2Fb",
+            "/a%5c..%5Cb",
+            // An endpoint would find another escape where these two were.
+            "/%%361dmin",
+            "/100%",
+            "/a%0g",
+            "/admin%00.png",
+        ] {
+            assert_eq!(spelled(target), None, "{target}");
+        }
+    }
+}

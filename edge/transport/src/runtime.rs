@@ -1,0 +1,28 @@
+//! The single-threaded runtime on which a worker serves its connections.
+
+use std::{future::Future, io};
+
+/// Runs hyper's stream tasks on the worker's own thread.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LocalExecutor;
+
+impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for LocalExecutor {
+    fn execute(&self, future: F) {
+        tokio::task::spawn_local(future);
+    }
+}
+
+/// Threads of a worker for name lookups, the only blocking calls: one that gets no answer keeps its thread for half a
+/// minute, and must not hold up those of other names. They are made when they are needed.
+pub const BLOCKING_THREADS_MAX: usize = 64;
+
+/// Makes the runtime of a thread that serves requests.
+///
+/// # Errors
+/// The operating system refuses the runtime's resources.
+pub fn runtime() -> io::Result<tokio::runtime::LocalRuntime> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .max_blocking_threads(BLOCKING_THREADS_MAX)
+        .build_local(tokio::runtime::LocalOptions::default())
+}

@@ -1,0 +1,343 @@
+//! Serves HTTP/2 on one connection with hyper, and makes its requests look like all others.
+
+use std::{
+    convert::Infallible,
+    future::{Future, poll_fn},
+    io,
+    pin::{Pin, pin},
+    rc::Rc,
+    task::{Context, Poll},
+};
+
+use bytes::{Buf, BytesMut};
+use http::{
+    Method, Request, Response, StatusCode, Uri, Version,
+    header::{self, HeaderMap, HeaderValue},
+};
+use http_body::Body as _;
+use hyper::body::Incoming;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use super::{
+    ConnectionFacts, Handler, Limits, Refusal, Reply, Worker,
+    streams::{Exchanging, StreamExecutor, Streams},
+    websocket::Handshake,
+};
+use crate::{
+    body::{Body, Http2Body, Sender},
+    grpc::GrpcProtocol,
+    h1::{
+        HeadError, has_no_body, is_host, is_target, plainly_spelled, strip_for_http2,
+        strip_hop_by_hop,
+    },
+    io::Io,
+    message,
+    timers::Deadline,
+};
+
+/// Serves a connection until the client closes it, it idles, or the worker drains. `read` was read of `io` before.
+pub(super) async fn serve<H: Handler>(
+    worker: Rc<Worker<H>>,
+    io: Io,
+    read: BytesMut,
+    facts: Rc<ConnectionFacts>,
+) {
+    let streams = Rc::new(Streams::default());
+    let service = {
+        let worker = Rc::clone(&worker);
+        let streams = Rc::clone(&streams);
+        hyper::service::service_fn(move |request: Request<Incoming>| {
+            let exchange = Exchanging::begin(&streams);
+            let worker = Rc::clone(&worker);
+            let facts = Rc::clone(&facts);
+            let streams = Rc::clone(&streams);
+            async move {
+                let grpc = GrpcProtocol::of_map(request.headers());
+                let response = answer(&worker, request, grpc, &facts, &streams).await;
+                let is_grpc = grpc.is_some()
+                    && GrpcProtocol::of_map(response.headers()) == Some(GrpcProtocol::Native);
+                Ok::<_, Infallible>(response.map(|body| exchange.answered(body, is_grpc)))
+            }
+        })
+    };
+    let io = TokioIo::new(Rewound { read, io });
+    let connection = builder(&worker.limits, &streams).serve_connection(io, service);
+    let mut connection = pin!(connection);
+    let deadline = Deadline::new();
+    let mut closing = false;
+    poll_fn(|cx| {
+        if connection.as_mut().poll(cx).is_ready() {
+            return Poll::Ready(());
+        }
+        if streams.are_flooded(worker.limits.http2.abandoned_max) {
+            worker.handler.refused(Refusal::AbandonedRequests);
+            return Poll::Ready(());
+        }
+        if streams.are_idle() {
+            deadline.arm_once(worker.limits.idle_timeout);
+        } else {
+            deadline.disarm();
+        }
+        let is_idle = deadline.poll_expired(cx).is_ready();
+        if (is_idle || worker.draining.get()) && !std::mem::replace(&mut closing, true) {
+            connection.as_mut().graceful_shutdown();
+            if connection.as_mut().poll(cx).is_ready() {
+                return Poll::Ready(());
+            }
+            deadline.arm(worker.limits.idle_timeout);
+            let _ = deadline.poll_expired(cx);
+            return Poll::Pending;
+        }
+        // A client that does not answer GOAWAY by closing is cut off after a second idle time.
+        if is_idle {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
+        }
+    })
+    .await;
+}
+
+fn builder(
+    limits: &Limits,
+    streams: &Rc<Streams>,
+) -> hyper::server::conn::http2::Builder<StreamExecutor> {
+    let mut builder = hyper::server::conn::http2::Builder::new(StreamExecutor {
+        streams: Rc::clone(streams),
+        write_timeout: limits.write_timeout,
+    });
+    let limits = &limits.http2;
+    builder
+        .timer(TokioTimer::new())
+        .enable_connect_protocol()
+        .max_concurrent_streams(limits.streams_max)
+        .max_header_list_size(limits.header_list_bytes_max)
+        .max_pending_accept_reset_streams(limits.pending_resets_max)
+        .max_local_error_reset_streams(limits.local_resets_max)
+        .initial_stream_window_size(limits.stream_window_bytes)
+        .initial_connection_window_size(limits.connection_window_bytes)
+        .max_send_buf_size(limits.send_buffer_bytes)
+        .keep_alive_interval(limits.ping_interval)
+        .keep_alive_timeout(limits.ping_timeout);
+    builder
+}
+
+async fn answer<H: Handler>(
+    worker: &Worker<H>,
+    mut request: Request<Incoming>,
+    grpc: Option<GrpcProtocol>,
+    facts: &Rc<ConnectionFacts>,
+    streams: &Rc<Streams>,
+) -> Response<Body> {
+    let handshake = Handshake::take(&mut request);
+    let mut request = match normalise(request, worker) {
+        Ok(request) => request,
+        Err(refusal) => {
+            worker.handler.refused(refusal);
+            let mut response = message::Response::new(refusal.status(), Body::Empty);
+            if let Some(grpc) = grpc {
+                grpc.rewrite(&mut response, refusal.status().into(), &refusal.to_string());
+            }
+            return response.into();
+        }
+    };
+    if let Some(handshake) = &handshake {
+        handshake.write(request.headers_mut());
+    }
+    let method = request.method().clone();
+    match worker.handler.handle(request.into(), facts).await {
+        // Here success would say that the websocket is open, which the endpoint has not agreed to.
+        Reply::Response(response) if handshake.is_some() && response.status.is_success() => {
+            status_only(StatusCode::BAD_GATEWAY)
+        }
+        Reply::Response(response) => {
+            let mut response = Response::from(*response);
+            strip_hop_by_hop(response.headers_mut());
+            if has_no_body(&method, response.status()) {
+                return without_body(response);
+            }
+            response
+        }
+        Reply::Upgrade { response, upstream } => {
+            let idle = worker.limits.upgrade_idle_timeout;
+            let opened = handshake.and_then(|handshake| handshake.open(*response, *upstream, idle));
+            let Some((response, copying)) = opened else {
+                return status_only(StatusCode::BAD_GATEWAY);
+            };
+            let exchange = Exchanging::begin(streams);
+            tokio::task::spawn_local(async move {
+                copying.await;
+                drop(exchange.answered(Body::Empty, false));
+            });
+            response
+        }
+    }
+}
+
+/// A response whose content is not sent. To HEAD it tells how long that would be.
+fn without_body(response: Response<Body>) -> Response<Body> {
+    let (mut parts, body) = response.into_parts();
+    if parts.status == StatusCode::NO_CONTENT {
+        parts.headers.remove(header::CONTENT_LENGTH);
+    } else if let Some(length) = body.size_hint().exact().filter(|length| *length > 0) {
+        let told = parts.headers.entry(header::CONTENT_LENGTH);
+        told.or_insert_with(|| length.into());
+    }
+    Response::from_parts(parts, Body::Empty)
+}
+
+fn status_only(status: StatusCode) -> Response<Body> {
+    let mut response = Response::new(Body::Empty);
+    *response.status_mut() = status;
+    response
+}
+
+/// Gives a request the shape that the handler expects, and refuses what HTTP/1 would refuse too.
+fn normalise<H: Handler>(
+    request: Request<Incoming>,
+    worker: &Worker<H>,
+) -> Result<Request<Body>, Refusal> {
+    let limits = &worker.limits;
+    let (mut parts, incoming) = request.into_parts();
+    if parts.method == Method::CONNECT {
+        return Err(HeadError::Connect.into());
+    }
+    if parts.headers.len() > limits.fields_max {
+        return Err(HeadError::TooManyFields.into());
+    }
+    if parts.headers.values().any(has_outer_space) {
+        return Err(HeadError::FieldValue.into());
+    }
+    set_host(&parts.uri, &mut parts.headers)?;
+    let path = parts
+        .uri
+        .path_and_query()
+        .cloned()
+        .ok_or(HeadError::Target)?;
+    if path.as_str().len() > limits.target_bytes_max {
+        return Err(HeadError::TargetTooLong.into());
+    }
+    let is_asterisk = path.as_str() == "*";
+    if !is_target(path.as_str().as_bytes())
+        || !is_asterisk && !path.as_str().starts_with('/')
+        || is_asterisk && parts.method != Method::OPTIONS
+    {
+        return Err(HeadError::Target.into());
+    }
+    parts.uri = Uri::from(plainly_spelled(path)?);
+    parts.version = Version::HTTP_2;
+    strip_for_http2(&mut parts.headers);
+    join_cookies(&mut parts.headers);
+    let body = if incoming.is_end_stream() {
+        Body::Empty
+    } else {
+        let max = limits.request_body_bytes_max;
+        if let Some(max) = max
+            && incoming.size_hint().lower() > max
+        {
+            return Err(Refusal::BodyTooLarge);
+        }
+        let timeout = limits.body_timeout;
+        Body::Http2(Box::new(Http2Body::new(
+            incoming,
+            Sender::Client,
+            max,
+            timeout,
+        )))
+    };
+    Ok(Request::from_parts(parts, body))
+}
+
+/// Whether a value begins or ends with white space, which here belongs to no value (RFC 9113 §8.2.1).
+fn has_outer_space(value: &HeaderValue) -> bool {
+    let ends = [value.as_bytes().first(), value.as_bytes().last()];
+    ends.iter().any(|end| matches!(end, Some(b' ' | b'\t')))
+}
+
+/// Makes `Host` say what `:authority` says (RFC 9113 §8.3.1): the authority wins, and one of them must be there.
+fn set_host(uri: &Uri, headers: &mut HeaderMap) -> Result<(), HeadError> {
+    if headers.get_all(header::HOST).iter().count() > 1 {
+        return Err(HeadError::Host);
+    }
+    if let Some(authority) = uri.authority() {
+        let host = HeaderValue::from_str(authority.as_str()).map_err(|_invalid| HeadError::Host)?;
+        headers.insert(header::HOST, host);
+    }
+    let is_valid = headers
+        .get(header::HOST)
+        .is_some_and(|host| is_host(host.as_bytes()));
+    if is_valid {
+        Ok(())
+    } else {
+        Err(HeadError::Host)
+    }
+}
+
+/// Joins the crumbs that HTTP/2 allows a cookie to come in (RFC 9113 §8.2.3).
+fn join_cookies(headers: &mut HeaderMap) {
+    if headers.get_all(header::COOKIE).iter().nth(1).is_none() {
+        return;
+    }
+    let crumbs: Vec<&[u8]> = headers
+        .get_all(header::COOKIE)
+        .iter()
+        .map(HeaderValue::as_bytes)
+        .collect();
+    // Values joined by legal bytes are a legal value.
+    if let Ok(cookie) = HeaderValue::from_bytes(&crumbs.join(&b"; "[..])) {
+        headers.insert(header::COOKIE, cookie);
+    }
+}
+
+/// A stream with bytes put back in front of it.
+struct Rewound {
+    read: BytesMut,
+    io: Io,
+}
+
+impl AsyncRead for Rewound {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        if self.read.is_empty() {
+            return Pin::new(&mut self.io).poll_read(cx, buffer);
+        }
+        let length = self.read.len().min(buffer.remaining());
+        buffer.put_slice(&self.read[..length]);
+        self.read.advance(length);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for Rewound {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write(cx, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write_vectored(cx, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.io.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_shutdown(cx)
+    }
+}

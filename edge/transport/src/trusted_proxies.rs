@@ -1,0 +1,64 @@
+//! The proxies and load balancers that are trusted to report the address of a client.
+
+use std::{net::IpAddr, str::FromStr};
+
+use ipnet::IpNet;
+
+/// Addresses and networks of proxies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TrustedProxies(Box<[IpNet]>);
+
+/// A setting that is none.
+#[derive(Debug, thiserror::Error)]
+#[error("{found:?} is not {expected}")]
+pub struct ForwardingError {
+    found: String,
+    expected: &'static str,
+}
+
+impl ForwardingError {
+    /// Reports that `found` is not what was `expected`.
+    #[must_use]
+    pub fn new(found: &str, expected: &'static str) -> Self {
+        Self {
+            found: found.to_owned(),
+            expected,
+        }
+    }
+}
+
+impl FromStr for TrustedProxies {
+    type Err = ForwardingError;
+
+    /// Addresses and networks, comma-separated; none of them trusts nobody.
+    fn from_str(text: &str) -> Result<Self, ForwardingError> {
+        let members = text.split(',').map(str::trim);
+        let networks = members.filter(|member| !member.is_empty()).map(|member| {
+            let address = member.parse::<IpAddr>().map(IpNet::from);
+            address
+                .or_else(|_| member.parse())
+                .map_err(|_invalid| ForwardingError::new(member, "an address or a network"))
+        });
+        networks.collect::<Result<_, _>>().map(Self)
+    }
+}
+
+impl TrustedProxies {
+    /// Whether `address` is a trusted proxy.
+    #[must_use]
+    pub fn contain(&self, address: IpAddr) -> bool {
+        // Sockets of both families show IPv4 addresses inside IPv6.
+        let address = address.to_canonical();
+        self.0.iter().any(|network| network.contains(&address))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_list_has_no_networks() {
+        assert_eq!("".parse::<TrustedProxies>().unwrap().0.len(), 0);
+    }
+}

@@ -1,0 +1,408 @@
+//! Exchanges over HTTP/2 connections, which hyper drives in tasks of this worker.
+
+use std::{
+    cell::{Cell, RefCell},
+    future::{Future, poll_fn},
+    io,
+    pin::{Pin, pin},
+    rc::{Rc, Weak},
+    task::{Context, Poll},
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use http::{
+    Request, Uri, Version, header,
+    uri::{Parts as UriParts, PathAndQuery, Scheme},
+};
+use http_body::{Body as _, Frame, SizeHint};
+use hyper::client::conn::http2::{Builder, SendRequest};
+use hyper_util::rt::{TokioIo, TokioTimer};
+
+use super::{
+    TimeoutPhase, UpstreamError, UpstreamReply,
+    connect::connect,
+    http1,
+    limit::Slot,
+    pool::{Leased, Pool},
+};
+use crate::{
+    body::{Body, BodyError, Http2Body, Sender},
+    h1::{strip_for_http2, strip_hop_by_hop},
+    message::{self, RequestParts},
+    runtime::LocalExecutor,
+    timers::Deadline,
+};
+
+/// Streams of one connection where the configuration sets no limit: what servers usually allow.
+const STREAMS_MAX: usize = 100;
+
+/// Silence after which an upstream is pinged, and the time it has to answer.
+const PING_INTERVAL: Duration = Duration::from_secs(30);
+const PING_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Largest response header list in bytes.
+const HEADER_LIST_BYTES_MAX: u32 = 64 * 1024;
+
+/// The HTTP/2 connections of one pool.
+#[derive(Default)]
+pub(super) struct Http2Connections {
+    open: RefCell<Vec<Http2Connection>>,
+    /// Held while a connection is opened, so that a burst of requests opens one.
+    opening: tokio::sync::Mutex<()>,
+    /// How often none could be opened.
+    failures: Cell<u64>,
+    /// Why the last one could not.
+    failure: RefCell<Option<UpstreamError>>,
+    /// Set once the upstream has chosen HTTP/1 by ALPN.
+    is_refused: Cell<bool>,
+}
+
+#[derive(Clone)]
+struct Http2Connection {
+    sender: SendRequest<Body>,
+    streams: Rc<Cell<usize>>,
+    used: Rc<Cell<Instant>>,
+}
+
+/// One stream of a connection while it lives.
+pub(crate) struct Stream(Rc<Cell<usize>>);
+
+impl Drop for Stream {
+    fn drop(&mut self) {
+        self.0.set(self.0.get() - 1);
+    }
+}
+
+impl Http2Connection {
+    fn begin(&self) -> Stream {
+        self.streams.set(self.streams.get() + 1);
+        self.used.set(Instant::now());
+        Stream(Rc::clone(&self.streams))
+    }
+}
+
+impl Http2Connections {
+    /// The least busy connection with room for a stream.
+    fn pick(&self, streams_max: usize) -> Option<Http2Connection> {
+        let mut open = self.open.borrow_mut();
+        open.retain(|connection| !connection.sender.is_closed());
+        open.iter()
+            .filter(|connection| connection.streams.get() < streams_max)
+            .min_by_key(|connection| connection.streams.get())
+            .cloned()
+    }
+
+    /// Closes connections without streams that were idle too long; returns whether none is left.
+    pub(super) fn sweep(&self, timeout: Duration) -> bool {
+        let mut open = self.open.borrow_mut();
+        open.retain(|connection| {
+            let is_idle =
+                connection.streams.get() == 0 && connection.used.get().elapsed() >= timeout;
+            !is_idle && !connection.sender.is_closed()
+        });
+        open.is_empty()
+    }
+}
+
+enum Ready {
+    Http2(Http2Connection),
+    /// The upstream chose HTTP/1; the connection it was chosen on, if it is new.
+    Http1(Option<Leased>),
+}
+
+/// Sends a request over HTTP/2, or over HTTP/1 if the upstream chose that by ALPN.
+///
+/// A connection may close between the choice and the sending, and an upstream that stops refuses what it has not
+/// looked at. Neither has acted on the request, which then goes out once more on another connection.
+pub(super) async fn send(
+    pool: &Rc<Pool>,
+    parts: RequestParts,
+    body: Body,
+) -> Result<UpstreamReply, UpstreamError> {
+    let connection = match ready(pool).await? {
+        Ready::Http2(connection) => connection,
+        Ready::Http1(leased) => return http1::send(pool, leased, &parts, body).await,
+    };
+    let copy = body.replay().map(|body| (parts.clone(), body));
+    let request = translate(pool, parts, body)?;
+    let failure = match exchange(pool, connection, request).await {
+        Ok(reply) => return Ok(reply),
+        Err(failure) => failure,
+    };
+    let again = match (failure.unsent, copy) {
+        (Some(request), _) => *request,
+        (None, Some((parts, body))) if is_unprocessed(&failure.error) => {
+            translate(pool, parts, body)?
+        }
+        _ => return Err(failure.error),
+    };
+    match ready(pool).await? {
+        Ready::Http2(connection) => exchange(pool, connection, again)
+            .await
+            .map_err(|failure| failure.error),
+        // An upstream that has just spoken HTTP/2 is not asked in another protocol for the same request.
+        Ready::Http1(_) => Err(UpstreamError::Closed),
+    }
+}
+
+/// Whether the upstream says that it has not looked at the request (RFC 9113 §8.7): it refused the stream, or named an
+/// earlier one as its last.
+fn is_unprocessed(error: &UpstreamError) -> bool {
+    let UpstreamError::Http2(error) = error else {
+        return false;
+    };
+    let cause =
+        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
+    cause.is_some_and(|cause| {
+        let is_refused = cause.is_reset() && cause.reason() == Some(h2::Reason::REFUSED_STREAM);
+        cause.is_remote() && (is_refused || cause.is_go_away())
+    })
+}
+
+struct Failure {
+    error: UpstreamError,
+    unsent: Option<Box<Request<Body>>>,
+}
+
+async fn exchange(
+    pool: &Pool,
+    mut connection: Http2Connection,
+    request: Request<Body>,
+) -> Result<UpstreamReply, Failure> {
+    let stream = connection.begin();
+    let options = pool.target.options();
+    let progress = Rc::new(Progress {
+        silence: Deadline::new(),
+        read_timeout: options.read_timeout,
+        failure: RefCell::default(),
+    });
+    progress.silence.arm(options.read_timeout);
+    let request = request.map(|body| Upload::of(body, &progress));
+    let mut sending = pin!(connection.sender.try_send_request(request));
+    let outcome = poll_fn(|cx| match sending.as_mut().poll(cx) {
+        Poll::Ready(outcome) => Poll::Ready(Some(outcome)),
+        Poll::Pending => progress.silence.poll_expired(cx).map(|()| None),
+    })
+    .await;
+    if !matches!(outcome, Some(Ok(_)))
+        && let Some(error) = progress.failure.take()
+    {
+        return Err(Failure {
+            error: UpstreamError::RequestBody(error),
+            unsent: None,
+        });
+    }
+    let response = match outcome {
+        None => {
+            let error = UpstreamError::Timeout(TimeoutPhase::Read);
+            return Err(Failure {
+                error,
+                unsent: None,
+            });
+        }
+        Some(Ok(response)) => response,
+        Some(Err(mut failure)) => {
+            let unsent = failure.take_message().map(Box::new);
+            return Err(Failure {
+                error: UpstreamError::Http2(failure.into_error()),
+                unsent,
+            });
+        }
+    };
+    let idle_timeout = options.idle_timeout;
+    let mut response = response.map(|incoming| {
+        if incoming.is_end_stream() {
+            return Body::Empty;
+        }
+        let body = Http2Body::new(incoming, Sender::Upstream, None, idle_timeout);
+        Body::Http2(Box::new(body.holding(stream)))
+    });
+    strip_hop_by_hop(response.headers_mut());
+    Ok(UpstreamReply {
+        response: Box::new(response.into()),
+        upgrade: None,
+    })
+}
+
+/// What an exchange without a response knows of its request's body.
+struct Progress {
+    /// Runs while the upstream is awaited.
+    silence: Deadline,
+    read_timeout: Duration,
+    /// Why the body failed; the upstream only sees a reset.
+    failure: RefCell<Option<BodyError>>,
+}
+
+/// A request body that streams, and tells whether the upstream or its sender is awaited.
+struct Upload {
+    body: Body,
+    /// Gone once there is a response.
+    progress: Weak<Progress>,
+}
+
+impl Upload {
+    fn of(body: Body, progress: &Rc<Progress>) -> Body {
+        if body.is_replayable() {
+            return body;
+        }
+        Body::stream(Upload {
+            body,
+            progress: Rc::downgrade(progress),
+        })
+    }
+}
+
+impl http_body::Body for Upload {
+    type Data = Bytes;
+    type Error = BodyError;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        let polled = Pin::new(&mut self.body).poll_frame(cx);
+        let Some(progress) = self.progress.upgrade() else {
+            return polled;
+        };
+        match polled {
+            Poll::Pending => progress.silence.disarm(),
+            Poll::Ready(Some(Err(error))) => {
+                progress.failure.replace(Some(error));
+                return Poll::Ready(Some(Err(BodyError::ClientAborted)));
+            }
+            Poll::Ready(_) => progress.silence.arm(progress.read_timeout),
+        }
+        polled
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+/// A connection with room for a stream, opened if there is none and the limit allows another.
+async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
+    let connections = &pool.http2;
+    let streams_max = pool
+        .target
+        .options()
+        .http2
+        .streams_max
+        .unwrap_or(STREAMS_MAX)
+        .max(1);
+    if connections.is_refused.get() {
+        return Ok(Ready::Http1(None));
+    }
+    if let Some(connection) = connections.pick(streams_max) {
+        return Ok(Ready::Http2(connection));
+    }
+    let failures = connections.failures.get();
+    let _opening = connections.opening.lock().await;
+    if connections.is_refused.get() {
+        return Ok(Ready::Http1(None));
+    }
+    if let Some(connection) = connections.pick(streams_max) {
+        return Ok(Ready::Http2(connection));
+    }
+    if connections.failures.get() != failures
+        && let Some(failure) = &*connections.failure.borrow()
+    {
+        // Whoever waited for an attempt has its result: one after the other they would wait for ever.
+        return Err(repeated(failure));
+    }
+    let slot = pool.free_slot();
+    // Streams cannot move to another worker, so that each may have one connection whatever the limit says.
+    if slot.is_none()
+        && let Some(full) = connections.pick(usize::MAX)
+    {
+        // Hyper queues the stream until the upstream allows another.
+        return Ok(Ready::Http2(full));
+    }
+    let opened = open(pool, slot).await;
+    if let Err(error) = &opened {
+        connections.failures.set(connections.failures.get() + 1);
+        connections.failure.replace(Some(repeated(error)));
+    }
+    opened
+}
+
+/// The failure to connect once more, for another request.
+fn repeated(failure: &UpstreamError) -> UpstreamError {
+    match failure {
+        UpstreamError::Timeout(phase) => UpstreamError::Timeout(*phase),
+        other => UpstreamError::Connect(io::Error::other(other.to_string())),
+    }
+}
+
+async fn open(pool: &Rc<Pool>, slot: Option<Slot>) -> Result<Ready, UpstreamError> {
+    let connected = connect(&pool.target, &pool.resolver).await?;
+    if pool.target.tls().is_some() && !connected.is_http2 {
+        pool.http2.is_refused.set(true);
+        let leased = slot.map(|slot| pool.adopt(connected.io, slot));
+        return Ok(Ready::Http1(leased));
+    }
+    let options = pool.target.options().http2;
+    let mut builder = Builder::new(LocalExecutor);
+    builder
+        .timer(TokioTimer::new())
+        .keep_alive_interval(PING_INTERVAL)
+        .keep_alive_timeout(PING_TIMEOUT)
+        .max_header_list_size(HEADER_LIST_BYTES_MAX);
+    if let Some(bytes) = options.connection_window_bytes {
+        builder.initial_connection_window_size(bytes);
+    }
+    if let Some(bytes) = options.stream_window_bytes {
+        builder.initial_stream_window_size(bytes);
+    }
+    if let Some(bytes) = options.frame_bytes_max {
+        builder.max_frame_size(bytes);
+    }
+    let handshake = builder.handshake::<_, Body>(TokioIo::new(connected.io));
+    let timeout = pool.target.options().connect_timeout;
+    let (sender, driver) = match tokio::time::timeout(timeout, handshake).await {
+        Ok(shaken) => shaken.map_err(UpstreamError::Http2)?,
+        Err(_) => return Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
+    };
+    let open = pool.metrics.upstream_connection();
+    tokio::task::spawn_local(async move {
+        let _held = (open, slot);
+        if let Err(error) = driver.await {
+            tracing::debug!(%error, "upstream connection ended");
+        }
+    });
+    let connection = Http2Connection {
+        sender,
+        streams: Rc::default(),
+        used: Rc::new(Cell::new(Instant::now())),
+    };
+    pool.http2.open.borrow_mut().push(connection.clone());
+    Ok(Ready::Http2(connection))
+}
+
+/// Turns a request into its HTTP/2 form: `Host` becomes `:authority`, hop-by-hop fields go (RFC 9113 §8.2.2).
+fn translate(pool: &Pool, parts: RequestParts, body: Body) -> Result<Request<Body>, UpstreamError> {
+    let parts = Box::new(parts);
+    let request = message::Request { parts, body };
+    let (mut parts, body) = Request::from(request).into_parts();
+    let host = parts.headers.remove(header::HOST);
+    let host = host.as_ref().unwrap_or(pool.target.authority());
+    let mut uri = UriParts::default();
+    let is_tls = pool.target.tls().is_some();
+    uri.scheme = Some(if is_tls { Scheme::HTTPS } else { Scheme::HTTP });
+    let authority = host
+        .as_bytes()
+        .try_into()
+        .map_err(|_invalid| UpstreamError::Request("host"))?;
+    uri.authority = Some(authority);
+    let path = parts.uri.path_and_query().cloned();
+    uri.path_and_query = Some(path.unwrap_or(PathAndQuery::from_static("/")));
+    parts.uri = Uri::from_parts(uri).map_err(|_invalid| UpstreamError::Request("target"))?;
+    parts.version = Version::HTTP_2;
+    strip_for_http2(&mut parts.headers);
+    Ok(Request::from_parts(parts, body))
+}

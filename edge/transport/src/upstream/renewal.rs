@@ -1,0 +1,246 @@
+//! Certificates and keys towards upstreams that lie in files. They are looked at again when connections are made, so that
+//! renewed ones need no deployment.
+
+use std::{
+    hash::{Hash, Hasher},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use arc_swap::ArcSwap;
+use aws_lc_rs::digest::{SHA256, digest};
+use parking_lot::Mutex;
+use rustls::ClientConfig;
+use tidegate_model::api::{KeyStore, SslOptions, StoreSource};
+use tokio::time::timeout;
+
+use super::{
+    stores::{TlsStoreError, tls_options},
+    tls::{Protocols, TlsError, TlsOptions, client_config},
+};
+
+/// Connections that are made within this time of the last look use what was found then.
+const LOOK_EVERY: Duration = Duration::from_secs(60);
+
+/// Longest time that connections wait for a look: files may lie on a machine that does not answer.
+const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Stores that are files on this edge, and what was in them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoreFiles {
+    ssl: Arc<SslOptions>,
+    /// The digest of each; `None` if one could not be read.
+    content: Option<Vec<u8>>,
+}
+
+impl Hash for StoreFiles {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.content.hash(state);
+    }
+}
+
+impl StoreFiles {
+    /// Looks at the files that `ssl` names; `None` if it names none.
+    pub(crate) fn of(ssl: &SslOptions) -> Option<StoreFiles> {
+        (!files(ssl).is_empty()).then(|| StoreFiles {
+            content: content(ssl),
+            ssl: Arc::new(ssl.clone()),
+        })
+    }
+}
+
+fn files(ssl: &SslOptions) -> Vec<&str> {
+    let trusted = ssl.trust_store.iter().map(|store| &store.source);
+    let own = match &ssl.key_store {
+        Some(KeyStore::Pem { certificate, key }) => vec![certificate, key],
+        Some(KeyStore::Archive { source, .. }) => vec![source],
+        None => Vec::new(),
+    };
+    let files = trusted.chain(own).filter_map(|source| match source {
+        StoreSource::Path(file) => Some(file.as_str()),
+        StoreSource::Content(_) => None,
+    });
+    files.collect()
+}
+
+fn content(ssl: &SslOptions) -> Option<Vec<u8>> {
+    let mut digests = Vec::new();
+    for file in files(ssl) {
+        let content = tidegate_keystore::read_file(file).ok()?;
+        digests.extend_from_slice(digest(&SHA256, &content).as_ref());
+    }
+    Some(digests)
+}
+
+/// What handshakes with one upstream use.
+#[derive(Debug)]
+pub struct ClientTls {
+    config: ArcSwap<ClientConfig>,
+    protocols: Protocols,
+    /// There if files are looked at.
+    renewal: Option<Renewal>,
+}
+
+#[derive(Debug)]
+struct Renewal {
+    /// What the log calls the upstream.
+    endpoint: Box<str>,
+    /// What `config` was made of.
+    options: Mutex<TlsOptions>,
+    /// Locked during a look. What was used before may have ended long ago, so that nobody goes on with it meanwhile.
+    next_look: tokio::sync::Mutex<Instant>,
+}
+
+/// Files with something new that cannot be used.
+#[derive(Debug, thiserror::Error)]
+enum RenewalError {
+    #[error(transparent)]
+    Store(#[from] TlsStoreError),
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+}
+
+impl ClientTls {
+    /// For what is not HTTP: handshakes ask for no protocol. The log calls the upstream `endpoint`.
+    ///
+    /// # Errors
+    /// The material cannot be used.
+    pub fn plain(endpoint: &str, options: &TlsOptions) -> Result<Arc<ClientTls>, TlsError> {
+        Self::new(endpoint, options, &[])
+    }
+
+    pub(super) fn new(
+        endpoint: &str,
+        options: &TlsOptions,
+        protocols: Protocols,
+    ) -> Result<Arc<ClientTls>, TlsError> {
+        let config = client_config(options, protocols)?;
+        let renewal = options.files.is_some().then(|| Renewal {
+            endpoint: endpoint.into(),
+            options: Mutex::new(options.clone()),
+            // At the first connection: the options may be older than this.
+            next_look: tokio::sync::Mutex::new(Instant::now()),
+        });
+        Ok(Arc::new(ClientTls {
+            config: ArcSwap::new(config),
+            protocols,
+            renewal,
+        }))
+    }
+
+    /// What a new connection uses.
+    pub async fn current(self: &Arc<Self>) -> Arc<ClientConfig> {
+        if let Some(renewal) = &self.renewal {
+            // A look that takes longer goes on, and is of use to later connections.
+            let _ = timeout(LOOK_TIMEOUT, self.look_if_due(renewal)).await;
+        }
+        self.config.load_full()
+    }
+
+    async fn look_if_due(self: &Arc<Self>, renewal: &Renewal) {
+        let mut next_look = renewal.next_look.lock().await;
+        let now = Instant::now();
+        if *next_look <= now {
+            *next_look = now + LOOK_EVERY;
+            let looking = Arc::clone(self);
+            // Should it panic, what there is stays.
+            let _ = tokio::task::spawn_blocking(move || looking.look()).await;
+        }
+    }
+
+    /// Reads the files again. What cannot be used changes nothing: a certificate may have been written and its key not yet.
+    fn look(&self) {
+        let Some(renewal) = &self.renewal else { return };
+        let mut options = renewal.options.lock();
+        let renewed = renewed(&options, self.protocols);
+        let endpoint = &*renewal.endpoint;
+        match renewed {
+            Ok(None) => {}
+            Ok(Some((found, config))) => {
+                tracing::info!(endpoint, "certificates towards an endpoint replaced");
+                self.config.store(config);
+                *options = found;
+            }
+            Err(error) => {
+                tracing::warn!(%error, endpoint, "new certificates towards an endpoint cannot be used");
+            }
+        }
+    }
+}
+
+/// The options with what the files hold now; `None` if that is the same as before.
+fn renewed(
+    before: &TlsOptions,
+    protocols: Protocols,
+) -> Result<Option<(TlsOptions, Arc<ClientConfig>)>, RenewalError> {
+    let is_new = |files: &&StoreFiles| files.content != content(&files.ssl);
+    let Some(files) = before.files.as_ref().filter(is_new) else {
+        return Ok(None);
+    };
+    let found = tls_options(&files.ssl, "")?;
+    let options = TlsOptions {
+        roots: found.roots,
+        client_identity: found.client_identity,
+        files: found.files,
+        ..before.clone()
+    };
+    let config = client_config(&options, protocols)?;
+    Ok(Some((options, config)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use tidegate_model::api::{StoreFormat, TrustStore};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn new_connections_use_what_the_files_hold_now() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("ca.pem");
+        let renew = || {
+            let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]);
+            fs::write(&file, made.unwrap().cert.pem()).unwrap();
+        };
+        renew();
+        let ssl = SslOptions {
+            hostname_verifier: true,
+            trust_all: false,
+            trust_store: Some(TrustStore {
+                format: StoreFormat::Pem,
+                source: StoreSource::Path(file.display().to_string()),
+                password: None,
+                alias: None,
+            }),
+            key_store: None,
+        };
+        let read = tls_options(&ssl, "").unwrap();
+        let tls = ClientTls::plain("orders", &read).unwrap();
+        let first = tls.current().await;
+        renew();
+        assert!(Arc::ptr_eq(&first, &tls.current().await), "looked just now");
+        let look_again = || {
+            let renewal = tls.renewal.as_ref().unwrap();
+            *renewal.next_look.try_lock().unwrap() = Instant::now();
+        };
+        look_again();
+        let second = tls.current().await;
+        assert!(!Arc::ptr_eq(&first, &second));
+        for unusable in ["", "-----BEGIN CERTIFICATE-----"] {
+            fs::write(&file, unusable).unwrap();
+            look_again();
+            assert!(Arc::ptr_eq(&second, &tls.current().await));
+        }
+
+        // An endpoint that is found later has the options of the deployment.
+        renew();
+        let later = ClientTls::plain("orders", &read).unwrap();
+        let stale = later.config.load_full();
+        // Whoever comes during the first look does not go on with what may have ended.
+        let (first, second) = tokio::join!(later.current(), later.current());
+        assert!(!Arc::ptr_eq(&stale, &first));
+        assert!(Arc::ptr_eq(&first, &second));
+    }
+}
