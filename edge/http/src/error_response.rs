@@ -141,7 +141,9 @@ pub(crate) async fn render(
 ) -> Response<Body> {
     let own_headers = std::mem::take(&mut failure.headers);
     let mut response = match templates.find(&failure, &exchange.request.headers) {
-        Some(found) => render_template(exchange, found, failure, services).await,
+        Some((template, media_type)) => {
+            render_template(exchange, template, media_type, failure, services).await
+        }
         None => render_default(&exchange.request.headers, &failure),
     };
     for (name, value) in own_headers {
@@ -152,7 +154,8 @@ pub(crate) async fn render(
 
 async fn render_template(
     exchange: &mut Exchange,
-    (template, media_type): (&ErrorTemplate, HeaderValue),
+    template: &ErrorTemplate,
+    media_type: HeaderValue,
     failure: Failure,
     services: &Services,
 ) -> Response<Body> {

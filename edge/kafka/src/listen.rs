@@ -254,11 +254,11 @@ impl KafkaEdge {
             hands.threads.push((sender, Arc::default()));
             let (parts, ports, stop) = (Arc::clone(&parts), ports.clone(), stop.clone());
             let rooms = Arc::clone(&rooms);
-            let working = move || work(&parts, (address, ports), (stop, rooms), arrivals);
+            let working = move || work(&parts, address, ports, stop, rooms, arrivals);
             threads.push(thread(&format!("kafka-{number}"), working)?);
         }
         let (listener, stopped) = (listener.map(|(_, listener)| listener), stop.clone());
-        let directing = move || direct(&parts, listener, (ports, requests), &hands, &stopped);
+        let directing = move || direct(&parts, listener, ports, requests, &hands, &stopped);
         threads.push(thread("kafka", directing)?);
         Ok(Self {
             address,
@@ -339,8 +339,10 @@ fn thread(
 /// Serves connections on this thread until no more can come and all have ended; false if they had no time for that.
 fn work(
     parts: &KafkaParts,
-    (address, ports): (Option<SocketAddr>, Option<Arc<Ports>>),
-    (stop, rooms): (CancellationToken, Arc<Rooms>),
+    address: Option<SocketAddr>,
+    ports: Option<Arc<Ports>>,
+    stop: CancellationToken,
+    rooms: Arc<Rooms>,
     mut arrivals: mpsc::Receiver<Arrived>,
 ) -> io::Result<bool> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -388,7 +390,8 @@ fn work(
 fn direct(
     parts: &KafkaParts,
     listener: Option<std::net::TcpListener>,
-    (ports, mut requests): (Option<Arc<Ports>>, PortRequests),
+    ports: Option<Arc<Ports>>,
+    mut requests: PortRequests,
     hands: &Hands,
     stop: &CancellationToken,
 ) -> io::Result<bool> {

@@ -202,7 +202,8 @@ type Sample<'a> = (Vec<(&'static str, &'a str)>, u64);
 /// Writes a family of counters, without those at 0.
 fn counters<'a>(
     encoder: &mut DescriptorEncoder<'_>,
-    (name, help): (&str, &str),
+    name: &str,
+    help: &str,
     samples: impl Iterator<Item = Sample<'a>>,
 ) -> Result<(), Error> {
     let mut family = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
@@ -217,7 +218,8 @@ fn counters<'a>(
 #[expect(clippy::cast_precision_loss, reason = "a float is what the format has")]
 fn seconds<'a>(
     encoder: &mut DescriptorEncoder<'_>,
-    (name, help): (&str, &str),
+    name: &str,
+    help: &str,
     per_second: f64,
     samples: impl Iterator<Item = Sample<'a>>,
 ) -> Result<(), Error> {
@@ -260,7 +262,7 @@ fn encode_connections(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Resul
             (labels, load(count))
         })
     });
-    counters(encoder, (names::EDGE_KAFKA_ENDED, help), ended)
+    counters(encoder, names::EDGE_KAFKA_ENDED, help, ended)
 }
 
 fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
@@ -276,16 +278,17 @@ fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(
     };
     let help = "Requests of Kafka clients, by API and kind";
     let requests = by_kind(|kind| &kind.requests);
-    counters(encoder, (names::EDGE_KAFKA_REQUESTS, help), requests)?;
+    counters(encoder, names::EDGE_KAFKA_REQUESTS, help, requests)?;
     let help = "Requests of Kafka clients that the edge answered itself because nothing of them may reach the cluster, by \
                 API and kind";
     let denied = by_kind(|kind| &kind.denied);
-    counters(encoder, (names::EDGE_KAFKA_DENIED, help), denied)?;
+    counters(encoder, names::EDGE_KAFKA_DENIED, help, denied)?;
     let help = "Seconds that Kafka clusters took to answer, long polls included, by API and kind of request";
     let waited = by_kind(|kind| &kind.cluster_us);
     seconds(
         encoder,
-        (names::EDGE_KAFKA_CLUSTER_SECONDS, help),
+        names::EDGE_KAFKA_CLUSTER_SECONDS,
+        help,
         1e6,
         waited,
     )
@@ -300,14 +303,15 @@ fn encode_bytes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
         ];
         receivers.map(|(to, count)| (vec![("api", id.as_str()), ("to", to)], load(count)))
     });
-    counters(encoder, (names::EDGE_KAFKA_BYTES, help), bytes)?;
+    counters(encoder, names::EDGE_KAFKA_BYTES, help, bytes)?;
     let help = "Seconds for which Kafka clients were told to be quiet by limits, by API";
     let throttled = apis.iter();
     let throttled =
         throttled.map(|(id, cells)| (vec![("api", id.as_str())], load(&cells.throttled_ms)));
     seconds(
         encoder,
-        (names::EDGE_KAFKA_THROTTLED_SECONDS, help),
+        names::EDGE_KAFKA_THROTTLED_SECONDS,
+        help,
         1e3,
         throttled,
     )?;
@@ -317,7 +321,8 @@ fn encode_bytes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
     let learnt = learnt.map(|(id, cells)| (vec![("api", id.as_str())], load(&cells.learnt_us)));
     seconds(
         encoder,
-        (names::EDGE_KAFKA_DECISION_SECONDS, help),
+        names::EDGE_KAFKA_DECISION_SECONDS,
+        help,
         1e6,
         learnt,
     )
@@ -348,7 +353,7 @@ fn encode_applications(
             (labels, count)
         })
     });
-    counters(encoder, (names::EDGE_KAFKA_APPLICATION_BYTES, help), bytes)
+    counters(encoder, names::EDGE_KAFKA_APPLICATION_BYTES, help, bytes)
 }
 
 /// Only where an edge counts this.
@@ -376,10 +381,10 @@ fn encode_usage(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
     };
     let help = "Bytes of records that passed, by API, application, topic and receiver";
     let bytes = samples(|used| used.bytes);
-    counters(encoder, (names::EDGE_KAFKA_TOPIC_BYTES, help), bytes)?;
+    counters(encoder, names::EDGE_KAFKA_TOPIC_BYTES, help, bytes)?;
     let help = "Records that passed, by API, application, topic and receiver";
     let records = samples(|used| used.records);
-    counters(encoder, (names::EDGE_KAFKA_TOPIC_RECORDS, help), records)
+    counters(encoder, names::EDGE_KAFKA_TOPIC_RECORDS, help, records)
 }
 
 impl Collector for KafkaMetrics {
@@ -393,7 +398,7 @@ impl Collector for KafkaMetrics {
         let help = "Connections of Kafka clients that came to nothing, by reason";
         let refused = REASONS.iter().zip(&self.0.refused);
         let refused = refused.map(|(reason, count)| (vec![("reason", *reason)], load(count)));
-        counters(&mut encoder, (names::EDGE_KAFKA_REFUSED, help), refused)?;
+        counters(&mut encoder, names::EDGE_KAFKA_REFUSED, help, refused)?;
         let dropped = load(&self.0.dropped);
         encoder
             .encode_descriptor(

@@ -158,7 +158,7 @@ pub fn compile(
     };
     let mut refused = Vec::new();
     let keys = Arc::new(ApiKeys::new(snapshot.api_key_pepper.expose()));
-    let mut apis = compile_each(snapshot, &previous, (node, front), &keys, &mut refused);
+    let mut apis = compile_each(snapshot, &previous, node, front, &keys, &mut refused);
     if apis.is_empty() {
         return (routes, refused);
     }
@@ -208,7 +208,8 @@ pub fn compile(
 fn compile_each(
     snapshot: &ConfigSnapshot,
     previous: &KafkaRoutes,
-    (node, front): (&NodeFacts, &Front),
+    node: &NodeFacts,
+    front: &Front,
     keys: &Arc<ApiKeys>,
     refused: &mut Vec<ObjectRefusal>,
 ) -> Vec<KafkaApi> {
@@ -221,6 +222,12 @@ fn compile_each(
     let is_same_world = has_same_values(&previous.shared, &snapshot.shared)
         && are_same(&previous.shared.groups, &snapshot.shared.groups);
     let values = DeployValues::with_groups(snapshot);
+    let inputs = CompileInputs {
+        node,
+        front,
+        values: &values,
+        keys,
+    };
     let editions = Editions::new(&snapshot.shared);
     let compile = |object: &Arc<ApiObject>| {
         let known = previous.api(object.id.as_str());
@@ -230,8 +237,8 @@ fn compile_each(
         }
         let clusters = known.map(|known| &known.cluster).into_iter();
         let clusters: Vec<_> = clusters.chain(previous.rejected.get(&object.id)).collect();
-        let context = (&values, keys, editions.of(object));
-        let compiled = contained(|| compile_api(object, &clusters, (node, front), context));
+        let edition = editions.of(object);
+        let compiled = contained(|| compile_api(object, &clusters, &inputs, edition));
         compiled.unwrap_or_else(|RefusedApi { path, message }| {
             refused.push(refusal(&object.id, "invalid-definition", path, message));
             known.map(|known| KafkaApi::clone(known))
@@ -251,12 +258,26 @@ fn subscriptions(
     Arc::new(ApiSubscriptions::new(sources).0)
 }
 
+/// What all APIs of one configuration are compiled with.
+struct CompileInputs<'a> {
+    node: &'a NodeFacts,
+    front: &'a Front,
+    values: &'a DeployValues,
+    keys: &'a Arc<ApiKeys>,
+}
+
 fn compile_api(
     object: &Arc<ApiObject>,
     known: &[&Arc<Cluster>],
-    (node, front): (&NodeFacts, &Front),
-    (values, keys, edition): (&DeployValues, &Arc<ApiKeys>, u64),
+    inputs: &CompileInputs<'_>,
+    edition: u64,
 ) -> Result<Option<KafkaApi>, RefusedApi> {
+    let CompileInputs {
+        node,
+        front,
+        values,
+        keys,
+    } = *inputs;
     let definition = object.definition.parse();
     let api = Api::from_canonical(&definition)?;
     let Some(listener) = listener(&api).filter(|listener| {
@@ -271,7 +292,7 @@ fn compile_api(
         let Some(terms) = values.terms(object, api, node)?.map(Arc::new) else {
             return Ok(None);
         };
-        let cluster = cluster(object, api, known, (node, values))?;
+        let cluster = cluster(object, api, known, node, values)?;
         let is_delegated = cluster.login().is_delegated();
         let access = Access::new(Arc::clone(&terms), Arc::default(), keys, None, is_delegated);
         Ok(Some(KafkaApi {
@@ -304,7 +325,8 @@ fn cluster(
     object: &ApiObject,
     api: &Api,
     known: &[&Arc<Cluster>],
-    (node, values): (&NodeFacts, &DeployValues),
+    node: &NodeFacts,
+    values: &DeployValues,
 ) -> Result<Arc<Cluster>, RefusedApi> {
     let refused = |path: &str, message: String| RefusedApi {
         path: path.to_owned(),

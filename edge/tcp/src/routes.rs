@@ -115,7 +115,7 @@ pub fn compile(
     for object in started.filter(|object| object.definition.has_listener("tcp")) {
         let known = previous.api(object.id.as_str());
         let compiled = contained(|| {
-            compile_api(object, known, node, (&values, has_same_values))
+            compile_api(object, known, node, &values, has_same_values)
                 .map_err(|(path, message)| RefusedApi { path, message })
         });
         match compiled {
@@ -164,7 +164,8 @@ fn compile_api(
     object: &Arc<ApiObject>,
     known: Option<&Arc<TcpApi>>,
     node: &NodeFacts,
-    (values, has_same_values): (&DeployValues, bool),
+    values: &DeployValues,
+    has_same_values: bool,
 ) -> Result<Option<Named>, Problem> {
     let api = Api::from_canonical(&object.definition.parse()).map_err(first)?;
     let is_served = api.plans.iter().any(|plan| {

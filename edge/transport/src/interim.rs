@@ -40,7 +40,7 @@ impl InterimResponses {
     pub(crate) fn push(&self, status: StatusCode, headers: &Headers) {
         if let Some(heads) = &self.heads {
             let links = headers.find_all(&LINK);
-            interim_head(status, (&LINK, links), &mut heads.borrow_mut());
+            interim_head(status, &LINK, links, &mut heads.borrow_mut());
         }
     }
 

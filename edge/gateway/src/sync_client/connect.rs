@@ -55,7 +55,8 @@ pub(crate) struct Stream {
 
 /// Opens a stream to a node or a relay, and puts `first` onto it.
 pub(crate) async fn open(
-    (url, is_relay): (&str, bool),
+    url: &str,
+    is_relay: bool,
     credentials: &Credentials,
     first: EdgeMessage,
 ) -> Result<Stream, ConnectError> {

@@ -121,7 +121,7 @@ impl SyncClient {
             };
             let effects = self.session.handle(connected, self.now_ms());
             if let Some(hello) = hello_of(effects) {
-                let opened = open((&url, is_relay), &credentials, hello);
+                let opened = open(&url, is_relay, &credentials, hello);
                 match opened.await {
                     Ok(stream) => {
                         if let Some((relay, reports)) = &mut self.relay {

@@ -54,7 +54,7 @@ async fn until_owned(edge: &Edge) -> Outcome {
 async fn an_edge_takes_more_clients_than_the_usual_limit_of_files() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
-    let edge = Edge::start_within((256, 4_096), directory.path(), node.address).await?;
+    let edge = Edge::start_within(256, 4_096, directory.path(), node.address).await?;
     edge.until_ready().await?;
     let mut clients = Vec::new();
     for _ in 0..400 {

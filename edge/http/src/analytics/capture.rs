@@ -78,7 +78,8 @@ impl Capture {
     /// Copies what the client sends.
     pub(crate) fn entrypoint_request(
         &mut self,
-        (method, path): (&Method, &str),
+        method: &Method,
+        path: &str,
         headers: &HeaderMap,
         body: Body,
     ) -> Body {
@@ -94,7 +95,8 @@ impl Capture {
     /// Copies what the endpoint is sent.
     pub(crate) fn endpoint_request(
         &mut self,
-        (method, path): (&Method, &str),
+        method: &Method,
+        path: &str,
         headers: &HeaderMap,
         body: Body,
     ) -> Body {

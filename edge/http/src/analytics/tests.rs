@@ -77,7 +77,7 @@ fn logs_hide_credentials_and_pass_through_every_mask() {
         headers.insert(name, HeaderValue::from_static(value));
     }
     let mut capture = Capture::new(Parts::ALL, [HeaderName::from_static("x-my-key")].into());
-    let body = capture.entrypoint_request((&Method::POST, "/p"), &headers, Body::full("card 4711"));
+    let body = capture.entrypoint_request(&Method::POST, "/p", &headers, Body::full("card 4711"));
     assert!(body.is_replayable(), "content in memory stays so");
     let log = capture.finish(&[Arc::new(Digits)]);
     let text = serde_json::to_string(&log).unwrap();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use http::HeaderName;
 use tidegate_edge_core::{
-    compile::{ApiContext, NodeFacts, RefusedApi, Shared, facts, flow_mode, refusal},
+    compile::{ApiContext, NodeFacts, RefusedApi, Shared, flow_mode, refusal},
     flow::Flows,
     plan::{CompiledPlan, Security, SecurityChain},
     trace::Recorder,

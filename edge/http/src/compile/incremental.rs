@@ -14,9 +14,9 @@ use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};
 use tidegate_policy::ApiFacts;
 
 use super::{
-    api::{self, CompiledApi},
-    routes::{self, Routes},
-    snapshot::{self, CompiledSnapshot, ServedApi, Source, position_of},
+    api::CompiledApi,
+    routes::Routes,
+    snapshot::{CompiledSnapshot, ServedApi, Source, position_of},
 };
 
 /// A configuration ready to serve, and what of it could not be used.

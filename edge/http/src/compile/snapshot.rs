@@ -2,7 +2,6 @@
 
 use std::sync::{Arc, Weak};
 
-use aws_lc_rs::digest;
 use tidegate_edge_core::{
     compile::{Inputs, Overlay, Shared},
     flow::Flows,

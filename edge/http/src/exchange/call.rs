@@ -301,15 +301,15 @@ pub(super) async fn attempt<'s>(
     let body = build_body(exchange, &mut transfer.request_body);
     let mut body = filter_trailers(body, &parts.headers, target.options().version);
     if let Some(capture) = &mut transfer.capture {
-        let line = (&parts.method, capture.shown(&parts.uri));
-        body = capture.endpoint_request(line, &parts.headers, body);
+        let path = capture.shown(&parts.uri);
+        body = capture.endpoint_request(&parts.method, path, &parts.headers, body);
     }
     let path = gateway
         .access_log
         .as_ref()
         .map(|_| parts.uri.path().to_owned());
     let begun = Instant::now();
-    let sent_head = Sent::kept(&destination.endpoint, target, (&exchange.request, &parts));
+    let sent_head = Sent::kept(&destination.endpoint, target, &exchange.request, &parts);
     let sending = gateway.pools.send_parts(target, &mut parts, body);
     let sent = match limit {
         None => Some(sending.await),

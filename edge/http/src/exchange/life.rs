@@ -175,9 +175,10 @@ impl<'s> Life<'s> {
         }
         let mut capture = logging.begin();
         let request = &self.exchange.request;
-        let line = (&request.method, request.path.raw());
+        let (method, path) = (&request.method, request.path.raw());
         let body = std::mem::take(&mut self.transfer.request_body);
-        self.transfer.request_body = capture.entrypoint_request(line, &request.headers, body);
+        self.transfer.request_body =
+            capture.entrypoint_request(method, path, &request.headers, body);
         self.transfer.capture = Some(capture);
     }
 

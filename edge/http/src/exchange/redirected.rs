@@ -36,7 +36,8 @@ impl Sent {
     pub(super) fn kept(
         endpoint: &CompiledEndpoint,
         target: &Arc<UpstreamTarget>,
-        (client, parts): (&RequestFacts, &RequestParts),
+        client: &RequestFacts,
+        parts: &RequestParts,
     ) -> Option<Self> {
         if !endpoint.follows_redirects || parts.headers.find(&UPGRADE).is_some() {
             return None;

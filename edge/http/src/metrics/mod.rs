@@ -21,7 +21,7 @@ use tidegate_edge_core::metrics::{APIS_COUNTED_MAX, OTHER_APIS};
 use tidegate_edge_transport::{
     server::Refusal,
     tally::Tally,
-    upstream::{OpenUpstream, PoolMetrics, UpstreamError},
+    upstream::{PoolMetrics, UpstreamError},
 };
 use tidegate_model::ApiId;
 use tokio::runtime::RuntimeMetrics;

@@ -31,6 +31,13 @@ enum Verdict {
     Accepted(Option<Duration>),
 }
 
+/// A SASL token of the client, and how it was framed.
+#[derive(Clone, Copy)]
+struct SaslToken<'a> {
+    bytes: &'a [u8],
+    form: Form,
+}
+
 impl Authentication {
     /// Takes a frame, as [`Self::take`] does.
     pub(super) async fn relay(
@@ -43,7 +50,16 @@ impl Authentication {
         let was_under_way = self.is_under_way();
         if was_under_way && let Some((token, form)) = self.token(frame) {
             return self
-                .relay_token(frame, (&token, form), (access, worker), broker)
+                .relay_token(
+                    frame,
+                    SaslToken {
+                        bytes: &token,
+                        form,
+                    },
+                    access,
+                    worker,
+                    broker,
+                )
                 .await;
         }
         // The edge keeps the order, and takes no mechanism that it could not follow.
@@ -74,10 +90,12 @@ impl Authentication {
     async fn relay_token(
         &mut self,
         frame: &Bytes,
-        (token, form): (&[u8], Form),
-        (access, worker): (&Access, &Worker),
+        token: SaslToken<'_>,
+        access: &Access,
+        worker: &Worker,
         broker: &mut impl Ask,
     ) -> Step {
+        let SaslToken { bytes: token, form } = token;
         let State::Talking {
             conversation,
             is_raw,
@@ -214,8 +232,8 @@ mod tests {
 
         async fn log_in(&mut self, credentials: &Credentials) -> Result<Option<Duration>, String> {
             let services = self.edge.worker.services.clone();
-            let means = (&SaltedPasswords::default(), &services);
-            let outcome = log_in(credentials, self, means).await;
+            let passwords = SaltedPasswords::default();
+            let outcome = log_in(credentials, self, &passwords, &services).await;
             outcome.map_err(|error| error.to_string())
         }
 

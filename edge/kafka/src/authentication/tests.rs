@@ -217,7 +217,7 @@ impl Gateway {
 
     async fn log_in(&mut self, credentials: &Credentials) -> Result<Option<Duration>, String> {
         let services = self.worker.services.clone();
-        let outcome = log_in(credentials, self, (&SaltedPasswords::default(), &services)).await;
+        let outcome = log_in(credentials, self, &SaltedPasswords::default(), &services).await;
         outcome.map_err(|error| error.to_string())
     }
 

@@ -123,7 +123,7 @@ impl Login {
         scope: &dyn Scope,
     ) -> Result<Self, RefusedApi> {
         let path = format!("{path}.security.sasl.mechanism");
-        let phrase = |member: &str, text: &str| compile_field((&path, member), text, scope);
+        let phrase = |member: &str, text: &str| compile_field(&path, member, text, scope);
         let optional =
             |member: &str, text: Option<&str>| text.map(|text| phrase(member, text)).transpose();
         let way = match sasl {
@@ -276,7 +276,8 @@ impl Login {
 }
 
 fn compile_field(
-    (path, field): (&str, &str),
+    path: &str,
+    field: &str,
     text: &str,
     scope: &dyn Scope,
 ) -> Result<Phrase, RefusedApi> {
@@ -300,7 +301,7 @@ fn compile_extensions(
         let field = format!("saslExtensions[{index}].extensionValue");
         Ok((
             key.clone(),
-            compile_field((path, &field), value.expose(), scope)?,
+            compile_field(path, &field, value.expose(), scope)?,
         ))
     };
     extensions.iter().enumerate().map(compile).collect()
@@ -329,22 +330,29 @@ impl BoundLogin {
         broker: &mut impl Ask,
         services: &Services,
     ) -> Result<Option<Duration>, LoginError> {
-        let means = (&*self.passwords, services);
+        let passwords = &*self.passwords;
         match &self.bound {
             Bound::None => Ok(None),
-            Bound::Given(credentials) => log_in(credentials, broker, means).await,
+            Bound::Given(credentials) => log_in(credentials, broker, passwords, services).await,
             Bound::Issued(source, extensions) => {
                 let (token, extensions) = (source.token(services).await?, extensions.clone());
                 log_in(
                     &Credentials::OAuthBearer { token, extensions },
                     broker,
-                    means,
+                    passwords,
+                    services,
                 )
                 .await
             }
             Bound::Signed(account) => {
                 let signed = account.sign(&self.host, services.ambient.now_ms())?;
-                log_in(&Credentials::AwsMskIam { signed }, broker, means).await
+                log_in(
+                    &Credentials::AwsMskIam { signed },
+                    broker,
+                    passwords,
+                    services,
+                )
+                .await
             }
         }
     }

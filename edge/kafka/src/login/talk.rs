@@ -25,7 +25,8 @@ const AUTHENTICATE: i16 = 1;
 pub(crate) async fn log_in(
     credentials: &Credentials,
     broker: &mut impl Ask,
-    (passwords, services): (&SaltedPasswords, &Services),
+    passwords: &SaltedPasswords,
+    services: &Services,
 ) -> Result<Option<Duration>, LoginError> {
     choose(credentials, broker).await?;
     let (mut token, mut client) = Client::new(credentials, &rand::random())?;

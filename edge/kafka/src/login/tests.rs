@@ -221,10 +221,10 @@ struct Issuer {
 
 impl Issuer {
     fn new() -> Self {
-        Self::with("secret", (Some("kafka read"), None))
+        Self::with("secret", Some("kafka read"), None)
     }
 
-    fn with(secret: &str, (scope, scopes): (Option<&str>, Option<&str>)) -> Self {
+    fn with(secret: &str, scope: Option<&str>, scopes: Option<&str>) -> Self {
         let (clock, server) = (Arc::new(Clock::default()), Rc::new(Server::default()));
         let services = Services {
             http: Rc::clone(&server) as _,
@@ -270,7 +270,7 @@ async fn a_token_is_fetched_again_before_it_ends() {
 
 #[tokio::test]
 async fn scopes_are_requested_with_blanks_between_them() {
-    for (configured, requested) in [
+    for ((scope, scopes), requested) in [
         ((None, Some("read,write")), "read+write"),
         ((None, Some(" read, write admin,")), "read+write+admin"),
         (
@@ -279,7 +279,7 @@ async fn scopes_are_requested_with_blanks_between_them() {
         ),
         ((Some("a,b"), Some("read")), "a%2Cb"),
     ] {
-        let issuer = Issuer::with("secret", configured);
+        let issuer = Issuer::with("secret", scope, scopes);
         issuer.token(0).await.unwrap();
         let expected = format!("grant_type=client_credentials&scope={requested}");
         assert_eq!(*issuer.server.last.borrow(), expected);
@@ -304,7 +304,7 @@ async fn a_client_secret_is_form_encoded_and_sent_verbatim_only_after_a_rejectio
         ("a+b/c=", "edge:a+b/c=", true, 2),
         ("wrong", "edge:right", false, 1),
     ] {
-        let issuer = Issuer::with(secret, (None, None));
+        let issuer = Issuer::with(secret, None, None);
         issuer.server.credentials.set(Some(accepted));
         assert_eq!(issuer.token(0).await.is_ok(), result, "{accepted}");
         assert_eq!(issuer.server.asked.get(), requests, "{accepted}");

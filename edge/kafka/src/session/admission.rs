@@ -84,7 +84,7 @@ impl Server {
             let next = near.next(authentication);
             let frame = timeout_at(until, next).await.map_err(late)??;
             // Now the client waits for others: it is not to blame if they take too long.
-            let hearing = self.hear(near, authentication, (&frame, outside), broker);
+            let hearing = self.hear(near, authentication, &frame, outside, broker);
             let heard = timeout_at(until, hearing).await;
             if let Some(known) = heard.map_err(|_elapsed| Ending::Undecided)?? {
                 return Ok(known);
@@ -100,7 +100,8 @@ impl Server {
         &self,
         near: &mut Near,
         authentication: &mut Authentication,
-        (frame, outside): (&Bytes, &Arc<Outside>),
+        frame: &Bytes,
+        outside: &Arc<Outside>,
         broker: &mut Dial<'_>,
     ) -> Result<Option<Known>, Ending> {
         let access = self.access(&outside.api);
@@ -111,7 +112,7 @@ impl Server {
                 let identity = identity.map_err(|_unreadable| Ending::Unreadable)?;
                 authentication.introduce(software(&identity));
                 let client = self.foresee(authentication, &outside.api, &access).await;
-                let answer = versions(outside, broker.node, (&head, &identity), client).await?;
+                let answer = versions(outside, broker.node, &head, &identity, client).await?;
                 self.say(near, answer).await?;
             }
             Step::Answer(answer) => self.say(near, answer).await?,
@@ -231,7 +232,8 @@ impl Near {
 async fn versions(
     outside: &Arc<Outside>,
     node: Option<i32>,
-    (head, identity): (&RequestHead, &Identity),
+    head: &RequestHead,
+    identity: &Identity,
     client: rewrite::Client,
 ) -> Result<Frame, Ending> {
     let rewriter = Rewriter::new(client, Arc::clone(outside) as Arc<_>);

@@ -202,7 +202,7 @@ impl Server {
             Err(ending) => return self.turn_away(near, ending).await,
         };
         let broker = link.address.clone();
-        let pump = Pump::new(self, outside, node, (cells, &shown), &admitted);
+        let pump = Pump::new(self, outside, node, cells, &shown, &admitted);
         let ending = pump.run(near, link, admitted, renewal).await;
         if ending == Ending::ClusterBroken {
             api.cluster.left(&broker);

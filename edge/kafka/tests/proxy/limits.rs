@@ -49,10 +49,12 @@ fn fetched(correlation: i32, records: usize) -> Bytes {
 /// Sends requests at once, of which the broker answers only the first one: when the edge has taken so many of a kind, and no more
 /// because of what waits. All answers come in the order of the requests, which are numbered from 0.
 async fn burst(
-    (edge, broker): (&Edge, &mut Broker),
+    edge: &Edge,
+    broker: &mut Broker,
     requests: &[Bytes],
     first: Frame,
-    (kind, taken): (&str, u32),
+    kind: &str,
+    taken: u32,
 ) {
     let client = Wire::connect(edge.port_of("orders")).await;
     let burst: Vec<u8> = requests.iter().flat_map(|one| framed(one)).collect();
@@ -81,8 +83,8 @@ async fn a_burst_that_the_edge_answers_itself_is_answered_whole() {
     let requests: Vec<Bytes> = std::iter::once(heartbeat(0)).chain(questions).collect();
     let first = answer(ApiKey::HEARTBEAT, 4, 0);
     // With the first one these are all that may be in flight.
-    let taken = ("ApiVersions", 255);
-    burst((&edge, &mut broker), &requests, first, taken).await;
+    let taken = 255;
+    burst(&edge, &mut broker, &requests, first, "ApiVersions", taken).await;
 }
 
 #[tokio::test]
@@ -105,7 +107,7 @@ async fn answers_that_are_too_long_to_wait_together_come_one_after_the_other() {
     let mut requests = vec![delete(0, vec!["old".to_owned()])];
     requests.extend((1..=4).map(|number| delete(number, denied.clone())));
     let first = answer(ApiKey::DELETE_TOPICS, 5, 0);
-    burst((&edge, &mut broker), &requests, first, ("DeleteTopics", 2)).await;
+    burst(&edge, &mut broker, &requests, first, "DeleteTopics", 2).await;
 }
 
 #[tokio::test]

@@ -74,7 +74,8 @@ fn status_line(status: StatusCode, out: &mut Vec<u8>) {
 /// Appends the head of an interim response with the values of one field.
 pub(crate) fn interim_head<'v>(
     status: StatusCode,
-    (name, values): (&HeaderName, impl Iterator<Item = &'v [u8]>),
+    name: &HeaderName,
+    values: impl Iterator<Item = &'v [u8]>,
     out: &mut Vec<u8>,
 ) {
     status_line(status, out);

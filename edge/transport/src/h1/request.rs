@@ -127,7 +127,10 @@ fn read_request_line(text: &[u8], limits: &HeadLimits) -> Result<(RequestLine, u
 }
 
 /// The fields `uri` and `raw_target` of [`RequestParts`].
-type Target = (Uri, Option<Box<str>>);
+struct Target {
+    uri: Uri,
+    raw_target: Option<Box<str>>,
+}
 
 /// Splits a target into origin form and, if it is absolute, the authority that replaces `Host` (RFC 9112 §3.2).
 fn parse_target(
@@ -142,7 +145,13 @@ fn parse_target(
     }
     if &target[..] == b"*" {
         return if *method == Method::OPTIONS {
-            Ok(((Uri::from_static("*"), None), None))
+            Ok((
+                Target {
+                    uri: Uri::from_static("*"),
+                    raw_target: None,
+                },
+                None,
+            ))
         } else {
             Err(HeadError::Target)
         };
@@ -174,13 +183,19 @@ fn parse_target(
 
 fn origin_form(target: Bytes) -> Result<Target, HeadError> {
     if memchr::memchr3(b'"', b'<', b'>', &target).is_none() {
-        return Ok((normalized_uri(target)?, None));
+        return Ok(Target {
+            uri: normalized_uri(target)?,
+            raw_target: None,
+        });
     }
     let text = std::str::from_utf8(&target).map_err(|_invalid| HeadError::Target)?;
     let (_, query) = text.split_once('?').ok_or(HeadError::Target)?;
     let uri = normalized_uri(escape_query(text).into())?;
     let raw_target = format!("{}?{query}", uri.path());
-    Ok((uri, Some(raw_target.into())))
+    Ok(Target {
+        uri,
+        raw_target: Some(raw_target.into()),
+    })
 }
 
 fn normalized_uri(path: Bytes) -> Result<Uri, HeadError> {
@@ -196,7 +211,7 @@ fn is_websocket(protocol: &[u8]) -> bool {
 
 fn assemble(
     method: Method,
-    (uri, raw_target): Target,
+    target: Target,
     version: Version,
     authority: Option<HeaderValue>,
     fields: &Fields,
@@ -231,8 +246,8 @@ fn assemble(
     let connection = &fields.connection;
     let parts = RequestParts {
         method,
-        uri,
-        raw_target,
+        uri: target.uri,
+        raw_target: target.raw_target,
         version,
         headers,
         has_unusual_names: fields.has_unusual_names,

@@ -69,7 +69,7 @@ impl Author {
         upstream: &str,
         http: &serde_json::Value,
     ) -> Outcome {
-        self.put(id, path, upstream, (http, &serde_json::json!([])))
+        self.put(id, path, upstream, http, &serde_json::json!([]))
     }
 
     /// The same with flows.
@@ -80,7 +80,7 @@ impl Author {
         upstream: &str,
         flows: &serde_json::Value,
     ) -> Outcome {
-        self.put(id, path, upstream, (&serde_json::json!({}), flows))
+        self.put(id, path, upstream, &serde_json::json!({}), flows)
     }
 
     fn put(
@@ -88,7 +88,8 @@ impl Author {
         id: &str,
         path: &str,
         upstream: &str,
-        (http, flows): (&serde_json::Value, &serde_json::Value),
+        http: &serde_json::Value,
+        flows: &serde_json::Value,
     ) -> Outcome {
         let object = serde_json::json!({
             "id": id,

@@ -39,7 +39,8 @@ impl Edge {
 
     /// Starts an edge that may have `soft` files open, and raise that to `hard`.
     pub(crate) async fn start_within(
-        (soft, hard): (u32, u32),
+        soft: u32,
+        hard: u32,
         directory: &Path,
         control: SocketAddr,
     ) -> Outcome<Self> {

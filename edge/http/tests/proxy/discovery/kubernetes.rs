@@ -177,7 +177,7 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
     if parameter(head, "watch") == Some("true") {
         contents.watches += 1;
         drop(contents);
-        watch(shared, head, wire);
+        watch(&shared.0, &shared.1, head, wire);
         return false;
     }
     contents.lists += 1;
@@ -195,7 +195,7 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
 }
 
 /// Sends what happens from a version on, until the watch is broken off.
-fn watch((contents, changed): &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire) {
+fn watch(contents: &Mutex<Contents>, changed: &Condvar, head: &str, wire: &mut dyn Wire) {
     assert_eq!(parameter(head, "allowWatchBookmarks"), Some("true"));
     let mut known: u64 = parameter(head, "resourceVersion").unwrap().parse().unwrap();
     let begin = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";

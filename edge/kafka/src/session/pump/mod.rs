@@ -111,7 +111,8 @@ impl<'s> Pump<'s> {
         server: &'s Server,
         outside: Arc<Outside>,
         node: Option<i32>,
-        (cells, session): (&'s KafkaCells, &'s KafkaSession),
+        cells: &'s KafkaCells,
+        session: &'s KafkaSession,
         admitted: &Admitted,
     ) -> Self {
         let decided = &admitted.decided;
