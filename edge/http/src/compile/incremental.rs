@@ -14,7 +14,7 @@ use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};
 use tidegate_policy::ApiFacts;
 
 use super::{
-    api::CompiledApi,
+    api::{CompiledApi, compile_api},
     routes::Routes,
     snapshot::{CompiledSnapshot, ServedApi, Source, position_of},
 };
@@ -139,7 +139,7 @@ fn compile_object(
     // One broken object must not take the others down, whatever part of the compiler gives in.
     let previous = known.map(|known| &*known.api);
     let compiled = catch_unwind(AssertUnwindSafe(|| {
-        api::compile_api(object, &definition, node, shared, previous, None)
+        compile_api(object, &definition, node, shared, previous, None)
     }));
     let refusal = match compiled {
         Ok(Ok(Some(api))) => {
