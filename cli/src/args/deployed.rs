@@ -1,20 +1,9 @@
 //! What is deployed, as people name it: `deploy Orders`, `deploy Colours --kind dictionary`, or with the kind in front
 //! as `get` has it: `deploy dictionary Colours`.
 
-use clap::{ArgMatches, Args, Command, Error, FromArgMatches, ValueEnum, error::ErrorKind};
+use clap::{ArgMatches, Args, Command, Error, FromArgMatches, error::ErrorKind};
 
-/// A kind of what is deployed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum DeployedKind {
-    #[value(alias = "apis")]
-    Api,
-    #[value(aliases = ["shared-policy-groups", "group", "groups", "spg"])]
-    SharedPolicyGroup,
-    #[value(alias = "dictionaries")]
-    Dictionary,
-    #[value(alias = "organizations")]
-    Organization,
-}
+use crate::commands::kinds::{self, Kind};
 
 /// Whether a command waits for edges.
 #[derive(Debug, Clone, Copy, Default, Args)]
@@ -34,10 +23,10 @@ impl WaitArgs {
 }
 
 /// Something that is deployed, by kind and name.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct Deployed {
     pub name: String,
-    pub kind: DeployedKind,
+    pub kind: &'static Kind,
 }
 
 impl Deployed {
@@ -45,14 +34,15 @@ impl Deployed {
     pub(crate) fn of(
         first: String,
         second: Option<String>,
-        kind: DeployedKind,
+        kind: &'static Kind,
+        accepts: fn(&Kind) -> bool,
     ) -> Result<Self, String> {
         let Some(name) = second else {
             return Ok(Self { name: first, kind });
         };
-        match DeployedKind::from_str(&first, true) {
-            Ok(kind) => Ok(Self { name, kind }),
-            Err(_unknown) => Err(format!(
+        match kinds::find(&first).filter(|kind| accepts(kind)) {
+            Some(kind) => Ok(Self { name, kind }),
+            None => Err(format!(
                 "{first:?} is no kind, such as api or dictionary; a name with spaces needs quotes"
             )),
         }
@@ -68,15 +58,24 @@ struct Given {
     #[arg(hide = true, value_name = "NAME", conflicts_with = "kind")]
     name_behind_kind: Option<String>,
     /// What it is
-    #[arg(long, short, value_name = "KIND", value_enum, default_value_t = DeployedKind::Api)]
-    kind: DeployedKind,
+    #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(is_deployable))]
+    kind: &'static Kind,
+}
+
+const fn is_deployable(kind: &Kind) -> bool {
+    kind.is_deployable
 }
 
 impl FromArgMatches for Deployed {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
         let given = Given::from_arg_matches(matches)?;
-        Self::of(given.name, given.name_behind_kind, given.kind)
-            .map_err(|message| Error::raw(ErrorKind::InvalidValue, message))
+        Self::of(
+            given.name,
+            given.name_behind_kind,
+            given.kind,
+            is_deployable,
+        )
+        .map_err(|message| Error::raw(ErrorKind::InvalidValue, message))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
@@ -114,14 +113,18 @@ mod tests {
     #[test]
     fn a_kind_may_stand_before_the_name_or_behind_it() {
         for (words, name, kind) in [
-            ("Orders", "Orders", DeployedKind::Api),
-            ("api", "api", DeployedKind::Api),
-            ("api Orders", "Orders", DeployedKind::Api),
-            ("dictionary api", "api", DeployedKind::Dictionary),
-            ("Red --kind dictionary", "Red", DeployedKind::Dictionary),
+            ("Orders", "Orders", "api"),
+            ("api", "api", "api"),
+            ("api Orders", "Orders", "api"),
+            ("dictionary api", "api", "dictionary"),
+            ("Red --kind dictionary", "Red", "dictionary"),
         ] {
-            let name = name.to_owned();
-            assert_eq!(history(words), Ok(Deployed { name, kind }), "{words}");
+            let what = history(words).unwrap();
+            assert_eq!(
+                (what.name.as_str(), what.kind.name),
+                (name, kind),
+                "{words}"
+            );
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::{DeployedKind, Spelling};
+use super::Spelling;
+use crate::commands::kinds::{self, Kind};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ImportArgs {
@@ -31,8 +32,8 @@ pub(crate) struct ExportArgs {
     #[arg(hide = true, value_name = "NAME", conflicts_with = "kind")]
     pub name_behind_kind: Option<String>,
     /// What it is
-    #[arg(long, short, value_name = "KIND", value_enum, default_value_t = DeployedKind::Api)]
-    pub kind: DeployedKind,
+    #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(Kind::is_editable))]
+    pub kind: &'static Kind,
     #[command(flatten)]
     pub version: Version,
     /// Write the whole environment into a new folder, a file for each thing, as `apply` takes it back
@@ -40,8 +41,20 @@ pub(crate) struct ExportArgs {
     pub all: Option<PathBuf>,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct EditArgs {
+    /// Id or name
+    pub name: String,
+    /// The name, if a kind stands before it
+    #[arg(hide = true, value_name = "NAME", conflicts_with = "kind")]
+    pub name_behind_kind: Option<String>,
+    /// What it is
+    #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(Kind::is_editable))]
+    pub kind: &'static Kind,
+}
+
 /// Which text of a definition is meant.
-#[derive(Debug, Clone, Copy, clap::Args)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::Args)]
 pub(crate) struct Version {
     /// Spelling to write
     #[arg(long, value_name = "SPELLING", value_enum, default_value_t = Spelling::Tidegate)]

@@ -10,8 +10,10 @@ use std::path::PathBuf;
 
 use clap::{Parser, Subcommand, ValueEnum};
 
-pub(crate) use deployed::{Deployed, DeployedKind, WaitArgs};
-pub(crate) use documents::{ExportArgs, ImportArgs, Version};
+use crate::commands::kinds::{self, Kind};
+
+pub(crate) use deployed::{Deployed, WaitArgs};
+pub(crate) use documents::{EditArgs, ExportArgs, ImportArgs, Version};
 pub(crate) use nouns::{
     ApplicationCommand, BackupArgs, BackupCommand, ClusterCommand, EdgesCommand, KafkaCommand,
     KeyCommand, NewSubscription, NewToken, PlanArgs, PlanCommand, QuotaCommand, Role,
@@ -151,29 +153,6 @@ pub(crate) enum Spelling {
     Openapi,
 }
 
-/// A kind of resource.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Kind {
-    #[value(alias = "apis")]
-    Api,
-    #[value(alias = "plans")]
-    Plan,
-    #[value(aliases = ["applications", "app", "apps"])]
-    Application,
-    #[value(aliases = ["subscriptions", "sub", "subs"])]
-    Subscription,
-    #[value(alias = "edges")]
-    Edge,
-    #[value(alias = "tokens")]
-    Token,
-    #[value(aliases = ["shared-policy-groups", "group", "groups", "spg"])]
-    SharedPolicyGroup,
-    #[value(alias = "dictionaries")]
-    Dictionary,
-    #[value(alias = "organizations")]
-    Organization,
-}
-
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a whole system on this machine, to try it or to develop
@@ -201,32 +180,26 @@ pub(crate) enum Command {
     #[command(after_help = examples::EXPORT)]
     Export(ExportArgs),
     /// Change a definition in your editor ($VISUAL or $EDITOR)
-    Edit(Deployed),
+    Edit(EditArgs),
     /// List resources of a kind, or show one
     #[command(after_help = examples::GET)]
     Get {
         /// What to list
-        kind: Kind,
+        #[arg(value_parser = kinds::parser(|_| true))]
+        kind: &'static Kind,
         /// Id or name; all when left out
         name: Option<String>,
     },
     /// Show one resource with everything that belongs to it
     Describe {
         /// What it is
-        kind: Kind,
+        #[arg(value_parser = kinds::parser(|_| true))]
+        kind: &'static Kind,
         /// Id or name
         name: String,
     },
     /// Delete a resource
-    Delete {
-        /// What it is
-        kind: Kind,
-        /// Id or name
-        name: String,
-        /// Close plans and subscriptions of an API first
-        #[arg(long)]
-        close_plans: bool,
-    },
+    Delete(DeleteArgs),
     /// Print changes as they happen
     Watch {
         /// Only changes of this kind, such as api, deployment, token or identity (edges and nodes that joined)
@@ -382,6 +355,18 @@ pub(crate) struct ManagedArgs {
     /// Delete what is managed by the same and is in none of the files; applications stay
     #[arg(long, requires = "managed_by")]
     pub prune: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct DeleteArgs {
+    /// What it is
+    #[arg(value_parser = kinds::parser(|_| true))]
+    pub kind: &'static Kind,
+    /// Id or name
+    pub name: String,
+    /// Close plans and subscriptions of an API first
+    #[arg(long)]
+    pub close_plans: bool,
 }
 
 #[derive(Debug, clap::Args)]

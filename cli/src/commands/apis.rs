@@ -1,13 +1,20 @@
-//! `start`, `stop`, and reading APIs.
+//! APIs as a kind, `start` and `stop`.
 
+use serde_json::{Value, json};
+use tidegate_model::{ExportFacts, document};
 use tidegate_proto::admin::v1::{
-    Api, ExportApiRequest, GetApiRequest, ListApisRequest, Spelling as WireSpelling,
-    StartApiRequest, StopApiRequest, api_service_client::ApiServiceClient,
+    Api, ApiState, DeleteApiRequest, ExportApiRequest, GetApiRequest, ListApisRequest,
+    ListDeploymentsRequest, Spelling as WireSpelling, StartApiRequest, StopApiRequest,
+    api_service_client::ApiServiceClient,
 };
 
-use super::{assets, deployments, idempotency_key};
+use super::{
+    assets, deployments, export, idempotency_key,
+    kinds::{Kind, KindClient},
+    pages::{PAGE_SIZE, all_pages},
+};
 use crate::{
-    args::{Deployed, Global, Spelling, Version},
+    args::{DeleteArgs, Deployed, Global, Spelling, Version},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
@@ -15,36 +22,105 @@ use crate::{
 
 /// Documents are at most 4 MiB each; a request may carry several.
 pub(super) const MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Items asked for per page.
-const PAGE_SIZE: u32 = 500;
+/// Deployments shown by `describe api`.
+const RECENT_DEPLOYMENTS: u32 = 5;
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["apis"],
+    completes: true,
+    folder: Some("apis"),
+    is_deployable: true,
+    ..Kind::new("api", render::API_COLUMNS, &Apis)
+};
+
+#[derive(Debug)]
+struct Apis;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Apis {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        Ok(all(global).await?.iter().map(render::api).collect())
+    }
+
+    async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        Ok(render::api(&find(global, &name).await?))
+    }
+
+    async fn describe(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        let api = find(global, &name).await?;
+        let request = ListDeploymentsRequest {
+            environment: global.environment.clone(),
+            api: api.id.clone(),
+            page_size: RECENT_DEPLOYMENTS,
+            page_token: String::new(),
+        };
+        let recent = client(global)
+            .await?
+            .list_deployments(request)
+            .await?
+            .into_inner();
+        let mut value = render::api(&api);
+        value["deployments"] = recent.deployments.iter().map(render::deployment).collect();
+        value["document"] = serde_json::from_slice(&api.document)
+            .unwrap_or_else(|_not_json| json!(String::from_utf8_lossy(&api.document)));
+        Ok(value)
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        let name = args.name;
+        output::confirm(global, &format!("delete api {name:?} with its history"))?;
+        let request = DeleteApiRequest {
+            environment: global.environment.clone(),
+            api: name.clone(),
+            close_plans: args.close_plans,
+            if_match: String::new(),
+            idempotency_key: idempotency_key(),
+        };
+        client(global).await?.delete_api(request).await?;
+        output::done(global.output, "api", &name, "deleted")
+    }
+
+    async fn export(
+        &self,
+        global: &Global,
+        name: String,
+        version: Version,
+    ) -> Result<Vec<u8>, Failure> {
+        let request = ExportApiRequest {
+            environment: global.environment.clone(),
+            api: name,
+            spelling: spelling(version.format).into(),
+            number: version.number,
+        };
+        let exported = client(global).await?.export_api(request).await?;
+        Ok(exported.into_inner().content.to_vec())
+    }
+
+    async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
+        let mut client = client(global).await?;
+        let mut manifests = Vec::new();
+        for Api { id, name, .. } in all(global).await? {
+            let request = GetApiRequest {
+                environment: global.environment.clone(),
+                api: id,
+            };
+            let api = client.get_api(request).await?.into_inner();
+            let facts = ExportFacts {
+                started: Some(api.state() == ApiState::Started),
+                ..ExportFacts::default()
+            };
+            let canonical = export::read(&api.document)?;
+            let text = document::export(&canonical, document::Spelling::Native, &facts);
+            manifests.push((name, text));
+        }
+        Ok(manifests)
+    }
+}
 
 /// A client that takes whole definitions.
 pub(super) async fn client(global: &Global) -> Result<ApiServiceClient<Cluster>, Failure> {
     let cluster = connection::connect(global).await?;
     Ok(ApiServiceClient::new(cluster).max_decoding_message_size(MESSAGE_BYTES_MAX))
-}
-
-/// The text of a definition, of an API or of what APIs share.
-pub(super) async fn exported(
-    global: &Global,
-    what: Deployed,
-    version: Version,
-) -> Result<Vec<u8>, Failure> {
-    if let Some(kind) = assets::wire(what.kind) {
-        return assets::exported(global, kind, what.name, version).await;
-    }
-    let request = ExportApiRequest {
-        environment: global.environment.clone(),
-        api: what.name,
-        spelling: spelling(version.format).into(),
-        number: version.number,
-    };
-    let exported = client(global)
-        .await?
-        .export_api(request)
-        .await?
-        .into_inner();
-    Ok(exported.content.to_vec())
 }
 
 /// A spelling on the wire.
@@ -58,7 +134,7 @@ pub(super) fn spelling(format: Spelling) -> WireSpelling {
 }
 
 pub(super) async fn start(global: &Global, what: Deployed) -> Result<(), Failure> {
-    if let Some(kind) = assets::wire(what.kind) {
+    if let Some(kind) = what.kind.asset {
         let remarks = assets::Remarks::default();
         let deployment = assets::deploy(global, kind, what.name.clone(), remarks).await?;
         return deployments::say(global, &what.name, &deployment);
@@ -74,7 +150,7 @@ pub(super) async fn start(global: &Global, what: Deployed) -> Result<(), Failure
 }
 
 pub(super) async fn stop(global: &Global, what: Deployed) -> Result<(), Failure> {
-    if assets::wire(what.kind).is_some() {
+    if what.kind.asset.is_some() {
         return assets::undeploy(global, what).await;
     }
     let request = StopApiRequest {
@@ -97,9 +173,7 @@ pub(super) async fn find(global: &Global, api: &str) -> Result<Api, Failure> {
 
 pub(super) async fn all(global: &Global) -> Result<Vec<Api>, Failure> {
     let mut client = client(global).await?;
-    let mut apis = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    let mut apis = all_pages(async |page_token| {
         let environment = global.environment.clone();
         let request = ListApisRequest {
             environment,
@@ -107,11 +181,9 @@ pub(super) async fn all(global: &Global) -> Result<Vec<Api>, Failure> {
             page_token,
         };
         let page = client.list_apis(request).await?.into_inner();
-        apis.extend(page.apis);
-        if page.next_page_token.is_empty() {
-            apis.sort_by(|a, b| a.name.cmp(&b.name));
-            return Ok(apis);
-        }
-        page_token = page.next_page_token;
-    }
+        Ok((page.apis, page.next_page_token))
+    })
+    .await?;
+    apis.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(apis)
 }

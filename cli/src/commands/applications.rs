@@ -1,20 +1,72 @@
-//! `app create|list|delete`, and reading applications.
+//! `app create|list|delete`, and applications as a kind.
 
+use serde_json::Value;
+use tidegate_model::{ApplicationDocument, export_application};
 use tidegate_proto::admin::v1::{
     Application, CreateApplicationRequest, DeleteApplicationRequest, GetApplicationRequest,
     ListApplicationsRequest, application_service_client::ApplicationServiceClient,
 };
 
-use super::idempotency_key;
+use super::{
+    idempotency_key,
+    kinds::{Kind, KindClient},
+    pages::{PAGE_SIZE, all_pages},
+    resources,
+};
 use crate::{
-    args::{ApplicationCommand, Global},
+    args::{ApplicationCommand, DeleteArgs, Global},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
 };
 
-/// Applications asked for per page.
-const PAGE_SIZE: u32 = 500;
+pub(super) const KIND: Kind = Kind {
+    aliases: &["applications", "app", "apps"],
+    completes: true,
+    folder: Some("applications"),
+    ..Kind::new("application", render::APPLICATION_COLUMNS, &Applications)
+};
+
+#[derive(Debug)]
+struct Applications;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Applications {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        Ok(all(global).await?.iter().map(render::application).collect())
+    }
+
+    async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        let request = GetApplicationRequest {
+            environment: global.environment.clone(),
+            application: name,
+        };
+        let found = client(global).await?.get_application(request).await?;
+        Ok(render::application(found.get_ref()))
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        delete(global, args.name).await
+    }
+
+    async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
+        let given = |text: String| Some(text).filter(|text| !text.is_empty());
+        let manifests = all(global).await?.into_iter().map(|application| {
+            let document = ApplicationDocument {
+                id: Some(application.id),
+                name: application.name,
+                description: application.description,
+                client_id: given(application.client_id),
+                client_certificate: given(application.client_certificate),
+                manifest: None,
+                notices: Vec::new(),
+            };
+            let text = export_application(&document);
+            (document.name, text)
+        });
+        Ok(manifests.collect())
+    }
+}
 
 async fn client(global: &Global) -> Result<ApplicationServiceClient<Cluster>, Failure> {
     Ok(ApplicationServiceClient::new(
@@ -49,29 +101,12 @@ pub(super) async fn run(global: &Global, command: ApplicationCommand) -> Result<
                 .into_inner();
             output::one(global.output, &render::application(&created))
         }
-        ApplicationCommand::List => list(global).await,
+        ApplicationCommand::List => resources::get(global, &KIND, None).await,
         ApplicationCommand::Delete { name } => delete(global, name).await,
     }
 }
 
-pub(super) async fn list(global: &Global) -> Result<(), Failure> {
-    let rows = all(global).await?.iter().map(render::application).collect();
-    output::list(global.output, render::APPLICATION_COLUMNS, rows)
-}
-
-pub(super) async fn find(global: &Global, application: String) -> Result<Application, Failure> {
-    let request = GetApplicationRequest {
-        environment: global.environment.clone(),
-        application,
-    };
-    Ok(client(global)
-        .await?
-        .get_application(request)
-        .await?
-        .into_inner())
-}
-
-pub(super) async fn delete(global: &Global, application: String) -> Result<(), Failure> {
+async fn delete(global: &Global, application: String) -> Result<(), Failure> {
     let what = format!("delete application {application:?} with its subscriptions and keys");
     output::confirm(global, &what)?;
     let request = DeleteApplicationRequest {
@@ -83,11 +118,9 @@ pub(super) async fn delete(global: &Global, application: String) -> Result<(), F
     output::done(global.output, "application", &application, "deleted")
 }
 
-pub(super) async fn all(global: &Global) -> Result<Vec<Application>, Failure> {
+async fn all(global: &Global) -> Result<Vec<Application>, Failure> {
     let mut client = client(global).await?;
-    let mut applications = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    let mut applications = all_pages(async |page_token| {
         let environment = global.environment.clone();
         let request = ListApplicationsRequest {
             environment,
@@ -95,11 +128,9 @@ pub(super) async fn all(global: &Global) -> Result<Vec<Application>, Failure> {
             page_token,
         };
         let page = client.list_applications(request).await?.into_inner();
-        applications.extend(page.applications);
-        if page.next_page_token.is_empty() {
-            applications.sort_by(|a, b| a.name.cmp(&b.name));
-            return Ok(applications);
-        }
-        page_token = page.next_page_token;
-    }
+        Ok((page.applications, page.next_page_token))
+    })
+    .await?;
+    applications.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(applications)
 }

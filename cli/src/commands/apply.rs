@@ -50,12 +50,7 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
                 None => Whose::Api,
                 Some(kind) => Whose::of_asset(kind),
             };
-            let reached = wait(
-                global,
-                (whose, &result.name),
-                deployment,
-                args.wait.min_edges,
-            );
+            let reached = wait(global, whose, &result.name, deployment, args.wait.min_edges);
             output::remark(&reached.await?.summary);
         }
     }

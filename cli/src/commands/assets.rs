@@ -1,5 +1,7 @@
 //! What APIs share: shared policy groups, dictionaries, the organisation's flows.
 
+use serde_json::Value;
+use tidegate_model::{AssetKind as ModelKind, ExportFacts, Spelling, export_asset};
 use tidegate_proto::admin::v1::{
     Asset, AssetKind, DeleteAssetRequest, DeployAssetRequest, Deployment, ExportAssetRequest,
     GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest, UndeployAssetRequest,
@@ -8,44 +10,136 @@ use tidegate_proto::admin::v1::{
 
 use super::{
     apis::{MESSAGE_BYTES_MAX, spelling},
-    idempotency_key,
+    export, idempotency_key,
+    kinds::{Kind, KindClient},
+    pages::{PAGE_SIZE, all_pages},
 };
 use crate::{
-    args::{Deployed, DeployedKind, Global, Version},
+    args::{DeleteArgs, Deployed, Global, Version},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
 };
 
-/// Items asked for per page.
-const PAGE_SIZE: u32 = 500;
+pub(super) const SHARED_POLICY_GROUP: Kind = Kind {
+    aliases: &["shared-policy-groups", "group", "groups", "spg"],
+    folder: Some("shared-policy-groups"),
+    ..kind(&Assets {
+        wire: AssetKind::SharedPolicyGroup,
+        model: ModelKind::SharedPolicyGroup,
+    })
+};
 
-pub(super) async fn client(global: &Global) -> Result<AssetServiceClient<Cluster>, Failure> {
+pub(super) const DICTIONARY: Kind = Kind {
+    aliases: &["dictionaries"],
+    folder: Some("dictionaries"),
+    ..kind(&Assets {
+        wire: AssetKind::Dictionary,
+        model: ModelKind::Dictionary,
+    })
+};
+
+pub(super) const ORGANIZATION: Kind = Kind {
+    aliases: &["organizations"],
+    folder: Some("organization"),
+    ..kind(&Assets {
+        wire: AssetKind::Organization,
+        model: ModelKind::Organization,
+    })
+};
+
+const fn kind(assets: &'static Assets) -> Kind {
+    Kind {
+        completes: true,
+        is_deployable: true,
+        asset: Some(assets.wire),
+        ..Kind::new(assets.model.as_str(), render::ASSET_COLUMNS, assets)
+    }
+}
+
+/// The assets of one kind.
+#[derive(Debug)]
+struct Assets {
+    wire: AssetKind,
+    model: ModelKind,
+}
+
+impl Assets {
+    fn get_request(&self, global: &Global, asset: String) -> GetAssetRequest {
+        GetAssetRequest {
+            environment: global.environment.clone(),
+            kind: self.wire.into(),
+            asset,
+        }
+    }
+}
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Assets {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        let assets = all(global, self.wire).await?;
+        Ok(assets.iter().map(render::asset).collect())
+    }
+
+    async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        let request = self.get_request(global, name);
+        let found = client(global).await?.get_asset(request).await?;
+        Ok(render::asset(found.get_ref()))
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        let (kind, name) = (args.kind.name, args.name);
+        output::confirm(global, &format!("delete {kind} {name:?}"))?;
+        let request = DeleteAssetRequest {
+            environment: global.environment.clone(),
+            kind: self.wire.into(),
+            asset: name.clone(),
+            idempotency_key: idempotency_key(),
+        };
+        client(global).await?.delete_asset(request).await?;
+        output::done(global.output, kind, &name, "deleted")
+    }
+
+    async fn export(
+        &self,
+        global: &Global,
+        name: String,
+        version: Version,
+    ) -> Result<Vec<u8>, Failure> {
+        let request = ExportAssetRequest {
+            environment: global.environment.clone(),
+            kind: self.wire.into(),
+            asset: name,
+            spelling: spelling(version.format).into(),
+            number: version.number,
+        };
+        let exported = client(global).await?.export_asset(request).await?;
+        Ok(exported.into_inner().content.to_vec())
+    }
+
+    async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
+        let mut client = client(global).await?;
+        let mut manifests = Vec::new();
+        for asset in all(global, self.wire).await? {
+            let request = self.get_request(global, asset.id);
+            let document = client.get_asset(request).await?.into_inner().document;
+            let (canonical, facts) = (export::read(&document)?, ExportFacts::default());
+            let text = export_asset(self.model, &canonical, Spelling::Native, &facts);
+            manifests.push((asset.name, text.unwrap_or_default()));
+        }
+        Ok(manifests)
+    }
+}
+
+async fn client(global: &Global) -> Result<AssetServiceClient<Cluster>, Failure> {
     let cluster = connection::connect(global).await?;
     Ok(AssetServiceClient::new(cluster).max_decoding_message_size(MESSAGE_BYTES_MAX))
 }
 
-/// The kind on the wire; `None` for an API.
-pub(super) fn wire(kind: DeployedKind) -> Option<AssetKind> {
-    match kind {
-        DeployedKind::Api => None,
-        DeployedKind::SharedPolicyGroup => Some(AssetKind::SharedPolicyGroup),
-        DeployedKind::Dictionary => Some(AssetKind::Dictionary),
-        DeployedKind::Organization => Some(AssetKind::Organization),
-    }
-}
-
-pub(super) async fn list(global: &Global, kind: AssetKind) -> Result<(), Failure> {
-    let rows = all(global, kind).await?.iter().map(render::asset).collect();
-    output::list(global.output, render::ASSET_COLUMNS, rows)
-}
-
 /// All assets of a kind, without their documents.
-pub(super) async fn all(global: &Global, kind: AssetKind) -> Result<Vec<Asset>, Failure> {
+async fn all(global: &Global, kind: AssetKind) -> Result<Vec<Asset>, Failure> {
     let mut client = client(global).await?;
-    let mut assets = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    all_pages(async |page_token| {
         let request = ListAssetsRequest {
             environment: global.environment.clone(),
             kind: kind.into(),
@@ -53,53 +147,9 @@ pub(super) async fn all(global: &Global, kind: AssetKind) -> Result<Vec<Asset>, 
             page_token,
         };
         let page = client.list_assets(request).await?.into_inner();
-        assets.extend(page.assets);
-        if page.next_page_token.is_empty() {
-            return Ok(assets);
-        }
-        page_token = page.next_page_token;
-    }
-}
-
-pub(super) async fn find(global: &Global, kind: AssetKind, name: &str) -> Result<Asset, Failure> {
-    let request = GetAssetRequest {
-        environment: global.environment.clone(),
-        kind: kind.into(),
-        asset: name.to_owned(),
-    };
-    Ok(client(global).await?.get_asset(request).await?.into_inner())
-}
-
-pub(super) async fn delete(global: &Global, kind: AssetKind, name: String) -> Result<(), Failure> {
-    output::confirm(
-        global,
-        &format!("delete {} {name:?}", render::asset_kind(kind)),
-    )?;
-    let request = DeleteAssetRequest {
-        environment: global.environment.clone(),
-        kind: kind.into(),
-        asset: name.clone(),
-        idempotency_key: idempotency_key(),
-    };
-    client(global).await?.delete_asset(request).await?;
-    output::done(global.output, render::asset_kind(kind), &name, "deleted")
-}
-
-pub(super) async fn exported(
-    global: &Global,
-    kind: AssetKind,
-    name: String,
-    version: Version,
-) -> Result<Vec<u8>, Failure> {
-    let request = ExportAssetRequest {
-        environment: global.environment.clone(),
-        kind: kind.into(),
-        asset: name,
-        spelling: spelling(version.format).into(),
-        number: version.number,
-    };
-    let exported = client(global).await?.export_asset(request).await?;
-    Ok(exported.into_inner().content.to_vec())
+        Ok((page.assets, page.next_page_token))
+    })
+    .await
 }
 
 /// What is said about a deployment.
@@ -130,7 +180,7 @@ pub(super) async fn deploy(
 }
 
 pub(super) async fn undeploy(global: &Global, what: Deployed) -> Result<(), Failure> {
-    let Some(kind) = wire(what.kind) else {
+    let Some(kind) = what.kind.asset else {
         return Err(Failure::usage(
             "an API is stopped or deleted; undeploy takes --kind",
         ));
@@ -153,9 +203,7 @@ pub(super) async fn history(
     name: &str,
 ) -> Result<Vec<Deployment>, Failure> {
     let mut client = client(global).await?;
-    let mut deployments = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    all_pages(async |page_token| {
         let request = ListAssetDeploymentsRequest {
             environment: global.environment.clone(),
             kind: kind.into(),
@@ -164,10 +212,7 @@ pub(super) async fn history(
             page_token,
         };
         let page = client.list_asset_deployments(request).await?.into_inner();
-        deployments.extend(page.deployments);
-        if page.next_page_token.is_empty() {
-            return Ok(deployments);
-        }
-        page_token = page.next_page_token;
-    }
+        Ok((page.deployments, page.next_page_token))
+    })
+    .await
 }

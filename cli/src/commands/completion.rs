@@ -2,14 +2,16 @@
 
 use std::{env, ffi::OsStr, time::Duration};
 
-use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _, ValueEnum as _};
+use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _};
 use clap_complete::{ArgValueCompleter, CompleteEnv, CompletionCandidate, Shell, env::Shells};
-use tidegate_proto::admin::v1::AssetKind;
 use tokio::time::timeout;
 
-use super::{apis, applications, assets, edges};
+use super::{
+    apis, applications, edges,
+    kinds::{self, Kind},
+};
 use crate::{
-    args::{Cli, DeployedKind, Global, Kind},
+    args::{Cli, Global},
     failure::Failure,
     output, runtime,
 };
@@ -39,7 +41,7 @@ pub(crate) fn answer() {
 /// What the value of an argument names.
 #[derive(Debug, Clone, Copy)]
 enum Subject {
-    Of(Kind),
+    Of(&'static Kind),
     /// What another argument of the command says.
     OfGivenKind,
 }
@@ -52,9 +54,9 @@ fn with_names(command: Command) -> Command {
         let command = command.mut_args(|argument| {
             let path = (noun.as_str(), verb.as_str(), argument.get_id().as_str());
             let subject = match path {
-                (_, _, "api") => Subject::Of(Kind::Api),
-                (_, _, "app") | ("app", "delete", "name") => Subject::Of(Kind::Application),
-                (_, _, "edge") | ("edges", _, "name") => Subject::Of(Kind::Edge),
+                (_, _, "api") => Subject::Of(&apis::KIND),
+                (_, _, "app") | ("app", "delete", "name") => Subject::Of(&applications::KIND),
+                (_, _, "edge") | ("edges", _, "name") => Subject::Of(&edges::KIND),
                 ("tidegate", _, "name" | "name_behind_kind") => Subject::OfGivenKind,
                 _ => return argument,
             };
@@ -103,45 +105,25 @@ fn named(subject: Subject) -> Option<Vec<(String, String)>> {
 }
 
 /// The kind that the innermost command was given.
-fn given_kind(matches: &ArgMatches) -> Option<Kind> {
+fn given_kind(matches: &ArgMatches) -> Option<&'static Kind> {
     let (_, command) = matches.subcommand()?;
-    if let Ok(Some(kind)) = command.try_get_one::<Kind>("kind") {
-        return Some(*kind);
-    }
     let word = |id: &str| command.try_get_one::<String>(id).ok().flatten();
-    let kind = match (word("name"), word("name_behind_kind")) {
-        (Some(kind), Some(_name)) => DeployedKind::from_str(kind, true).ok()?,
-        _ => *command.try_get_one::<DeployedKind>("kind").ok()??,
-    };
-    Some(match kind {
-        DeployedKind::Api => Kind::Api,
-        DeployedKind::SharedPolicyGroup => Kind::SharedPolicyGroup,
-        DeployedKind::Dictionary => Kind::Dictionary,
-        DeployedKind::Organization => Kind::Organization,
-    })
+    match (word("name"), word("name_behind_kind")) {
+        (Some(kind), Some(_name)) => kinds::find(kind).filter(|kind| kind.is_editable()),
+        _ => command.try_get_one("kind").ok()?.copied(),
+    }
 }
 
-async fn list(global: &Global, kind: Kind) -> Result<Vec<(String, String)>, Failure> {
-    let asset = match kind {
-        Kind::Api => {
-            let apis = apis::all(global).await?.into_iter();
-            return Ok(apis.map(|api| (api.id, api.name)).collect());
-        }
-        Kind::Application => {
-            let applications = applications::all(global).await?.into_iter();
-            return Ok(applications.map(|one| (one.id, one.name)).collect());
-        }
-        Kind::Edge => {
-            let edges = edges::all(global).await?.into_iter();
-            return Ok(edges.map(|edge| (edge.id, String::new())).collect());
-        }
-        Kind::SharedPolicyGroup => AssetKind::SharedPolicyGroup,
-        Kind::Dictionary => AssetKind::Dictionary,
-        Kind::Organization => AssetKind::Organization,
-        Kind::Plan | Kind::Subscription | Kind::Token => return Ok(Vec::new()),
-    };
-    let assets = assets::all(global, asset).await?.into_iter();
-    Ok(assets.map(|asset| (asset.id, asset.name)).collect())
+async fn list(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>, Failure> {
+    if !kind.completes {
+        return Ok(Vec::new());
+    }
+    let rows = kind.client.list(global).await?;
+    let named = rows.iter().map(|row| {
+        let text = |field: &str| row[field].as_str().unwrap_or_default().to_owned();
+        (text("id"), text("name"))
+    });
+    Ok(named.collect())
 }
 
 #[cfg(test)]
@@ -165,15 +147,15 @@ mod tests {
     #[test]
     fn a_kind_is_known_wherever_it_stands() {
         for (words, kind) in [
-            ("describe dictionary Co", Kind::Dictionary),
-            ("deploy Co --kind dictionary", Kind::Dictionary),
-            ("deploy dictionary Co", Kind::Dictionary),
-            ("export spg St", Kind::SharedPolicyGroup),
-            ("deploy Or", Kind::Api),
+            ("describe dictionary Co", "dictionary"),
+            ("deploy Co --kind dictionary", "dictionary"),
+            ("deploy dictionary Co", "dictionary"),
+            ("export spg St", "shared-policy-group"),
+            ("deploy Or", "api"),
         ] {
             let words = format!("tidegate {words}");
             let matches = Cli::command().try_get_matches_from(words.split(' '));
-            assert_eq!(given_kind(&matches.unwrap()), Some(kind), "{words}");
+            assert_eq!(given_kind(&matches.unwrap()).unwrap().name, kind, "{words}");
         }
     }
 }

@@ -6,18 +6,19 @@ use tidegate_proto::admin::v1::{
     RollbackApiRequest,
 };
 
-use super::{apis, assets, idempotency_key, wait::wait};
+use super::{
+    apis, assets, idempotency_key,
+    pages::{PAGE_SIZE, all_pages},
+    wait::wait,
+};
 use crate::{
     args::{DeployArgs, Deployed, Format, Global, RollbackArgs, WaitArgs},
     failure::Failure,
     output, render,
 };
 
-/// Deployments asked for per page.
-const PAGE_SIZE: u32 = 500;
-
 pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Failure> {
-    if let Some(kind) = assets::wire(args.what.kind) {
+    if let Some(kind) = args.what.kind.asset {
         let remarks = assets::Remarks {
             label: args.label,
             message: args.message,
@@ -88,7 +89,7 @@ async fn settle(
     if !waits.is_asked() {
         return output::outcome(global.output, &sentence, &value);
     }
-    let reached = wait(global, (whose, name), deployment, waits.min_edges).await?;
+    let reached = wait(global, whose, name, deployment, waits.min_edges).await?;
     value["activeEdges"] = json!(reached.active);
     output::outcome(global.output, &sentence, &value)?;
     output::remark(&reached.summary);
@@ -120,7 +121,7 @@ fn warn(deployment: &Deployment) {
 }
 
 pub(super) async fn history(global: &Global, what: Deployed) -> Result<(), Failure> {
-    let deployments = match assets::wire(what.kind) {
+    let deployments = match what.kind.asset {
         None => all(global, &what.name).await?,
         Some(kind) => assets::history(global, kind, &what.name).await?,
     };
@@ -130,9 +131,7 @@ pub(super) async fn history(global: &Global, what: Deployed) -> Result<(), Failu
 
 async fn all(global: &Global, api: &str) -> Result<Vec<Deployment>, Failure> {
     let mut client = apis::client(global).await?;
-    let mut deployments = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    all_pages(async |page_token| {
         let request = ListDeploymentsRequest {
             environment: global.environment.clone(),
             api: api.to_owned(),
@@ -140,12 +139,9 @@ async fn all(global: &Global, api: &str) -> Result<Vec<Deployment>, Failure> {
             page_token,
         };
         let page = client.list_deployments(request).await?.into_inner();
-        deployments.extend(page.deployments);
-        if page.next_page_token.is_empty() {
-            return Ok(deployments);
-        }
-        page_token = page.next_page_token;
-    }
+        Ok((page.deployments, page.next_page_token))
+    })
+    .await
 }
 
 pub(super) async fn compare(

@@ -1,41 +1,59 @@
 //! `edges`, `edges revoke` and `tags`.
 
+use serde_json::Value;
 use tidegate_proto::admin::v1::{
-    Edge, GetEdgeRequest, ListEdgesRequest, ListTagsRequest, RevokeEdgeRequest,
+    GetEdgeRequest, ListEdgesRequest, ListTagsRequest, RevokeEdgeRequest,
     edge_service_client::EdgeServiceClient,
 };
 
-use super::idempotency_key;
+use super::{
+    idempotency_key,
+    kinds::{Kind, KindClient},
+    resources,
+};
 use crate::{
-    args::{EdgesCommand, Global},
+    args::{DeleteArgs, EdgesCommand, Global},
     connection,
     failure::Failure,
     output, render,
 };
 
-pub(super) async fn run(global: &Global, command: Option<EdgesCommand>) -> Result<(), Failure> {
-    match command {
-        None | Some(EdgesCommand::List) => list(global).await,
-        Some(EdgesCommand::Describe { name }) => describe(global, name).await,
-        Some(EdgesCommand::Revoke { name }) => revoke(global, name).await,
+pub(super) const KIND: Kind = Kind {
+    aliases: &["edges"],
+    completes: true,
+    ..Kind::new("edge", render::EDGE_COLUMNS, &Edges)
+};
+
+#[derive(Debug)]
+struct Edges;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Edges {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        let mut edges = EdgeServiceClient::new(connection::connect(global).await?);
+        let listed = edges.list_edges(ListEdgesRequest {}).await?.into_inner();
+        Ok(listed.edges.iter().map(render::edge).collect())
+    }
+
+    async fn get(&self, global: &Global, id: String) -> Result<Value, Failure> {
+        let mut edges = EdgeServiceClient::new(connection::connect(global).await?);
+        let edge = edges.get_edge(GetEdgeRequest { id }).await?.into_inner();
+        Ok(render::described_edge(&edge))
+    }
+
+    async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
+        Err(Failure::usage(
+            "an edge that is gone leaves the list by itself; to cut one off: tidegate edges revoke NAME",
+        ))
     }
 }
 
-pub(super) async fn list(global: &Global) -> Result<(), Failure> {
-    let rows = all(global).await?.iter().map(render::edge).collect();
-    output::list(global.output, render::EDGE_COLUMNS, rows)
-}
-
-pub(super) async fn all(global: &Global) -> Result<Vec<Edge>, Failure> {
-    let mut edges = EdgeServiceClient::new(connection::connect(global).await?);
-    let listed = edges.list_edges(ListEdgesRequest {}).await?.into_inner();
-    Ok(listed.edges)
-}
-
-pub(super) async fn describe(global: &Global, id: String) -> Result<(), Failure> {
-    let mut edges = EdgeServiceClient::new(connection::connect(global).await?);
-    let edge = edges.get_edge(GetEdgeRequest { id }).await?.into_inner();
-    output::one(global.output, &render::described_edge(&edge))
+pub(super) async fn run(global: &Global, command: Option<EdgesCommand>) -> Result<(), Failure> {
+    match command {
+        None | Some(EdgesCommand::List) => resources::get(global, &KIND, None).await,
+        Some(EdgesCommand::Describe { name }) => resources::describe(global, &KIND, name).await,
+        Some(EdgesCommand::Revoke { name }) => revoke(global, name).await,
+    }
 }
 
 async fn revoke(global: &Global, name: String) -> Result<(), Failure> {

@@ -2,16 +2,23 @@
 
 use std::{env, fs, io::Write as _, process::Command};
 
-use super::{apis, apply};
+use super::{apply, export, kinds::Kind};
 use crate::{
-    args::{ApplyArgs, Deployed, FilesArgs, Global, ManagedArgs, Version, WaitArgs},
+    args::{ApplyArgs, Deployed, EditArgs, FilesArgs, Global, ManagedArgs, Version, WaitArgs},
     failure::Failure,
     output,
 };
 
 /// The document carries its etag: a change that somebody else made meanwhile is not overwritten.
-pub(super) async fn run(global: &Global, what: Deployed) -> Result<(), Failure> {
-    let before = apis::exported(global, what, Version::DRAFT).await?;
+pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> {
+    let what = Deployed::of(
+        args.name,
+        args.name_behind_kind,
+        args.kind,
+        Kind::is_editable,
+    );
+    let what = what.map_err(Failure::usage)?;
+    let before = export::definition(global, what, Version::DRAFT).await?;
     let mut file = tempfile::Builder::new().suffix(".yaml").tempfile()?;
     file.write_all(&before)?;
     open_editor(file.path())?;

@@ -8,17 +8,14 @@ use std::{
 
 use serde_json::{Value, json};
 use tidegate_model::{
-    ApplicationDocument, AssetKind, ExportFacts, Spelling,
-    document::{export, export_application, export_asset},
+    ExportFacts,
+    document::{PlainKind, export_manifest},
     slug,
 };
-use tidegate_proto::admin::v1::{
-    Api, ApiState, AssetKind as WireKind, GetApiRequest, GetAssetRequest,
-};
 
-use super::{apis, applications, assets};
+use super::kinds::{KINDS, Kind};
 use crate::{
-    args::{Deployed, ExportArgs, Global},
+    args::{Deployed, ExportArgs, Global, Version},
     failure::Failure,
     output,
 };
@@ -30,22 +27,42 @@ pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
     match (args.all, args.name) {
         (Some(folder), _) => write_all(global, &folder).await,
         (None, Some(name)) => {
-            let what = Deployed::of(name, args.name_behind_kind, args.kind);
+            let what = Deployed::of(name, args.name_behind_kind, args.kind, Kind::is_editable);
             let what = what.map_err(Failure::usage)?;
-            output::raw(&apis::exported(global, what, args.version).await?)
+            output::raw(&definition(global, what, args.version).await?)
         }
         (None, None) => Err(Failure::usage("name what to export, or --all DIR")),
+    }
+}
+
+/// Returns the text of one definition. That of a draft carries its etag.
+pub(super) async fn definition(
+    global: &Global,
+    what: Deployed,
+    version: Version,
+) -> Result<Vec<u8>, Failure> {
+    let client = what.kind.client;
+    match what.kind.plain {
+        Some(plain) if version == Version::DRAFT => {
+            let resource = client.get(global, what.name).await?;
+            let etag = resource["etag"].as_str().map(str::to_owned);
+            Ok(manifest(plain, &resource, etag)?.into_bytes())
+        }
+        _ => client.export(global, what.name, version).await,
     }
 }
 
 async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
     refuse_used(folder)?;
     let mut files = Files::new();
-    add_apis(global, &mut files).await?;
-    for kind in AssetKind::ALL {
-        add_assets(global, kind, &mut files).await?;
+    for kind in KINDS {
+        let Some(subfolder) = kind.folder else {
+            continue;
+        };
+        for (name, text) in manifests(global, kind).await? {
+            add(&mut files, subfolder, &name, text);
+        }
     }
-    add_applications(global, &mut files).await?;
     for (place, text) in &files {
         let path = folder.join(place);
         let explain = |error| Failure::refused(format!("cannot write {}: {error}", path.display()));
@@ -76,64 +93,29 @@ fn refuse_used(folder: &Path) -> Result<(), Failure> {
 }
 
 /// Files carry no etag: they are kept, and changed more than once.
-async fn add_apis(global: &Global, files: &mut Files) -> Result<(), Failure> {
-    let mut client = apis::client(global).await?;
-    for Api { id, name, .. } in apis::all(global).await? {
-        let request = GetApiRequest {
-            environment: global.environment.clone(),
-            api: id,
-        };
-        let api = client.get_api(request).await?.into_inner();
-        let facts = ExportFacts {
-            started: Some(api.state() == ApiState::Started),
-            ..ExportFacts::default()
-        };
-        let text = export(&read(&api.document)?, Spelling::Native, &facts);
-        add(files, "apis", &name, text);
-    }
-    Ok(())
-}
-
-async fn add_assets(global: &Global, kind: AssetKind, files: &mut Files) -> Result<(), Failure> {
-    let (wire, folder) = match kind {
-        AssetKind::SharedPolicyGroup => (WireKind::SharedPolicyGroup, "shared-policy-groups"),
-        AssetKind::Dictionary => (WireKind::Dictionary, "dictionaries"),
-        AssetKind::Organization => (WireKind::Organization, "organization"),
+async fn manifests(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>, Failure> {
+    let Some(plain) = kind.plain else {
+        return kind.client.manifests(global).await;
     };
-    let mut client = assets::client(global).await?;
-    for asset in assets::all(global, wire).await? {
-        let request = GetAssetRequest {
-            environment: global.environment.clone(),
-            kind: wire.into(),
-            asset: asset.id,
-        };
-        let document = client.get_asset(request).await?.into_inner().document;
-        let facts = ExportFacts::default();
-        let text = export_asset(kind, &read(&document)?, Spelling::Native, &facts);
-        add(files, folder, &asset.name, text.unwrap_or_default());
+    let mut manifests = Vec::new();
+    for row in kind.client.list(global).await? {
+        let text = |field: &str| row[field].as_str().unwrap_or_default().to_owned();
+        let resource = kind.client.get(global, text("id")).await?;
+        manifests.push((text("name"), manifest(plain, &resource, None)?));
     }
-    Ok(())
+    Ok(manifests)
 }
 
-async fn add_applications(global: &Global, files: &mut Files) -> Result<(), Failure> {
-    let given = |text: String| Some(text).filter(|text| !text.is_empty());
-    for application in applications::all(global).await? {
-        let document = ApplicationDocument {
-            id: Some(application.id),
-            name: application.name,
-            description: application.description,
-            client_id: given(application.client_id),
-            client_certificate: given(application.client_certificate),
-            manifest: None,
-            notices: Vec::new(),
-        };
-        let text = export_application(&document);
-        add(files, "applications", &document.name, text);
-    }
-    Ok(())
+fn manifest(kind: &PlainKind, resource: &Value, etag: Option<String>) -> Result<String, Failure> {
+    let facts = ExportFacts {
+        etag,
+        ..ExportFacts::default()
+    };
+    export_manifest(kind.manifest_kind, &resource["document"], &facts)
+        .ok_or_else(|| Failure::refused("the control plane sent no document"))
 }
 
-fn read(document: &[u8]) -> Result<Value, Failure> {
+pub(super) fn read(document: &[u8]) -> Result<Value, Failure> {
     serde_json::from_slice(document)
         .map_err(|error| Failure::refused(format!("the control plane sent no definition: {error}")))
 }

@@ -6,11 +6,12 @@ use tidegate_model::{
     Api, Asset, Notice, Violation,
     deployed_part::{deployed_part, in_draft},
     document::{
-        ApiDocument, AssetDocument, SourceDocument, parse_source, resolve_references, unsupported,
+        ApiDocument, AssetDocument, Manifest, SourceDocument, parse_source, resolve_references,
+        unsupported,
     },
 };
 
-use super::sources;
+use super::{kinds::KINDS, sources};
 use crate::{
     args::{FilesArgs, Format},
     failure::Failure,
@@ -69,6 +70,10 @@ impl Report {
         let mut found = match document {
             SourceDocument::Api(api) => check_api(api),
             SourceDocument::Asset(asset) => check_asset(asset),
+            SourceDocument::Manifest(manifest) => Findings {
+                violations: check_manifest(manifest),
+                ..Findings::default()
+            },
             SourceDocument::Application(application) => Findings {
                 notices: application.notices.clone(),
                 ..Findings::default()
@@ -196,6 +201,14 @@ fn undeployable(draft: &Value) -> Vec<Violation> {
         Err(_violations) => tidegate_check::unresolved(&definition),
     };
     in_draft(draft, reasons)
+}
+
+fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
+    let mut kinds = KINDS.iter().filter_map(|kind| kind.plain);
+    match kinds.find(|kind| kind.manifest_kind == manifest.kind) {
+        Some(kind) => kind.read(manifest).err().unwrap_or_default(),
+        None => vec![manifest.unsupported()],
+    }
 }
 
 fn check_asset(document: &AssetDocument) -> Findings {

@@ -15,8 +15,10 @@ mod export;
 mod import;
 mod kafka;
 mod keys;
+pub(crate) mod kinds;
 mod lint;
 mod login;
+mod pages;
 mod plans;
 mod quotas;
 mod resources;
@@ -51,14 +53,10 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Import(args) => import::run(global, args).await,
         Command::Diff(args) => apply::diff(global, args).await,
         Command::Export(args) => export::run(global, args).await,
-        Command::Edit(what) => edit::run(global, what).await,
+        Command::Edit(args) => edit::run(global, args).await,
         Command::Get { kind, name } => resources::get(global, kind, name).await,
         Command::Describe { kind, name } => resources::describe(global, kind, name).await,
-        Command::Delete {
-            kind,
-            name,
-            close_plans,
-        } => resources::delete(global, kind, name, close_plans).await,
+        Command::Delete(args) => args.kind.client.delete(global, args).await,
         Command::Watch { kind, after } => watch::run(global, kind.as_deref(), after).await,
         Command::Deploy(args) => deployments::deploy(global, args).await,
         Command::Undeploy(what) => assets::undeploy(global, what).await,

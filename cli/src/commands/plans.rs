@@ -1,14 +1,48 @@
 //! `plan list|publish|deprecate|close`.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tidegate_proto::admin::v1::{Api, PlanRequest};
 
-use super::{apis, idempotency_key};
+use super::{
+    apis, idempotency_key,
+    kinds::{Kind, KindClient},
+    resources,
+};
 use crate::{
-    args::{Global, PlanArgs, PlanCommand},
+    args::{DeleteArgs, Global, PlanArgs, PlanCommand},
     failure::Failure,
     output, render,
 };
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["plans"],
+    ..Kind::new("plan", render::PLAN_COLUMNS, &Plans)
+};
+
+#[derive(Debug)]
+struct Plans;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Plans {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        Ok(rows(&apis::all(global).await?))
+    }
+
+    async fn get(&self, global: &Global, wanted: String) -> Result<Value, Failure> {
+        let mut rows = self.list(global).await?;
+        rows.retain(|row| row["id"] == wanted || row["name"] == wanted);
+        if rows.is_empty() {
+            return Err(Failure::refused(format!("no plan {wanted:?}")));
+        }
+        Ok(Value::Array(rows))
+    }
+
+    async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
+        Err(Failure::usage(
+            "plans are closed: tidegate plan close PLAN --api API",
+        ))
+    }
+}
 
 pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Failure> {
     let request = |args: &PlanArgs| PlanRequest {
@@ -18,9 +52,10 @@ pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Fai
         idempotency_key: idempotency_key(),
     };
     let (api, plan) = match command {
-        PlanCommand::List { api: None } => return list(global, None).await,
+        PlanCommand::List { api: None } => return resources::get(global, &KIND, None).await,
         PlanCommand::List { api: Some(api) } => {
-            return print(global, &[apis::find(global, &api).await?], None);
+            let rows = rows(&[apis::find(global, &api).await?]);
+            return output::list(global.output, KIND.columns, rows);
         }
         PlanCommand::Publish(args) => {
             let plan = apis::client(global)
@@ -53,24 +88,14 @@ pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Fai
     Ok(())
 }
 
-/// Lists the plans of all APIs, or those with one id or name.
-pub(super) async fn list(global: &Global, wanted: Option<&str>) -> Result<(), Failure> {
-    print(global, &apis::all(global).await?, wanted)
-}
-
-fn print(global: &Global, apis: &[Api], wanted: Option<&str>) -> Result<(), Failure> {
+fn rows(apis: &[Api]) -> Vec<Value> {
     let mut rows = Vec::new();
     for api in apis {
         for plan in &api.plans {
-            if wanted.is_none_or(|wanted| wanted == plan.id || wanted == plan.name) {
-                let mut row = render::plan(plan);
-                row["apiName"] = json!(api.name);
-                rows.push(row);
-            }
+            let mut row = render::plan(plan);
+            row["apiName"] = json!(api.name);
+            rows.push(row);
         }
     }
-    match wanted {
-        Some(wanted) if rows.is_empty() => Err(Failure::refused(format!("no plan {wanted:?}"))),
-        _ => output::list(global.output, render::PLAN_COLUMNS, rows),
-    }
+    rows
 }

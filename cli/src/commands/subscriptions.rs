@@ -1,21 +1,56 @@
 //! `subscription create|list|accept|reject|pause|resume|close|update`.
 
+use serde_json::Value;
 use tidegate_proto::admin::v1::{
     AcceptSubscriptionRequest, CreateSubscriptionRequest, CreateSubscriptionResponse,
-    GetSubscriptionRequest, ListSubscriptionsRequest, Subscription, SubscriptionActionRequest,
+    GetSubscriptionRequest, ListSubscriptionsRequest, SubscriptionActionRequest,
     UpdateSubscriptionRequest, subscription_service_client::SubscriptionServiceClient,
 };
 
-use super::{idempotency_key, subscription_file};
+use super::{
+    idempotency_key,
+    kinds::{Kind, KindClient},
+    pages::{PAGE_SIZE, all_pages},
+    subscription_file,
+};
 use crate::{
-    args::{Global, NewSubscription, SubscriptionCommand, SubscriptionId},
+    args::{DeleteArgs, Global, NewSubscription, SubscriptionCommand, SubscriptionId},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
 };
 
-/// Subscriptions asked for per page.
-const PAGE_SIZE: u32 = 500;
+pub(super) const KIND: Kind = Kind {
+    aliases: &["subscriptions", "sub", "subs"],
+    ..Kind::new("subscription", render::SUBSCRIPTION_COLUMNS, &Subscriptions)
+};
+
+#[derive(Debug)]
+struct Subscriptions;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Subscriptions {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        list(global, String::new(), String::new()).await
+    }
+
+    async fn get(&self, global: &Global, id: String) -> Result<Value, Failure> {
+        let request = GetSubscriptionRequest {
+            environment: global.environment.clone(),
+            id,
+        };
+        let found = client(global).await?.get_subscription(request).await?;
+        Ok(render::subscription(found.get_ref()))
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        let name = args.name;
+        output::confirm(global, &format!("close subscription {name}"))?;
+        let request = action(global, name.clone());
+        client(global).await?.close_subscription(request).await?;
+        output::done(global.output, "subscription", &name, "closed")
+    }
+}
 
 pub(super) async fn client(global: &Global) -> Result<SubscriptionServiceClient<Cluster>, Failure> {
     Ok(SubscriptionServiceClient::new(
@@ -29,7 +64,9 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
             Some(file) => subscription_file::create(global, file).await,
             None => create(global, wanted).await,
         },
-        SubscriptionCommand::List { api, app } => list(global, api, app).await,
+        SubscriptionCommand::List { api, app } => {
+            output::list(global.output, KIND.columns, list(global, api, app).await?)
+        }
         SubscriptionCommand::Update {
             subscription: SubscriptionId { id },
             starting_at,
@@ -127,11 +164,9 @@ fn action(global: &Global, id: String) -> SubscriptionActionRequest {
     }
 }
 
-pub(super) async fn list(global: &Global, api: String, app: String) -> Result<(), Failure> {
+async fn list(global: &Global, api: String, app: String) -> Result<Vec<Value>, Failure> {
     let mut client = client(global).await?;
-    let mut rows = Vec::new();
-    let mut page_token = String::new();
-    loop {
+    all_pages(async |page_token| {
         let request = ListSubscriptionsRequest {
             environment: global.environment.clone(),
             api: api.clone(),
@@ -140,30 +175,8 @@ pub(super) async fn list(global: &Global, api: String, app: String) -> Result<()
             page_token,
         };
         let page = client.list_subscriptions(request).await?.into_inner();
-        rows.extend(page.subscriptions.iter().map(render::subscription));
-        if page.next_page_token.is_empty() {
-            return output::list(global.output, render::SUBSCRIPTION_COLUMNS, rows);
-        }
-        page_token = page.next_page_token;
-    }
-}
-
-pub(super) async fn find(global: &Global, id: String) -> Result<Subscription, Failure> {
-    let request = GetSubscriptionRequest {
-        environment: global.environment.clone(),
-        id,
-    };
-    Ok(client(global)
-        .await?
-        .get_subscription(request)
-        .await?
-        .into_inner())
-}
-
-pub(super) async fn close(global: &Global, id: String) -> Result<(), Failure> {
-    client(global)
-        .await?
-        .close_subscription(action(global, id))
-        .await?;
-    Ok(())
+        let rows = page.subscriptions.iter().map(render::subscription);
+        Ok((rows.collect(), page.next_page_token))
+    })
+    .await
 }

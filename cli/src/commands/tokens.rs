@@ -1,23 +1,54 @@
 //! `token create|list|revoke`.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tidegate_proto::admin::v1::{
     CreateTokenRequest, CreateTokenResponse, ListTokensRequest, RevokeTokenRequest,
     Role as WireRole, token_service_client::TokenServiceClient,
 };
 
-use super::idempotency_key;
+use super::{
+    idempotency_key,
+    kinds::{Kind, KindClient},
+    resources,
+};
 use crate::{
-    args::{Format, Global, NewToken, Role, TokenCommand},
+    args::{DeleteArgs, Format, Global, NewToken, Role, TokenCommand},
     connection,
     failure::Failure,
     output, private_file, render,
 };
 
+pub(super) const KIND: Kind = Kind {
+    aliases: &["tokens"],
+    ..Kind::new("token", render::TOKEN_COLUMNS, &Tokens)
+};
+
+#[derive(Debug)]
+struct Tokens;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Tokens {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        let mut tokens = TokenServiceClient::new(connection::connect(global).await?);
+        let listed = tokens.list_tokens(ListTokensRequest {}).await?.into_inner();
+        Ok(listed.tokens.iter().map(render::token).collect())
+    }
+
+    async fn get(&self, _global: &Global, _name: String) -> Result<Value, Failure> {
+        Err(Failure::usage(
+            "tokens are only listed: tidegate get tokens",
+        ))
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        run(global, TokenCommand::Revoke { id: args.name }).await
+    }
+}
+
 pub(super) async fn run(global: &Global, command: TokenCommand) -> Result<(), Failure> {
     match command {
         TokenCommand::Create(new) => create(global, new).await,
-        TokenCommand::List => list(global).await,
+        TokenCommand::List => resources::get(global, &KIND, None).await,
         TokenCommand::Revoke { id } => {
             revoke(global, &id).await?;
             output::done(global.output, "token", &id, "revoked")
@@ -89,13 +120,6 @@ async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
     }
     output::remark("keep the secret: it is not shown again");
     Ok(())
-}
-
-pub(super) async fn list(global: &Global) -> Result<(), Failure> {
-    let mut tokens = TokenServiceClient::new(connection::connect(global).await?);
-    let listed = tokens.list_tokens(ListTokensRequest {}).await?.into_inner();
-    let rows = listed.tokens.iter().map(render::token).collect();
-    output::list(global.output, render::TOKEN_COLUMNS, rows)
 }
 
 fn wire_role(role: Role) -> WireRole {

@@ -28,13 +28,14 @@ pub(super) struct Reached {
 /// Fails if an edge rejects it, on timeout, and with fewer than `min_edges` edges.
 pub(super) async fn wait(
     global: &Global,
-    (whose, name): (Whose, &str),
+    whose: Whose,
+    name: &str,
     deployment: &Deployment,
     min_edges: Option<usize>,
 ) -> Result<Reached, Failure> {
     let number = deployment.number;
     let mut last = DeploymentProgress::default();
-    let followed = follow(global, (whose, &deployment.api_id), number, &mut last);
+    let followed = follow(global, whose, &deployment.api_id, number, &mut last);
     let Ok(outcome) = timeout(global.timeout, followed).await else {
         let waiting: Vec<_> = with_phase(&last, Phase::Pending).collect();
         return Err(Failure::refused(format!(
@@ -94,12 +95,13 @@ fn list_or<T: std::borrow::Borrow<str>>(items: &[T], separator: &str, empty: &st
 
 async fn follow(
     global: &Global,
-    what: (Whose, &str),
+    whose: Whose,
+    id: &str,
     number: u64,
     last: &mut DeploymentProgress,
 ) -> Result<(), Failure> {
     loop {
-        match follow_once(global, what, number, last).await {
+        match follow_once(global, whose, id, number, last).await {
             Ok(true) => return judge(last, number),
             Ok(false) => {}
             // The node that answered may have died; the deployment is recorded all the same.
@@ -112,7 +114,8 @@ async fn follow(
 
 async fn follow_once(
     global: &Global,
-    (whose, id): (Whose, &str),
+    whose: Whose,
+    id: &str,
     number: u64,
     last: &mut DeploymentProgress,
 ) -> Result<bool, Failure> {

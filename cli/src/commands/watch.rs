@@ -1,12 +1,12 @@
 //! `watch`: changes as they are committed.
 
-use clap::ValueEnum as _;
 use tidegate_proto::admin::v1::{
     WatchEvent, WatchRequest, watch_event::Operation, watch_service_client::WatchServiceClient,
 };
 
+use super::kinds;
 use crate::{
-    args::{Format, Global, Kind},
+    args::{Format, Global},
     connection,
     failure::Failure,
     output, render,
@@ -31,9 +31,9 @@ pub(super) async fn run(global: &Global, kind: Option<&str>, after: u64) -> Resu
 /// The server's name of a kind that people may call by another one. More kinds change than there are commands for, and
 /// the server knows them all.
 fn name_of(kind: &str) -> String {
-    let known = Kind::from_str(kind, true).ok();
-    let known = known.and_then(|kind| kind.to_possible_value());
-    known.map_or_else(|| kind.to_owned(), |value| value.get_name().to_owned())
+    kinds::find(kind)
+        .map_or(kind, |known| known.name)
+        .to_owned()
 }
 
 /// How far the events were printed. The events of one write share a revision, and a stream may break between them.

@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_state::{ApiRecord, ApplicationRecord, AssetRecord, SubscriptionRecord};
+use tidegate_state::{ApiRecord, SubscriptionRecord};
 
 use super::{EditConflict, Fault};
 
@@ -17,16 +17,6 @@ pub(crate) fn of_api(record: &ApiRecord, started: bool) -> String {
     of(&[&record.document, &[u8::from(started)]])
 }
 
-/// The etag of what APIs share.
-pub(crate) fn of_asset(record: &AssetRecord) -> String {
-    of(&[&record.document])
-}
-
-/// The etag of an application.
-pub(crate) fn of_application(record: &ApplicationRecord) -> String {
-    of(&[&record.encode_to_vec()])
-}
-
 /// The etag of a subscription.
 pub(crate) fn of_subscription(record: &SubscriptionRecord) -> String {
     let edited = SubscriptionRecord {
@@ -36,7 +26,8 @@ pub(crate) fn of_subscription(record: &SubscriptionRecord) -> String {
     of(&[&edited.encode_to_vec()])
 }
 
-fn of(parts: &[&[u8]]) -> String {
+/// Returns the etag of the concatenation of `parts`.
+pub(crate) fn of(parts: &[&[u8]]) -> String {
     let mut hasher = blake3::Hasher::new();
     for part in parts {
         hasher.update(part);

@@ -251,6 +251,12 @@ impl From<Fault> for Status {
     }
 }
 
+impl From<Violation> for Fault {
+    fn from(violation: Violation) -> Self {
+        Self::Invalid(vec![violation])
+    }
+}
+
 impl From<ProposeError> for Fault {
     fn from(error: ProposeError) -> Self {
         match error {

@@ -23,6 +23,7 @@ mod mint;
 mod page;
 mod quotas;
 mod reach;
+mod resource;
 mod routes;
 mod store;
 mod subscriptions;

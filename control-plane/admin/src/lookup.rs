@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use memchr::memmem;
 use serde::Deserialize;
 use serde_json::Value;
-use tidegate_model::{ApiObject, AssetKind, check_name};
+use tidegate_model::{ApiObject, check_name};
 use tidegate_state::{
-    ApiRecord, ApplicationRecord, AssetRecord, DeploymentRecord, EnvironmentRecord, Resource,
-    StateReader, SubscriptionRecord, query,
+    ApiRecord, DeploymentRecord, EnvironmentRecord, Resource, StateReader, SubscriptionRecord,
+    query,
 };
 
-use super::{Fault, assets::stored_kind, page};
+use super::{Fault, page};
 
 /// Drafts read at once while looking for cross ids.
 const APIS_PAGE: usize = 100;
 
 /// Refuses what cannot be an id or a name before it becomes part of a storage key.
-fn check(kind: &'static str, text: &str) -> Result<(), Fault> {
+pub(crate) fn check(kind: &'static str, text: &str) -> Result<(), Fault> {
     if text.is_empty() || check_name(text).is_err() {
         return Err(Fault::not_found(kind, text));
     }
@@ -72,39 +72,6 @@ pub(crate) fn apis_by_cross_id(
         },
     )?;
     Ok(ids)
-}
-
-/// An application by id, else by name.
-pub(crate) fn application(
-    state: &dyn StateReader,
-    environment: &str,
-    application: &str,
-) -> Result<Resource<ApplicationRecord>, Fault> {
-    check("application", application)?;
-    if let Some(found) = query::application(state, environment, application)? {
-        return Ok(found);
-    }
-    query::application_by_name(state, environment, application)?
-        .ok_or_else(|| Fault::not_found("application", application))
-}
-
-/// An asset by id, else by what others call it, else by name.
-pub(crate) fn asset(
-    state: &dyn StateReader,
-    environment: &str,
-    kind: AssetKind,
-    asset: &str,
-) -> Result<Resource<AssetRecord>, Fault> {
-    check(kind.as_str(), asset)?;
-    let stored = stored_kind(kind);
-    if let Some(found) = query::asset(state, environment, stored, asset)? {
-        return Ok(found);
-    }
-    if let Some(found) = query::asset_by_alias(state, environment, stored, asset)? {
-        return Ok(found);
-    }
-    query::asset_by_name(state, environment, stored, asset)?
-        .ok_or_else(|| Fault::not_found(kind.as_str(), asset))
 }
 
 /// A subscription by id.

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use tidegate_state::{ReadError, StateReader, query};
+use tidegate_state::{Applications, Collection as _, ReadError, StateReader, query};
 
 /// Subscriptions that are read at a time.
 const PAGE: usize = 500;
@@ -47,7 +47,7 @@ impl KeyFilter {
     ) -> Result<Self, ReadError> {
         let api = query::api_by_name(state, environment, text)?;
         let mut subscriptions = HashSet::new();
-        if let Some(application) = query::application_by_name(state, environment, text)? {
+        if let Some(application) = Applications.by_name(state, environment, text)? {
             let (id, mut after) = (application.value.id, None);
             loop {
                 let page = query::subscriptions_of_application(

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use crate::{
-    ApiRecord, ApplicationRecord, AssetKind, AssetRecord, DeploymentRecord, FeedRecord, Hash,
-    MemoryState, StateReader as _, SubscriptionRecord, Table, TokenRecord,
+    ApiRecord, ApplicationRecord, AssetKind, AssetRecord, Collection as _, DeploymentRecord,
+    FeedRecord, Hash, MemoryState, StateReader as _, SubscriptionRecord, Table, TokenRecord,
     key::{self, Index},
     query::{self, Record, Resource},
 };
@@ -188,7 +188,7 @@ fn check_api(state: &MemoryState, api: &ApiRecord, rebuild: &mut Rebuild<'_>) {
     }
     for group in &api.deployed_groups {
         let kind = AssetKind::SharedPolicyGroup;
-        let group = query::asset(state, rebuild.environment, kind, group).unwrap();
+        let group = kind.get(state, rebuild.environment, group).unwrap();
         assert!(
             group.is_some_and(|group| group.value.is_deployed),
             "an API runs with deployed groups only"
@@ -236,12 +236,12 @@ fn check_asset(state: &MemoryState, asset: &AssetRecord, rebuild: &mut Rebuild<'
     let kind = AssetKind::try_from(asset.kind).unwrap();
     let environment = rebuild.environment;
     let id = asset.id.as_str();
-    rebuild.index(Index::AssetName, &query::asset_key(kind, &asset.name), id);
+    rebuild.index(Index::AssetName, &kind.qualify(&asset.name), id);
     if !asset.alias.is_empty() {
-        rebuild.index(Index::AssetAlias, &query::asset_key(kind, &asset.alias), id);
+        rebuild.index(Index::AssetAlias, &kind.qualify(&asset.alias), id);
     }
     if asset.is_deployed && asset.has_feed {
-        rebuild.mark(&query::asset_key(kind, id));
+        rebuild.mark(&kind.qualify(id));
     }
     let live = query::live(state, environment, kind.name(), id).unwrap();
     assert_eq!(live.is_some(), asset.is_deployed);

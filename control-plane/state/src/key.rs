@@ -54,28 +54,13 @@ pub enum Index {
     AssetLiveUse = 14,
     /// Object kind and id of what is fetched from elsewhere → nothing.
     Feed = 15,
+    /// `<kind>/<name>` of a document → document id.
+    DocumentName = 16,
+    /// `<kind>/<secondary key>` of a document → document id.
+    DocumentKey = 17,
 }
 
 impl Index {
-    /// All indexes.
-    pub const ALL: [Index; 15] = [
-        Index::ApiName,
-        Index::PlanId,
-        Index::Claim,
-        Index::ApplicationName,
-        Index::ClientId,
-        Index::SubscriptionByApi,
-        Index::SubscriptionByApplication,
-        Index::KeyHash,
-        Index::KeyId,
-        Index::TokenSecret,
-        Index::AssetName,
-        Index::AssetAlias,
-        Index::AssetUse,
-        Index::AssetLiveUse,
-        Index::Feed,
-    ];
-
     const fn byte(self) -> u8 {
         match self {
             Index::ApiName => 1,
@@ -93,6 +78,8 @@ impl Index {
             Index::AssetUse => 13,
             Index::AssetLiveUse => 14,
             Index::Feed => 15,
+            Index::DocumentName => 16,
+            Index::DocumentKey => 17,
         }
     }
 }
@@ -149,6 +136,7 @@ pub fn locate(kind: ResourceKind, environment: &str, id: &str) -> Option<(Table,
         | ResourceKind::Authority
         | ResourceKind::SigningKey
         | ResourceKind::Node
+        | ResourceKind::Document
         | ResourceKind::QuotaOwners => Some((Table::Resource, resource(kind, environment, id))),
     }
 }
@@ -275,6 +263,7 @@ pub(crate) const fn has_environment(kind: ResourceKind) -> bool {
         | ResourceKind::Deployment
         | ResourceKind::Live
         | ResourceKind::Asset
+        | ResourceKind::Document
         | ResourceKind::Feed => true,
         ResourceKind::Environment
         | ResourceKind::Token
@@ -311,6 +300,7 @@ const fn kind_byte(kind: ResourceKind) -> u8 {
         ResourceKind::SigningKey => 17,
         ResourceKind::Node => 20,
         ResourceKind::QuotaOwners => 21,
+        ResourceKind::Document => 22,
     }
 }
 

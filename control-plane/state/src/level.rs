@@ -41,6 +41,9 @@ pub const CLOSED_PLANS: u32 = 5;
 /// Level from which on views hold fallbacks for deployments that edges reject.
 pub const FALLBACKS: u32 = 5;
 
+/// Level from which [`Documents`](crate::Documents) can be written. Each kind of them may need a higher one.
+pub const DOCUMENTS: u32 = 5;
+
 /// Level at which an operation, or what it says, was introduced.
 pub fn required(op: &Op) -> u32 {
     match op {
@@ -84,6 +87,8 @@ pub fn required(op: &Op) -> u32 {
         Op::SeeIdentities(_) | Op::ForgetIdentities(_) => SEEN_IDENTITIES,
         Op::PutQuotaOwners(_) | Op::MarkQuotas(_) => QUOTAS,
         Op::SetQuotaMarks(_) => EXACT_QUOTA_MARKS,
+        Op::PutDocument(op) => op.level.max(DOCUMENTS),
+        Op::DeleteDocument(_) => DOCUMENTS,
     }
 }
 

@@ -7,12 +7,14 @@
 //! - [`Txn`], [`Op`]: the commands, as they stand in the log.
 //! - [`apply`]: one command on one state, giving [`Write`]s, a [`Reply`] and [`Event`]s.
 //! - [`query`]: typed reads; [`key`]: the bytes of every stored key.
+//! - [`Collection`]: the named resources of one kind.
 
 #![warn(missing_docs)]
 
 mod apply;
 mod bounded_log;
 mod bounds;
+mod collection;
 mod digest;
 mod draft;
 mod event;
@@ -37,10 +39,11 @@ pub use bounds::{
     DEPLOYMENTS_PER_API_MAX, EVENTS_MAX, IDEMPOTENCY_RECORDS_MAX, QUOTA_MARKS_PER_TENANT_MAX,
     REFUSALS_PER_DEPLOYMENT_MAX, VIEWS_PER_ENVIRONMENT_MAX,
 };
+pub use collection::{Applications, Collection, Documents, NamedRecord};
 pub use digest::{Digest, digest};
 pub use event::{Event, LiveChange, PublishedView};
 pub use memory::MemoryState;
-pub use op::Op;
+pub use op::{DocumentRecord, Op};
 pub use overlay::Overlay;
 pub use query::{Page, Resource};
 pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersRecord};

@@ -84,6 +84,8 @@ pub(crate) fn reject(
 
 /// Ids stand inside keys between zero bytes.
 const ID_BYTES_MAX: usize = 256;
+/// Longest name of an API, plan or application, in bytes.
+pub(crate) const NAME_BYTES_MAX: usize = 512;
 
 /// Demands 1 to 256 bytes without control characters.
 pub(crate) fn check_id(field: &str, id: &str) -> Result<(), OpError> {

@@ -93,6 +93,8 @@ pub enum ResourceKind {
     Node = 20,
     /// The nodes that own counters of quotas; has no environment and no id.
     QuotaOwners = 21,
+    /// A resource of a [`Documents`](crate::Documents) collection. Its id is `<kind>/<id>`.
+    Document = 22,
 }
 
 impl ResourceKind {
@@ -118,6 +120,7 @@ impl ResourceKind {
             ResourceKind::SigningKey => "signing-key",
             ResourceKind::Node => "node",
             ResourceKind::QuotaOwners => "quota-owners",
+            ResourceKind::Document => "document",
         }
     }
 }

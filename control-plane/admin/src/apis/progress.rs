@@ -18,6 +18,7 @@ use tonic::Status;
 use super::render;
 use crate::{
     Call, Fault, Store, assets::stored_kind, edges::is_revoked, entitlement::Entitlement, lookup,
+    resource,
 };
 
 /// An edge that is disconnected for longer is not waited for. One that changes nodes pauses for up to 5 s before each attempt.
@@ -52,7 +53,7 @@ pub(super) fn target(
             let kind: AssetKind = kind
                 .parse()
                 .map_err(|_unknown| Fault::field("asset_kind", "a kind of asset"))?;
-            let stored = lookup::asset(state, environment, kind, &request.api)?;
+            let stored = resource::find(state, environment, kind, &request.api)?;
             let owner = stored_kind(kind).owner(&stored.value.id);
             let record = query::deployment(state, environment, &owner, request.number)?;
             let missing = || format!("{}/{}", stored.value.name, request.number);

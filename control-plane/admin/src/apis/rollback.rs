@@ -3,7 +3,8 @@
 use serde_json::Value;
 use tidegate_model::Notice;
 use tidegate_state::{
-    ApiRecord, DeploymentRecord, StateReader, SubscriptionRecord, level, op::Deploy, query,
+    ApiRecord, Applications, DeploymentRecord, StateReader, SubscriptionRecord, level, op::Deploy,
+    query,
 };
 
 use super::{
@@ -12,7 +13,7 @@ use super::{
     deploy::{Remarks, deployment, groups, undeployable},
     draft::{self, CheckedDraft},
 };
-use crate::{Decision, Fault, lookup};
+use crate::{Decision, Fault, lookup, resource};
 
 /// Subscriptions read at once while looking for open ones.
 const SUBSCRIPTIONS_PAGE: usize = 500;
@@ -169,7 +170,7 @@ fn plan_in_use(
 ) -> Result<Fault, Fault> {
     let mut plans = plans_of(document).iter();
     let plan = plans.find(|plan| plan_id(plan) == Some(&open.plan_id));
-    let application = lookup::application(state, environment, &open.application_id)?;
+    let application = resource::find(state, environment, Applications, &open.application_id)?;
     let message = format!(
         "plan {:?} is not part of that deployment and would be closed, but application {:?} has an open subscription \
          to it; close the plan or its subscriptions first",

@@ -9,28 +9,17 @@ use tidegate_model::{
     Asset, AssetKind, DictionaryObject, OrganizationObject, SharedPolicyGroupObject, Violation,
     asset::{Dictionary, DictionarySource, Feed},
 };
-use tidegate_state::{AssetRecord, Resource, ResourceKind, StateReader, op::DeployAsset, query};
+use tidegate_state::{AssetRecord, Resource, StateReader, op::DeployAsset, query};
 
 use super::{document_of, live_object, object, parse_definition, stored_kind};
 use crate::{
     Decision, Fault,
     apis::{Remarks, to_bytes},
-    etag,
+    resource::{Kind as _, relies_on},
 };
 
 /// Members that no edge needs.
 const MANAGEMENT: &[&str] = &["description", "prerequisiteMessage", "x-tidegate-metadata"];
-
-/// Relies on an asset being as it was read.
-pub(super) fn relies_on(
-    decision: &mut Decision,
-    environment: &str,
-    kind: AssetKind,
-    stored: &Resource<AssetRecord>,
-) {
-    let id = query::asset_key(stored_kind(kind), &stored.value.id);
-    decision.relies_on(ResourceKind::Asset, environment, &id, stored.revision);
-}
 
 /// Decides the deployment of the stored draft.
 pub(super) fn deploy_draft(
@@ -42,8 +31,7 @@ pub(super) fn deploy_draft(
     remarks: &Remarks,
 ) -> Result<Decision, Fault> {
     let record = &stored.value;
-    let what = format!("{kind} {:?}", record.name);
-    etag::check(&what, etag::of_asset(record), if_match)?;
+    kind.check_etag(record, if_match)?;
     let mut decision = Decision::default();
     relies_on(&mut decision, environment, kind, stored);
     let document = document_of(record)?;
@@ -52,15 +40,7 @@ pub(super) fn deploy_draft(
     if !violations.is_empty() {
         return Err(undeployable(kind, violations));
     }
-    let number = record.deployed_number + 1;
-    let op = deployment(
-        state,
-        environment,
-        record,
-        (&asset, &document),
-        number,
-        remarks,
-    )?;
+    let op = deployment(state, environment, record, &asset, &document, remarks)?;
     decision.ops.push(op.into());
     Ok(decision)
 }
@@ -70,16 +50,17 @@ fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> Fault {
     Fault::refused_for("ASSET_NOT_DEPLOYABLE", what, violations)
 }
 
-/// The operation that publishes an asset under `number`.
+/// The operation that publishes an asset under its next number.
 pub(super) fn deployment(
     state: &dyn StateReader,
     environment: &str,
     record: &AssetRecord,
-    (asset, document): (&Asset, &Value),
-    number: u64,
+    asset: &Asset,
+    document: &Value,
     remarks: &Remarks,
 ) -> Result<DeployAsset, Fault> {
     let id = record.id.as_str();
+    let number = record.deployed_number + 1;
     let object = match asset {
         Asset::SharedPolicyGroup(_) => serialised(&SharedPolicyGroupObject {
             id: id.to_owned(),
@@ -113,7 +94,8 @@ pub(super) fn is_live(
     state: &dyn StateReader,
     environment: &str,
     record: &AssetRecord,
-    (asset, document): (&Asset, &Value),
+    asset: &Asset,
+    document: &Value,
 ) -> Result<bool, Fault> {
     if !record.is_deployed {
         return Ok(false);

@@ -7,7 +7,7 @@ use tidegate_model::{
     api::{Api, Flow, Step},
     asset::SharedPolicyGroup,
 };
-use tidegate_state::{AssetKind as StoredKind, StateReader, query};
+use tidegate_state::{AssetKind as StoredKind, Collection as _, StateReader};
 
 use super::{deployed_definition, parse_definition};
 use crate::Fault;
@@ -115,13 +115,13 @@ impl Groups<'_> {
             return self.found(&group.id).map(Some);
         }
         let kind = StoredKind::SharedPolicyGroup;
-        if let Some(stored) = query::asset(self.state, self.environment, kind, reference)? {
+        if let Some(stored) = kind.get(self.state, self.environment, reference)? {
             return self.found(&stored.value.id).map(Some);
         }
         if let Some(group) = new(&|group| group.cross_id == reference) {
             return self.found(&group.id).map(Some);
         }
-        let by_alias = query::asset_by_alias(self.state, self.environment, kind, reference)?;
+        let by_alias = kind.by_key(self.state, self.environment, reference)?;
         match by_alias {
             Some(stored) => self.found(&stored.value.id).map(Some),
             None => Ok(None),

@@ -8,7 +8,7 @@ use tidegate_proto::admin::v1::{self as proto, Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, Resource, StateReader, key::Index, query};
 
 use super::{deploy, document_of, object, parse_definition, stored_kind};
-use crate::{Fault, apis, document_text, etag};
+use crate::{Fault, apis, document_text, resource::Kind as _};
 
 /// Users named at most.
 const USERS_MAX: usize = 100;
@@ -46,12 +46,12 @@ pub(super) fn summary(
         id: record.id.clone(),
         name: record.name.clone(),
         alias: record.alias.clone(),
-        etag: etag::of_asset(record),
+        etag: kind.etag(record),
         created_ms: stored.created_ms,
         updated_ms: stored.updated_ms,
         deployment_number: record.deployed_number,
         deployed: record.is_deployed,
-        in_sync: deploy::is_live(state, environment, record, (&definition, &document))?,
+        in_sync: deploy::is_live(state, environment, record, &definition, &document)?,
         document: bytes::Bytes::new(),
         document_text: String::new(),
         used_by: Vec::new(),

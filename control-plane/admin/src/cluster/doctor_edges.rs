@@ -7,7 +7,7 @@ use tidegate_proto::{
     admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
     raft::v1::PeerEdge,
 };
-use tidegate_state::{StateReader, query};
+use tidegate_state::{Collection as _, StateReader, query};
 
 use super::doctor::{finding, names};
 use crate::{
@@ -101,7 +101,7 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, F
         )?;
         let kind = AssetKind::Organization;
         page::each(
-            |after| query::assets(state, environment, stored_kind(kind), after, PAGE),
+            |after| stored_kind(kind).list(state, environment, after, PAGE),
             |asset| objects.push((kind.as_str(), asset.value.id, asset.value.name)),
         )?;
         for (kind, id, name) in objects {

@@ -9,7 +9,7 @@ use tidegate_proto::{
 use tidegate_state::{ReadError, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 
-use crate::{Fault, lookup};
+use crate::{Fault, lookup, resource};
 
 /// True if the edge of this name was revoked, and has not joined again.
 pub(crate) fn is_revoked(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
@@ -85,7 +85,7 @@ fn refusal(
             lookup::api(state, environment, &nack.id).map(|api| api.value.name)
         }
         (_, Ok(kind)) => {
-            lookup::asset(state, environment, kind, &nack.id).map(|asset| asset.value.name)
+            resource::find(state, environment, kind, &nack.id).map(|asset| asset.value.name)
         }
         (_, Err(_no_asset)) => Ok(String::new()),
     };

@@ -4,7 +4,7 @@ use std::collections::{HashMap, hash_map::Entry};
 
 use tidegate_control_quota::KeyParts;
 use tidegate_proto::admin::v1::Quota;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{Applications, Collection as _, StateReader, query};
 
 use crate::{Fault, lookup, subscriptions::plan_names};
 
@@ -42,7 +42,7 @@ fn api_and_plan(
 /// The name of a subscription's application. On a plan without keys `id` is an address, and is returned as it is.
 fn client(state: &dyn StateReader, environment: &str, id: &str) -> Result<String, Fault> {
     let application = match query::subscription(state, environment, id)? {
-        Some(found) => query::application(state, environment, &found.value.application_id)?,
+        Some(found) => Applications.get(state, environment, &found.value.application_id)?,
         None => None,
     };
     Ok(application.map_or_else(|| id.to_owned(), |found| found.value.name))

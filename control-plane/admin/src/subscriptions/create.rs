@@ -6,8 +6,8 @@ use bytes::Bytes;
 use serde_json::Value;
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_state::{
-    ApplicationRecord, KeyRecord, Resource, ResourceKind, StateReader, SubscriptionRecord,
-    SubscriptionStatus, op::PutApplication, query,
+    ApplicationRecord, Applications, KeyRecord, Resource, ResourceKind, StateReader,
+    SubscriptionRecord, SubscriptionStatus, op::PutApplication, query,
 };
 
 use super::{
@@ -18,7 +18,7 @@ use super::{
 use crate::{
     Committed, Decision, Fault,
     apis::{PlanStage, find_plan, plan_id, text},
-    lookup, mint,
+    lookup, mint, resource,
 };
 
 /// A subscription that a client asks for.
@@ -179,7 +179,7 @@ impl Creation<'_> {
             read_api(state, environment, name)
         })?;
         let application = cached(&mut self.applications, &new.application, |name| {
-            lookup::application(state, environment, name)
+            resource::find(state, environment, Applications, name)
         })?;
         let application = &application.value;
         let plan = find_plan(&mut api.offer, &new.plan);

@@ -9,8 +9,8 @@ use tidegate_model::{
     ApiId, ApplicationId, IdError, KeyObject, PlanId, SubscriptionId, SubscriptionObject,
 };
 use tidegate_state::{
-    ApplicationRecord, Resource, ResourceKind, StateReader, SubscriptionRecord, SubscriptionStatus,
-    op::PutSubscription, query,
+    ApplicationRecord, Applications, Resource, ResourceKind, StateReader, SubscriptionRecord,
+    SubscriptionStatus, op::PutSubscription, query,
 };
 
 use super::{
@@ -21,7 +21,7 @@ use super::{
 use crate::{
     Decision, Fault,
     apis::{find_plan, plan_id, text},
-    lookup,
+    lookup, resource,
 };
 
 /// Subscriptions read at once.
@@ -213,7 +213,8 @@ pub(super) fn transfer(
         return Err(Fault::refused("SUBSCRIPTION_STATE", message));
     }
     let api = lookup::api(state, environment, &record.api_id)?;
-    let application = lookup::application(state, environment, &record.application_id)?.value;
+    let application =
+        resource::find(state, environment, Applications, &record.application_id)?.value;
     let mut offer = lookup::offer(&api.value)?;
     let before = find_plan(&mut offer, &record.plan_id).map(|plan| security_of(plan));
     let wanted = find_plan(&mut offer, plan).ok_or_else(|| Fault::not_found("plan", plan))?;
@@ -250,7 +251,7 @@ pub(super) fn change(
     if record == stored.value {
         return Ok(decision);
     }
-    let application = lookup::application(state, environment, &record.application_id)?;
+    let application = resource::find(state, environment, Applications, &record.application_id)?;
     decision.relies_on(
         ResourceKind::Subscription,
         environment,

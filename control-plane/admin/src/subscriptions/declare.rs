@@ -8,7 +8,7 @@ use tidegate_model::{
     document::{SubscriptionDocument, entry_key},
 };
 use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
-use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
+use tidegate_state::{Applications, StateReader, SubscriptionRecord, SubscriptionStatus};
 
 use super::{
     create::{NewSubscription, Origin, create, open_subscription},
@@ -17,7 +17,7 @@ use super::{
 use crate::{
     Decision, Fault,
     apis::{find_plan, plan_id, render_notice},
-    lookup,
+    lookup, resource,
 };
 
 /// Decides that an application has the subscription of a document until the end that is said there.
@@ -30,7 +30,8 @@ pub(crate) fn declare(
     seed: String,
 ) -> Result<(ApplyResult, Decision), Fault> {
     let api = lookup::api(state, environment, &document.api.name)?.value;
-    let application = lookup::application(state, environment, &document.application.name)?.value;
+    let application =
+        resource::find(state, environment, Applications, &document.application.name)?.value;
     let plan = described_plan(&mut lookup::offer(&api)?, &document.plan);
     let plan = plan.ok_or_else(|| Fault::not_found("plan", &document.plan))?;
     let plan_id = plan_id(&plan).unwrap_or_default();

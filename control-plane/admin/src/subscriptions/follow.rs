@@ -1,6 +1,8 @@
 //! What edges know of an application stands in its subscriptions: they follow when it changes.
 
-use tidegate_state::{ApplicationRecord, ResourceKind, StateReader, SubscriptionStatus, query};
+use tidegate_state::{
+    ApplicationRecord, Applications, Collection as _, ResourceKind, StateReader, SubscriptionStatus,
+};
 
 use super::decide::{each_of_application, object, put};
 use crate::{Call, Committed, Decision, Fault, Intent, Store};
@@ -64,7 +66,7 @@ pub(crate) async fn follow_on(
 fn rest(state: &dyn StateReader, environment: &str, id: &str) -> Result<Decision, Fault> {
     let mut decision = Decision::default();
     // It may be gone by now, and its subscriptions with it.
-    if let Some(application) = query::application(state, environment, id)? {
+    if let Some(application) = Applications.get(state, environment, id)? {
         let revision = application.revision;
         decision.relies_on(ResourceKind::Application, environment, id, revision);
         follow_application(state, &mut decision, environment, &application.value)?;

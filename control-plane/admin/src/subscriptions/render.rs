@@ -7,7 +7,8 @@ use tidegate_proto::admin::v1::{
     ApiKey, CreateSubscriptionResponse, Subscription, SubscriptionStatus as WireStatus,
 };
 use tidegate_state::{
-    KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
+    Applications, Collection as _, KeyRecord, Resource, StateReader, SubscriptionRecord,
+    SubscriptionStatus, query,
 };
 
 use super::keys;
@@ -55,7 +56,7 @@ impl<'a> Names<'a> {
         }
         let id = &record.application_id;
         if !self.applications.contains_key(id) {
-            let found = query::application(self.state, self.environment, id)?;
+            let found = Applications.get(self.state, self.environment, id)?;
             let name = found.map(|found| found.value.name);
             self.applications
                 .insert(id.clone(), name.unwrap_or_default());

@@ -13,7 +13,9 @@ use tidegate_proto::admin::v1::{
     SubscriptionActionRequest, TransferSubscriptionRequest, UpdateSubscriptionRequest,
     subscription_service_server,
 };
-use tidegate_state::{Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query};
+use tidegate_state::{
+    Applications, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
+};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -25,7 +27,9 @@ use super::{
     rotate::{self, End},
     search,
 };
-use crate::{Call, Committed, Fault, Intent, Mint, Page, Store, environment, lookup, reach};
+use crate::{
+    Call, Committed, Fault, Intent, Mint, Page, Store, environment, lookup, reach, resource,
+};
 
 /// Serves `tidegate.admin.v1.SubscriptionService`.
 #[derive(Debug)]
@@ -423,7 +427,11 @@ fn list_subscriptions(
     let after = after.as_deref();
     let application = match request.application.as_str() {
         "" => None,
-        name => Some(lookup::application(state, environment, name)?.value.id),
+        name => Some(
+            resource::find(state, environment, Applications, name)?
+                .value
+                .id,
+        ),
     };
     let api = match request.api.as_str() {
         "" => None,

@@ -12,7 +12,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::stream::{Filter, KINDS, follow};
+use super::stream::{Filter, follow, kinds};
 use crate::{Call, Fault, Store, environment};
 
 /// Watchers of one node.
@@ -52,8 +52,9 @@ impl watch_service_server::WatchService for WatchService {
             environment: environment(&body.environment)?,
             kind: body.kind,
         };
-        if !filter.kind.is_empty() && !KINDS.contains(&filter.kind.as_str()) {
-            return Err(Fault::field("kind", &format!("one of {}", KINDS.join(", "))).into());
+        if !filter.kind.is_empty() && !kinds().any(|kind| kind == filter.kind) {
+            let kinds: Vec<_> = kinds().collect();
+            return Err(Fault::field("kind", &format!("one of {}", kinds.join(", "))).into());
         }
         let permit = Arc::clone(&self.watchers)
             .try_acquire_owned()

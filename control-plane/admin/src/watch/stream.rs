@@ -15,14 +15,17 @@ use tokio::{
 };
 use tonic::Status;
 
-use crate::{Fault, Store};
+use crate::{
+    Fault, Store,
+    resource::{Kind, plain_kinds},
+};
 
 /// Events read at once.
 const PAGE: usize = 256;
 /// How often a watcher learns how far it is when nothing happens.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
-/// Kinds a client may ask for.
-pub(super) const KINDS: &[&str] = &[
+/// Kinds a client may ask for, beside the plain kinds.
+const KINDS: &[&str] = &[
     "api",
     "application",
     "subscription",
@@ -38,6 +41,11 @@ pub(super) const KINDS: &[&str] = &[
     "organization",
 ];
 
+/// Returns every kind that a client may watch.
+pub(super) fn kinds() -> impl Iterator<Item = &'static str> {
+    KINDS.iter().copied().chain(plain_kinds().map(Kind::name))
+}
+
 /// What a watcher wants to see.
 #[derive(Debug, Clone)]
 pub(super) struct Filter {
@@ -50,7 +58,7 @@ impl Filter {
     fn accepts(&self, event: &Event) -> bool {
         let (kind, _) = named(event);
         (event.environment.is_empty() || event.environment == self.environment)
-            && KINDS.contains(&kind)
+            && kinds().any(|known| known == kind)
             && (self.kind.is_empty() || self.kind == kind)
     }
 }
@@ -121,11 +129,11 @@ async fn catch_up(
     }
 }
 
-/// Kind and id as watchers know them: assets share one kind in the state.
+/// Returns the kind and the id as watchers know them. In the state, the ids of assets and documents start with their kind.
 fn named(event: &Event) -> (&str, &str) {
-    match event.kind {
-        ResourceKind::Asset => event.id.split_once('/').unwrap_or(("asset", &event.id)),
-        kind => (kind.name(), &event.id),
+    match (event.kind, event.id.split_once('/')) {
+        (ResourceKind::Asset | ResourceKind::Document, Some(named)) => named,
+        (kind, _) => (kind.name(), &event.id),
     }
 }
 
@@ -154,5 +162,34 @@ fn bookmark(revision: u64) -> WatchEvent {
         revision,
         time_ms: now_ms(),
         ..WatchEvent::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn documents_are_reported_under_their_kind_if_it_is_registered() {
+        let event = |id: &str| Event {
+            revision: 1,
+            time_ms: 0,
+            actor: String::new(),
+            kind: ResourceKind::Document,
+            environment: "DEFAULT".to_owned(),
+            id: id.to_owned(),
+            name: String::new(),
+            deleted: false,
+            live: None,
+            published: None,
+        };
+        let filter = Filter {
+            environment: "DEFAULT".to_owned(),
+            kind: String::new(),
+        };
+        assert!(filter.accepts(&event("note/a/b")));
+        assert!(!filter.accepts(&event("password/a")));
+        let rendered = render(event("note/a/b"));
+        assert_eq!((&*rendered.kind, &*rendered.id), ("note", "a/b"));
     }
 }

@@ -9,7 +9,9 @@ use tidegate_model::{
     Api, ApiId, Asset, AssetKind, DictionaryObject, ObjectKind, PropertiesObject,
     asset::{DictionarySource, Feed},
 };
-use tidegate_state::{AssetKind as StoredKind, FeedRecord, ReadError, StateReader, query};
+use tidegate_state::{
+    AssetKind as StoredKind, Collection as _, FeedRecord, ReadError, StateReader, query,
+};
 
 use super::scheduler::LastEntries;
 
@@ -175,7 +177,7 @@ fn of_dictionary(
     id: &str,
 ) -> Result<Option<(Feed, String)>, ReadError> {
     let kind = StoredKind::Dictionary;
-    let Some(stored) = query::asset(state, environment, kind, id)? else {
+    let Some(stored) = kind.get(state, environment, id)? else {
         return Ok(None);
     };
     let number = stored.value.deployed_number;

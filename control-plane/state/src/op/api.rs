@@ -9,11 +9,9 @@ use crate::{
     draft::Draft,
     key::{self, Index},
     op::{asset, deployment, fallback, feed, live, subscription},
-    rejection::{OpError, check_id, check_text, reject},
+    rejection::{NAME_BYTES_MAX, OpError, check_id, check_text, reject},
 };
 
-/// Longest name of an API, plan or application, in bytes.
-pub(super) const NAME_BYTES_MAX: usize = 512;
 /// Longest listener claim, in bytes.
 const CLAIM_BYTES_MAX: usize = 4096;
 /// Most slashes of a listener claim: each is a look for an API that has what stands before it.
@@ -61,8 +59,14 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutApi) -> Result<(), OpError> {
     check_removed_plans(draft, environment, &before, record)?;
 
     index(draft, environment, &before, record);
-    let groups = (before.groups.as_slice(), record.groups.as_slice());
-    asset::reindex_uses(draft, Index::AssetUse, environment, &record.id, groups);
+    asset::reindex_uses(
+        draft,
+        Index::AssetUse,
+        environment,
+        &record.id,
+        &before.groups,
+        &record.groups,
+    );
     let stored = ApiRecord {
         deployed_number: before.deployed_number,
         deployed_groups: before.deployed_groups.clone(),
@@ -97,7 +101,7 @@ pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteApi) -> Result<(), OpErro
         (Index::AssetUse, &record.groups),
         (Index::AssetLiveUse, &record.deployed_groups),
     ] {
-        asset::reindex_uses(draft, index, environment, id, (groups, &[]));
+        asset::reindex_uses(draft, index, environment, id, groups, &[]);
     }
     index(
         draft,

@@ -1,11 +1,12 @@
 //! Applications: the consumers of APIs.
 
 use crate::{
-    ApplicationRecord, ResourceKind, code,
+    ApplicationRecord, Applications, code,
+    collection::write::{self, Rules},
     draft::Draft,
     key::Index,
-    op::{api::NAME_BYTES_MAX, subscription},
-    rejection::{OpError, check_id, check_text, reject},
+    op::subscription,
+    rejection::OpError,
 };
 
 /// Writes an application. Name and client id are unique in the environment.
@@ -30,77 +31,43 @@ pub struct DeleteApplication {
     pub id: String,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutApplication) -> Result<(), OpError> {
-    let PutApplication {
-        environment,
-        record,
-    } = op;
-    draft.require_environment(environment)?;
-    let ApplicationRecord {
-        id,
-        name,
-        client_id,
-        ..
-    } = record;
-    check_id("record.id", id)?;
-    check_text("record.name", name, NAME_BYTES_MAX)?;
-    draft.require_free(Index::ApplicationName, environment, name, id, |holder| {
-        let message = format!("the name \"{name}\" is that of application \"{holder}\" already");
-        reject(code::NAME_TAKEN, "record.name", message)
-    })?;
-    if !client_id.is_empty() {
-        check_text("record.client_id", client_id, NAME_BYTES_MAX)?;
-        draft.require_free(Index::ClientId, environment, client_id, id, |holder| {
-            let message = format!("application \"{holder}\" has the client id \"{client_id}\"");
-            reject(code::CLIENT_ID_TAKEN, "record.client_id", message)
-        })?;
+impl Rules for Applications {
+    const KEY_FIELD: &'static str = "record.client_id";
+    const KEY_TAKEN: &'static str = code::CLIENT_ID_TAKEN;
+
+    fn name_taken(self, name: &str, holder: &str) -> String {
+        format!("the name \"{name}\" is that of application \"{holder}\" already")
     }
-    let before = draft.record::<ApplicationRecord>(environment, id)?;
-    let before = before.map(|before| before.value).unwrap_or_default();
-    index(draft, environment, &before, record);
-    draft.put_record(environment, id, record)?;
-    draft.changed(ResourceKind::Application, environment, id, name, false);
-    Ok(())
+
+    fn key_taken(self, client_id: &str, holder: &str) -> String {
+        format!("application \"{holder}\" has the client id \"{client_id}\"")
+    }
+
+    fn not_found(self, id: &str) -> String {
+        format!("application \"{id}\" does not exist")
+    }
+
+    fn on_delete(
+        self,
+        draft: &mut Draft<'_>,
+        environment: &str,
+        record: &ApplicationRecord,
+    ) -> Result<(), OpError> {
+        let list = Index::SubscriptionByApplication;
+        Ok(subscription::remove_all(
+            draft,
+            list,
+            environment,
+            &record.id,
+        )?)
+    }
+}
+
+pub(super) fn put(draft: &mut Draft<'_>, op: &PutApplication) -> Result<(), OpError> {
+    draft.require_environment(&op.environment)?;
+    write::put(draft, Applications, &op.environment, &op.record)
 }
 
 pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteApplication) -> Result<(), OpError> {
-    let DeleteApplication { environment, id } = op;
-    let Some(record) = draft.record::<ApplicationRecord>(environment, id)? else {
-        let message = format!("application \"{id}\" does not exist");
-        return Err(reject(code::NOT_FOUND, "id", message));
-    };
-    let record = record.value;
-    subscription::remove_all(draft, Index::SubscriptionByApplication, environment, id)?;
-    let gone = ApplicationRecord {
-        id: id.clone(),
-        ..ApplicationRecord::default()
-    };
-    index(draft, environment, &record, &gone);
-    draft.delete_record(ResourceKind::Application, environment, id);
-    draft.changed(
-        ResourceKind::Application,
-        environment,
-        id,
-        &record.name,
-        true,
-    );
-    Ok(())
-}
-
-fn index(
-    draft: &mut Draft<'_>,
-    environment: &str,
-    before: &ApplicationRecord,
-    after: &ApplicationRecord,
-) {
-    let id = &after.id;
-    draft.reindex(
-        Index::ApplicationName,
-        environment,
-        id,
-        [&before.name],
-        [&after.name],
-    );
-    let (was, is) = ([&before.client_id], [&after.client_id]);
-    draft.reindex(Index::ClientId, environment, id, was, is);
+    write::delete(draft, Applications, &op.environment, &op.id)
 }

@@ -3,12 +3,14 @@
 use bytes::Bytes;
 
 use crate::{
-    AssetKind, AssetRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table, code,
+    AssetKind, AssetRecord, Collection as _, DeploymentRecord, LiveRecord, ReadError, ResourceKind,
+    Table, code,
+    collection::write::{self, Rules},
     draft::Draft,
     key::{self, Index},
-    op::{api::NAME_BYTES_MAX, deployment, fallback, feed, live},
+    op::{deployment, fallback, feed, live},
     query,
-    rejection::{OpError, check_id, check_text, reject},
+    rejection::{OpError, reject},
 };
 
 /// Most assets of one environment: every edge of the environment holds those that are deployed.
@@ -82,87 +84,63 @@ pub struct WithdrawAsset {
     pub id: String,
 }
 
+impl Rules for AssetKind {
+    const KEY_FIELD: &'static str = "record.alias";
+
+    fn on_put(
+        self,
+        draft: &Draft<'_>,
+        environment: &str,
+        before: Option<&AssetRecord>,
+        record: &AssetRecord,
+    ) -> Result<AssetRecord, OpError> {
+        if before.is_none() && is_full(draft, environment)? {
+            let message = format!("the environment has {ASSETS_PER_ENVIRONMENT_MAX} assets");
+            return Err(reject(code::LIMIT, "record.id", message));
+        }
+        let before = before.cloned().unwrap_or_default();
+        Ok(AssetRecord {
+            deployed_number: before.deployed_number,
+            is_deployed: before.is_deployed,
+            has_feed: before.has_feed,
+            ..record.clone()
+        })
+    }
+
+    fn on_delete(
+        self,
+        draft: &mut Draft<'_>,
+        environment: &str,
+        record: &AssetRecord,
+    ) -> Result<(), OpError> {
+        refuse_used(draft, environment, self, record, Index::AssetUse)?;
+        refuse_used(draft, environment, self, record, Index::AssetLiveUse)?;
+        live::clear(draft, environment, self.name(), &record.id)?;
+        fallback::clear(draft, environment, self.name(), &record.id)?;
+        feed::remove(draft, environment, self.name(), &record.id)?;
+        deployment::remove_all(draft, environment, &self.owner(&record.id))?;
+        Ok(())
+    }
+}
+
 pub(super) fn put(draft: &mut Draft<'_>, op: &PutAsset) -> Result<(), OpError> {
-    let PutAsset {
-        environment,
-        record,
-    } = op;
-    draft.require_environment(environment)?;
-    let kind = kind_of(record.kind)?;
-    check_id("record.id", &record.id)?;
-    check_text("record.name", &record.name, NAME_BYTES_MAX)?;
-    let name = qualified(kind, &record.name);
-    draft.require_free(Index::AssetName, environment, &name, &record.id, |holder| {
-        let message = format!(
-            "the {} \"{holder}\" has the name \"{}\"",
-            kind.name(),
-            record.name
-        );
-        reject(code::NAME_TAKEN, "record.name", message)
-    })?;
-    if !record.alias.is_empty() {
-        check_text("record.alias", &record.alias, NAME_BYTES_MAX)?;
-        let alias = qualified(kind, &record.alias);
-        draft.require_free(
-            Index::AssetAlias,
-            environment,
-            &alias,
-            &record.id,
-            |holder| {
-                let message = format!(
-                    "the {} \"{holder}\" is called \"{}\" too",
-                    kind.name(),
-                    record.alias
-                );
-                reject(code::NAME_TAKEN, "record.alias", message)
-            },
-        )?;
-    }
-    let before = find(draft, environment, kind, &record.id)?;
-    if before.is_none() && is_full(draft, environment)? {
-        let message = format!("the environment has {ASSETS_PER_ENVIRONMENT_MAX} assets");
-        return Err(reject(code::LIMIT, "record.id", message));
-    }
-    let before = before.unwrap_or_default();
-    index(draft, environment, kind, &before, record);
-    let stored = AssetRecord {
-        deployed_number: before.deployed_number,
-        is_deployed: before.is_deployed,
-        has_feed: before.has_feed,
-        ..record.clone()
-    };
-    write(draft, environment, kind, &stored)?;
-    Ok(())
+    draft.require_environment(&op.environment)?;
+    write::put(draft, kind_of(op.record.kind)?, &op.environment, &op.record)
 }
 
 pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteAsset) -> Result<(), OpError> {
-    let (environment, kind) = (&op.environment, kind_of(op.kind)?);
-    let record = require(draft, environment, kind, &op.id)?;
-    refuse_used(draft, environment, kind, &record, Index::AssetUse)?;
-    refuse_used(draft, environment, kind, &record, Index::AssetLiveUse)?;
-    live::clear(draft, environment, kind.name(), &op.id)?;
-    fallback::clear(draft, environment, kind.name(), &op.id)?;
-    feed::remove(draft, environment, kind.name(), &op.id)?;
-    deployment::remove_all(draft, environment, &kind.owner(&op.id))?;
-    let gone = AssetRecord {
-        id: op.id.clone(),
-        ..AssetRecord::default()
-    };
-    index(draft, environment, kind, &record, &gone);
-    let id = qualified(kind, &op.id);
-    draft.delete_record(ResourceKind::Asset, environment, &id);
-    draft.changed(ResourceKind::Asset, environment, &id, &record.name, true);
-    Ok(())
+    write::delete(draft, kind_of(op.kind)?, &op.environment, &op.id)
 }
 
 pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpError> {
     let (environment, kind) = (&op.environment, kind_of(op.kind)?);
-    let record = require(draft, environment, kind, &op.id)?;
+    let record = write::require(draft, kind, environment, &op.id)?;
     deployment::check_new(
         op.number,
         record.deployed_number,
         &op.object,
-        (&op.label, &op.message),
+        &op.label,
+        &op.message,
     )?;
     let owner = kind.owner(&op.id);
     let object_hash = draft.retain_bytes(&op.object)?;
@@ -199,7 +177,7 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpEr
         has_feed: op.has_feed,
         ..record
     };
-    write(draft, environment, kind, &stored)?;
+    write::store(draft, kind, environment, &stored)?;
     draft.numbers.push(op.number);
     deployment::forget_oldest(draft, environment, &owner, op.number)?;
     Ok(())
@@ -207,7 +185,7 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpEr
 
 pub(super) fn withdraw(draft: &mut Draft<'_>, op: &WithdrawAsset) -> Result<(), OpError> {
     let (environment, kind) = (&op.environment, kind_of(op.kind)?);
-    let record = require(draft, environment, kind, &op.id)?;
+    let record = write::require(draft, kind, environment, &op.id)?;
     refuse_used(draft, environment, kind, &record, Index::AssetLiveUse)?;
     live::clear(draft, environment, kind.name(), &op.id)?;
     fallback::clear(draft, environment, kind.name(), &op.id)?;
@@ -217,21 +195,8 @@ pub(super) fn withdraw(draft: &mut Draft<'_>, op: &WithdrawAsset) -> Result<(), 
         is_deployed: false,
         ..record
     };
-    write(draft, environment, kind, &stored)?;
+    write::store(draft, kind, environment, &stored)?;
     Ok(())
-}
-
-/// Reads an asset that an operation needs.
-pub(super) fn require(
-    draft: &Draft<'_>,
-    environment: &str,
-    kind: AssetKind,
-    id: &str,
-) -> Result<AssetRecord, OpError> {
-    find(draft, environment, kind, id)?.ok_or_else(|| {
-        let message = format!("the {} \"{id}\" does not exist", kind.name());
-        reject(code::NOT_FOUND, "id", message)
-    })
 }
 
 /// Demands that every group an API is deployed with is deployed itself.
@@ -241,8 +206,8 @@ pub(super) fn require_groups(
     groups: &[String],
 ) -> Result<(), OpError> {
     for (position, id) in groups.iter().enumerate() {
-        let group = find(draft, environment, AssetKind::SharedPolicyGroup, id)?;
-        if !group.is_some_and(|group| group.is_deployed) {
+        let group = AssetKind::SharedPolicyGroup.get(draft.state(), environment, id)?;
+        if !group.is_some_and(|group| group.value.is_deployed) {
             let message = format!("the shared-policy-group \"{id}\" is not deployed");
             let field = format!("groups[{position}]");
             return Err(reject(code::NOT_FOUND, field, message));
@@ -257,7 +222,8 @@ pub(super) fn reindex_uses(
     index: Index,
     environment: &str,
     api_id: &str,
-    (before, after): (&[String], &[String]),
+    before: &[String],
+    after: &[String],
 ) {
     for id in before.iter().filter(|id| !after.contains(id)) {
         let key = key::index_member(index, environment, id, api_id);
@@ -269,58 +235,10 @@ pub(super) fn reindex_uses(
     }
 }
 
-fn find(
-    draft: &Draft<'_>,
-    environment: &str,
-    kind: AssetKind,
-    id: &str,
-) -> Result<Option<AssetRecord>, ReadError> {
-    let found = draft.record::<AssetRecord>(environment, &qualified(kind, id))?;
-    Ok(found.map(|found| found.value))
-}
-
-fn write(
-    draft: &mut Draft<'_>,
-    environment: &str,
-    kind: AssetKind,
-    record: &AssetRecord,
-) -> Result<(), ReadError> {
-    let id = qualified(kind, &record.id);
-    draft.put_record(environment, &id, record)?;
-    draft.changed(ResourceKind::Asset, environment, &id, &record.name, false);
-    Ok(())
-}
-
 fn kind_of(number: i32) -> Result<AssetKind, OpError> {
     match AssetKind::try_from(number) {
         Ok(kind) if kind != AssetKind::Unspecified => Ok(kind),
         Ok(_) | Err(_) => Err(reject(code::INVALID, "kind", "expected a kind of asset")),
-    }
-}
-
-/// Assets of all kinds share a table; ids and names are their own in each kind.
-fn qualified(kind: AssetKind, id: &str) -> String {
-    query::asset_key(kind, id)
-}
-
-fn index(
-    draft: &mut Draft<'_>,
-    environment: &str,
-    kind: AssetKind,
-    before: &AssetRecord,
-    after: &AssetRecord,
-) {
-    let id = &after.id;
-    let value = |text: &str| match text {
-        "" => String::new(),
-        text => qualified(kind, text),
-    };
-    for (index, before, after) in [
-        (Index::AssetName, &before.name, &after.name),
-        (Index::AssetAlias, &before.alias, &after.alias),
-    ] {
-        let (was, is) = (value(before), value(after));
-        draft.reindex(index, environment, id, [&was], [&is]);
     }
 }
 

@@ -78,13 +78,13 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &Deploy) -> Result<(), OpError> 
     let record = api::require(draft, &op.environment, &op.api_id, "api_id")?;
     check(draft, op, &record)?;
     asset::require_groups(draft, &op.environment, &op.groups)?;
-    let groups = (record.deployed_groups.as_slice(), op.groups.as_slice());
     asset::reindex_uses(
         draft,
         Index::AssetLiveUse,
         &op.environment,
         &op.api_id,
-        groups,
+        &record.deployed_groups,
+        &op.groups,
     );
     let object_hash = draft.retain_bytes(&op.object)?;
     let document_hash = draft.retain_bytes(&record.document)?;
@@ -182,7 +182,8 @@ fn check(draft: &Draft<'_>, op: &Deploy, record: &ApiRecord) -> Result<(), OpErr
         op.number,
         record.deployed_number,
         &op.object,
-        (&op.label, &op.message),
+        &op.label,
+        &op.message,
     )?;
     if op.rollback_of == 0 {
         return Ok(());
@@ -201,7 +202,8 @@ pub(super) fn check_new(
     number: u64,
     newest: u64,
     object: &Bytes,
-    (label, message): (&String, &String),
+    label: &str,
+    message: &str,
 ) -> Result<(), OpError> {
     let next = newest.saturating_add(1);
     if number != next {

@@ -36,7 +36,7 @@ pub(super) fn set(
         draft.release(&stored_hash(Table::Live, &before.object_hash)?)?;
     }
     draft.put_record(environment, &name, record)?;
-    announce(draft, environment, (kind, id), record, Some(hash));
+    announce(draft, environment, kind, id, record, Some(hash));
     Ok(())
 }
 
@@ -53,7 +53,7 @@ pub(super) fn clear(
     };
     draft.release(&stored_hash(Table::Live, &before.value.object_hash)?)?;
     draft.delete_record(ResourceKind::Live, environment, &name);
-    announce(draft, environment, (kind, id), &before.value, None);
+    announce(draft, environment, kind, id, &before.value, None);
     Ok(())
 }
 
@@ -117,7 +117,8 @@ pub(super) fn length(object: &Bytes) -> u64 {
 fn announce(
     draft: &mut Draft<'_>,
     environment: &str,
-    (kind, id): (&str, &str),
+    kind: &str,
+    id: &str,
     record: &LiveRecord,
     object_hash: Option<crate::Hash>,
 ) {

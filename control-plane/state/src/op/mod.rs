@@ -6,6 +6,7 @@ mod asset;
 mod authority;
 mod cluster;
 mod deployment;
+mod document;
 mod environment;
 mod fallback;
 mod feed;
@@ -24,6 +25,7 @@ pub use asset::{DeleteAsset, DeployAsset, PutAsset, WithdrawAsset};
 pub use authority::{PutAuthority, PutSigningKey};
 pub use cluster::{PutCluster, PutKeyset, SetFeatureLevel};
 pub use deployment::{Deploy, SetApiState};
+pub use document::{DeleteDocument, DocumentRecord, PutDocument};
 pub use environment::PutEnvironment;
 pub use fallback::PutFallback;
 pub use feed::PutFeed;
@@ -142,6 +144,12 @@ pub enum Op {
     /// Replaces marks of counters with exact counts.
     #[prost(message, tag = "45")]
     SetQuotaMarks(SetQuotaMarks),
+    /// Creates or replaces a document of any kind.
+    #[prost(message, tag = "50")]
+    PutDocument(PutDocument),
+    /// Deletes a document of any kind.
+    #[prost(message, tag = "51")]
+    DeleteDocument(DeleteDocument),
 }
 
 macro_rules! into_op {
@@ -189,6 +197,8 @@ into_op!(
     PutQuotaOwners,
     MarkQuotas,
     SetQuotaMarks,
+    PutDocument,
+    DeleteDocument,
 );
 
 /// Protobuf cannot repeat a oneof: each operation travels in a message of its own.
@@ -196,7 +206,7 @@ into_op!(
 pub(crate) struct OpEnvelope {
     #[prost(
         oneof = "Op",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 30, 31, 32, 33, 40, 41, 45"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 30, 31, 32, 33, 40, 41, 45, 50, 51"
     )]
     pub(crate) kind: Option<Op>,
 }
@@ -238,5 +248,7 @@ pub(crate) fn run(draft: &mut Draft<'_>, op: &Op) -> Result<(), OpError> {
         Op::PutQuotaOwners(op) => quota::put_owners(draft, op),
         Op::MarkQuotas(op) => quota::mark(draft, op),
         Op::SetQuotaMarks(op) => quota::set_marks(draft, op),
+        Op::PutDocument(op) => document::put(draft, op),
+        Op::DeleteDocument(op) => document::delete(draft, op),
     }
 }

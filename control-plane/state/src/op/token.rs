@@ -4,8 +4,7 @@ use crate::{
     ResourceKind, Role, TokenRecord, code,
     draft::{Draft, stored_hash},
     key::Index,
-    op::api::NAME_BYTES_MAX,
-    rejection::{OpError, check_hash, check_id, check_text, reject},
+    rejection::{NAME_BYTES_MAX, OpError, check_hash, check_id, check_text, reject},
 };
 
 /// Writes a token. Its secret is unique.

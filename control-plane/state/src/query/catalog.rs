@@ -1,11 +1,13 @@
-//! Reads of what people manage: environments, APIs, applications, subscriptions, tokens.
+//! Reads of what people manage: environments, APIs, subscriptions, tokens.
 
 use bytes::Bytes;
 
-use super::{Page, Resource, by_index, listed, members, page_of, resource, resources, text};
+use super::{
+    Page, Resource, by_index, index_entries, listed, members, page_of, resource, resources, text,
+};
 use crate::{
-    ApiRecord, ApplicationRecord, EnvironmentRecord, Hash, ReadError, StateReader,
-    SubscriptionRecord, Table, TokenRecord,
+    ApiRecord, EnvironmentRecord, Hash, ReadError, StateReader, SubscriptionRecord, Table,
+    TokenRecord,
     key::{self, Index},
 };
 
@@ -94,31 +96,8 @@ pub fn api_names(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<(String, String)>, ReadError> {
-    index_entries(reader, (Index::ApiName, environment), after, limit)
-}
-
-/// Lists the names of applications with their ids.
-///
-/// # Errors
-/// When the state cannot be read.
-pub fn application_names(
-    reader: &dyn StateReader,
-    environment: &str,
-    after: Option<&str>,
-    limit: usize,
-) -> Result<Page<(String, String)>, ReadError> {
-    index_entries(reader, (Index::ApplicationName, environment), after, limit)
-}
-
-fn index_entries(
-    reader: &dyn StateReader,
-    (index, environment): (Index, &str),
-    after: Option<&str>,
-    limit: usize,
-) -> Result<Page<(String, String)>, ReadError> {
-    let prefix = key::index_prefix(index, environment);
-    page_of(reader, Table::Index, &prefix, after, limit)?
-        .map(|value, id| Ok((value.to_owned(), text(Table::Index, id)?)))
+    let prefix = key::index_prefix(Index::ApiName, environment);
+    index_entries(reader, &prefix, after, limit)
 }
 
 /// Revision of the environment's listener claims; 0 before the first.
@@ -156,55 +135,6 @@ pub fn claims_from(
     let prefix = key::index(Index::Claim, environment, beginning);
     page_of(reader, Table::Index, &prefix, after, limit)?
         .map(|rest, id| Ok((format!("{beginning}{rest}"), text(Table::Index, id)?)))
-}
-
-/// Reads an application.
-///
-/// # Errors
-/// When the state cannot be read.
-pub fn application(
-    reader: &dyn StateReader,
-    environment: &str,
-    id: &str,
-) -> Result<Option<Resource<ApplicationRecord>>, ReadError> {
-    resource(reader, environment, id)
-}
-
-/// Reads an application by name.
-///
-/// # Errors
-/// When the state cannot be read.
-pub fn application_by_name(
-    reader: &dyn StateReader,
-    environment: &str,
-    name: &str,
-) -> Result<Option<Resource<ApplicationRecord>>, ReadError> {
-    by_index(reader, Index::ApplicationName, environment, name)
-}
-
-/// Reads an application by OAuth client id.
-///
-/// # Errors
-/// When the state cannot be read.
-pub fn application_by_client_id(
-    reader: &dyn StateReader,
-    environment: &str,
-    client_id: &str,
-) -> Result<Option<Resource<ApplicationRecord>>, ReadError> {
-    by_index(reader, Index::ClientId, environment, client_id)
-}
-
-/// Lists applications by id.
-///
-/// # Errors
-/// When the state cannot be read.
-pub fn applications(
-    reader: &dyn StateReader,
-    environment: &str,
-    after: Option<&str>,
-    limit: usize,
-) -> Result<Page<Resource<ApplicationRecord>>, ReadError> {
-    resources(reader, environment, after, limit)
 }
 
 /// Reads a subscription.
@@ -256,13 +186,7 @@ pub fn subscriptions_of_key(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
-    members(
-        reader,
-        Index::KeyHash,
-        environment,
-        key_hash,
-        (after, limit),
-    )
+    members(reader, Index::KeyHash, environment, key_hash, after, limit)
 }
 
 /// Lists subscriptions by id.
@@ -294,7 +218,8 @@ pub fn subscriptions_of_api(
         Index::SubscriptionByApi,
         environment,
         api_id,
-        (after, limit),
+        after,
+        limit,
     )
 }
 
@@ -310,7 +235,7 @@ pub fn subscriptions_of_application(
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
     let index = Index::SubscriptionByApplication;
-    members(reader, index, environment, application_id, (after, limit))
+    members(reader, index, environment, application_id, after, limit)
 }
 
 /// Reads the subscriptions of an application to an API, sorted by id. The cost depends on the shorter one of their two lists.

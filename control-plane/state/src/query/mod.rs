@@ -10,15 +10,12 @@ mod quota;
 use bytes::Bytes;
 use prost::Message;
 
-pub use asset::{
-    asset, asset_by_alias, asset_by_name, asset_key, assets, feed, feeds, users_of_asset,
-};
+pub use asset::{feed, feeds, users_of_asset};
 pub use catalog::{
-    api, api_by_name, api_names, api_of_plan, apis, application, application_by_client_id,
-    application_by_name, application_names, applications, claims_from, claims_revision,
-    environment, environments, holder_of_claim, subscription, subscription_by_key_hash,
-    subscription_by_key_id, subscriptions, subscriptions_between, subscriptions_of_api,
-    subscriptions_of_application, subscriptions_of_key, token, token_by_secret_hash, tokens,
+    api, api_by_name, api_names, api_of_plan, apis, claims_from, claims_revision, environment,
+    environments, holder_of_claim, subscription, subscription_by_key_hash, subscription_by_key_id,
+    subscriptions, subscriptions_between, subscriptions_of_api, subscriptions_of_application,
+    subscriptions_of_key, token, token_by_secret_hash, tokens,
 };
 pub use event::{EventCursor, events, events_pruned_to};
 pub use identity::{authorities, identities, identity, signing_key};
@@ -34,9 +31,9 @@ pub use crate::idempotency::recall as recorded_reply;
 
 use crate::{
     ApiRecord, ApplicationRecord, AssetRecord, AuthorityRecord, ClusterRecord, DeploymentRecord,
-    EnvironmentRecord, FeedRecord, IdentityRecord, KeysetRecord, LiveRecord, ManifestRecord,
-    NodeRecord, QuotaOwnersRecord, ReadError, ResourceKind, SigningKeyRecord, StateReader,
-    SubscriptionRecord, Table, TokenRecord, ViewRecord,
+    DocumentRecord, EnvironmentRecord, FeedRecord, IdentityRecord, KeysetRecord, LiveRecord,
+    ManifestRecord, NodeRecord, QuotaOwnersRecord, ReadError, ResourceKind, SigningKeyRecord,
+    StateReader, SubscriptionRecord, Table, TokenRecord, ViewRecord,
     draft::decode_stored,
     key::{self, Index},
 };
@@ -64,6 +61,9 @@ impl Record for SubscriptionRecord {
 }
 impl Record for AssetRecord {
     const KIND: ResourceKind = ResourceKind::Asset;
+}
+impl Record for DocumentRecord {
+    const KIND: ResourceKind = ResourceKind::Document;
 }
 impl Record for FeedRecord {
     const KIND: ResourceKind = ResourceKind::Feed;
@@ -178,12 +178,24 @@ fn by_index<T: Record>(
     }
 }
 
+/// Lists the entries of a unique index below `prefix`: the rest of each key, and the id that it maps to.
+pub(crate) fn index_entries(
+    reader: &dyn StateReader,
+    prefix: &Bytes,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Page<(String, String)>, ReadError> {
+    page_of(reader, Table::Index, prefix, after, limit)?
+        .map(|value, id| Ok((value.to_owned(), text(Table::Index, id)?)))
+}
+
 fn members(
     reader: &dyn StateReader,
     index: Index,
     environment: &str,
     owner: &str,
-    (after, limit): (Option<&str>, usize),
+    after: Option<&str>,
+    limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
     let prefix = key::index_member(index, environment, owner, "");
     page_of(reader, Table::Index, &prefix, after, limit)?
@@ -201,13 +213,13 @@ fn listed(
 }
 
 /// Entries of one page before decoding; names are keys without the prefix.
-struct RawPage {
+pub(crate) struct RawPage {
     entries: Vec<(String, Bytes)>,
     next: Option<String>,
 }
 
 impl RawPage {
-    fn map<T>(
+    pub(crate) fn map<T>(
         self,
         mut decode: impl FnMut(&str, &Bytes) -> Result<T, ReadError>,
     ) -> Result<Page<T>, ReadError> {
@@ -223,7 +235,7 @@ impl RawPage {
     }
 }
 
-fn page_of(
+pub(crate) fn page_of(
     reader: &dyn StateReader,
     table: Table,
     prefix: &Bytes,
@@ -249,7 +261,10 @@ fn page_of(
     Ok(RawPage { entries, next })
 }
 
-fn decode_resource<T: Record>(table: Table, bytes: &Bytes) -> Result<Resource<T>, ReadError> {
+pub(crate) fn decode_resource<T: Record>(
+    table: Table,
+    bytes: &Bytes,
+) -> Result<Resource<T>, ReadError> {
     let stored = decode_stored(table, bytes)?;
     let value =
         T::decode(stored.value).map_err(|error| ReadError::corrupt(table, error.to_string()))?;
@@ -262,6 +277,6 @@ fn decode_resource<T: Record>(table: Table, bytes: &Bytes) -> Result<Resource<T>
     })
 }
 
-fn text(table: Table, bytes: &[u8]) -> Result<String, ReadError> {
+pub(crate) fn text(table: Table, bytes: &[u8]) -> Result<String, ReadError> {
     String::from_utf8(bytes.to_vec()).map_err(|error| ReadError::corrupt(table, error.to_string()))
 }

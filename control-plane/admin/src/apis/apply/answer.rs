@@ -6,7 +6,7 @@ use tidegate_model::AssetKind;
 use tidegate_proto::admin::v1::{
     ApplyResponse, ApplyResult, Deployment, Notice, apply_result::Outcome,
 };
-use tidegate_state::{StateReader, query};
+use tidegate_state::{Collection as _, StateReader, query};
 
 use super::super::render;
 use crate::{Committed, Fault, assets::stored_kind};
@@ -82,7 +82,7 @@ fn fill(
             (id.clone(), api.map(|api| api.value.deployed_number))
         }
         Some(kind) => {
-            let asset = query::asset(state, environment, kind, &id)?;
+            let asset = kind.get(state, environment, &id)?;
             let live = asset.filter(|asset| asset.value.is_deployed);
             (
                 kind.owner(&id),

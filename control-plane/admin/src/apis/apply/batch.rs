@@ -6,15 +6,20 @@ use std::{
 };
 
 use tidegate_model::{
-    AssetKind, Violation,
+    Violation,
     document::{SourceDocument, unsupported},
     validate::ListenerClaim,
 };
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
-use tidegate_state::StateReader;
+use tidegate_state::{Applications, StateReader};
 
-use super::{answer, rehearsal, request::Parsed};
-use crate::{Decision, Fault, apis::render, applications, assets::NewGroup, lookup, mint};
+use super::{answer, rehearsal, request::Parsed, resources::Pending};
+use crate::{
+    Decision, Fault,
+    apis::render,
+    assets::{NewGroup, group_of},
+    lookup,
+};
 
 /// Bytes of all drafts and published objects of one request: it must fit one log entry.
 const BYTES_MAX: usize = tidegate_state::TXN_BYTES_MAX - (1 << 20);
@@ -67,6 +72,7 @@ pub(in crate::apis) fn decide(state: &dyn StateReader, parsed: &Parsed) -> Resul
     }
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
+    batch.add_plain(state)?;
     let decision = batch.finish()?;
     if parsed.dry_run {
         rehearsal::check(state, &decision)?;
@@ -84,7 +90,9 @@ pub(super) struct Batch<'a> {
     /// What the documents before this one take.
     pub(super) claims: Vec<ListenerClaim>,
     pub(super) groups: Vec<NewGroup>,
-    pub(super) assets: BTreeSet<(AssetKind, String)>,
+    /// Kind and id of the resources that documents describe, other than APIs.
+    pub(super) described: BTreeSet<(&'static str, String)>,
+    pub(super) pending: Vec<Pending>,
     pub(super) names: BTreeSet<String>,
     pub(super) ids: BTreeSet<String>,
     pub(super) plans: BTreeMap<String, String>,
@@ -103,7 +111,8 @@ impl<'a> Batch<'a> {
             violations: Vec::new(),
             claims: Vec::new(),
             groups: Vec::new(),
-            assets: BTreeSet::new(),
+            described: BTreeSet::new(),
+            pending: Vec::new(),
             names: BTreeSet::new(),
             ids: BTreeSet::new(),
             plans: BTreeMap::new(),
@@ -159,23 +168,16 @@ impl<'a> Batch<'a> {
     }
 
     fn add(&mut self, index: usize, source: &str, document: &SourceDocument) -> Result<(), Fault> {
-        let seed = format!("{}/{index}", self.parsed.seed);
         match document {
             SourceDocument::Api(api) => self.add_api(index, source, api)?,
-            SourceDocument::Asset(asset) => self.add_asset(index, source, asset, &seed)?,
-            SourceDocument::Application(application) => {
-                let applied = applications::apply(
-                    self.state,
-                    &mut self.decision,
-                    &self.parsed.environment,
-                    application,
-                    &mint::resource_id("application", &seed),
-                )?;
-                match applied {
-                    Ok(result) => self.push(index, source, result, Deploys::No),
-                    Err(violations) => self.violations.extend(violations),
-                }
+            SourceDocument::Asset(asset) => {
+                let applied = self.add_resource(index, source, asset.kind, asset)?;
+                self.groups.extend(applied.and_then(group_of));
             }
+            SourceDocument::Application(application) => {
+                self.add_resource(index, source, Applications, application)?;
+            }
+            SourceDocument::Manifest(manifest) => self.add_manifest(index, source, manifest),
             // A resource stands in the APIs that refer to it; subscriptions are decided last.
             SourceDocument::Resource(_) | SourceDocument::Subscription(_) => {}
             SourceDocument::LeftOut { kind, name, notice } => {

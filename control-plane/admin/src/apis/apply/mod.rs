@@ -4,10 +4,13 @@ mod answer;
 mod api;
 mod batch;
 mod identity;
+#[cfg(test)]
+mod plain_tests;
 mod properties;
 mod prune;
 mod rehearsal;
 mod request;
+mod resources;
 mod shared;
 mod subscribed;
 

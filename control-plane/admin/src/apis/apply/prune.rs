@@ -1,4 +1,4 @@
-//! What goes when documents are all that somebody manages: the APIs and assets of that manager that none describes.
+//! What goes when documents are all that somebody manages: the resources of that manager that none describes.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +11,16 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResult, apply_result::Outcome};
 use tidegate_state::{
-    ApiRecord, AssetRecord, Resource, ResourceKind,
-    op::{DeleteApi, DeleteAsset, PutApi},
+    ApiRecord, Collection as _, NamedRecord as _, Resource, ResourceKind, StateReader,
+    op::{DeleteApi, PutApi},
     query,
 };
 
 use super::{super::history::unified, batch::Batch};
-use crate::{Fault, assets::stored_kind, bounded, page};
+use crate::{
+    Decision, Fault, bounded, page,
+    resource::{self, Kind, Record},
+};
 
 /// Entries read at once.
 const PAGE: usize = 100;
@@ -91,41 +94,57 @@ impl Batch<'_> {
 
     /// Decides that assets go. This comes after all documents, which may end their use.
     pub(super) fn prune_assets(&mut self) -> Result<(), Fault> {
-        let parsed = self.parsed;
-        let environment = &parsed.environment;
-        if parsed.prunable.is_none() || !self.violations.is_empty() {
-            return Ok(());
-        }
-        let is_managed = managed_by_same(&parsed.managed_by);
         for kind in AssetKind::ALL {
-            let stored = stored_kind(kind);
-            let mut leaving = Vec::new();
-            page::each(
-                |after| query::assets(self.state, environment, stored, after, PAGE),
-                |asset| {
-                    let is_described = self.assets.contains(&(kind, asset.value.id.clone()));
-                    if !is_described && is_managed(&asset.value.document) {
-                        leaving.push(asset);
-                    }
-                },
-            )?;
-            for asset in leaving {
-                let AssetRecord {
-                    id, name, document, ..
-                } = &asset.value;
-                self.note_deletion(kind.manifest_kind(), id, name, document)?;
-                let key = query::asset_key(stored, id);
-                let decision = &mut self.decision;
-                decision.relies_on(ResourceKind::Asset, environment, &key, asset.revision);
-                let delete = DeleteAsset {
-                    environment: environment.clone(),
-                    kind: stored.into(),
-                    id: id.clone(),
-                };
-                decision.ops.push(delete.into());
+            for asset in self.undescribed(self.state, kind)? {
+                let decision = self.prune(self.state, kind, &asset)?;
+                self.decision.preconditions.extend(decision.preconditions);
+                self.decision.ops.extend(decision.ops);
             }
         }
         Ok(())
+    }
+
+    /// Returns the resources of a kind to prune: those of the request's manager that no document describes.
+    pub(super) fn undescribed<K: Kind>(
+        &self,
+        state: &dyn StateReader,
+        kind: K,
+    ) -> Result<Vec<Resource<Record<K>>>, Fault> {
+        let parsed = self.parsed;
+        let mut leaving = Vec::new();
+        if parsed.prunable.is_none() || !self.violations.is_empty() {
+            return Ok(leaving);
+        }
+        let is_managed = managed_by_same(&parsed.managed_by);
+        page::each(
+            |after| {
+                kind.collection()
+                    .list(state, &parsed.environment, after, PAGE)
+            },
+            |stored| {
+                let key = (kind.name(), stored.value.id().to_owned());
+                let document = kind.document(&stored.value);
+                if !self.described.contains(&key) && document.is_some_and(|json| is_managed(json)) {
+                    leaving.push(stored);
+                }
+            },
+        )?;
+        Ok(leaving)
+    }
+
+    /// Reports that a resource is pruned, and returns the decision that deletes it.
+    pub(super) fn prune<K: Kind>(
+        &mut self,
+        state: &dyn StateReader,
+        kind: K,
+        stored: &Resource<Record<K>>,
+    ) -> Result<Decision, Fault> {
+        let record = &stored.value;
+        let document = kind.document(record).cloned().unwrap_or_default();
+        self.note_deletion(kind.manifest_kind(), record.id(), record.name(), &document)?;
+        let mut decision = Decision::default();
+        resource::delete(state, &mut decision, &self.parsed.environment, kind, stored)?;
+        Ok(decision)
     }
 
     /// Ids of the stored APIs that the documents are about; `None` if one could be about two.

@@ -14,6 +14,7 @@ use crate::{
 mod canonical;
 mod managed;
 mod members;
+mod plain;
 mod resource;
 mod source;
 mod spelling;
@@ -25,6 +26,7 @@ mod yaml;
 
 pub use managed::{manage, managed_by};
 pub use members::unknown_security_settings;
+pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};
 pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
 pub use spelling::{entry_key, export, export_application, export_asset};
@@ -44,6 +46,8 @@ pub enum SourceDocument {
     Resource(ResourceDocument),
     /// A subscription of an application to a plan.
     Subscription(SubscriptionDocument),
+    /// A `tidegate/v1` manifest of any other kind.
+    Manifest(Manifest),
     /// Something that nobody needs here.
     LeftOut {
         /// Its kind, as the manifest says it.

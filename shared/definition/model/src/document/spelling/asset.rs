@@ -7,10 +7,10 @@ use super::super::{
     AssetDocument, ExportFacts, SourceDocument, Spelling, canonical, managed::METADATA, members,
     v2, yaml,
 };
-use super::{Members, native, take_object, take_text};
+use super::{Members, native, take_text};
 use crate::{
     asset::AssetKind,
-    read::{At, Findings, is_same_label},
+    read::{Findings, is_same_label},
     slug::slug,
     violation::Violation,
 };
@@ -56,42 +56,22 @@ pub(super) fn recognised(document: &Members) -> Option<AssetKind> {
 /// Reads a manifest of Tidegate or of the operator.
 pub(super) fn read_manifest(
     kind: AssetKind,
-    mut manifest: Members,
+    manifest: Members,
     is_gko: bool,
 ) -> Result<SourceDocument, Vec<Violation>> {
+    if !is_gko {
+        let (spec, etag) = native::flatten(manifest)?;
+        return read(kind, spec, etag);
+    }
     let findings = Findings::default();
-    let mut metadata = take_object(&mut manifest, "metadata", &findings);
-    let mut spec = take_object(&mut manifest, "spec", &findings);
-    for name in ["apiVersion", "kind", "status"] {
-        manifest.shift_remove(name);
-    }
-    for (name, value) in &manifest {
-        At::new(value, name.as_str(), &findings).fail("apiVersion, kind, metadata and spec only");
-    }
-    let etag = take_text(&mut metadata, "etag");
-    if is_gko {
-        // References of the operator go by the name of its resource.
-        if let Some(name) = metadata.get("name").cloned() {
-            spec.entry("name").or_insert_with(|| name.clone());
-            spec.entry("crossId").or_insert(name);
-        }
-    } else {
-        for name in ["id", "name"] {
-            let Some(value) = metadata.shift_remove(name) else {
-                continue;
-            };
-            if spec.get(name).is_some_and(|other| *other != value) {
-                let expected = format!("the {name} of spec, or none");
-                At::new(&value, format!("metadata.{name}"), &findings).fail(expected);
-            }
-            spec.insert(name.to_owned(), value);
-        }
-        if !metadata.is_empty() {
-            spec.insert(METADATA.to_owned(), Value::Object(metadata));
-        }
-    }
+    let (mut metadata, mut spec) = native::split(manifest, &findings);
     findings.finish(())?;
-    read(kind, spec, etag)
+    // References of the operator go by the name of its resource.
+    if let Some(name) = metadata.get("name").cloned() {
+        spec.entry("name").or_insert_with(|| name.clone());
+        spec.entry("crossId").or_insert(name);
+    }
+    read(kind, spec, take_text(&mut metadata, "etag"))
 }
 
 /// Makes the members of an asset canonical.
@@ -200,19 +180,8 @@ pub(super) fn write(
 ) -> Option<String> {
     match (spelling, kind) {
         (Spelling::Native, _) => {
-            let mut metadata = Members::new();
-            for name in ["name", "id"] {
-                if let Some(text) = take_text(&mut document, name) {
-                    metadata.insert(name.to_owned(), json!(text));
-                }
-            }
-            if let Some(etag) = &facts.etag {
-                metadata.insert("etag".to_owned(), json!(etag));
-            }
-            if let Some(Value::Object(others)) = document.shift_remove(METADATA) {
-                metadata.extend(others);
-            }
-            Some(manifest(native::GROUP, kind, &metadata, &document))
+            let manifest = native::manifest(kind.manifest_kind(), document, facts);
+            Some(yaml::to_yaml(&manifest))
         }
         (Spelling::Gko, AssetKind::SharedPolicyGroup) => {
             let cross_id = take_text(&mut document, "crossId");
@@ -221,8 +190,12 @@ pub(super) fn write(
             upper(&mut document, &["apiType", "phase"]);
             let name = document.get("name").and_then(Value::as_str);
             let name = cross_id.unwrap_or_else(|| slug(name.unwrap_or_default()));
-            let metadata = Members::from_iter([("name".to_owned(), json!(name))]);
-            Some(manifest(GKO_GROUP, kind, &metadata, &document))
+            Some(yaml::to_yaml(&json!({
+                "apiVersion": GKO_GROUP,
+                "kind": kind.manifest_kind(),
+                "metadata": { "name": name },
+                "spec": document,
+            })))
         }
         (Spelling::Gko, AssetKind::Dictionary | AssetKind::Organization) => None,
         (Spelling::Envelope | Spelling::Runtime, _) => {
@@ -249,13 +222,4 @@ fn upper(document: &mut Members, names: &[&str]) {
             *text = text.to_ascii_uppercase().replace('-', "_");
         }
     }
-}
-
-fn manifest(group: &str, kind: AssetKind, metadata: &Members, spec: &Members) -> String {
-    yaml::to_yaml(&json!({
-        "apiVersion": group,
-        "kind": kind.manifest_kind(),
-        "metadata": metadata,
-        "spec": spec,
-    }))
 }

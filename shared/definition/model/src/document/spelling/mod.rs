@@ -2,7 +2,9 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{ApiDocument, ExportFacts, SourceDocument, Spelling, canonical, take_text, v2, yaml};
+use super::{
+    ApiDocument, ExportFacts, Manifest, SourceDocument, Spelling, canonical, take_text, v2, yaml,
+};
 use crate::{
     asset::AssetKind,
     read::{At, Findings, is_same_label, shown},
@@ -13,7 +15,7 @@ mod application;
 mod asset;
 mod envelope;
 mod gko;
-mod native;
+pub(super) mod native;
 mod subscription;
 
 pub use application::export_application;
@@ -95,6 +97,11 @@ fn manifest(document: Members, group: &str, kind: &str) -> Result<SourceDocument
                 "a ManagementContext is left out: it only says where Gravitee is",
             ),
         }),
+        (native::GROUP, _) => Ok(SourceDocument::Manifest(Manifest {
+            kind: kind.to_owned(),
+            name: metadata_name(&document),
+            fields: document,
+        })),
         _ => Ok(SourceDocument::Unsupported {
             kind: format!("{kind} of {group}"),
             name: metadata_name(&document),

@@ -1,4 +1,4 @@
-//! Tidegate's own manifest: `apiVersion: tidegate/v1`, `kind: Api`, `metadata`, and the definition as `spec`.
+//! Tidegate's own manifest: `apiVersion: tidegate/v1`, `kind`, `metadata`, and the definition as `spec`.
 
 use serde_json::{Value, json};
 
@@ -12,18 +12,49 @@ use crate::{
 };
 
 /// The `apiVersion` of the manifests.
-pub(super) const GROUP: &str = "tidegate/v1";
+pub(in crate::document) const GROUP: &str = "tidegate/v1";
 
-pub(super) fn read(mut manifest: Members) -> Result<SourceDocument, Vec<Violation>> {
-    let findings = Findings::default();
-    let mut metadata = take_object(&mut manifest, "metadata", &findings);
-    let mut spec = take_object(&mut manifest, "spec", &findings);
+pub(super) fn read(manifest: Members) -> Result<SourceDocument, Vec<Violation>> {
+    let (spec, etag) = flatten(manifest)?;
+    let found = Found {
+        etag,
+        ..Found::default()
+    };
+    finish(spec, Spelling::Native, found)
+}
+
+pub(super) fn write(mut document: Members, facts: &ExportFacts) -> Value {
+    if document.get("definitionVersion") == Some(&json!(canonical::DEFINITION_VERSION)) {
+        document.shift_remove("definitionVersion");
+    }
+    if let Some(started) = facts.started {
+        document.insert(
+            "state".to_owned(),
+            json!(if started { "started" } else { "stopped" }),
+        );
+    }
+    manifest("Api", document, facts)
+}
+
+/// Returns the `metadata` and the `spec` of a manifest, and reports unknown fields beside them.
+pub(super) fn split(mut manifest: Members, findings: &Findings) -> (Members, Members) {
+    let metadata = take_object(&mut manifest, "metadata", findings);
+    let spec = take_object(&mut manifest, "spec", findings);
     for name in ["apiVersion", "kind", "status"] {
         manifest.shift_remove(name);
     }
     for (name, value) in &manifest {
-        At::new(value, name.as_str(), &findings).fail("apiVersion, kind, metadata and spec only");
+        At::new(value, name.as_str(), findings).fail("apiVersion, kind, metadata and spec only");
     }
+    (metadata, spec)
+}
+
+/// Merges the `metadata` of a manifest into its `spec`. Returns that document and the etag.
+pub(in crate::document) fn flatten(
+    manifest: Members,
+) -> Result<(Members, Option<String>), Vec<Violation>> {
+    let findings = Findings::default();
+    let (mut metadata, mut spec) = split(manifest, &findings);
     for name in ["id", "name"] {
         let Some(value) = metadata.shift_remove(name) else {
             continue;
@@ -38,18 +69,15 @@ pub(super) fn read(mut manifest: Members) -> Result<SourceDocument, Vec<Violatio
     if !metadata.is_empty() {
         spec.insert(METADATA.to_owned(), Value::Object(metadata));
     }
-    findings.finish(())?;
-    finish(
-        spec,
-        Spelling::Native,
-        Found {
-            etag,
-            ..Found::default()
-        },
-    )
+    findings.finish((spec, etag))
 }
 
-pub(super) fn write(mut document: Members, facts: &ExportFacts) -> Value {
+/// Builds the manifest of a document: the reverse of [`flatten`].
+pub(in crate::document) fn manifest(
+    kind: &str,
+    mut document: Members,
+    facts: &ExportFacts,
+) -> Value {
     let mut metadata = Members::new();
     for name in ["name", "id"] {
         if let Some(text) = take_text(&mut document, name) {
@@ -62,14 +90,5 @@ pub(super) fn write(mut document: Members, facts: &ExportFacts) -> Value {
     if let Some(Value::Object(others)) = document.shift_remove(METADATA) {
         metadata.extend(others);
     }
-    if document.get("definitionVersion") == Some(&json!(canonical::DEFINITION_VERSION)) {
-        document.shift_remove("definitionVersion");
-    }
-    if let Some(started) = facts.started {
-        document.insert(
-            "state".to_owned(),
-            json!(if started { "started" } else { "stopped" }),
-        );
-    }
-    json!({"apiVersion": GROUP, "kind": "Api", "metadata": metadata, "spec": document})
+    json!({"apiVersion": GROUP, "kind": kind, "metadata": metadata, "spec": document})
 }

@@ -1,0 +1,280 @@
+//! Plain kinds from manifest to stored state and back, with kinds that exist only in tests.
+
+use prost::Message as _;
+use serde_json::{Value, json};
+use tidegate_proto::admin::v1::{
+    ApplyRequest, ApplyResponse, ApplyResult, SourceDocument, Spelling, apply_result::Outcome,
+};
+use tidegate_sealing::SealingKey;
+use tidegate_state::{
+    MemoryState, Op, Reply, Txn, level,
+    op::{PutCluster, PutEnvironment, SetFeatureLevel},
+};
+
+use super::{decide, parse};
+use crate::{
+    Decision, Fault, Page,
+    resource::{
+        self, Kind as _, Named,
+        plain::Plain,
+        test_kind::{NOTEBOOKS, NOTES},
+    },
+};
+
+const ENV: &str = "DEFAULT";
+
+struct Cluster {
+    state: MemoryState,
+    index: u64,
+}
+
+impl Cluster {
+    fn at_level(level: u32) -> Self {
+        let mut cluster = Self {
+            state: MemoryState::new(),
+            index: 0,
+        };
+        let ops = vec![
+            Op::from(PutCluster {
+                cluster_id: "cluster".into(),
+                trust_domain: "domain".into(),
+                epoch: 1,
+            }),
+            SetFeatureLevel { level }.into(),
+            Op::from(PutEnvironment {
+                id: ENV.into(),
+                api_key_pepper: vec![7; 32].into(),
+            }),
+        ];
+        cluster.commit(Decision {
+            ops,
+            ..Decision::default()
+        });
+        cluster
+    }
+
+    fn new() -> Self {
+        Self::at_level(level::DOCUMENTS)
+    }
+
+    fn commit(&mut self, decision: Decision) -> Reply {
+        let txn = Txn {
+            preconditions: decision.preconditions,
+            ops: decision.ops,
+            ..Txn::default()
+        };
+        self.index += 1;
+        let applied = tidegate_state::apply(&self.state, self.index, &txn).unwrap();
+        self.state.commit(applied.writes);
+        applied.reply
+    }
+
+    fn decide(&self, request: &ApplyRequest) -> Result<Decision, Fault> {
+        let key = SealingKey::new(&[7; 32]).unwrap();
+        let parsed = parse(ENV.into(), key, request, self.index.to_string())?;
+        decide(&self.state, &parsed)
+    }
+
+    fn apply(&mut self, request: &ApplyRequest) -> Result<Vec<ApplyResult>, Fault> {
+        let decision = self.decide(request)?;
+        let response = ApplyResponse::decode(decision.answer.clone()).unwrap();
+        if !request.dry_run {
+            let reply = self.commit(decision);
+            assert!(matches!(reply, Reply::Done { .. }), "{reply:?}");
+        }
+        Ok(response.results)
+    }
+
+    fn outcomes(&mut self, request: &ApplyRequest) -> Vec<Outcome> {
+        let results = self.apply(request).unwrap();
+        results.iter().map(ApplyResult::outcome).collect()
+    }
+
+    /// Lists in pages of one.
+    fn names(&self, kind: Plain) -> Vec<String> {
+        let (mut names, mut token) = (Vec::new(), String::new());
+        loop {
+            let page = Page::parse(1, &token, &[kind.name()]).unwrap();
+            let found = resource::list(&self.state, ENV, kind, &page).unwrap();
+            names.extend(found.items.into_iter().map(|found| found.value.name));
+            token = page.next(found.next.as_deref());
+            if token.is_empty() {
+                names.sort();
+                return names;
+            }
+        }
+    }
+
+    fn delete(&mut self, kind: Plain, name: &str) -> Result<Reply, Fault> {
+        let stored = resource::find(&self.state, ENV, kind, name)?;
+        let mut decision = Decision::default();
+        resource::delete(&self.state, &mut decision, ENV, kind, &stored)?;
+        Ok(self.commit(decision))
+    }
+}
+
+fn manifest(kind: &str, metadata: &Value, spec: &Value) -> String {
+    json!({"apiVersion": "tidegate/v1", "kind": kind, "metadata": metadata, "spec": spec})
+        .to_string()
+}
+
+fn notebook(id: &str) -> String {
+    manifest("Notebook", &json!({"id": id, "name": id}), &json!({}))
+}
+
+fn note(name: &str, text: &str) -> String {
+    let spec = json!({"notebook": "work", "text": text});
+    manifest("Note", &json!({"name": name}), &spec)
+}
+
+fn files<const N: usize>(texts: [String; N]) -> ApplyRequest {
+    let documents = texts.map(|text| SourceDocument {
+        name: "file".into(),
+        content: text.into(),
+    });
+    ApplyRequest {
+        documents: documents.into(),
+        ..ApplyRequest::default()
+    }
+}
+
+fn error_key<T: std::fmt::Debug>(result: Result<T, Fault>) -> &'static str {
+    match result {
+        Err(Fault::Refused { key, .. }) => key,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_kind_is_created_updated_listed_and_deleted() {
+    let mut cluster = Cluster::new();
+    // The notebook is stored first, wherever its file is.
+    let request = files([note("a", "1"), note("b", "1"), notebook("work")]);
+    assert_eq!(cluster.outcomes(&request), [Outcome::Created; 3]);
+    assert!(cluster.decide(&request).unwrap().ops.is_empty());
+    let request = files([note("a", "2"), note("b", "1")]);
+    assert_eq!(
+        cluster.outcomes(&request),
+        [Outcome::Updated, Outcome::Unchanged]
+    );
+    assert_eq!(cluster.names(NOTES), ["a", "b"]);
+
+    assert_eq!(error_key(cluster.delete(NOTEBOOKS, "work")), "IN_USE");
+    for (kind, name) in [(NOTES, "a"), (NOTES, "b"), (NOTEBOOKS, "work")] {
+        cluster.delete(kind, name).unwrap();
+    }
+    assert!(cluster.names(NOTEBOOKS).is_empty());
+    let again = cluster.delete(NOTES, "a");
+    assert!(matches!(again, Err(Fault::NotFound { kind: "note", .. })));
+}
+
+#[test]
+fn an_export_applies_until_its_etag_is_stale() {
+    let mut cluster = Cluster::new();
+    cluster.outcomes(&files([notebook("work"), note("a", "first")]));
+    let stored = resource::find(&cluster.state, ENV, NOTES, "a")
+        .unwrap()
+        .value;
+    let export = |spelling| resource::export(NOTES, &stored, None, spelling);
+    assert_eq!(error_key(export(Spelling::Gko)), "NO_SUCH_SPELLING");
+    let exported = export(Spelling::Tidegate).unwrap();
+    assert_eq!(exported.file_name, "note-a.yaml");
+    let edit = |text| files([exported.text.replace("first", text)]);
+    assert_eq!(cluster.outcomes(&edit("first")), [Outcome::Unchanged]);
+    assert_eq!(cluster.outcomes(&edit("second")), [Outcome::Updated]);
+    assert!(matches!(
+        cluster.apply(&edit("third")),
+        Err(Fault::Conflict(_))
+    ));
+}
+
+#[test]
+fn a_service_creates_once_and_updates_by_etag() {
+    let mut cluster = Cluster::new();
+    let record = |name| NOTEBOOKS.record("id", name, &mut json!({}));
+    let old = record("old").unwrap();
+    for ops in [1, 0] {
+        let decision = resource::create(&cluster.state, ENV, NOTEBOOKS, &old).unwrap();
+        assert_eq!(decision.ops.len(), ops);
+        cluster.commit(decision);
+    }
+    let named = Named::parse(ENV, NOTEBOOKS, "old").unwrap();
+    let rename = |etag| resource::update(&cluster.state, &named, etag, |_| record("new"));
+    assert!(matches!(rename("stale"), Err(Fault::Conflict(_))));
+    let decision = rename(&NOTEBOOKS.etag(&old)).unwrap();
+    cluster.commit(decision);
+    assert_eq!(cluster.names(NOTEBOOKS), ["new"]);
+}
+
+#[test]
+fn a_dry_run_shows_the_difference() {
+    let mut cluster = Cluster::new();
+    cluster.outcomes(&files([notebook("work"), note("a", "old")]));
+    let request = ApplyRequest {
+        dry_run: true,
+        ..files([note("a", "new")])
+    };
+    let diff = cluster.apply(&request).unwrap().remove(0).diff;
+    assert!(
+        diff.contains("-text: old") && diff.contains("+text: new"),
+        "{diff}"
+    );
+}
+
+#[test]
+fn pruning_deletes_what_the_same_manager_no_longer_describes() {
+    let mut cluster = Cluster::new();
+    let managed = |request| ApplyRequest {
+        managed_by: "repo".into(),
+        prune: true,
+        ..request
+    };
+    cluster.outcomes(&files([notebook("unmanaged")]));
+    cluster.outcomes(&managed(files([notebook("work"), note("a", "1")])));
+    let in_use = cluster.apply(&managed(files([note("a", "1")])));
+    assert_eq!(error_key(in_use), "IN_USE");
+    assert_eq!(
+        cluster.outcomes(&managed(files([notebook("home")]))),
+        [Outcome::Created, Outcome::Deleted, Outcome::Deleted]
+    );
+    assert_eq!(cluster.names(NOTEBOOKS), ["home", "unmanaged"]);
+}
+
+#[test]
+fn wrong_documents_are_reported_with_their_file() {
+    let name = json!({"name": "work"});
+    let mut cluster = Cluster::new();
+    cluster.outcomes(&files([notebook("work")]));
+    let other_id = json!({"id": "other", "name": "work"});
+    for (request, path) in [
+        (files([manifest("Note", &name, &json!({}))]), "notebook"),
+        (files([manifest("Diary", &name, &json!({}))]), "kind"),
+        (files([manifest("Notebook", &other_id, &json!({}))]), "name"),
+        (files([notebook("work"), notebook("work")]), "name"),
+    ] {
+        let Err(Fault::Invalid(violations)) = cluster.decide(&request) else {
+            panic!("{request:?} was accepted");
+        };
+        assert_eq!(
+            (&*violations[0].path, &*violations[0].source),
+            (path, "file")
+        );
+    }
+}
+
+#[test]
+fn a_write_conflicts_when_what_its_hook_read_has_changed() {
+    let mut cluster = Cluster::new();
+    cluster.outcomes(&files([notebook("work")]));
+    let decision = cluster.decide(&files([note("a", "1")])).unwrap();
+    cluster.delete(NOTEBOOKS, "work").unwrap();
+    assert!(matches!(cluster.commit(decision), Reply::Conflict { .. }));
+}
+
+#[test]
+fn nothing_is_proposed_below_the_feature_level_of_the_kind() {
+    let cluster = Cluster::at_level(level::DOCUMENTS - 1);
+    let record = NOTEBOOKS.record("id", "name", &mut json!({})).unwrap();
+    let created = resource::create(&cluster.state, ENV, NOTEBOOKS, &record);
+    assert_eq!(error_key(created), "FEATURE_LEVEL");
+}

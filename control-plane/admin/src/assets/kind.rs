@@ -1,0 +1,46 @@
+//! How assets are named, stored and exported.
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_model::{
+    AssetKind,
+    document::{ExportFacts, Spelling, export_asset},
+};
+use tidegate_state::{AssetKind as StoredKind, AssetRecord};
+
+use crate::resource::Kind;
+
+impl Kind for AssetKind {
+    type Collection = StoredKind;
+
+    const IS_FOUND_BY_KEY: bool = true;
+
+    fn collection(self) -> StoredKind {
+        stored_kind(self)
+    }
+
+    fn name(self) -> &'static str {
+        self.as_str()
+    }
+
+    fn manifest_kind(self) -> &'static str {
+        AssetKind::manifest_kind(self)
+    }
+
+    fn document(self, record: &AssetRecord) -> Option<&Bytes> {
+        Some(&record.document)
+    }
+
+    fn export(self, canonical: &Value, spelling: Spelling, facts: &ExportFacts) -> Option<String> {
+        export_asset(self, canonical, spelling, facts)
+    }
+}
+
+/// The kind as the replicated rules know it.
+pub(crate) const fn stored_kind(kind: AssetKind) -> StoredKind {
+    match kind {
+        AssetKind::SharedPolicyGroup => StoredKind::SharedPolicyGroup,
+        AssetKind::Dictionary => StoredKind::Dictionary,
+        AssetKind::Organization => StoredKind::Organization,
+    }
+}

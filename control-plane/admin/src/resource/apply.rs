@@ -1,0 +1,118 @@
+//! What `apply` decides for one document of any kind.
+
+use tidegate_model::Notice;
+use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
+use tidegate_state::{NamedRecord as _, Op};
+
+use super::{Declarative, Header, Kind, Prepared, Record, Request, put, relies_on};
+use crate::{
+    Decision, EditConflict, Fault,
+    apis::{Deploys, render_notice, unified},
+};
+
+/// What a document becomes.
+pub(crate) struct Applied<K: Declarative> {
+    pub result: ApplyResult,
+    pub prepared: Prepared<K>,
+    pub deploys: Deploys,
+    /// Bytes of the draft and the published object.
+    pub bytes: usize,
+}
+
+/// Adds to a decision that a document is stored, unless nothing changes, and deployed if that is requested.
+///
+/// Fails with [`Fault::Invalid`] if the document is wrong.
+pub(crate) fn apply<K: Declarative>(
+    request: Request<'_>,
+    decision: &mut Decision,
+    kind: K,
+    document: &K::Document,
+    seed: &str,
+) -> Result<Applied<K>, Fault> {
+    let (environment, header) = (request.environment, K::header(document));
+    let stored = kind.target(request, header)?;
+    let old = stored.as_ref().map(|stored| &stored.value);
+    let before = old.map_or(Ok(None), |old| kind.canonical(old))?;
+    let mut prepared = kind.prepare(request, document, old, before.as_ref(), seed)?;
+    let unchanged = stored.as_ref().filter(|stored| match &before {
+        Some(_) => before == prepared.canonical,
+        None => stored.value == prepared.record,
+    });
+    if unchanged.is_none() {
+        prepared.notices.extend(check_etag(kind, header, old)?);
+    }
+    let (deploys, deployment) = kind.deploy(request, document, old, &prepared)?;
+    let record = &prepared.record;
+    match unchanged {
+        None => put(
+            request.state,
+            decision,
+            environment,
+            kind,
+            stored.as_ref(),
+            record,
+        )?,
+        Some(stored) if deployment.is_some() => relies_on(decision, environment, kind, stored),
+        Some(_) => {}
+    }
+    let published = match &deployment {
+        Some(Op::DeployAsset(op)) => op.object.len(),
+        _ => 0,
+    };
+    decision.ops.extend(deployment);
+    let outcome = match (old, unchanged) {
+        (None, _) => Outcome::Created,
+        (Some(_), Some(_)) => Outcome::Unchanged,
+        (Some(_), None) => Outcome::Updated,
+    };
+    let diff = match &prepared.canonical {
+        Some(after) if request.is_dry_run => {
+            unified(&before.unwrap_or_default(), after, "stored", header.name)
+        }
+        _ => String::new(),
+    };
+    Ok(Applied {
+        result: ApplyResult {
+            kind: kind.manifest_kind().to_owned(),
+            id: record.id().to_owned(),
+            name: record.name().to_owned(),
+            outcome: outcome.into(),
+            // Equal documents may be written in another order: what counts is what is stored.
+            etag: kind.etag(unchanged.map_or(record, |stored| &stored.value)),
+            notices: prepared.notices.iter().map(render_notice).collect(),
+            diff,
+            ..ApplyResult::default()
+        },
+        bytes: kind.document(record).map_or(0, |json| json.len()) + published,
+        prepared,
+        deploys,
+    })
+}
+
+/// Refuses to overwrite what the author of the document has not seen.
+fn check_etag<K: Kind>(
+    kind: K,
+    header: Header<'_>,
+    stored: Option<&Record<K>>,
+) -> Result<Option<Notice>, Fault> {
+    let Some(yours) = header.etag else {
+        return Ok(None);
+    };
+    let Some(stored) = stored else {
+        let message = format!(
+            "the document has an etag, but the {} does not exist",
+            kind.name()
+        );
+        return Ok(Some(Notice::new("stale-etag", "metadata.etag", message)));
+    };
+    let current = kind.etag(stored);
+    if yours == current {
+        return Ok(None);
+    }
+    Err(Fault::Conflict(Box::new(EditConflict {
+        resource: format!("{} {:?}", kind.name(), header.name),
+        current,
+        yours: yours.to_owned(),
+        changes: Vec::new(),
+    })))
+}

@@ -1,0 +1,87 @@
+//! The get, list and delete calls of a service, for any kind.
+
+use tidegate_state::{Resource, StateReader};
+
+use super::{Kind, Named, Record};
+use crate::{Call, Committed, Decision, Fault, Intent, Page, Store};
+
+/// Converts a stored resource of an environment to the message of its service.
+pub(crate) type Render<K, T> =
+    fn(&dyn StateReader, &str, K, &Resource<Record<K>>) -> Result<T, Fault>;
+
+/// One page of a list, with the revision that it was read at.
+pub(crate) struct Listed<T> {
+    pub items: Vec<T>,
+    pub next_page_token: String,
+    pub revision: u64,
+}
+
+/// Reads one resource, linearizably.
+pub(crate) async fn get<K: Kind, T: Send + 'static>(
+    store: &Store,
+    call: &Call,
+    named: Named<K>,
+    render: Render<K, T>,
+) -> Result<T, Fault> {
+    let work = move |state: &dyn StateReader| {
+        render(state, &named.environment, named.kind, &named.find(state)?)
+    };
+    store.read(call, work).await
+}
+
+/// Reads one resource on a view that includes the write `committed`.
+pub(crate) async fn get_after<K: Kind, T: Send + 'static>(
+    store: &Store,
+    call: &Call,
+    committed: &Committed,
+    named: Named<K>,
+    render: Render<K, T>,
+) -> Result<T, Fault> {
+    let work = move |state: &dyn StateReader| {
+        render(state, &named.environment, named.kind, &named.find(state)?)
+    };
+    store.read_after(call, committed, work).await
+}
+
+/// Reads one page of resources, linearizably.
+pub(crate) async fn list<K: Kind, T: Send + 'static>(
+    store: &Store,
+    call: &Call,
+    environment: String,
+    kind: K,
+    page: Page,
+    render: Render<K, T>,
+) -> Result<Listed<T>, Fault> {
+    let work = move |state: &dyn StateReader, revision| {
+        let found = super::list(state, &environment, kind, &page)?;
+        let items = found.items.iter();
+        let items = items.map(|stored| render(state, &environment, kind, stored));
+        Ok(Listed {
+            items: items.collect::<Result<_, _>>()?,
+            next_page_token: page.next(found.next.as_deref()),
+            revision,
+        })
+    };
+    store.read_with_revision(call, work).await
+}
+
+/// Deletes one resource. A retry with the same idempotency key succeeds again.
+pub(crate) async fn delete<K: Kind>(
+    store: &Store,
+    call: &Call,
+    intent: &Intent,
+    named: Named<K>,
+) -> Result<Committed, Fault> {
+    let decide = move |state: &dyn StateReader| {
+        let (stored, mut decision) = (named.find(state)?, Decision::default());
+        super::delete(
+            state,
+            &mut decision,
+            &named.environment,
+            named.kind,
+            &stored,
+        )?;
+        Ok(decision)
+    };
+    store.write(call, intent, decide).await
+}

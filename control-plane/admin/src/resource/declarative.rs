@@ -1,0 +1,134 @@
+//! The hooks through which `apply` handles the documents of a kind.
+
+use serde_json::Value;
+use tidegate_model::{ApiId, Notice, Violation, check_name};
+use tidegate_state::{Collection as _, NamedRecord as _, Op, Resource, StateReader};
+
+use super::{Kind, Record};
+use crate::{
+    Fault,
+    apis::{Deploys, Remarks},
+};
+
+/// What all documents of a request have in common.
+#[derive(Clone, Copy)]
+pub(crate) struct Request<'a> {
+    pub state: &'a dyn StateReader,
+    pub environment: &'a str,
+    pub remarks: &'a Remarks,
+    pub deploys: bool,
+    pub is_dry_run: bool,
+    /// Who manages what the documents describe; may be empty.
+    pub managed_by: &'a str,
+}
+
+/// The fields that documents of every kind have.
+#[derive(Clone, Copy)]
+pub(crate) struct Header<'a> {
+    pub id: Option<&'a str>,
+    pub name: &'a str,
+    pub etag: Option<&'a str>,
+}
+
+/// A valid document, ready to be stored.
+pub(crate) struct Prepared<K: Declarative> {
+    pub record: Record<K>,
+    /// The parsed [`Kind::document`] of the record.
+    pub canonical: Option<Value>,
+    pub definition: K::Definition,
+    pub notices: Vec<Notice>,
+}
+
+/// A kind whose resources `apply` creates and updates. A hook reports a wrong document as [`Fault::Invalid`].
+pub(crate) trait Declarative: Kind {
+    /// A document as it was read from a file.
+    type Document;
+    /// What validation has parsed, for later steps.
+    type Definition;
+
+    /// Whether several documents of one request may describe the same resource.
+    const ALLOWS_DUPLICATES: bool = false;
+
+    fn header(document: &Self::Document) -> Header<'_>;
+
+    /// Returns the stored resource that a document describes.
+    fn target(
+        self,
+        request: Request<'_>,
+        header: Header<'_>,
+    ) -> Result<Option<Resource<Record<Self>>>, Fault> {
+        let stored = by_id_or_name(request, self, header)?;
+        check_name_is_free(request, self, header)?;
+        Ok(stored)
+    }
+
+    /// Validates a document that replaces `stored`, whose parsed document is `before`. New ids derive from `seed`.
+    fn prepare(
+        self,
+        request: Request<'_>,
+        document: &Self::Document,
+        stored: Option<&Record<Self>>,
+        before: Option<&Value>,
+        seed: &str,
+    ) -> Result<Prepared<Self>, Fault>;
+
+    /// Returns whether the resource is deployed, and the operation if this request deploys it.
+    fn deploy(
+        self,
+        _request: Request<'_>,
+        _document: &Self::Document,
+        _stored: Option<&Record<Self>>,
+        _prepared: &Prepared<Self>,
+    ) -> Result<(Deploys, Option<Op>), Fault> {
+        Ok((Deploys::No, None))
+    }
+}
+
+/// Returns the resource with the id of a document, or with its name if it has no id.
+pub(crate) fn by_id_or_name<K: Kind>(
+    request: Request<'_>,
+    kind: K,
+    header: Header<'_>,
+) -> Result<Option<Resource<Record<K>>>, Fault> {
+    let Some(id) = header.id else {
+        return by_name(request, kind, header.name);
+    };
+    ApiId::parse(id).map_err(|error| Violation::new("id", id, error.to_string()))?;
+    Ok(kind
+        .collection()
+        .get(request.state, request.environment, id)?)
+}
+
+/// Rejects a document whose name belongs to a resource with another id.
+pub(crate) fn check_name_is_free<K: Kind>(
+    request: Request<'_>,
+    kind: K,
+    header: Header<'_>,
+) -> Result<(), Fault> {
+    if let Some(id) = header.id
+        && let Some(other) = by_name(request, kind, header.name)?
+        && other.value.id() != id
+    {
+        let expected = format!(
+            "a name of its own: the {} {:?} has this one already",
+            kind.name(),
+            other.value.id()
+        );
+        return Err(Violation::new("name", header.name, expected).into());
+    }
+    Ok(())
+}
+
+fn by_name<K: Kind>(
+    request: Request<'_>,
+    kind: K,
+    name: &str,
+) -> Result<Option<Resource<Record<K>>>, Fault> {
+    // Validation reports such a name; it must not become part of a storage key first.
+    if check_name(name).is_err() {
+        return Ok(None);
+    }
+    Ok(kind
+        .collection()
+        .by_name(request.state, request.environment, name)?)
+}

@@ -1,0 +1,83 @@
+//! A kind of resource, as the services store it.
+
+use bytes::Bytes;
+use prost::Message as _;
+use serde_json::Value;
+use tidegate_model::document::{ExportFacts, Spelling, export_manifest};
+use tidegate_state::{Collection, NamedRecord as _, StateReader};
+
+use crate::{Decision, Fault, etag};
+
+/// What is stored for each resource of a kind.
+pub(crate) type Record<K> = <<K as Kind>::Collection as Collection>::Record;
+
+/// The names, the storage and the write hooks of a kind.
+pub(crate) trait Kind: Copy + Send + Sync + 'static {
+    type Collection: Collection;
+
+    /// Whether a request may name a resource by a secondary key.
+    const IS_FOUND_BY_KEY: bool = false;
+
+    fn collection(self) -> Self::Collection;
+
+    /// Returns its name in errors and file names.
+    fn name(self) -> &'static str;
+
+    /// Returns the `kind` of its manifests.
+    fn manifest_kind(self) -> &'static str;
+
+    /// Returns the canonical JSON document of a record. Kinds without one have no diff and no manager, and are never pruned.
+    fn document(self, record: &Record<Self>) -> Option<&Bytes>;
+
+    /// Runs after the put was added to `decision`. May add to the decision, or reject it.
+    fn on_put(
+        self,
+        _state: &dyn StateReader,
+        _decision: &mut Decision,
+        _environment: &str,
+        _before: Option<&Record<Self>>,
+        _record: &Record<Self>,
+    ) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// Runs before the deletion is added to `decision`. May add to the decision, or reject it.
+    fn on_delete(
+        self,
+        _state: &dyn StateReader,
+        _decision: &mut Decision,
+        _environment: &str,
+        _record: &Record<Self>,
+    ) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// Writes a canonical document in a format. Returns `None` if the format has no such kind.
+    fn export(self, canonical: &Value, spelling: Spelling, facts: &ExportFacts) -> Option<String> {
+        export_manifest(self.manifest_kind(), canonical, facts)
+            .filter(|_| spelling == Spelling::Native)
+    }
+
+    /// Returns the etag of a record: a digest of its document if it has one, so that deployments do not change it.
+    fn etag(self, record: &Record<Self>) -> String {
+        match self.document(record) {
+            Some(document) => etag::of(&[document]),
+            None => etag::of(&[&record.encode_to_vec()]),
+        }
+    }
+
+    /// Parses the document of a record.
+    fn canonical(self, record: &Record<Self>) -> Result<Option<Value>, Fault> {
+        let parsed = self
+            .document(record)
+            .map(|json| serde_json::from_slice(json));
+        let corrupt = |error| Fault::Internal(format!("draft of {}: {error}", record.id()));
+        parsed.transpose().map_err(corrupt)
+    }
+
+    /// Fails with a conflict unless `if_match` is empty or the etag of `record`.
+    fn check_etag(self, record: &Record<Self>, if_match: &str) -> Result<(), Fault> {
+        let what = format!("{} {:?}", self.name(), record.name());
+        etag::check(&what, self.etag(record), if_match)
+    }
+}

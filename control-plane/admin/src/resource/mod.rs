@@ -1,0 +1,27 @@
+//! What the services do alike for every kind of named resource: lookup, etags, paged lists, put, delete, `apply` and
+//! export. What is particular to a kind is in its hooks: [`Kind`] and [`Declarative`].
+//!
+//! Applications and assets implement both traits. A new kind implements only [`PlainHooks`](plain::PlainHooks), and is
+//! listed in [`registry`].
+
+mod apply;
+pub(crate) mod calls;
+mod declarative;
+mod export;
+mod kind;
+pub(crate) mod plain;
+mod read;
+mod registry;
+#[cfg(test)]
+pub(crate) mod test_kind;
+mod write;
+
+pub(crate) use self::{
+    apply::{Applied, apply},
+    declarative::{Declarative, Header, Prepared, Request, by_id_or_name, check_name_is_free},
+    export::export,
+    kind::{Kind, Record},
+    read::{Named, find, list},
+    registry::plain_kinds,
+    write::{create, delete, put, relies_on, update},
+};

@@ -1,0 +1,157 @@
+//! Plain kinds: JSON documents that are validated, indexed and stored, and never deployed.
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_model::document::{PlainDocument, PlainKind, manage};
+use tidegate_state::{DocumentRecord, Documents, StateReader};
+
+use super::{Declarative, Header, Kind, Prepared, Request};
+use crate::{Decision, Fault, apis::to_bytes, mint};
+
+/// What is particular to one plain kind.
+///
+/// Hooks run before the write is proposed, and again after a conflict. Whatever a hook reads and depends on, it adds to the
+/// decision with [`relies_on`](super::relies_on).
+pub(crate) trait PlainHooks: Sync {
+    /// Returns its names and validation.
+    fn definition(&self) -> &'static PlainKind;
+
+    /// Returns the feature level of the release that added it.
+    fn level(&self) -> u32;
+
+    /// Returns whether its resources belong to the cluster instead of an environment.
+    fn is_global(&self) -> bool {
+        false
+    }
+
+    /// Returns the secondary keys of a valid document. Each is unique in the kind, and at most 512 bytes long.
+    fn keys(&self, _canonical: &Value) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// See [`Kind::on_put`].
+    fn on_put(
+        &self,
+        _state: &dyn StateReader,
+        _decision: &mut Decision,
+        _environment: &str,
+        _before: Option<&DocumentRecord>,
+        _record: &DocumentRecord,
+    ) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// See [`Kind::on_delete`].
+    fn on_delete(
+        &self,
+        _state: &dyn StateReader,
+        _decision: &mut Decision,
+        _environment: &str,
+        _record: &DocumentRecord,
+    ) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+/// A plain kind, as the generic functions take it.
+#[derive(Clone, Copy)]
+pub(crate) struct Plain(pub &'static dyn PlainHooks);
+
+impl Plain {
+    /// Builds the record of a valid canonical document, and writes the id and the name into the document.
+    pub(crate) fn record(
+        self,
+        id: &str,
+        name: &str,
+        canonical: &mut Value,
+    ) -> Result<DocumentRecord, Fault> {
+        canonical["id"] = id.into();
+        canonical["name"] = name.into();
+        Ok(DocumentRecord {
+            id: id.to_owned(),
+            name: name.to_owned(),
+            keys: self.0.keys(canonical),
+            document: to_bytes(canonical)?,
+        })
+    }
+}
+
+impl Kind for Plain {
+    type Collection = Documents<'static>;
+
+    fn collection(self) -> Documents<'static> {
+        Documents {
+            kind: self.name(),
+            level: self.0.level(),
+            is_global: self.0.is_global(),
+        }
+    }
+
+    fn name(self) -> &'static str {
+        self.0.definition().name
+    }
+
+    fn manifest_kind(self) -> &'static str {
+        self.0.definition().manifest_kind
+    }
+
+    fn document(self, record: &DocumentRecord) -> Option<&Bytes> {
+        Some(&record.document)
+    }
+
+    fn on_put(
+        self,
+        state: &dyn StateReader,
+        decision: &mut Decision,
+        environment: &str,
+        before: Option<&DocumentRecord>,
+        record: &DocumentRecord,
+    ) -> Result<(), Fault> {
+        self.0.on_put(state, decision, environment, before, record)
+    }
+
+    fn on_delete(
+        self,
+        state: &dyn StateReader,
+        decision: &mut Decision,
+        environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), Fault> {
+        self.0.on_delete(state, decision, environment, record)
+    }
+}
+
+impl Declarative for Plain {
+    type Document = PlainDocument;
+    type Definition = ();
+
+    fn header(document: &PlainDocument) -> Header<'_> {
+        Header {
+            id: document.id.as_deref(),
+            name: &document.name,
+            etag: document.etag.as_deref(),
+        }
+    }
+
+    fn prepare(
+        self,
+        request: Request<'_>,
+        document: &PlainDocument,
+        stored: Option<&DocumentRecord>,
+        before: Option<&Value>,
+        seed: &str,
+    ) -> Result<Prepared<Self>, Fault> {
+        let id = stored.map(|stored| &stored.id).or(document.id.as_ref());
+        let id = id
+            .cloned()
+            .unwrap_or_else(|| mint::resource_id(self.name(), seed));
+        let mut canonical = document.canonical.clone();
+        manage(&mut canonical, before, request.managed_by)?;
+        Ok(Prepared {
+            record: self.record(&id, &document.name, &mut canonical)?,
+            canonical: Some(canonical),
+            definition: (),
+            notices: Vec::new(),
+        })
+    }
+}

@@ -1,0 +1,61 @@
+//! Finding and listing the resources of a kind.
+
+use tidegate_state::{Collection as _, Resource, StateReader, query};
+
+use super::{Kind, Record};
+use crate::{Fault, Page, environment, lookup};
+
+/// The resource that a request names.
+#[derive(Debug, Clone)]
+pub(crate) struct Named<K> {
+    pub environment: String,
+    pub kind: K,
+    pub name: String,
+}
+
+impl<K: Kind> Named<K> {
+    pub(crate) fn parse(environment_id: &str, kind: K, name: &str) -> Result<Self, Fault> {
+        Ok(Self {
+            environment: environment(environment_id)?,
+            kind,
+            name: name.to_owned(),
+        })
+    }
+
+    pub(crate) fn find(&self, state: &dyn StateReader) -> Result<Resource<Record<K>>, Fault> {
+        find(state, &self.environment, self.kind, &self.name)
+    }
+}
+
+/// Returns a resource by id, else by secondary key if the kind allows that, else by name.
+pub(crate) fn find<K: Kind>(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: K,
+    name: &str,
+) -> Result<Resource<Record<K>>, Fault> {
+    lookup::check(kind.name(), name)?;
+    let collection = kind.collection();
+    if let Some(found) = collection.get(state, environment, name)? {
+        return Ok(found);
+    }
+    if K::IS_FOUND_BY_KEY
+        && let Some(found) = collection.by_key(state, environment, name)?
+    {
+        return Ok(found);
+    }
+    let found = collection.by_name(state, environment, name)?;
+    found.ok_or_else(|| Fault::not_found(kind.name(), name))
+}
+
+/// Returns one page of resources, ordered by id.
+pub(crate) fn list<K: Kind>(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: K,
+    page: &Page,
+) -> Result<query::Page<Resource<Record<K>>>, Fault> {
+    lookup::environment(state, environment)?;
+    let (collection, after) = (kind.collection(), page.after_id()?);
+    Ok(collection.list(state, environment, after.as_deref(), page.size)?)
+}

@@ -1,0 +1,16 @@
+//! The plain kinds that `apply` stores and prunes, and that `watch` reports.
+
+use super::plain::{Plain, PlainHooks};
+
+/// A kind comes after the kinds that it refers to: `apply` stores in this order, and prunes in reverse.
+const PLAIN_KINDS: &[&dyn PlainHooks] = &[
+    #[cfg(test)]
+    &super::test_kind::Notebooks,
+    #[cfg(test)]
+    &super::test_kind::Notes,
+];
+
+/// Returns the plain kinds, in order.
+pub(crate) fn plain_kinds() -> impl DoubleEndedIterator<Item = Plain> {
+    PLAIN_KINDS.iter().copied().map(Plain)
+}

@@ -1,0 +1,155 @@
+//! The collections, each with its indexes and the operations that write it.
+
+use std::slice;
+
+use super::{Collection, NamedRecord};
+use crate::{
+    ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, Op, ResourceKind,
+    key::Index,
+    op::{DeleteApplication, DeleteAsset, DeleteDocument, PutApplication, PutAsset, PutDocument},
+};
+
+/// The documents of one kind. All such kinds share one record type and two operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Documents<'a> {
+    /// Name of the kind, without a slash. It is part of every stored key, so it never changes.
+    pub kind: &'a str,
+    /// Feature level from which the kind can be written; at least [`DOCUMENTS`](crate::level::DOCUMENTS).
+    pub level: u32,
+    /// Whether the documents belong to the cluster instead of an environment.
+    pub is_global: bool,
+}
+
+impl Collection for Documents<'_> {
+    type Record = DocumentRecord;
+
+    fn kind_name(&self) -> &str {
+        self.kind
+    }
+
+    fn put_op(self, environment: &str, record: DocumentRecord) -> Op {
+        Op::from(PutDocument {
+            environment: self.scope(environment).to_owned(),
+            kind: self.kind.to_owned(),
+            level: self.level,
+            record,
+        })
+    }
+
+    fn delete_op(self, environment: &str, id: &str) -> Op {
+        Op::from(DeleteDocument {
+            environment: self.scope(environment).to_owned(),
+            kind: self.kind.to_owned(),
+            id: id.to_owned(),
+        })
+    }
+
+    fn scope(self, environment: &str) -> &str {
+        if self.is_global { "" } else { environment }
+    }
+}
+
+impl NamedRecord for DocumentRecord {
+    const NAME_INDEX: Index = Index::DocumentName;
+    const KEY_INDEX: Index = Index::DocumentKey;
+
+    fn id(&self) -> &str {
+        &self.id
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn keys(&self) -> &[String] {
+        &self.keys
+    }
+}
+
+/// The applications. Their secondary key is the OAuth client id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Applications;
+
+impl Collection for Applications {
+    type Record = ApplicationRecord;
+
+    fn kind_name(&self) -> &str {
+        ResourceKind::Application.name()
+    }
+
+    fn put_op(self, environment: &str, record: ApplicationRecord) -> Op {
+        Op::from(PutApplication {
+            environment: environment.to_owned(),
+            record,
+        })
+    }
+
+    fn delete_op(self, environment: &str, id: &str) -> Op {
+        Op::from(DeleteApplication {
+            environment: environment.to_owned(),
+            id: id.to_owned(),
+        })
+    }
+
+    fn qualify(self, text: &str) -> String {
+        text.to_owned()
+    }
+}
+
+impl NamedRecord for ApplicationRecord {
+    const NAME_INDEX: Index = Index::ApplicationName;
+    const KEY_INDEX: Index = Index::ClientId;
+
+    fn id(&self) -> &str {
+        &self.id
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn keys(&self) -> &[String] {
+        slice::from_ref(&self.client_id)
+    }
+}
+
+/// The assets of one kind. Their secondary key is the alias.
+impl Collection for AssetKind {
+    type Record = AssetRecord;
+
+    fn kind_name(&self) -> &str {
+        self.name()
+    }
+
+    fn put_op(self, environment: &str, record: AssetRecord) -> Op {
+        Op::from(PutAsset {
+            environment: environment.to_owned(),
+            record,
+        })
+    }
+
+    fn delete_op(self, environment: &str, id: &str) -> Op {
+        Op::from(DeleteAsset {
+            environment: environment.to_owned(),
+            kind: self.into(),
+            id: id.to_owned(),
+        })
+    }
+}
+
+impl NamedRecord for AssetRecord {
+    const NAME_INDEX: Index = Index::AssetName;
+    const KEY_INDEX: Index = Index::AssetAlias;
+
+    fn id(&self) -> &str {
+        &self.id
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn keys(&self) -> &[String] {
+        slice::from_ref(&self.alias)
+    }
+}

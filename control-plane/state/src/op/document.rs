@@ -1,0 +1,101 @@
+//! Documents: the resources of every kind that has no replicated rules of its own.
+
+use bytes::Bytes;
+
+use crate::{
+    Documents, code,
+    collection::write::{self, Rules},
+    draft::Draft,
+    level,
+    rejection::{OpError, check_id, reject},
+};
+
+/// Most secondary keys of one document. Each costs a read and a write while the log is applied.
+const KEYS_MAX: usize = 1024;
+
+/// A resource of a [`Documents`] collection. The proposer derives id, name and keys from the content.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct DocumentRecord {
+    /// Id, unique in its kind.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// Name, unique in its kind.
+    #[prost(string, tag = "2")]
+    pub name: String,
+    /// Secondary keys, each unique in its kind.
+    #[prost(string, repeated, tag = "3")]
+    pub keys: Vec<String>,
+    /// The content. The rules never parse it, so a kind can gain fields without a new feature level.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub document: Bytes,
+}
+
+/// Creates or replaces a document.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct PutDocument {
+    /// Environment of the document; empty for a global kind.
+    #[prost(string, tag = "1")]
+    pub environment: String,
+    /// Name of its kind.
+    #[prost(string, tag = "2")]
+    pub kind: String,
+    /// Feature level that the kind needs.
+    #[prost(uint32, tag = "3")]
+    pub level: u32,
+    /// The document.
+    #[prost(message, required, tag = "4")]
+    pub record: DocumentRecord,
+}
+
+/// Deletes a document.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct DeleteDocument {
+    /// Environment of the document; empty for a global kind.
+    #[prost(string, tag = "1")]
+    pub environment: String,
+    /// Name of its kind.
+    #[prost(string, tag = "2")]
+    pub kind: String,
+    /// Id of the document.
+    #[prost(string, tag = "3")]
+    pub id: String,
+}
+
+impl Rules for Documents<'_> {
+    const KEY_FIELD: &'static str = "record.keys";
+}
+
+pub(super) fn put(draft: &mut Draft<'_>, op: &PutDocument) -> Result<(), OpError> {
+    let documents = collection(draft, &op.environment, &op.kind)?;
+    if op.record.keys.len() > KEYS_MAX {
+        let message = format!("expected at most {KEYS_MAX} keys");
+        return Err(reject(code::LIMIT, "record.keys", message));
+    }
+    write::put(draft, documents, &op.environment, &op.record)
+}
+
+pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteDocument) -> Result<(), OpError> {
+    let documents = collection(draft, &op.environment, &op.kind)?;
+    write::delete(draft, documents, &op.environment, &op.id)
+}
+
+fn collection<'a>(
+    draft: &Draft<'_>,
+    environment: &str,
+    kind: &'a str,
+) -> Result<Documents<'a>, OpError> {
+    let is_global = environment.is_empty();
+    if !is_global {
+        draft.require_environment(environment)?;
+    }
+    check_id("kind", kind)?;
+    // A slash separates the kind from the id in stored keys.
+    if kind.contains('/') {
+        return Err(reject(code::INVALID, "kind", "expected no \"/\""));
+    }
+    Ok(Documents {
+        kind,
+        level: level::DOCUMENTS,
+        is_global,
+    })
+}

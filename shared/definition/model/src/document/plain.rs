@@ -1,0 +1,134 @@
+//! Plain kinds: resources that exist only as `tidegate/v1` manifests, and are stored without being deployed.
+
+use serde_json::{Map, Value};
+
+use super::{ExportFacts, managed::METADATA, spelling::native, to_yaml, unsupported};
+use crate::{
+    id::ApiId,
+    limits,
+    read::{At, Findings},
+    violation::Violation,
+};
+
+/// A `tidegate/v1` manifest that the parser has no reader for. A [`PlainKind`] reads it, if the caller knows one.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Manifest {
+    /// Its `kind`.
+    pub kind: String,
+    pub(super) name: String,
+    pub(super) fields: Map<String, Value>,
+}
+
+impl Manifest {
+    /// Returns the violation to report when no plain kind has this `kind`.
+    #[must_use]
+    pub fn unsupported(&self) -> Violation {
+        unsupported(&format!("{} of {}", self.kind, native::GROUP), &self.name)
+    }
+}
+
+/// The names and the validation of a plain kind, shared by the control plane and the command line.
+#[derive(Debug)]
+pub struct PlainKind {
+    /// Name in commands, watch events and stored keys, such as `category`.
+    pub name: &'static str,
+    /// The `kind` of its manifests, such as `Category`.
+    pub manifest_kind: &'static str,
+    /// Returns every violation of a `spec`, which is an object without id, name and metadata.
+    pub validate: fn(&Value) -> Vec<Violation>,
+}
+
+/// A valid resource of a plain kind.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PlainDocument {
+    /// The canonical document: the `spec`, with id, name and metadata.
+    pub canonical: Value,
+    /// Its id, if the manifest has one.
+    pub id: Option<String>,
+    /// Its name.
+    pub name: String,
+    /// The etag that the manifest was exported with.
+    pub etag: Option<String>,
+}
+
+impl PlainKind {
+    /// Reads and validates a manifest of this kind.
+    ///
+    /// # Errors
+    /// Lists every violation.
+    pub fn read(&self, manifest: &Manifest) -> Result<PlainDocument, Vec<Violation>> {
+        let (mut spec, etag) = native::flatten(manifest.fields.clone())?;
+        let canonical = Value::Object(spec.clone());
+        let findings = Findings::default();
+        let root = At::root(&canonical, &findings);
+        let name = root.resource_name(root.required_text("name", limits::NAME));
+        let id = root.text("id", limits::NAME);
+        if let Some(Err(error)) = id.as_deref().map(ApiId::parse) {
+            let id = id.as_deref().unwrap_or_default();
+            findings.add(Violation::new("id", id, error.to_string()));
+        }
+        spec.retain(|field, _| !["id", "name", METADATA].contains(&field.as_str()));
+        for violation in (self.validate)(&Value::Object(spec)) {
+            findings.add(violation);
+        }
+        findings.finish(())?;
+        Ok(PlainDocument {
+            canonical,
+            id,
+            name,
+            etag,
+        })
+    }
+}
+
+/// Writes a canonical document as a `tidegate/v1` manifest of `kind`. Returns `None` if it is not an object.
+#[must_use]
+pub fn export_manifest(kind: &str, canonical: &Value, facts: &ExportFacts) -> Option<String> {
+    let document = canonical.as_object()?.clone();
+    Some(to_yaml(&native::manifest(kind, document, facts)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::document::{SourceDocument, parse_source};
+
+    const NOTE: PlainKind = PlainKind {
+        name: "note",
+        manifest_kind: "Note",
+        validate: |spec| {
+            let fields = spec.as_object().unwrap().keys();
+            let unknown = fields.filter(|field| *field != "text");
+            unknown.map(|path| Violation::new(path, "", "")).collect()
+        },
+    };
+
+    fn read(text: &str) -> Result<PlainDocument, Vec<Violation>> {
+        let documents = parse_source("note.yaml", text.as_bytes()).unwrap();
+        let [SourceDocument::Manifest(manifest)] = documents.as_slice() else {
+            panic!("{documents:?}");
+        };
+        NOTE.read(manifest)
+    }
+
+    #[test]
+    fn an_exported_manifest_reads_back() {
+        let text = "{apiVersion: tidegate/v1, kind: Note, spec: {text: hi}, \
+                    metadata: {name: a, id: b, etag: c, team: blue}}";
+        let document = read(text).unwrap();
+        let facts = ExportFacts {
+            etag: Some("c".to_owned()),
+            ..ExportFacts::default()
+        };
+        let exported = export_manifest("Note", &document.canonical, &facts).unwrap();
+        assert_eq!(read(&exported), Ok(document));
+    }
+
+    #[test]
+    fn violations_of_the_metadata_and_the_spec_are_reported_together() {
+        let text = "{apiVersion: tidegate/v1, kind: Note, metadata: {id: ''}, spec: {txet: hi}}";
+        let violations = read(text).unwrap_err();
+        let paths: Vec<_> = violations.iter().map(|found| &found.path).collect();
+        assert_eq!(paths, ["name", "id", "txet"]);
+    }
+}
