@@ -99,7 +99,7 @@ mod tests {
     use clap::Parser as _;
 
     use super::*;
-    use crate::args::{self, Cli};
+    use crate::args::{self, command::Cli};
 
     fn history(words: &str) -> Result<Deployed, String> {
         let words = format!("tidegate history {words}");

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::Spelling;
+use super::command::Spelling;
 use crate::commands::kinds::{self, Kind};
 
 #[derive(Debug, clap::Args)]

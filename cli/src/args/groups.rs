@@ -34,7 +34,7 @@ const GROUPS: &[(&str, &[&str])] = &[
 
 /// Makes the template for clap's help.
 pub(super) fn template() -> String {
-    let commands = super::Command::augment_subcommands(Command::new("tidegate"));
+    let commands = super::command::Command::augment_subcommands(Command::new("tidegate"));
     let styles = Styles::default();
     let (header, literal) = (styles.get_header(), styles.get_literal());
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
@@ -59,7 +59,7 @@ mod tests {
     use clap::CommandFactory as _;
 
     use super::*;
-    use crate::args::Cli;
+    use crate::args::command::Cli;
 
     #[test]
     fn every_command_is_in_one_group() {

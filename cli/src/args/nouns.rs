@@ -4,7 +4,7 @@ use std::{ffi::OsString, path::PathBuf};
 
 use clap::{ArgGroup, Subcommand, ValueEnum};
 
-use super::{duration, examples};
+use super::{examples, global::duration};
 use crate::timestamp;
 
 #[derive(Debug, Subcommand)]

@@ -9,7 +9,8 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    assets, deployments, export, idempotency_key,
+    assets, deployments, export,
+    idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     pages::{PAGE_SIZE, all_pages},
 };

@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     apply_result::Outcome,
 };
 
-use super::{deployments::Whose, idempotency_key, sources, wait::wait};
+use super::{deployments::Whose, idempotency::idempotency_key, sources, wait::wait};
 use crate::{
     args::{ApplyArgs, DiffArgs, Format, Global},
     connection,

@@ -10,7 +10,8 @@ use tidegate_proto::admin::v1::{
 
 use super::{
     apis::{MESSAGE_BYTES_MAX, spelling},
-    export, idempotency_key,
+    export,
+    idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     pages::{PAGE_SIZE, all_pages},
 };

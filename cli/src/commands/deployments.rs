@@ -7,7 +7,8 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    apis, assets, idempotency_key,
+    apis, assets,
+    idempotency::idempotency_key,
     pages::{PAGE_SIZE, all_pages},
     wait::wait,
 };

@@ -4,7 +4,7 @@ use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, SourceDocument};
 use tidegate_wire::status::violations_status;
 
-use super::{apply, idempotency_key, sources};
+use super::{apply, idempotency::idempotency_key, sources};
 use crate::{
     args::{Global, ImportArgs},
     failure::Failure,

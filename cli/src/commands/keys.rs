@@ -4,7 +4,7 @@ use tidegate_proto::admin::v1::{
     ExpireKeyRequest, KeyActionRequest, ListKeysRequest, RenewKeyRequest,
 };
 
-use super::{idempotency_key, subscriptions};
+use super::{idempotency::idempotency_key, subscriptions};
 use crate::{
     args::{Global, KeyCommand},
     failure::Failure,

@@ -8,10 +8,12 @@ mod cluster;
 pub(crate) mod completion;
 mod debug;
 mod deployments;
+mod dispatch;
 mod edges;
 mod edit;
 mod explain;
 mod export;
+mod idempotency;
 mod import;
 mod kafka;
 mod keys;
@@ -30,59 +32,4 @@ pub(crate) mod tokens;
 mod wait;
 mod watch;
 
-use clap::CommandFactory as _;
-
-use crate::{
-    args::{Cli, Command},
-    dev,
-    failure::Failure,
-    output,
-};
-
-/// Runs one command.
-pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
-    let global = &cli.global;
-    match cli.command {
-        Command::Dev(args) => dev::run(args).await,
-        Command::SampleUpstream { listen } => dev::sample_upstream::run(listen).await,
-        Command::Login => login::login(global).await,
-        Command::Logout => login::logout(global),
-        Command::Whoami => login::whoami(global).await,
-        Command::Token(command) => tokens::run(global, command).await,
-        Command::Apply(args) => apply::apply(global, args).await,
-        Command::Import(args) => import::run(global, args).await,
-        Command::Diff(args) => apply::diff(global, args).await,
-        Command::Export(args) => export::run(global, args).await,
-        Command::Edit(args) => edit::run(global, args).await,
-        Command::Get { kind, name } => resources::get(global, kind, name).await,
-        Command::Describe { kind, name } => resources::describe(global, kind, name).await,
-        Command::Delete(args) => args.kind.client.delete(global, args).await,
-        Command::Watch { kind, after } => watch::run(global, kind.as_deref(), after).await,
-        Command::Deploy(args) => deployments::deploy(global, args).await,
-        Command::Undeploy(what) => assets::undeploy(global, what).await,
-        Command::History(what) => deployments::history(global, what).await,
-        Command::Compare { api, from, to } => deployments::compare(global, api, from, to).await,
-        Command::Debug(args) => debug::debug(global, args).await,
-        Command::Rollback(args) => deployments::rollback(global, args).await,
-        Command::Start(what) => apis::start(global, what).await,
-        Command::Stop(what) => apis::stop(global, what).await,
-        Command::Edges { command } => edges::run(global, command).await,
-        Command::Tags => edges::tags(global).await,
-        Command::Quota(command) => quotas::run(global, command).await,
-        Command::Kafka(command) => kafka::run(global, command).await,
-        Command::Cluster(command) => cluster::run(global, command).await,
-        Command::Plan(command) => plans::run(global, command).await,
-        Command::App(command) => applications::run(global, command).await,
-        Command::Subscription(command) => subscriptions::run(global, command).await,
-        Command::Key(command) => keys::run(global, command).await,
-        Command::Lint(args) => lint::run(global.output, &args),
-        Command::Explain { name } => explain::run(global.output, name.as_deref()),
-        Command::Completion { shell } => completion::script(shell),
-        Command::Version => output::line(Cli::command().render_version().trim_end()),
-    }
-}
-
-/// A key under which a retried write happens once.
-fn idempotency_key() -> String {
-    uuid::Uuid::new_v4().to_string()
-}
+pub(crate) use dispatch::run;

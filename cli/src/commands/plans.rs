@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 use tidegate_proto::admin::v1::{Api, PlanRequest};
 
 use super::{
-    apis, idempotency_key,
+    apis,
+    idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     resources,
 };

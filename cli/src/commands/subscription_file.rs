@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     CreateSubscriptionResponse as Created, CreateSubscriptionsRequest,
 };
 
-use super::{idempotency_key, sources, subscription_entries, subscriptions};
+use super::{idempotency::idempotency_key, sources, subscription_entries, subscriptions};
 use crate::{
     args::{Format, Global},
     failure::Failure,

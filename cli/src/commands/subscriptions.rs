@@ -8,7 +8,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    idempotency_key,
+    idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     pages::{PAGE_SIZE, all_pages},
     subscription_file,

@@ -7,7 +7,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    idempotency_key,
+    idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     resources,
 };

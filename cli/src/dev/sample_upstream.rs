@@ -18,7 +18,7 @@ const BODY_BYTES_MAX: usize = 1024 * 1024;
 
 /// Serves until the process is ended.
 pub(crate) async fn run(listen: SocketAddr) -> Result<(), Failure> {
-    super::bind_to_parent()?;
+    super::supervisor::bind_to_parent()?;
     let listener = TcpListener::bind(listen).await?;
     let address = listener.local_addr()?.to_string();
     output::line(&json!({ "ready": true, "http": address }).to_string())?;

@@ -8,7 +8,7 @@ use tidegate_proto::{
     },
 };
 
-use super::millis;
+use super::json::millis;
 
 /// Longest value that stands in one line; `-o wide` and `-o json` show all of it.
 const VALUE_CHARS_MAX: usize = 100;

@@ -2,7 +2,10 @@
 
 use std::slice;
 
-use crate::{Hash, ReadError, StateReader, Table, bounds::SCAN_PAGE};
+use crate::{ReadError, StateReader, Table, bounds::SCAN_PAGE};
+
+/// A BLAKE3-256 hash.
+pub type Hash = [u8; 32];
 
 /// Hashes every entry of every table, in order. Reads everything: not for the request path.
 ///

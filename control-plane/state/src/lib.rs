@@ -40,7 +40,7 @@ pub use bounds::{
     REFUSALS_PER_DEPLOYMENT_MAX, VIEWS_PER_ENVIRONMENT_MAX,
 };
 pub use collection::{Applications, Collection, Documents, NamedRecord};
-pub use digest::{Digest, digest};
+pub use digest::{Digest, Hash, digest};
 pub use event::{Event, LiveChange, PublishedView};
 pub use memory::MemoryState;
 pub use op::{DocumentRecord, Op};
@@ -58,9 +58,6 @@ pub use rejection::code;
 pub use reply::Reply;
 pub use table::{ReadError, StateReader, Table, Write};
 pub use txn::{DecodeError, Precondition, ResourceKind, TXN_BYTES_MAX, TXN_CLAIM_SLASHES_MAX, Txn};
-
-/// A BLAKE3-256 hash.
-pub type Hash = [u8; 32];
 
 #[cfg(test)]
 mod identity_tests;

@@ -9,7 +9,7 @@ use serde_json::json;
 use tidegate_backup::{BackupFile, BackupWriter, Index, SignedIndex, find_chunk, records};
 use tidegate_proto::admin::v1::{BackupIndex, BackupRequest, backup_part::Kind};
 
-use super::{Client, shape::size};
+use super::{dispatch::Client, shape::size};
 use crate::{
     args::{BackupArgs, Global},
     failure::Failure,

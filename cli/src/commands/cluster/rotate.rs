@@ -8,8 +8,10 @@ use tidegate_proto::admin::v1::{
 };
 use tidegate_view::{FileSigner, Keyset, SignedKeyset, Signer, TrustedKeyset};
 
-use super::Client;
-use crate::{args::Global, commands::idempotency_key, failure::Failure, output, timestamp};
+use super::dispatch::Client;
+use crate::{
+    args::Global, commands::idempotency::idempotency_key, failure::Failure, output, timestamp,
+};
 
 pub(super) async fn authority(global: &Global, mut cluster: Client) -> Result<(), Failure> {
     let request = RotateAuthorityRequest {

@@ -1,6 +1,6 @@
 //! Reads of what APIs share, and of what was fetched.
 
-use super::{Page, Resource, page_of, resource};
+use super::{Page, Resource, page::page_of, resource};
 use crate::{
     FeedRecord, ReadError, StateReader, Table,
     key::{self, Index},

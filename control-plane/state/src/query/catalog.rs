@@ -3,7 +3,10 @@
 use bytes::Bytes;
 
 use super::{
-    Page, Resource, by_index, index_entries, listed, members, page_of, resource, resources, text,
+    Page, Resource,
+    page::{page_of, text},
+    read::{by_index, index_entries, listed, members},
+    resource, resources,
 };
 use crate::{
     ApiRecord, EnvironmentRecord, Hash, ReadError, StateReader, SubscriptionRecord, Table,

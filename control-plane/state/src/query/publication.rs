@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{PAGE_MAX, Page, Resource, decode_resource, page_of, resource, resources};
+use super::{PAGE_MAX, Page, Resource, page::page_of, read::decode_resource, resource, resources};
 use crate::{
     ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,
     ReadError, StateReader, Table, ViewRecord, draft::stored_hash, key,

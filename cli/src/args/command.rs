@@ -1,0 +1,274 @@
+//! The program and its top-level commands.
+
+use clap::{Parser, Subcommand, ValueEnum};
+
+use super::{
+    apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs},
+    deploy::{DebugArgs, DeployArgs, RollbackArgs},
+    deployed::Deployed,
+    dev::DevArgs,
+    documents::{EditArgs, ExportArgs, ImportArgs},
+    examples,
+    global::Global,
+    groups,
+    nouns::{
+        ApplicationCommand, ClusterCommand, EdgesCommand, KafkaCommand, KeyCommand, PlanCommand,
+        QuotaCommand, SubscriptionCommand, TokenCommand,
+    },
+};
+use crate::commands::kinds::{self, Kind};
+
+/// Operate a Tidegate cluster, or run a whole one on this machine.
+#[derive(Debug, Parser)]
+#[command(
+    name = "tidegate",
+    version,
+    max_term_width = 100,
+    arg_required_else_help = true,
+    subcommand_required = true,
+    help_template = groups::template(),
+    after_help = "To begin: tidegate dev\n\
+                  Exit codes: 0 done, 1 refused or failed, 2 wrong command line, 3 no node reached, 4 differences"
+)]
+pub(crate) struct Cli {
+    #[command(flatten)]
+    pub global: Global,
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+/// A spelling of API definitions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Spelling {
+    /// Native YAML
+    Tidegate,
+    /// Gravitee management export, JSON
+    Gravitee,
+    /// Gravitee Kubernetes operator manifest, YAML
+    Gko,
+    /// What callers see: servers, paths, security; cannot be applied
+    Openapi,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Run a whole system on this machine, to try it or to develop
+    Dev(DevArgs),
+    /// Check --server, --ca and --token-file, and remember them
+    #[command(after_help = examples::LOGIN)]
+    Login,
+    /// Forget what `login` remembers
+    Logout,
+    /// Show which cluster commands go to, and as whom
+    Whoami,
+    /// Manage bearer tokens
+    #[command(subcommand, alias = "tokens")]
+    Token(TokenCommand),
+    /// Create or update resources from files
+    #[command(after_help = examples::APPLY)]
+    Apply(ApplyArgs),
+    /// Create an API from an OpenAPI document
+    #[command(after_help = examples::IMPORT)]
+    Import(ImportArgs),
+    /// Show what apply would change
+    #[command(after_help = examples::DIFF)]
+    Diff(DiffArgs),
+    /// Print a definition, or write all of them to files
+    #[command(after_help = examples::EXPORT)]
+    Export(ExportArgs),
+    /// Change a definition in your editor ($VISUAL or $EDITOR)
+    Edit(EditArgs),
+    /// List resources of a kind, or show one
+    #[command(after_help = examples::GET)]
+    Get {
+        /// What to list
+        #[arg(value_parser = kinds::parser(|_| true))]
+        kind: &'static Kind,
+        /// Id or name; all when left out
+        name: Option<String>,
+    },
+    /// Show one resource with everything that belongs to it
+    Describe {
+        /// What it is
+        #[arg(value_parser = kinds::parser(|_| true))]
+        kind: &'static Kind,
+        /// Id or name
+        name: String,
+    },
+    /// Delete a resource
+    Delete(DeleteArgs),
+    /// Print changes as they happen
+    Watch {
+        /// Only changes of this kind, such as api, deployment, token or identity (edges and nodes that joined)
+        kind: Option<String>,
+        /// Start after this revision instead of now
+        #[arg(
+            long,
+            value_name = "REVISION",
+            default_value_t = 0,
+            hide_default_value = true
+        )]
+        after: u64,
+    },
+    /// Publish a draft to the edges
+    #[command(after_help = examples::DEPLOY)]
+    Deploy(DeployArgs),
+    /// Take something that APIs share off the edges
+    Undeploy(Deployed),
+    /// List the deployments of an API, or of what APIs share
+    History(Deployed),
+    /// Compare two deployments, or one with the draft (0)
+    Compare {
+        /// Id or name
+        api: String,
+        /// Deployment number; the live one when left out, 0 for the draft
+        #[arg(long, value_name = "NUMBER")]
+        from: Option<u64>,
+        /// Deployment number; 0 for the draft
+        #[arg(long, value_name = "NUMBER", default_value_t = 0)]
+        to: u64,
+    },
+    /// Send a request through a draft, and show what each step does
+    #[command(after_help = examples::DEBUG)]
+    Debug(DebugArgs),
+    /// Deploy the content of an earlier deployment again
+    Rollback(RollbackArgs),
+    /// Start serving a stopped API, or fetching a dictionary
+    Start(Deployed),
+    /// Stop serving an API, or fetching a dictionary
+    Stop(Deployed),
+    /// List edge gateways
+    #[command(alias = "edge")]
+    Edges {
+        #[command(subcommand)]
+        command: Option<EdgesCommand>,
+    },
+    /// List sharding tags in use
+    Tags,
+    /// See and reset the limits that edges keep together
+    #[command(subcommand)]
+    Quota(QuotaCommand),
+    /// See the clients of native Kafka APIs
+    #[command(subcommand)]
+    Kafka(KafkaCommand),
+    /// Operate the control plane itself: members, health, backups
+    #[command(subcommand)]
+    Cluster(ClusterCommand),
+    /// List plans, or change the state of one
+    #[command(subcommand, alias = "plans")]
+    Plan(PlanCommand),
+    /// Manage applications
+    #[command(subcommand, aliases = ["apps", "application", "applications"])]
+    App(ApplicationCommand),
+    /// Manage subscriptions
+    #[command(subcommand, aliases = ["subscriptions", "sub", "subs"])]
+    Subscription(SubscriptionCommand),
+    /// Manage API keys
+    #[command(subcommand, alias = "keys")]
+    Key(KeyCommand),
+    /// Check files without a cluster
+    Lint(FilesArgs),
+    /// List policies and kinds of plan security, or explain one
+    Explain {
+        /// What a step calls its policy, or a plan its security; `-o json` gives the JSON Schema
+        name: Option<String>,
+    },
+    /// Print a script for shell completion
+    Completion {
+        /// Shell, as in `source <(tidegate completion bash)`
+        shell: clap_complete::Shell,
+    },
+    /// Print the version, as --version does
+    #[command(hide = true)]
+    Version,
+    /// The sample upstream of `tidegate dev`
+    #[command(hide = true)]
+    SampleUpstream {
+        /// Address to listen on; port 0 takes a free one
+        #[arg(long, default_value = "127.0.0.1:0")]
+        listen: std::net::SocketAddr,
+    },
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::*;
+    use crate::args::global::context;
+
+    #[test]
+    fn the_command_line_is_well_formed() {
+        Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn every_command_and_argument_says_what_it_is_for() {
+        fn check(command: &clap::Command) {
+            let name = command.get_name();
+            assert!(command.get_about().is_some(), "{name}");
+            for argument in command.get_arguments().filter(|one| !one.is_hide_set()) {
+                assert!(
+                    argument.get_help().is_some(),
+                    "{name} {}",
+                    argument.get_id()
+                );
+            }
+            command.get_subcommands().for_each(check);
+        }
+        check(&Cli::command());
+    }
+
+    #[test]
+    fn examples_are_commands_that_fit_a_terminal() {
+        fn check(command: &clap::Command) -> usize {
+            let help = command.get_after_help().map(ToString::to_string);
+            let help = help.unwrap_or_default();
+            assert!(help.lines().all(|line| line.len() <= 100), "{help}");
+            let commands = help.replace("\\\n", "");
+            let mut count = 0;
+            for example in commands.lines().filter_map(|line| line.strip_prefix("  ")) {
+                let words = example.split_whitespace();
+                let words = words.take_while(|word| !["#", ">"].contains(word));
+                if let Err(error) = Cli::try_parse_from(words) {
+                    panic!("{example}: {error}");
+                }
+                count += 1;
+            }
+            count + command.get_subcommands().map(check).sum::<usize>()
+        }
+        assert!(check(&Cli::command()) > 10);
+    }
+
+    #[test]
+    fn commands_answer_to_the_words_that_get_takes() {
+        for words in [
+            "apps list",
+            "subs list --env DEV",
+            "keys list --subscription id",
+            "plans list --api Orders",
+            "edges list",
+            "tokens list",
+            "version",
+        ] {
+            let words = format!("tidegate {words}");
+            if let Err(error) = Cli::try_parse_from(words.split(' ')) {
+                panic!("{words}: {error}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_context_is_the_name_of_a_file() {
+        assert_eq!(context("eu-prod.2").as_deref(), Ok("eu-prod.2"));
+        for text in ["../login", ".hidden", "a/b", &"x".repeat(65)] {
+            assert!(context(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn even_voter_counts_are_refused() {
+        assert!(Cli::try_parse_from(["tidegate", "dev", "--nodes", "2"]).is_err());
+        assert!(Cli::try_parse_from(["tidegate", "dev", "--nodes", "3"]).is_ok());
+    }
+}

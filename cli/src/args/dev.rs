@@ -1,0 +1,54 @@
+//! Options of `tidegate dev`.
+
+use std::path::PathBuf;
+
+#[derive(Debug, Clone, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
+pub(crate) struct DevArgs {
+    /// Control-plane nodes: 1, 3 or 5
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = node_count)]
+    pub nodes: u8,
+    /// Edge gateways
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=32))]
+    pub edges: u8,
+    /// Sharding tags of edge 1;2;…, such as "a,!b;c"
+    #[arg(
+        long,
+        value_name = "TAGS",
+        default_value = "",
+        hide_default_value = true
+    )]
+    pub edge_tags: String,
+    /// Where everything is kept; a second start finds it again
+    #[arg(
+        long,
+        value_name = "DIR",
+        env = "TIDEGATE_DEV_DATA_DIR",
+        hide_env_values = true
+    )]
+    pub data_dir: Option<PathBuf>,
+    /// Keep everything in a temporary directory and remove it at the end
+    #[arg(long, conflicts_with = "data_dir")]
+    pub ephemeral: bool,
+    /// Do not deploy the sample API
+    #[arg(long)]
+    pub no_sample: bool,
+    /// Let clients on other machines reach the edges, or clients outside of the container
+    #[arg(long)]
+    pub expose: bool,
+    /// Leave the usual ports to others and take any that are free; endpoints.json in the data directory names them
+    #[arg(long)]
+    pub free_ports: bool,
+    /// End when the parent process ends
+    #[arg(long, hide = true)]
+    pub parent_bound: bool,
+}
+
+fn node_count(text: &str) -> Result<u8, String> {
+    match text {
+        "1" => Ok(1),
+        "3" => Ok(3),
+        "5" => Ok(5),
+        _ => Err("expected 1, 3 or 5".to_owned()),
+    }
+}

@@ -1,0 +1,120 @@
+//! Options of every command.
+
+use std::path::PathBuf;
+
+use clap::ValueEnum;
+
+/// Where the cluster is and how results are printed.
+#[derive(Debug, Clone, clap::Args)]
+#[command(next_help_heading = "Options of every command")]
+pub(crate) struct Global {
+    /// How to print results
+    #[arg(long, short, global = true, value_name = "FORMAT", value_enum, default_value_t = Format::Table)]
+    pub output: Format,
+    /// Environment to work in
+    #[arg(
+        long,
+        short,
+        global = true,
+        alias = "env",
+        env = "TIDEGATE_ENVIRONMENT",
+        hide_env_values = true,
+        value_name = "ID",
+        default_value = "DEFAULT"
+    )]
+    pub environment: String,
+    /// How long one call, or a wait, may take
+    #[arg(long, global = true, value_name = "TIME", default_value = "30s", value_parser = duration)]
+    pub timeout: std::time::Duration,
+    /// Control-plane nodes, separated by commas, such as 10.0.0.1 or control.example.com:443; 7400 is the usual port
+    #[arg(
+        long,
+        global = true,
+        env = "TIDEGATE_SERVER",
+        hide_env_values = true,
+        value_name = "URLS",
+        value_delimiter = ','
+    )]
+    pub server: Vec<String>,
+    /// Certificate of the CA that signed those of the control plane, PEM
+    #[arg(
+        long,
+        global = true,
+        env = "TIDEGATE_CA",
+        hide_env_values = true,
+        value_name = "FILE"
+    )]
+    pub ca: Option<PathBuf>,
+    /// File that holds the bearer token
+    #[arg(
+        long,
+        global = true,
+        env = "TIDEGATE_TOKEN_FILE",
+        hide_env_values = true,
+        value_name = "FILE"
+    )]
+    pub token_file: Option<PathBuf>,
+    // Its variable is read in `connection`: a flag that names servers wins over it.
+    /// endpoints.json of a running `tidegate dev`, instead of the three above [env:
+    /// TIDEGATE_ENDPOINTS]
+    #[arg(long, global = true, value_name = "FILE")]
+    pub endpoints: Option<PathBuf>,
+    /// Name of a remembered login, for who has several clusters
+    #[arg(
+        long,
+        global = true,
+        env = "TIDEGATE_CONTEXT",
+        hide_env_values = true,
+        value_name = "NAME",
+        value_parser = context
+    )]
+    pub context: Option<String>,
+    /// Do not ask before what cannot be undone
+    #[arg(long, short, global = true)]
+    pub yes: bool,
+}
+
+impl Global {
+    /// Talks to given nodes.
+    pub(crate) fn for_nodes(
+        server: Vec<String>,
+        ca: PathBuf,
+        token_file: PathBuf,
+        timeout: std::time::Duration,
+    ) -> Self {
+        Self {
+            server,
+            ca: Some(ca),
+            token_file: Some(token_file),
+            endpoints: None,
+            context: None,
+            yes: false,
+            environment: "DEFAULT".to_owned(),
+            output: Format::Table,
+            timeout,
+        }
+    }
+}
+
+/// How results are printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Format {
+    Table,
+    Wide,
+    Json,
+    Yaml,
+}
+
+pub(super) fn duration(text: &str) -> Result<std::time::Duration, String> {
+    humantime::parse_duration(text).map_err(|error| error.to_string())
+}
+
+/// A context is a file of that name; an empty variable is none.
+pub(super) fn context(text: &str) -> Result<String, &'static str> {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+    if text.len() <= 64 && !text.starts_with('.') && text.chars().all(is_plain) {
+        Ok(text.to_owned())
+    } else {
+        Err("expected up to 64 letters, digits, '-', '_' and '.'")
+    }
+}

@@ -1,0 +1,200 @@
+//! The `cluster` commands that take a single call.
+
+use std::process::Command;
+
+use serde_json::json;
+use tidegate_proto::admin::v1::{
+    AddMemberRequest, DiagnoseRequest, GetStatusRequest, MemberRequest, MembersResponse,
+    RaiseFeatureLevelRequest, RepairMembersRequest, ReplaceMemberRequest, TransferLeaderRequest,
+    cluster_service_client::ClusterServiceClient, finding::Severity,
+};
+
+use super::{backup, rotate, shape};
+use crate::{
+    args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
+    connection::{self, Cluster},
+    dev,
+    failure::Failure,
+    output,
+};
+
+pub(super) type Client = ClusterServiceClient<Cluster>;
+
+pub(in crate::commands) async fn run(
+    global: &Global,
+    command: ClusterCommand,
+) -> Result<(), Failure> {
+    match command {
+        ClusterCommand::Backup {
+            command: Some(BackupCommand::Verify { files, trust }),
+            ..
+        } => return backup::verify(global, &files, trust.as_deref()),
+        ClusterCommand::Restore { arguments } => return restore(&arguments),
+        _ => {}
+    }
+    confirm(global, &command)?;
+    let mut cluster = ClusterServiceClient::new(connection::connect(global).await?);
+    match command {
+        ClusterCommand::Status => status(global, &mut cluster).await,
+        ClusterCommand::Members => {
+            let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
+            let rows = status.members.iter().map(shape::member).collect();
+            output::list(global.output, shape::MEMBER_COLUMNS, rows)
+        }
+        ClusterCommand::Add { address } => add(global, &mut cluster, address).await,
+        ClusterCommand::Promote { node } => {
+            let request = MemberRequest { node_id: node };
+            voters(&cluster.promote_member(request).await?.into_inner());
+            output::done(global.output, "node", &node.to_string(), "votes")
+        }
+        ClusterCommand::Demote { node } => {
+            let request = MemberRequest { node_id: node };
+            voters(&cluster.demote_member(request).await?.into_inner());
+            output::done(global.output, "node", &node.to_string(), "is a learner")
+        }
+        ClusterCommand::Replace { node, with } => {
+            let request = ReplaceMemberRequest {
+                node_id: node,
+                with_node: with,
+            };
+            voters(&cluster.replace_member(request).await?.into_inner());
+            let what = format!("replaced by node {with}");
+            output::done(global.output, "node", &node.to_string(), &what)
+        }
+        ClusterCommand::Remove { node } => {
+            let request = MemberRequest { node_id: node };
+            voters(&cluster.remove_member(request).await?.into_inner());
+            output::done(global.output, "node", &node.to_string(), "removed")
+        }
+        ClusterCommand::Repair => {
+            let repaired = cluster.repair_members(RepairMembersRequest {}).await?;
+            let repaired = repaired.into_inner();
+            let value = json!({ "voters": repaired.voters });
+            voters(&repaired);
+            output::outcome(global.output, "the change of voters is finished", &value)
+        }
+        ClusterCommand::RaiseLevel => raise_level(global, &mut cluster).await,
+        ClusterCommand::TransferLeader { to } => transfer_leader(global, &mut cluster, to).await,
+        ClusterCommand::Rotate(RotateCommand::Ca) => rotate::authority(global, cluster).await,
+        ClusterCommand::Rotate(RotateCommand::SigningKey {
+            root_key,
+            compromised,
+        }) => rotate::signing_key(global, cluster, &root_key, compromised).await,
+        ClusterCommand::Doctor => doctor(global, &mut cluster).await,
+        ClusterCommand::Backup { arguments, .. } => {
+            // A backup takes as long as the state is large.
+            let unbounded = connection::connect_unbounded(global).await?;
+            backup::make(global, ClusterServiceClient::new(unbounded), &arguments).await
+        }
+        ClusterCommand::Restore { .. } => Ok(()),
+    }
+}
+
+/// Asks before a connection is opened, which nobody would keep alive while a person thinks.
+fn confirm(global: &Global, command: &ClusterCommand) -> Result<(), Failure> {
+    let what = match command {
+        ClusterCommand::Replace { node, with } => format!("replace node {node} by node {with}"),
+        ClusterCommand::Remove { node } => format!("remove node {node}"),
+        ClusterCommand::RaiseLevel => "leave the older releases behind".to_owned(),
+        ClusterCommand::Rotate(RotateCommand::SigningKey {
+            compromised: true, ..
+        }) => "revoke the keys that have signed so far".to_owned(),
+        _ => return Ok(()),
+    };
+    output::confirm(global, &what)
+}
+
+async fn add(global: &Global, cluster: &mut Client, address: String) -> Result<(), Failure> {
+    let request = AddMemberRequest {
+        raft_address: address,
+    };
+    let member = cluster.add_member(request).await?.into_inner();
+    output::remark(&format!(
+        "node {0} is a learner; to let it vote: tidegate cluster promote {0}",
+        member.id
+    ));
+    let row = shape::member(&member);
+    output::list(global.output, shape::MEMBER_COLUMNS, vec![row])
+}
+
+async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
+    let raised = cluster.raise_feature_level(RaiseFeatureLevelRequest {});
+    let raised = raised.await?.into_inner();
+    let sentence = if raised.after > raised.before {
+        format!("feature level {} → {}", raised.before, raised.after)
+    } else {
+        format!(
+            "feature level {} is all that the members have",
+            raised.before
+        )
+    };
+    let value = json!({ "before": raised.before, "after": raised.after });
+    output::outcome(global.output, &sentence, &value)
+}
+
+async fn transfer_leader(global: &Global, cluster: &mut Client, to: u64) -> Result<(), Failure> {
+    let request = TransferLeaderRequest { to_node: to };
+    cluster.transfer_leader(request).await?;
+    let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
+    let leader = status.leader_id.to_string();
+    output::done(global.output, "node", &leader, "leads")
+}
+
+fn voters(response: &MembersResponse) {
+    let ids: Vec<String> = response.voters.iter().map(u64::to_string).collect();
+    output::remark(&format!("voters: {}", ids.join(", ")));
+}
+
+async fn status(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
+    let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
+    if matches!(global.output, Format::Json | Format::Yaml) {
+        return output::one(global.output, &shape::cluster(&status));
+    }
+    output::line(&shape::headline(&status))?;
+    let rows = status.members.iter().map(shape::member).collect();
+    output::list(global.output, shape::MEMBER_COLUMNS, rows)?;
+    if status.leader_id == 0 {
+        output::remark(
+            "nothing can be written until a majority of the voters is back; if it is lost for good: \
+             tidegate-control recover --force-new-cluster",
+        );
+    }
+    Ok(())
+}
+
+/// Prints what is wrong; fails when something does not work.
+async fn doctor(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
+    let diagnosis = cluster.diagnose(DiagnoseRequest {}).await?.into_inner();
+    if matches!(global.output, Format::Json | Format::Yaml) {
+        output::one(global.output, &shape::diagnosis(&diagnosis))?;
+    } else if diagnosis.findings.is_empty() {
+        output::line(&format!("{} checks, nothing found", diagnosis.checks))?;
+    } else {
+        for finding in &diagnosis.findings {
+            output::line(&shape::finding_text(finding))?;
+        }
+    }
+    let is_error = |severity| severity == Severity::Error;
+    let errors = diagnosis.findings.iter().map(|finding| finding.severity());
+    match errors.filter(|severity| is_error(*severity)).count() {
+        0 => Ok(()),
+        1 => Err(Failure::refused("one thing does not work")),
+        count => Err(Failure::refused(format!("{count} things do not work"))),
+    }
+}
+
+/// A restored node is made by the program that runs it.
+fn restore(arguments: &[std::ffi::OsString]) -> Result<(), Failure> {
+    let program = dev::sibling("tidegate-control")?;
+    let status = Command::new(&program)
+        .arg("restore")
+        .args(arguments)
+        .status()
+        .map_err(|error| {
+            Failure::refused(format!("cannot start {}: {error}", program.display()))
+        })?;
+    if status.success() {
+        return Ok(());
+    }
+    Err(Failure::refused("nothing was restored"))
+}
