@@ -150,7 +150,7 @@ spec:
     - name: raft
       port: 7401
 ---
-# Any node that can answer: for operators, pipelines and Prometheus.
+# Any ready node: for operators, pipelines and Prometheus.
 apiVersion: v1
 kind: Service
 metadata:

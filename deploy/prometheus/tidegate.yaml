@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus: name this file in `rule_files`. docs/installation.md says what to do about each.
+# Alerting rules for Prometheus: name this file in `rule_files`. docs/installation.md has the remedy for each.
 groups:
   - name: tidegate
     rules:
@@ -13,35 +13,35 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Nothing can be changed, because the control plane has no leader. Edges go on
+          summary: The control plane has no leader, so writes fail. Edges keep serving
       - alert: TidegateNodeBehind
         expr: scalar(max(tidegate_control_raft_applied_index)) - tidegate_control_raft_applied_index > 1000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not keep up: it lacks {{ $value }} entries"
+          summary: "{{ $labels.instance }} is lagging by {{ $value }} entries"
       - alert: TidegateEdgeAlone
         expr: tidegate_edge_sync_connected == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} serves what it has, and gets no changes"
+          summary: "{{ $labels.instance }} serves its last configuration and receives no updates"
       - alert: TidegateCertificateEnds
         expr: (tidegate_edge_certificate_expiry_seconds > 0) - time() < 6 * 3600
         labels: { severity: critical }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} is not renewed and ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate of {{ $labels.instance }} is not renewed and expires in {{ $value | humanizeDuration }}"
       - alert: TidegateJoinTokenEnds
         expr: min by (token) (tidegate_control_join_token_expiry_seconds) - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "Join token {{ $labels.token }} ends in {{ $value | humanizeDuration }}: new edges need another bundle"
+          summary: "Join token {{ $labels.token }} expires in {{ $value | humanizeDuration }}: new edges need another bundle"
       - alert: TidegateObjectsRefused
         expr: tidegate_edge_sync_objects_refused > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cannot use {{ $value }} of the things that were deployed"
+          summary: "{{ $labels.instance }} rejects {{ $value }} deployed objects"
       - alert: TidegateAlarm
         expr: increase(tidegate_edge_alarms_total[10m]) > 0
         labels: { severity: warning }
@@ -66,7 +66,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps shared limits alone, because no owner answers"
+          summary: "{{ $labels.instance }} enforces shared limits locally, because no counter owner responds"
       - alert: TidegateRecordsLost
         expr: increase(tidegate_edge_access_log_dropped_total[10m]) > 0
         labels: { severity: warning }
