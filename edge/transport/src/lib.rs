@@ -21,5 +21,3 @@ pub mod timers;
 pub mod tls;
 pub mod trusted_proxies;
 pub mod upstream;
-
-pub use self::interim::InterimResponses;

@@ -57,7 +57,7 @@ pub(super) fn stale_properties(api: &Api) -> Box<[Text]> {
 }
 
 /// The facts of an API; its resources and targets are added when they can see the rest.
-pub fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
+fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
     let mut properties = ValueMap::new();
     for property in &api.properties {
         properties.insert(

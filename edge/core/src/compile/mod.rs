@@ -16,7 +16,6 @@ mod targets;
 pub use self::{
     context::ApiContext,
     flows::flow_mode,
-    metadata::facts,
     node::{NodeFacts, SERVER_IDS, ServerIds},
     plans::Terms,
     rejection::{ObjectRefusal, RefusedApi, contained, refusal},

@@ -9,7 +9,7 @@ use tidegate_edge_transport::{
     upstream::{TargetOptions, TlsOptions, UpstreamPools, UpstreamTarget},
 };
 
-use super::DiscoveryError;
+use super::provider::DiscoveryError;
 
 /// Time for a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -10,8 +10,9 @@ use serde::Deserialize;
 use tidegate_edge_transport::upstream::UpstreamPools;
 
 use super::{
-    DiscoveryError, Instance, Provider,
+    Instance,
     api_client::{ApiPlace, encoded},
+    provider::{DiscoveryError, Provider},
 };
 
 /// How long Consul may hold a query back. It adds up to a sixteenth of it.

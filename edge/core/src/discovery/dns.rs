@@ -18,7 +18,10 @@ use hickory_resolver::{
 };
 use tidegate_model::api::DnsRecords;
 
-use super::{DiscoveryError, INSTANCES_MAX, Instance, Provider};
+use super::{
+    INSTANCES_MAX, Instance,
+    provider::{DiscoveryError, Provider},
+};
 
 /// Time for one question, all attempts included.
 const QUESTION_TIMEOUT: Duration = Duration::from_secs(10);

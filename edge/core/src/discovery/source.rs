@@ -12,11 +12,11 @@ use tidegate_model::{
 };
 
 use super::{
-    Provider,
     api_client::{ApiPlace, InvalidUrl},
     consul::{self, Consul, ConsulSource},
     dns::{Dns, DnsSource},
     kubernetes::{self, Kubernetes, KubernetesSource},
+    provider::Provider,
 };
 use crate::endpoint::{BuildError, deploy_text, invalid};
 

@@ -15,7 +15,8 @@ use tidegate_expression::Scope;
 use tidegate_model::api::{DiscoveryConfiguration, Service};
 
 use super::{
-    Blueprint, DiscoveryError, INSTANCES_MAX, Instance, Source, report::DiscoveryReport, source,
+    Blueprint, INSTANCES_MAX, Instance, Source, provider::DiscoveryError, report::DiscoveryReport,
+    source,
 };
 use crate::{
     balance::Algorithm,

@@ -13,7 +13,7 @@ use tidegate_proto::{
 use tidegate_view::VerifiedOrder;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::{QuerySources, trace::to_wire};
+use super::{dispatch::QuerySources, trace::to_wire};
 use crate::activation::Activation;
 
 /// Longest time of one request, whatever the order says.

@@ -7,10 +7,12 @@ use tidegate_sync::edge::{Alarm, AlarmCode, Floors};
 use tidegate_view::{RootPin, SignedKeyset, SignedManifest, TrustedKeyset, VerifiedView};
 
 use super::{
-    Cache, CurrentSlot, FLOOR, POINTER, PROBATION, SECRETS, SLOTS, SPARES, Withheld, Withholding,
+    Withheld, Withholding,
+    layout::{FLOOR, POINTER, PROBATION, SECRETS, SLOTS, SPARES},
     probation::Spares,
     sealed_file::{SealedFileError, StoredFloors, StoredKeyset, read_sealed},
     slot::{LoadedSlot, alarm_of, load_slot},
+    store::{Cache, CurrentSlot},
 };
 
 /// What a boot finds.

@@ -11,13 +11,24 @@ use std::{
 use bytes::Bytes;
 use proptest::prelude::*;
 use tempfile::TempDir;
-use tidegate_sync::{edge::AlarmCode, limits::FEATURE_LEVEL};
+use tidegate_sync::{
+    edge::{AlarmCode, Floors, Position, Preparation},
+    limits::FEATURE_LEVEL,
+    node::ObjectChange,
+};
 use tidegate_view::{
-    EMPTY_ROOT, FORMAT, FileSigner, Keyset, Manifest, OnlineKey, PublicKey, SignedManifest, Signer,
-    StagedView, TreeChange, TrustedKeyset, VerifiedView, diff,
+    EMPTY_ROOT, FORMAT, FileSigner, Keyset, Manifest, OnlineKey, PublicKey, RootPin, SignedKeyset,
+    SignedManifest, Signer, StagedView, TreeChange, TrustedKeyset, VerifiedView, diff,
 };
 
-use super::{disk::DiskFile, *};
+use super::{
+    boot::Boot,
+    disk::{Disk, DiskFile, FileSystem},
+    error::{OpenError, StoreError},
+    key_store::{KeyFile, KeyStoreError},
+    store::{Cache, RECORDS_MAX},
+    writer::{CacheWriter, Part},
+};
 
 /// A disk that stops working after so many operations, like a process that is killed there.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt};
 
 use tidegate_sync::edge::Preparation;
 
-use super::{Cache, StoreError};
+use super::{error::StoreError, store::Cache};
 
 /// What a write changes. A write supersedes a pending one of the same part, so at most one per part is kept.
 ///

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use rustls::{crypto::aws_lc_rs::default_provider, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 
-use super::CertificateError;
+use super::error::CertificateError;
 
 /// Most certificates of a directory: all of them are read every second.
 pub(super) const DIRECTORY_MAX: usize = 256;

@@ -8,9 +8,10 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_edge_transport::server::Limits;
 
 use super::{
-    COUNTERS, DATA_DIR, DRAIN_TIMEOUT, PROBATION, RawConfig, available_workers, is_bundle, kafka,
+    RawConfig, kafka,
     listen::{HTTP, TECHNICAL},
-    names_pem,
+    load::{COUNTERS, DATA_DIR, DRAIN_TIMEOUT, PROBATION, available_workers, names_pem},
+    settings::is_bundle,
 };
 
 /// Describes settings as TOML. Of secrets there are only the names, in comments.

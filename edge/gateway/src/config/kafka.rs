@@ -4,7 +4,12 @@ use std::{net::SocketAddr, time::Duration};
 
 use tidegate_edge_kafka::{Front, KafkaLimits, Naming};
 
-use super::{ConfigError, RawConfig, Server, duration, invalid, listen::address};
+use super::{
+    RawConfig, Server,
+    error::{ConfigError, invalid},
+    listen::address,
+    load::duration,
+};
 
 /// What clients call an API and a broker unless told otherwise.
 pub(super) const API_NAME: &str = "{host}";

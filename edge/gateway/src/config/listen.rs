@@ -2,7 +2,12 @@
 
 use std::{collections::BTreeSet, net::SocketAddr, path::PathBuf};
 
-use super::{ConfigError, RawConfig, check_id, invalid, kafka::KafkaListen};
+use super::{
+    RawConfig,
+    error::{ConfigError, invalid},
+    kafka::KafkaListen,
+    load::check_id,
+};
 
 /// Ports of the contract; clients come from anywhere, operators from this machine.
 pub(super) const HTTP: &str = "0.0.0.0:8082";

@@ -1,6 +1,20 @@
-use std::fs;
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
-use super::*;
+use tidegate_identity::{JoinBundle, PeerKind};
+use tidegate_input::{SettingsError, parse_settings};
+
+use super::{
+    description,
+    error::ConfigError,
+    load::{CERTIFICATE_FIELD, LISTS},
+    raw::RawConfig,
+    settings::{Config, CounterStore, HttpLimits},
+};
 
 fn raw() -> RawConfig {
     RawConfig {

@@ -7,7 +7,7 @@ use tidegate_proto::join::v1::{
 };
 use tonic::{Code, Status, transport::Endpoint};
 
-use super::{Membership, Secrets};
+use super::state::{Membership, Secrets};
 use crate::config::{CONTROL_MAX, is_control_url};
 
 /// Time one node has to connect, and again to answer.

@@ -7,8 +7,9 @@ use time::OffsetDateTime;
 use tokio::{sync::watch, time::sleep};
 
 use super::{
-    Credentials, Membership, Secrets,
     call::{CallError, Proof},
+    credentials::Credentials,
+    state::{Membership, Secrets},
 };
 use crate::{node_state::NodeState, sync_client::Local};
 

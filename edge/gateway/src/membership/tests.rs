@@ -1,8 +1,8 @@
 use std::os::unix::fs::PermissionsExt as _;
 
-use tidegate_identity::PeerKind;
+use tidegate_identity::{JoinBundle, PeerKind};
 
-use super::*;
+use super::{state::Membership, store::StoreError};
 
 fn bundle(environment: &str) -> JoinBundle {
     let mut bundle = JoinBundle::new(PeerKind::Edge, "tdg_a.b".to_owned());

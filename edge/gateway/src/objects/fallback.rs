@@ -6,7 +6,10 @@ use tidegate_model::ObjectKind;
 use tidegate_sync::edge::PreparedObjectRefusal;
 use tidegate_view::VerifiedView;
 
-use super::{CONFLICT, Decoded, Key, Object, Objects};
+use super::{
+    decoded::{Decoded, Object},
+    store::{CONFLICT, Key, Objects},
+};
 
 /// Fallbacks to compile in place of rejected objects.
 #[derive(Debug, Clone, Default)]

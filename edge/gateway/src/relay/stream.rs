@@ -21,7 +21,7 @@ use tokio::{
 use tonic::Status;
 
 use super::{
-    Relay,
+    server::Relay,
     uplink::{Line, Word},
 };
 

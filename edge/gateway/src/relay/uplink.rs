@@ -19,7 +19,7 @@ use tokio::{
 };
 
 /// Messages on their way to the node: room for every edge to announce itself, and to report.
-const REPORTS_MAX: usize = 4 * super::EDGES_MAX;
+const REPORTS_MAX: usize = 4 * super::server::EDGES_MAX;
 /// Replies of the node that one stream may leave unread.
 const REPLIES_MAX: usize = 16;
 /// A relay that follows nobody for so long sends its edges elsewhere: they would take old configuration for the newest.

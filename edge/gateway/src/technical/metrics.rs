@@ -15,7 +15,7 @@ use tidegate_edge_core::{discovery::DiscoveryMetrics, health::HealthMetrics};
 use tidegate_sync::edge::AlarmCode;
 use tidegate_telemetry::names;
 
-use super::with_type;
+use super::routes::with_type;
 use crate::{
     data_planes::DataPlanes,
     node_state::NodeState,

@@ -11,7 +11,7 @@ use tidegate_edge_core::access_log::{ExchangeLog, LoggedMessage};
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::LogMask;
 
-use super::Parts;
+use super::settings::Parts;
 
 /// Longest part of a payload that is kept, in bytes.
 const PAYLOAD_BYTES_MAX: usize = 64 * 1024;

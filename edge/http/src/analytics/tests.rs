@@ -8,7 +8,7 @@ use tidegate_edge_transport::body::Body;
 use tidegate_model::api::Analytics as AnalyticsRules;
 use tidegate_policy::LogMask;
 
-use super::{Analytics, Capture, Parts};
+use super::{Analytics, Capture, settings::Parts};
 
 #[derive(Debug)]
 struct Digits;

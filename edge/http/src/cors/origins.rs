@@ -2,7 +2,7 @@
 
 use tidegate_pattern::{Pattern, PatternError};
 
-use super::ANY;
+use super::rules::ANY;
 
 /// Allowed origins.
 #[derive(Debug)]

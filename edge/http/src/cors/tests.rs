@@ -1,7 +1,7 @@
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use tidegate_model::api::Cors as CorsRules;
 
-use super::{Cors, CorsRequest};
+use super::{Cors, rules::CorsRequest};
 
 fn rules() -> CorsRules {
     let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();

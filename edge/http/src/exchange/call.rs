@@ -19,9 +19,8 @@ use http::{
 };
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_edge_transport::{
-    InterimResponses,
     body::{Body, BodyError},
-    message::{RequestParts, Response},
+    message::{InterimResponses, RequestParts, Response},
     upstream::{TargetPath, UpgradedIo, UpstreamError, UpstreamReply, upstream_target},
 };
 use tidegate_expression::{Text, Value};
@@ -31,7 +30,8 @@ use tidegate_policy::{
 };
 
 use super::{
-    Gateway, client_closed_request, failover,
+    Gateway, failover,
+    gateway::client_closed_request,
     life::{Interruption, Life},
     observed::CLIENT_ABORTED,
     redirected::Sent,

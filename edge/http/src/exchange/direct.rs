@@ -25,13 +25,12 @@ use tidegate_edge_transport::{
 use tidegate_policy::{Failure, Headers};
 
 use super::{
-    Arrival, Gateway,
+    Gateway,
     call::{self, for_endpoint, no_endpoint, request_timeout, unwritable_uri},
     client::{CLIENT_IDENTIFIER, combined},
-    client_closed_request,
     forwarded::TransactionIds,
+    gateway::{Arrival, client_closed_request, status},
     life::Life,
-    status,
     timeout::within,
     worker_snapshot::{Route, WorkerSnapshot},
 };

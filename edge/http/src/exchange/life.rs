@@ -22,11 +22,12 @@ use tidegate_edge_transport::{
 use tidegate_policy::{Exchange, Failure, Outcome, Phase, RequestFacts, Services};
 
 use super::{
-    Arrival, Context, Gateway,
+    Gateway,
     call::{self, Transfer},
     client::{CLIENT_IDENTIFIER, combined},
     coded,
     forwarded::TransactionIds,
+    gateway::{Arrival, Context},
     timeout::{Elapsed, within},
     worker_snapshot::Route,
 };

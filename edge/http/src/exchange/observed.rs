@@ -16,7 +16,7 @@ use tidegate_edge_transport::{
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, NodeFacts, Reporting, Services};
 
-use super::{Arrival, forwarded::TransactionIds, life::Life};
+use super::{forwarded::TransactionIds, gateway::Arrival, life::Life};
 use crate::{analytics::Capture, metrics::WorkerMetrics};
 
 /// Key of a response that the client did not wait for.

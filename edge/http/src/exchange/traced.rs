@@ -13,7 +13,7 @@ use tidegate_edge_transport::{
 use tidegate_policy::{Failure, LogMask};
 use tokio::time::{Instant as Deadline, timeout_at};
 
-use super::{Arrival, Gateway, call::Called, life::Life};
+use super::{Gateway, call::Called, gateway::Arrival, life::Life};
 use crate::analytics::Capture;
 
 /// Longest response that is read to its end; what is shown of it is less.

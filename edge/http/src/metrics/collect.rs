@@ -11,7 +11,10 @@ use tidegate_edge_transport::tally::Tally;
 use tidegate_telemetry::names;
 use tokio::runtime::RuntimeMetrics;
 
-use super::{DURATION_BOUNDS_US, Metrics, STATUS_CLASSES, UPSTREAM_ERRORS, WorkerMetrics};
+use super::{
+    Metrics, WorkerMetrics,
+    counters::{DURATION_BOUNDS_US, STATUS_CLASSES, UPSTREAM_ERRORS},
+};
 
 const MICROS_PER_SECOND: f64 = 1_000_000.0;
 

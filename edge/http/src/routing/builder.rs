@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use super::{PathTable, Router};
+use super::{Router, path_table::PathTable};
 
 /// An acceptor that two targets claim; the first keeps it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

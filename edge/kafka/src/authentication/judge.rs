@@ -12,7 +12,7 @@ use tidegate_policy::{
 };
 use tidegate_sasl::Mechanism;
 
-use super::{Access, Worker, conversation::Proof};
+use super::{Access, conversation::Proof, handshake::Worker};
 use crate::peer::Peer;
 
 /// Who clients are that do not say it, as brokers call them.

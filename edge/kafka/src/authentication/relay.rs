@@ -14,10 +14,12 @@ use tidegate_kafka_codec::{
 use tidegate_sasl::Mechanism;
 
 use super::{
-    Access, Authentication, Form, Refusal, State, Step, Worker,
+    Access,
     conversation::{Conversation, Proof},
+    framing::{Form, refused},
+    handshake::{Authentication, State, Worker},
     judge::{self, Denied, judge},
-    refused,
+    step::{Refusal, Step},
 };
 use crate::login::Ask;
 

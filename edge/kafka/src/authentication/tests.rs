@@ -7,10 +7,12 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     compile::Terms,
@@ -19,14 +21,31 @@ use tidegate_edge_core::{
     traffic::Traffic,
 };
 use tidegate_expression::Ambient;
-use tidegate_kafka_codec::typed::messages::{MetadataRequest, SaslAuthenticateResponse};
+use tidegate_kafka_codec::{
+    Frame, Text as KafkaText,
+    typed::{
+        self, ResponseError,
+        messages::{
+            MetadataRequest, SaslAuthenticateRequest, SaslAuthenticateResponse,
+            SaslHandshakeRequest,
+        },
+    },
+};
 use tidegate_model::{ApiId, ApplicationId, KeyObject, PlanId, SubscriptionId, SubscriptionObject};
 use tidegate_policies::access::jwt::{JwtConfig, JwtVerifier};
-use tidegate_policy::{ApiFacts, PlanFacts, TlsFacts};
+use tidegate_policy::{ApiFacts, KafkaClient, NodeFacts, PlanFacts, Services, TlsFacts};
 use tidegate_sasl::Login as Credentials;
 
-use super::*;
-use crate::login::{SaltedPasswords, log_in};
+use super::{
+    access::{Access, ApiKeys},
+    handshake::{Authentication, Worker},
+    judge::{self, Client, Entitlement},
+    step::{Refusal, Step},
+};
+use crate::{
+    login::{Ask, SaltedPasswords, log_in},
+    peer::Peer,
+};
 
 const PEPPER: &[u8] = b"pepper";
 pub(super) const KEY: &str = "a-key-of-somebody";

@@ -10,7 +10,7 @@ use std::{
 use ahash::RandomState;
 use tidegate_kafka_codec::Text;
 
-use super::{Address, Offer};
+use super::{Offer, state::Address};
 
 /// Most brokers that are remembered: responses name them, and a cluster has far fewer.
 const BROKERS_MAX: usize = 10_000;

@@ -8,7 +8,7 @@ use std::{
 use tidegate_policy::Services;
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};
 
-use super::{Cluster, look::look};
+use super::{look::look, state::Cluster};
 
 /// Longest time for which an activation waits for new clusters.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);

@@ -9,7 +9,7 @@ use tidegate_kafka_codec::Frame;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use super::{Address, Cluster};
+use super::state::{Address, Cluster};
 use crate::{
     frames::{FrameError, Frames, Outbox},
     login::Ask,

@@ -14,7 +14,11 @@ use tidegate_model::ApiId;
 use tidegate_policy::Services;
 use tokio::task::JoinSet;
 
-use super::{Address, Cluster, ConnectError, Link, Offer, brokers::Brokers};
+use super::{
+    ConnectError, Link, Offer,
+    brokers::Brokers,
+    state::{Address, Cluster},
+};
 use crate::login::{Ask, LoginError};
 
 /// How often a cluster that is well is looked at.

@@ -12,7 +12,7 @@ use tidegate_kafka_codec::{
 use tidegate_policy::Services;
 use tidegate_sasl::{Client, Login as Credentials, Next};
 
-use super::{Ask, LoginError, SaltedPasswords};
+use super::{SaltedPasswords, bound::LoginError, compile::Ask};
 
 /// What the edge calls itself.
 const CLIENT_ID: &str = "tidegate";

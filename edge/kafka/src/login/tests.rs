@@ -3,19 +3,35 @@
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,
-    sync::atomic::{AtomicU64, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use tidegate_expression::{Ambient, Lookup, Segment, Text, ValueMap};
-use tidegate_model::{Secret, api::UnsupportedMechanism};
-use tidegate_policy::{
-    ApiFacts, BoxFuture, CallError, Compute, HttpClient, Job, NodeFacts, OutboundCall, Overloaded,
-    SubscriptionFacts,
+use bytes::Bytes;
+use tidegate_edge_core::compile::RefusedApi;
+use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, ValueMap};
+use tidegate_model::{
+    Secret,
+    api::{KafkaSasl, PasswordMechanism, UnsupportedMechanism},
 };
-use tidegate_sasl::scram::{NONCE_BYTES, ScramClient};
+use tidegate_policy::{
+    ApiFacts, BoxFuture, CallError, Compute, HttpClient, Job, KafkaConnection, NodeFacts,
+    OutboundCall, Overloaded, Services, SubscriptionFacts, Unbound,
+};
+use tidegate_sasl::{
+    Login as Credentials,
+    scram::{Hash, NONCE_BYTES, ScramClient},
+};
 
-use super::*;
+use super::{
+    bound::{Bound, BoundLogin},
+    compile::{Login, with_password},
+    salted::SaltedPasswords,
+    token::TokenError,
+};
 
 #[derive(Debug, Default)]
 struct Clock(AtomicU64);

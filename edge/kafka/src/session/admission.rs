@@ -8,7 +8,11 @@ use tidegate_kafka_rewrite::{self as rewrite, Rewriter};
 use tidegate_policy::{KafkaClient, KafkaConnection};
 use tokio::time::{Instant, timeout_at};
 
-use super::{Ending, Near, Server, places::wait_for_place};
+use super::{
+    Ending,
+    places::wait_for_place,
+    server::{Near, Server},
+};
 use crate::{
     authentication::{Access, Authentication, Client, Step},
     cluster::{Dial, Identity},

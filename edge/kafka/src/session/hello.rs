@@ -15,7 +15,7 @@ use tokio::{io::AsyncWriteExt as _, net::TcpStream};
 use tokio_rustls::LazyConfigAcceptor;
 use uuid::Uuid;
 
-use super::Server;
+use super::server::Server;
 use crate::{
     listen::Entrance,
     metrics::Refused,

@@ -10,7 +10,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::BytesMut;
 
-use super::Messages;
+use super::direction::Messages;
 use crate::io::Io;
 
 /// Room for one read at first: a usual head and a small body fit.

@@ -5,11 +5,13 @@
 
 mod bytes_class;
 mod chunked;
+mod direction;
 mod encode;
 mod error;
 mod fields;
 mod framing;
 mod incoming;
+mod limits;
 mod outgoing;
 mod path;
 mod pump;
@@ -22,6 +24,7 @@ mod wire;
 
 pub(crate) use self::{
     bytes_class::{is_host, is_target},
+    direction::Messages,
     encode::{
         RequestFraming, ResponseFraming, interim_head, request_head, response_head, upgrade_head,
     },
@@ -40,35 +43,8 @@ pub use self::{
     error::{ChunkError, HeadError},
     fields::strip_hop_by_hop,
     framing::Framing,
+    limits::HeadLimits,
     path::plainly_spelled,
     request::{RequestHead, parse_request},
     response::{ResponseHead, parse_response},
 };
-
-/// What one direction of a connection carries.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Messages {
-    Requests,
-    Responses,
-}
-
-/// Limits of one head.
-#[derive(Clone, Copy, Debug)]
-pub struct HeadLimits {
-    /// Largest head in bytes, first line and empty line included.
-    pub head_bytes_max: usize,
-    /// Most field lines.
-    pub fields_max: usize,
-    /// Longest request target in bytes.
-    pub target_bytes_max: usize,
-}
-
-impl Default for HeadLimits {
-    fn default() -> HeadLimits {
-        HeadLimits {
-            head_bytes_max: 64 * 1024,
-            fields_max: 128,
-            target_bytes_max: 16 * 1024,
-        }
-    }
-}

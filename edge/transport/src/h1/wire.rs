@@ -13,7 +13,8 @@ use std::io;
 use std::rc::{Rc, Weak};
 use std::task::{Context, Poll, Waker};
 
-use super::{Messages, Outgoing};
+use super::Outgoing;
+use super::direction::Messages;
 use crate::io::Io;
 
 /// Most messages of a batch: bounds how long the first one waits, and keeps their bytes in the data cache.

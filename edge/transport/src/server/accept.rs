@@ -19,7 +19,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    ConnectionFacts, Handler, Limits, Refusal, TlsFacts,
+    ConnectionFacts, Handler, Limits, Refusal,
     connection::ClientConnection,
     http1::{self, End},
     http2,
@@ -29,7 +29,7 @@ use crate::{
     io::Io,
     proxy_protocol::{self, Ends, HeaderError},
     timers,
-    tls::ClientVerifier,
+    tls::{ClientVerifier, TlsFacts},
     trusted_proxies::TrustedProxies,
 };
 

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use http::{Method, Version};
 
+use super::accept::Worker;
 use super::connection::ClientConnection;
 use super::half_close::Awaiting;
 use super::respond::{Answered, respond, respond_refusal};
 use super::tunnel::tunnel;
-use super::{ConnectionFacts, Handler, Limits, Refusal, Reply, Worker};
+use super::{ConnectionFacts, Handler, Limits, Refusal, Reply};
 use crate::body::Body;
 use crate::expectation::Expectation;
 use crate::h1::{Framing, HeadLimits, HeadScan, Messages, Outgoing, RequestHead, RequestLines};

@@ -20,7 +20,8 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::{
-    ConnectionFacts, Handler, Limits, Refusal, Reply, Worker,
+    ConnectionFacts, Handler, Limits, Refusal, Reply,
+    accept::Worker,
     streams::{Exchanging, StreamExecutor, Streams},
     websocket::Handshake,
 };

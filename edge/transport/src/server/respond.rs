@@ -3,17 +3,18 @@
 use std::future::poll_fn;
 use std::task::Poll;
 
-use http::header;
-use http::{StatusCode, Version};
+use http::{StatusCode, Version, header};
 use http_body::Body as _;
 use tidegate_policy::Headers;
 
+use super::accept::Worker;
 use super::half_close::Awaiting;
 use super::http1::{Asked, Session};
-use super::{Handler, Refusal, Worker};
+use super::{Handler, Refusal};
 use crate::body::Body;
+use crate::h1;
 use crate::h1::{
-    self, BodyEncoder, Framing, Outgoing, PumpError, Pumped, ResponseFraming, Small, has_no_body,
+    BodyEncoder, Framing, Outgoing, PumpError, Pumped, ResponseFraming, Small, has_no_body,
     poll_pump,
 };
 use crate::message::Response;

@@ -23,7 +23,7 @@ impl PoolMetrics {
 
 /// A connection to an upstream while it is open.
 #[derive(Debug)]
-pub struct OpenUpstream(Arc<PoolMetrics>);
+pub(crate) struct OpenUpstream(Arc<PoolMetrics>);
 
 impl Drop for OpenUpstream {
     fn drop(&mut self) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::discovery::{DiscoveryError, INSTANCES_MAX, Instance};
+use crate::discovery::{INSTANCES_MAX, Instance, provider::DiscoveryError};
 
 /// Status of versions that are too old.
 const GONE: u16 = 410;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::{
     stand_in::{answer, field, parameter, serve},
-    wait_until,
+    support::wait_until,
 };
 use crate::client::send;
 

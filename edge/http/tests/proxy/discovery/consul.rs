@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 use tidegate_edge_testkit::definition::{object, snapshot};
 
 use super::{
-    Traffic, answering,
     catalog::{Agent, Catalog, SERVICE, StandIn, TOKEN},
-    current, discovered, known, wait_for, wait_until,
+    support::{Traffic, answering, current, discovered, known, wait_for, wait_until},
 };
 use crate::{edge::Edge, upstream::Upstream};
 

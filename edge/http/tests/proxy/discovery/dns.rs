@@ -15,7 +15,7 @@ use hickory_server::{
 use serde_json::{Value, json};
 use tokio::{net::UdpSocket, runtime::Runtime};
 
-use super::{Traffic, answering, current, discovered, known, wait_for, wait_until};
+use super::support::{Traffic, answering, current, discovered, known, wait_for, wait_until};
 use crate::{edge::Edge, upstream::Upstream};
 
 const TTL: u32 = 1;

@@ -16,9 +16,8 @@ use rustls_pki_types::PrivateKeyDer;
 use serde_json::{Value, json};
 
 use super::{
-    Traffic, answering, current, discovered, known,
     stand_in::{Wire, answer, field, parameter, serve},
-    wait_for, wait_until,
+    support::{Traffic, answering, current, discovered, known, wait_for, wait_until},
 };
 use crate::{edge::Edge, upstream::Upstream};
 

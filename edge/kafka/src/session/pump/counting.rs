@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tidegate_kafka_codec::{Frame, Meaning, RequestHead, Struct, Text, Value, response_body};
 use tidegate_kafka_rewrite::Asked;
 
-use super::Pump;
+use super::run::Pump;
 use crate::usage::{self, Produced, Receiver, Used};
 
 impl Pump<'_> {

@@ -12,7 +12,10 @@ use tidegate_kafka_rewrite::{Inward as Decision, Reason, throttled};
 use tidegate_policy::KafkaMeasure;
 use tokio::{sync::oneshot, time::Instant};
 
-use super::{BURST_BYTES, Pump, Renewal, Turn};
+use super::{
+    run::{BURST_BYTES, Pump, Renewal},
+    turns::Turn,
+};
 use crate::{
     authentication::{Authentication, Client, Step},
     cluster::{Identity, resolve},

@@ -8,7 +8,10 @@ use tidegate_kafka_rewrite::Outward;
 use tidegate_policy::KafkaMeasure;
 use tokio::time::Instant;
 
-use super::{BURST_BYTES, Pump, Turn};
+use super::{
+    run::{BURST_BYTES, Pump},
+    turns::Turn,
+};
 use crate::{
     frames::{Frames, Outbox},
     room::LONG_BYTES,

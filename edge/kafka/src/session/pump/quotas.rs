@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use tidegate_policy::{KafkaMeasure, KafkaRate};
 use tokio::time::Instant;
 
-use super::Pump;
+use super::run::Pump;
 use crate::{session::Ending, throttle::Throttle};
 
 impl Pump<'_> {

@@ -14,7 +14,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{Pump, Turn};
+use super::{run::Pump, turns::Turn};
 use crate::{
     conduit::Conduit,
     frames::{Frames, LENGTH, time_for},

@@ -16,7 +16,10 @@ use tokio::{io::AsyncWriteExt, net::TcpStream};
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tokio_util::sync::CancellationToken;
 
-use super::{Behaviour, TestHandler, read_head};
+use super::{
+    handler::{Behaviour, TestHandler},
+    raw::read_head,
+};
 
 pub(crate) struct TlsRig {
     address: SocketAddr,

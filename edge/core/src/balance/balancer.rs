@@ -1,0 +1,146 @@
+//! The load-balancing algorithms.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use rand::RngCore;
+
+use super::cycle::{Rotation, shuffled};
+
+/// How endpoints are picked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Algorithm {
+    /// One after the other, in definition order.
+    RoundRobin,
+    /// Any, with equal chance.
+    Random,
+    /// Rounds over the endpoints that have weight left: 3:1 gives A B A A.
+    WeightedRoundRobin,
+    /// Any, without replacement: a cycle as long as the sum of weights holds each weight exactly.
+    WeightedRandom,
+}
+
+/// Picks positions in a list of endpoints. Safe to share between workers.
+#[derive(Debug)]
+pub struct Balancer {
+    kind: Kind,
+    /// What each endpoint gets of the requests, compared with the others.
+    shares: Box<[u32]>,
+    position: AtomicU64,
+}
+
+#[derive(Debug)]
+enum Kind {
+    Empty,
+    Single,
+    RoundRobin {
+        count: u64,
+    },
+    Random {
+        count: u64,
+    },
+    WeightedRoundRobin(Rotation),
+    /// Running sums of the weights; the last is the length of a cycle.
+    WeightedRandom {
+        sums: Box<[u64]>,
+        seed: u64,
+    },
+}
+
+impl Balancer {
+    /// Makes a balancer over as many endpoints as there are weights; a weight of 0 counts as 1.
+    ///
+    /// `seed` makes the cycles of [`Algorithm::WeightedRandom`] differ between edges.
+    #[must_use]
+    pub fn new(algorithm: Algorithm, weights: &[u32], seed: u64) -> Self {
+        let count = weights.len() as u64;
+        let shares = weights.iter().map(|&weight| match algorithm {
+            Algorithm::RoundRobin | Algorithm::Random => 1,
+            Algorithm::WeightedRoundRobin | Algorithm::WeightedRandom => weight.max(1),
+        });
+        let shares: Box<[u32]> = shares.collect();
+        let weights = shares.iter().map(|&share| u64::from(share));
+        let kind = match (count, algorithm) {
+            (0, _) => Kind::Empty,
+            (1, _) => Kind::Single,
+            (_, Algorithm::RoundRobin) => Kind::RoundRobin { count },
+            (_, Algorithm::Random) => Kind::Random { count },
+            (_, Algorithm::WeightedRoundRobin) => {
+                Kind::WeightedRoundRobin(Rotation::new(&weights.collect::<Vec<_>>()))
+            }
+            (_, Algorithm::WeightedRandom) => {
+                let mut sum = 0;
+                let sums = weights.map(|weight| {
+                    sum += weight;
+                    sum
+                });
+                Kind::WeightedRandom {
+                    sums: sums.collect(),
+                    seed,
+                }
+            }
+        };
+        Self {
+            kind,
+            shares,
+            position: AtomicU64::new(0),
+        }
+    }
+
+    /// The next endpoint's position in the list; `None` if the list is empty.
+    pub fn next(&self, random: &mut impl RngCore) -> Option<usize> {
+        match &self.kind {
+            Kind::Empty => None,
+            Kind::Single => Some(0),
+            Kind::RoundRobin { count } => Some(index(self.advance() % count)),
+            Kind::Random { count } => Some(index(scaled(random.next_u64(), *count))),
+            Kind::WeightedRoundRobin(rotation) => {
+                Some(rotation.at(self.advance() % rotation.length()))
+            }
+            Kind::WeightedRandom { sums, seed } => {
+                let length = *sums.last()?;
+                let position = self.advance();
+                let ticket = shuffled(position % length, length, seed ^ (position / length));
+                Some(sums.partition_point(|&sum| sum <= ticket))
+            }
+        }
+    }
+
+    /// The next endpoint that is usable; `None` if none is.
+    pub fn next_of(
+        &self,
+        random: &mut impl RngCore,
+        is_usable: impl Fn(usize) -> bool,
+    ) -> Option<usize> {
+        for _ in 0..self.shares.len() {
+            let next = self.next(random)?;
+            if is_usable(next) {
+                return Some(next);
+            }
+        }
+        // Weights may lead to one that is down again and again. Its requests are for the others by their shares.
+        let (mut chosen, mut all) = (None, 0);
+        for (position, &share) in self.shares.iter().enumerate() {
+            if is_usable(position) {
+                all += u64::from(share);
+                if scaled(random.next_u64(), all) < u64::from(share) {
+                    chosen = Some(position);
+                }
+            }
+        }
+        chosen
+    }
+
+    fn advance(&self) -> u64 {
+        self.position.fetch_add(1, Ordering::Relaxed)
+    }
+}
+
+/// Maps a uniform 64-bit number to `0..count` (Lemire's multiply-shift).
+fn scaled(random: u64, count: u64) -> u64 {
+    let product = u128::from(random) * u128::from(count);
+    u64::try_from(product >> 64).unwrap_or(0)
+}
+
+fn index(position: u64) -> usize {
+    usize::try_from(position).unwrap_or(0)
+}

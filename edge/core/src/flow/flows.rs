@@ -1,0 +1,212 @@
+//! The flows of one plan, API or organisation: selecting and running them.
+
+use std::{iter, sync::Arc};
+
+use tidegate_expression::Needs;
+use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
+
+use super::{
+    compiled::CompiledFlow,
+    parameter,
+    path_pattern::PathPattern,
+    selection::{self, Selection},
+};
+
+/// How flows of one chain are chosen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum FlowMode {
+    /// Every matching flow runs, in order.
+    #[default]
+    Default,
+    /// Only the flow whose path fits best runs.
+    BestMatch,
+}
+
+/// Hears about the choice of flows while a request is traced.
+pub(crate) trait FlowObserver: std::fmt::Debug + Send + Sync {
+    /// The flow at this position runs, or does not for a reason.
+    fn looked_at(&self, position: usize, reason: Option<&'static str>);
+}
+
+/// The enabled flows of one chain. A clone shares them.
+#[derive(Clone, Debug, Default)]
+pub struct Flows {
+    flows: Arc<[CompiledFlow]>,
+    mode: FlowMode,
+    observer: Option<Arc<dyn FlowObserver>>,
+    selector_needs: Needs,
+    has_parameters: bool,
+}
+
+impl Flows {
+    /// Makes a chain of enabled flows, in order.
+    #[must_use]
+    pub fn new(flows: Vec<CompiledFlow>, mode: FlowMode) -> Self {
+        let conditions = flows.iter().filter_map(|flow| flow.condition.as_ref());
+        let selector_needs =
+            conditions.fold(Needs::NONE, |needs, condition| needs | condition.needs());
+        let has_parameters = flows
+            .iter()
+            .filter_map(|flow| flow.http.as_ref())
+            .any(|http| http.path.has_parameters());
+        Self {
+            flows: flows.into(),
+            mode,
+            observer: None,
+            selector_needs,
+            has_parameters,
+        }
+    }
+
+    /// Tells `observer` about every choice.
+    pub(crate) fn observed(self, observer: impl FlowObserver + 'static) -> Self {
+        Self {
+            observer: Some(Arc::new(observer)),
+            ..self
+        }
+    }
+
+    /// Number of enabled flows.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.flows.len()
+    }
+
+    /// True without any enabled flow.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.flows.is_empty()
+    }
+
+    /// How flows are chosen.
+    #[must_use]
+    pub fn mode(&self) -> FlowMode {
+        self.mode
+    }
+
+    /// Bodies that choosing flows reads.
+    #[must_use]
+    pub fn selector_needs(&self) -> Needs {
+        self.selector_needs
+    }
+
+    /// Adds the path parameters of every flow whose http selector accepts the request, whether the
+    /// flow will run or not.
+    pub fn collect_parameters(&self, exchange: &mut Exchange) {
+        if !self.has_parameters {
+            return;
+        }
+        let request = &exchange.request;
+        let mut found: Vec<PathParameter> = Vec::new();
+        let mut add = |name: &Arc<str>, raw: &str| {
+            let value = &*parameter::decoded(raw);
+            let is_known = request
+                .path_parameters
+                .iter()
+                .chain(&found)
+                .any(|known| *known.name == **name && known.value.as_str() == value);
+            if !is_known {
+                found.push(PathParameter {
+                    name: Arc::clone(name),
+                    value: value.into(),
+                });
+            }
+        };
+        let selectors = self.flows.iter().filter_map(|flow| flow.http.as_ref());
+        for http in selectors.filter(|http| http.methods.accept(&request.method)) {
+            for path_info in request.path.readings() {
+                if http.path.parameters(path_info, &mut add) {
+                    break;
+                }
+            }
+        }
+        exchange.request.path_parameters.append(&mut found);
+    }
+
+    /// The first flow at `position` or behind it that is for this exchange, whatever the mode.
+    #[must_use]
+    pub fn find(&self, position: usize, exchange: &Exchange) -> Option<usize> {
+        let mut flows = self.flows.iter().enumerate().skip(position);
+        let found = flows.find(|(index, flow)| {
+            let reason = flow.mismatch(exchange);
+            self.tell(*index, reason);
+            reason.is_none()
+        });
+        found.map(|(index, _)| index)
+    }
+
+    /// Chooses among all flows, before any of them runs.
+    #[must_use]
+    pub fn choose(&self, exchange: &Exchange) -> Selection {
+        match self.mode {
+            FlowMode::Default => {
+                let first = self.find(0, exchange);
+                iter::successors(first, |found| self.find(found + 1, exchange)).collect()
+            }
+            FlowMode::BestMatch => self.choose_best(exchange),
+        }
+    }
+
+    /// Chooses the flow whose path fits best; one for each way to read the path, as endpoints may take it for any of these.
+    fn choose_best(&self, exchange: &Exchange) -> Selection {
+        let best = exchange.request.path.readings().filter_map(|path_info| {
+            let fits = |path: &PathPattern| path.matches(path_info);
+            let flows = self.flows.iter().enumerate();
+            let matching = flows.filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none());
+            let scored =
+                matching.filter_map(|(index, flow)| Some((index, &flow.http.as_ref()?.path)));
+            selection::best(scored, path_info)
+        });
+        let chosen: Selection = best.collect();
+        if self.observer.is_some() {
+            for (index, flow) in self.flows.iter().enumerate() {
+                let is_chosen = chosen.iter().any(|chosen| chosen == index);
+                let reason = flow.mismatch(exchange);
+                let reason = reason.unwrap_or("another flow fits better");
+                self.tell(index, (!is_chosen).then_some(reason));
+            }
+        }
+        chosen
+    }
+
+    fn tell(&self, position: usize, reason: Option<&'static str>) {
+        if let Some(observer) = &self.observer {
+            observer.looked_at(position, reason);
+        }
+    }
+
+    /// Whether a flow has response steps.
+    #[must_use]
+    pub fn has_response_steps(&self, position: usize) -> bool {
+        let flow = self.flows.get(position);
+        flow.is_some_and(|flow| !flow.response.is_empty())
+    }
+
+    /// Bodies that a flow reads, on the request and on the response.
+    #[must_use]
+    pub fn needs(&self, position: usize) -> Needs {
+        let flow = self.flows.get(position);
+        flow.map_or(Needs::NONE, |flow| {
+            flow.request.needs() | flow.response.needs()
+        })
+    }
+
+    /// Runs a flow's steps of a phase until one ends the chain.
+    pub async fn run(
+        &self,
+        position: usize,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let Some(flow) = self.flows.get(position) else {
+            return Outcome::Continue;
+        };
+        let chain = if phase == Phase::Response {
+            &flow.response
+        } else {
+            &flow.request
+        };
+        chain.run(phase, exchange, services).await
+    }
+}

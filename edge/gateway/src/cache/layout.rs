@@ -1,0 +1,8 @@
+//! The files of the cache directory.
+
+pub(super) const SLOTS: [&str; 2] = ["slot-a", "slot-b"];
+pub(super) const POINTER: &str = "current";
+pub(super) const FLOOR: &str = "floor";
+pub(super) const SECRETS: &str = "secrets";
+pub(super) const PROBATION: &str = "probation";
+pub(super) const SPARES: &str = "spares";

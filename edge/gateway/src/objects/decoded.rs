@@ -1,0 +1,93 @@
+//! One decoded object.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::de::DeserializeOwned;
+use tidegate_model::{
+    ApiObject, DictionaryObject, ObjectKind, OrganizationObject, PropertiesObject,
+    SharedPolicyGroupObject, SubscriptionObject,
+};
+use tidegate_view::Hash;
+
+use crate::node_state::ApiFacts;
+
+/// One object, under the hash of the bytes that it was made of.
+#[derive(Debug, Clone)]
+pub(super) struct Decoded {
+    pub(super) object_hash: Hash,
+    pub(super) object: Object,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Object {
+    Api(Api),
+    Subscription(Arc<SubscriptionObject>),
+    SharedPolicyGroup(Arc<SharedPolicyGroupObject>),
+    Dictionary(Arc<DictionaryObject>),
+    Organization(Arc<OrganizationObject>),
+    Properties(Arc<PropertiesObject>),
+}
+
+/// An API with what every activation asks of it: looking into thousands of definitions takes longer than compiling one.
+#[derive(Debug, Clone)]
+pub(super) struct Api {
+    pub(super) object: Arc<ApiObject>,
+    pub(super) facts: Arc<ApiFacts>,
+}
+
+impl Decoded {
+    /// What ran before, out of the cache.
+    pub(super) fn proven(kind: ObjectKind, bytes: &[u8]) -> Option<Self> {
+        Some(Self {
+            object_hash: tidegate_view::object_hash(bytes),
+            object: Object::parse(kind, bytes).ok()?,
+        })
+    }
+}
+
+impl Object {
+    pub(super) fn parse(kind: ObjectKind, bytes: &[u8]) -> Result<Self, serde_json::Error> {
+        fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<Arc<T>, serde_json::Error> {
+            serde_json::from_slice(bytes).map(Arc::new)
+        }
+        match kind {
+            ObjectKind::Api => read(bytes).map(|object| Self::Api(Api::new(object))),
+            ObjectKind::Subscription => read(bytes).map(Self::Subscription),
+            ObjectKind::SharedPolicyGroup => read(bytes).map(Self::SharedPolicyGroup),
+            ObjectKind::Dictionary => read(bytes).map(Self::Dictionary),
+            ObjectKind::Organization => read(bytes).map(Self::Organization),
+            ObjectKind::Properties => read(bytes).map(Self::Properties),
+        }
+    }
+
+    /// Bytes that are read as the same object.
+    pub(super) fn to_bytes(&self) -> Option<Bytes> {
+        let written = match self {
+            Self::Api(api) => serde_json::to_vec(&*api.object),
+            Self::Subscription(object) => serde_json::to_vec(&**object),
+            Self::SharedPolicyGroup(object) => serde_json::to_vec(&**object),
+            Self::Dictionary(object) => serde_json::to_vec(&**object),
+            Self::Organization(object) => serde_json::to_vec(&**object),
+            Self::Properties(object) => serde_json::to_vec(&**object),
+        };
+        written.ok().map(Bytes::from)
+    }
+}
+
+impl Api {
+    fn new(object: Arc<ApiObject>) -> Self {
+        let definition = object.definition.parse();
+        let name = definition.get("name").and_then(serde_json::Value::as_str);
+        let facts = ApiFacts {
+            id: object.id.to_string(),
+            name: name.unwrap_or_default().to_owned(),
+            started: object.started,
+            deployment_number: object.deployment_number,
+        };
+        Self {
+            facts: Arc::new(facts),
+            object,
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Serves the technical port on its own thread.
+
+use std::{
+    convert::Infallible,
+    io::{self, Cursor},
+    net::{SocketAddr, TcpListener},
+    sync::Arc,
+    time::Duration,
+};
+
+use hyper::{server::conn::http1, service::service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tidegate_edge_transport::proxy_protocol;
+use tokio::{io::AsyncReadExt as _, sync::Semaphore, time::timeout};
+
+use super::routes::{Facts, answer};
+
+/// Connections served at a time: probes and scrapers, nothing else.
+const CONNECTIONS_MAX: usize = 64;
+/// Time for a request head, also the life of an idle connection.
+const HEAD_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Why the technical API cannot be served.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot serve the technical API on {address}")]
+pub(crate) struct TechnicalError {
+    address: SocketAddr,
+    #[source]
+    source: io::Error,
+}
+
+/// Binds and serves until the process ends; gives the address that was taken.
+pub(crate) fn start(address: SocketAddr, facts: Facts) -> Result<SocketAddr, TechnicalError> {
+    let failed = |source| TechnicalError { address, source };
+    let listener = TcpListener::bind(address).map_err(failed)?;
+    listener.set_nonblocking(true).map_err(failed)?;
+    let bound = listener.local_addr().map_err(failed)?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(failed)?;
+    std::thread::Builder::new()
+        .name("technical".to_owned())
+        .spawn(move || {
+            if let Err(error) = runtime.block_on(serve(listener, Arc::new(facts))) {
+                tracing::error!(%error, "technical API ended");
+            }
+        })
+        .map_err(failed)?;
+    Ok(bound)
+}
+
+async fn serve(listener: TcpListener, facts: Arc<Facts>) -> io::Result<()> {
+    let listener = tokio::net::TcpListener::from_std(listener)?;
+    let connections = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let tasks = tidegate_telemetry::tasks::Tasks::new();
+    loop {
+        let Ok(permit) = Arc::clone(&connections).acquire_owned().await else {
+            return Ok(());
+        };
+        let mut stream = match listener.accept().await {
+            Ok((stream, _)) => stream,
+            Err(error) => {
+                // Out of descriptors, for example: going on at once would only spin.
+                tracing::warn!(%error, "technical API cannot accept");
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                continue;
+            }
+        };
+        let facts = Arc::clone(&facts);
+        tasks.spawn("technical connection", async move {
+            let service = service_fn(move |request| {
+                let response = answer(&facts, &request);
+                async move { Ok::<_, Infallible>(response) }
+            });
+            // Load balancers that use the PROXY protocol may use it for health checks too.
+            let Ok(Ok(read)) = timeout(HEAD_TIMEOUT, proxy_protocol::skip(&mut stream)).await
+            else {
+                return;
+            };
+            let (reader, writer) = stream.into_split();
+            let stream = tokio::io::join(Cursor::new(read).chain(reader), writer);
+            let connection = http1::Builder::new()
+                .timer(TokioTimer::new())
+                .header_read_timeout(HEAD_TIMEOUT)
+                .serve_connection(TokioIo::new(stream), service);
+            if let Err(error) = connection.await {
+                tracing::debug!(%error, "technical connection ended");
+            }
+            drop(permit);
+        });
+    }
+}

@@ -1,0 +1,93 @@
+//! Finds the API for a host and a path.
+
+use std::collections::HashMap;
+
+use ahash::RandomState;
+
+use super::{host, path_table::PathTable};
+
+/// Longest host name looked up without going to the heap; DNS names end at 253 bytes.
+const HOST_BYTES_MAX: usize = 261;
+
+/// A value found by path, with the acceptor path that led to it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Match<'r> {
+    /// Acceptor path, ending in `/`: the context path of the request.
+    pub context_path: &'r str,
+    /// What the acceptor was registered for (an index chosen by the caller).
+    pub target: u32,
+}
+
+/// All acceptors of one configuration.
+#[derive(Debug, Default)]
+pub struct Router {
+    pub(super) hosts: HashMap<Box<str>, PathTable, RandomState>,
+    pub(super) hostless: PathTable,
+}
+
+impl Router {
+    /// Finds the acceptor for a `Host` value (port allowed) and a raw request path.
+    ///
+    /// A host registered with a port matches only that port; one without matches every port.
+    #[must_use]
+    pub fn find(&self, host: Option<&str>, path: &str) -> Option<Match<'_>> {
+        if self.has_hosts()
+            && let Some(host) = host
+            && let Some(found) = self.find_on_host(host, path)
+        {
+            return Some(found);
+        }
+        self.hostless.find(path)
+    }
+
+    /// Whether hosts make a difference; most configurations name none.
+    #[must_use]
+    pub fn has_hosts(&self) -> bool {
+        !self.hosts.is_empty()
+    }
+
+    /// Number of acceptors.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.hostless.len() + self.hosts.values().map(PathTable::len).sum::<usize>()
+    }
+
+    /// True without any acceptor.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    fn find_on_host(&self, host: &str, path: &str) -> Option<Match<'_>> {
+        let mut lowered = [0_u8; HOST_BYTES_MAX];
+        let lowered = lowered.get_mut(..host.len())?;
+        lowered.copy_from_slice(host.as_bytes());
+        lowered.make_ascii_lowercase();
+        let host = std::str::from_utf8(lowered).ok()?;
+        let canonical = host::canonical(host);
+        let host = canonical.as_deref().unwrap_or(host);
+        let with_port = self.hosts.get(host).and_then(|table| table.find(path));
+        with_port.or_else(|| {
+            let bare = without_port(host);
+            if bare.len() == host.len() {
+                return None;
+            }
+            self.hosts.get(bare).and_then(|table| table.find(path))
+        })
+    }
+}
+
+/// The part of a raw path behind the context path, starting with `/`; empty if the client left out
+/// the context path's last slash.
+#[must_use]
+pub fn path_info<'p>(context_path: &str, path: &'p str) -> &'p str {
+    path.get(context_path.len() - 1..).unwrap_or("")
+}
+
+/// Cuts a port off a host; an IPv6 literal keeps its brackets.
+pub(super) fn without_port(host: &str) -> &str {
+    match host.rfind(':') {
+        Some(colon) if !host[colon..].contains(']') => &host[..colon],
+        Some(_) | None => host,
+    }
+}

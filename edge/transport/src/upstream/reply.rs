@@ -1,0 +1,32 @@
+//! What an upstream responds with.
+
+use bytes::Bytes;
+
+use super::{limit::Slot, metrics::OpenUpstream};
+use crate::{io::Io, message::Response};
+
+/// What an upstream answered, boxed like [`crate::server::Reply`].
+#[derive(Debug)]
+pub struct UpstreamReply {
+    /// The response with its end-to-end fields. Its body streams; it is empty if the protocol is switched.
+    pub response: Box<Response>,
+    /// The connection, if the upstream agreed to switch protocols (status 101).
+    pub upgrade: Option<Box<UpgradedIo>>,
+}
+
+/// An upstream connection that no longer speaks HTTP.
+pub struct UpgradedIo {
+    pub(crate) io: Io,
+    /// Bytes that came right behind the response head.
+    pub(crate) read: Bytes,
+    /// Keeps the connection counted, in its pool and for people.
+    pub(crate) held: Option<(Slot, OpenUpstream)>,
+}
+
+impl std::fmt::Debug for UpgradedIo {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("UpgradedIo")
+            .field("read_bytes", &self.read.len())
+            .finish_non_exhaustive()
+    }
+}
