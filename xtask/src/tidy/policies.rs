@@ -3,15 +3,17 @@
 use std::{fs, path::Path};
 
 /// Files a policy folder must have.
-const FILES: &[&str] = &["mod.rs", "config.rs", "README.md", "tests.rs"];
+const FILES: &[&str] = &["mod.rs", "config.rs", "policy.rs", "README.md", "tests.rs"];
 
 pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
     let mut complaints = Vec::new();
     let listed = fs::read_to_string(root.join("docs/policies/README.md"))?;
     let listed_for_kafka = fs::read_to_string(root.join("docs/kafka-policies.md"))?;
     for folder in crate::policy_folders::list(root)? {
-        let is_policy = fs::read_to_string(folder.join("mod.rs"))
-            .is_ok_and(|text| text.contains("impl PolicyKind for"));
+        let is_policy = ["policy.rs", "mod.rs"].iter().any(|file| {
+            fs::read_to_string(folder.join(file))
+                .is_ok_and(|text| text.contains("impl PolicyKind for"))
+        });
         for file in FILES {
             if is_policy && !folder.join(file).exists() {
                 complaints.push(format!("{}: {file} is missing", folder.display()));

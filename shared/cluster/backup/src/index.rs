@@ -102,7 +102,8 @@ impl SignedIndex {
         let pin = *pin.unwrap_or(&own);
         let trusted = TrustedKeyset::establish(&pin, &keysets)?;
         trusted.verify_bytes(
-            (BACKUP_CONTEXT, &self.index),
+            BACKUP_CONTEXT,
+            &self.index,
             &self.key_id,
             &self.signature,
             index.created_ms,

@@ -165,7 +165,8 @@ impl TrustedKeyset {
     /// When the key is unknown, revoked or ended, or the signature does not fit.
     pub fn verify_bytes(
         &self,
-        (context, message): (&[u8], &[u8]),
+        context: &[u8],
+        message: &[u8],
         key_id: &str,
         signature: &[u8],
         issued_ms: u64,

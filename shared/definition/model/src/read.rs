@@ -4,7 +4,7 @@
 //! that is wrong. Scalars are converted where the meaning is plain: `"5"` is a number, `"true"` and `1` are flags, `5`
 //! is a text. An empty text is as good as no number and no flag.
 
-use std::cell::RefCell;
+use std::{cell::RefCell, ops::RangeInclusive};
 
 use serde_json::{Map, Value};
 
@@ -323,8 +323,9 @@ impl<'a> At<'a> {
         }
     }
 
-    /// The integer `name` between `min` and `max`.
-    pub(crate) fn integer(&self, name: &str, (min, max): (i64, i64), default: i64) -> i64 {
+    /// The integer `name`, which must be in `range`.
+    pub(crate) fn integer(&self, name: &str, range: RangeInclusive<i64>, default: i64) -> i64 {
+        let (min, max) = range.into_inner();
         let Some(member) = self.member(name) else {
             return default;
         };
@@ -343,9 +344,10 @@ impl<'a> At<'a> {
         }
     }
 
-    /// The natural number `name` between `min` and `max`.
-    pub(crate) fn natural(&self, name: &str, (min, max): (u32, u32), default: u32) -> u32 {
-        let number = self.integer(name, (min.into(), max.into()), default.into());
+    /// The natural number `name`, which must be in `range`.
+    pub(crate) fn natural(&self, name: &str, range: RangeInclusive<u32>, default: u32) -> u32 {
+        let (min, max) = range.into_inner();
+        let number = self.integer(name, min.into()..=max.into(), default.into());
         u32::try_from(number).unwrap_or(default)
     }
 
@@ -462,7 +464,7 @@ mod tests {
                               "wrong": "abc"});
         let findings = Findings::default();
         let at = At::root(&document, &findings);
-        let numbers = ["number", "missing", "wrong"].map(|name| at.integer(name, (0, 9), 7));
+        let numbers = ["number", "missing", "wrong"].map(|name| at.integer(name, 0..=9, 7));
         assert_eq!(numbers, [5, 7, 7]);
         let flags = ["on", "off", "missing"].map(|name| at.flag(name, true));
         assert_eq!(flags, [true, false, true]);
@@ -496,12 +498,12 @@ mod tests {
         let document = json!({"a": "5", "b": 5.0, "c": "true", "d": 7, "e": 1.5, "f": "x"});
         let findings = Findings::default();
         let at = At::root(&document, &findings);
-        assert_eq!(at.integer("a", (0, 9), 0), 5);
-        assert_eq!(at.integer("b", (0, 9), 0), 5);
+        assert_eq!(at.integer("a", 0..=9, 0), 5);
+        assert_eq!(at.integer("b", 0..=9, 0), 5);
         assert!(at.flag("c", false));
         assert_eq!(at.text("d", 9).as_deref(), Some("7"));
         assert!(findings.0.borrow().is_empty());
-        assert_eq!(at.integer("e", (0, 9), 3), 3);
+        assert_eq!(at.integer("e", 0..=9, 3), 3);
         assert!(at.flag("f", true));
         assert_eq!(at.text("e", 9), None);
         assert_eq!(findings.finish(()).unwrap_err().len(), 3);

@@ -9,15 +9,10 @@
 pub mod access;
 mod compile;
 mod configuration;
-#[cfg(test)]
-mod fakes;
-mod faults;
 mod freemarker;
 pub mod integration;
 pub mod kafka;
 pub mod limits;
-#[cfg(test)]
-mod long_bodies;
 pub mod messages;
 pub mod observability;
 mod registry;

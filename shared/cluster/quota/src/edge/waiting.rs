@@ -1,6 +1,6 @@
 //! How many tokens requests wait for.
 
-use super::AGAIN_MS;
+use super::tokens::AGAIN_MS;
 
 /// Longer than a request waits before it asks again.
 const INTERVAL_MS: u64 = AGAIN_MS * 3 / 2;

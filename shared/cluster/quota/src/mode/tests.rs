@@ -1,6 +1,6 @@
 //! The worked examples of the documentation, and what is refused.
 
-use super::*;
+use super::bounds::{Mode, Traffic};
 
 const TRAFFIC: Traffic = Traffic {
     edges: 10,

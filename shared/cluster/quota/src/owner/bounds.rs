@@ -38,13 +38,20 @@ impl Default for Bounds {
 /// Fewest counters at which the books look for windows that have ended.
 const SWEEP_MIN: usize = 64;
 
+/// A group of counters within a tenant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct GroupKey {
+    pub(super) tenant: TenantId,
+    pub(super) group: GroupId,
+}
+
 /// Counts the counters.
 #[derive(Debug)]
 pub(super) struct Census {
     bounds: Bounds,
     all: usize,
     tenants: HashMap<TenantId, usize, RandomState>,
-    groups: HashMap<(TenantId, GroupId), usize, RandomState>,
+    groups: HashMap<GroupKey, usize, RandomState>,
     sweep_at: usize,
     sweep_at_ms: u64,
 }
@@ -61,29 +68,29 @@ impl Census {
         }
     }
 
-    pub(super) fn has_room(&self, (tenant, group): (TenantId, GroupId)) -> bool {
-        let of_tenant = self.tenants.get(&tenant).copied().unwrap_or(0);
-        let of_group = self.groups.get(&(tenant, group)).copied().unwrap_or(0);
+    pub(super) fn has_room(&self, key: GroupKey) -> bool {
+        let of_tenant = self.tenants.get(&key.tenant).copied().unwrap_or(0);
+        let of_group = self.groups.get(&key).copied().unwrap_or(0);
         self.all < self.bounds.counters_max
             && of_tenant < self.bounds.tenant_counters_max
             && of_group < self.bounds.group_counters_max
     }
 
-    pub(super) fn add(&mut self, (tenant, group): (TenantId, GroupId)) {
+    pub(super) fn add(&mut self, key: GroupKey) {
         self.all += 1;
-        *self.tenants.entry(tenant).or_default() += 1;
-        *self.groups.entry((tenant, group)).or_default() += 1;
+        *self.tenants.entry(key.tenant).or_default() += 1;
+        *self.groups.entry(key).or_default() += 1;
     }
 
-    pub(super) fn remove(&mut self, (tenant, group): (TenantId, GroupId)) {
+    pub(super) fn remove(&mut self, key: GroupKey) {
         self.all = self.all.saturating_sub(1);
-        remove_one(&mut self.tenants, &tenant);
-        remove_one(&mut self.groups, &(tenant, group));
+        remove_one(&mut self.tenants, &key.tenant);
+        remove_one(&mut self.groups, &key);
     }
 
     /// Whether to look for windows that have ended before a counter is added: each time the books have doubled, and if
     /// there is no room, but then not for every counter of a flood.
-    pub(super) fn is_sweep_due(&self, user: (TenantId, GroupId), now_ms: u64) -> bool {
+    pub(super) fn is_sweep_due(&self, user: GroupKey, now_ms: u64) -> bool {
         self.all >= self.sweep_at || !self.has_room(user) && now_ms >= self.sweep_at_ms
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use super::bounds::GroupKey;
 use super::window::{Deal, Window};
 use super::{Effect, Mark};
 use crate::time::{SOFT_MS, lead_ms};
@@ -41,10 +42,10 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    pub(super) fn new((tenant, group): (TenantId, GroupId)) -> Self {
+    pub(super) fn new(key: GroupKey) -> Self {
         Self {
-            tenant,
-            group,
+            tenant: key.tenant,
+            group: key.group,
             limit: 0,
             // Most counters have one: a deque would begin with room for four.
             windows: VecDeque::with_capacity(1),
@@ -53,8 +54,11 @@ impl Ledger {
     }
 
     /// Who was charged for its room.
-    pub(super) fn user(&self) -> (TenantId, GroupId) {
-        (self.tenant, self.group)
+    pub(super) fn user(&self) -> GroupKey {
+        GroupKey {
+            tenant: self.tenant,
+            group: self.group,
+        }
     }
 
     /// Takes over a window of an earlier owner. Marks come in the order of their windows.

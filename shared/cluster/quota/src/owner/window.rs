@@ -1,9 +1,10 @@
 //! One window of a counter: how long, and who holds its tokens.
 
 use super::account::Account;
+use super::bounds::GroupKey;
 use super::{Effect, Mark};
 use crate::time::SILENT_MS;
-use crate::{CounterId, EdgeId, Grant, GroupId, Report, TenantId};
+use crate::{CounterId, EdgeId, Grant, Report};
 
 /// How long a mark may take to be written before it is asked for again.
 const RESERVE_AGAIN_MS: u64 = 1000;
@@ -48,7 +49,7 @@ pub(super) struct Window {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Deal {
     pub(super) counter: CounterId,
-    pub(super) user: (TenantId, GroupId),
+    pub(super) user: GroupKey,
     pub(super) limit: u64,
     /// Edges that had an account in the window before.
     pub(super) edges: usize,
@@ -281,7 +282,7 @@ impl Window {
     }
 
     pub(super) fn mark(&self, deal: &Deal, up_to: u64) -> Mark {
-        let (tenant, group) = deal.user;
+        let GroupKey { tenant, group } = deal.user;
         Mark {
             counter: deal.counter,
             tenant,

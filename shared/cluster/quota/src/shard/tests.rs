@@ -1,6 +1,6 @@
 //! Shards spread evenly, and only those move that must.
 
-use super::*;
+use super::assignment::{SHARDS, Shard};
 use crate::Names;
 
 #[test]

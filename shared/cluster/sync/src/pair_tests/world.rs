@@ -92,7 +92,7 @@ impl Plane {
     }
 
     /// Everything is lost but what there was at a revision and a keyset; the roots vouch for a new epoch.
-    pub(super) fn restore(&mut self, (revision, keysets): (u64, usize)) {
+    pub(super) fn restore(&mut self, revision: u64, keysets: usize) {
         self.keysets.truncate(keysets);
         let newest = self.keysets.last().unwrap();
         let mut keyset = Keyset::decode(&newest.keyset).unwrap();

@@ -4,8 +4,9 @@ use std::cmp::Ordering;
 
 use tidegate_pattern::Pattern;
 
+use super::evaluate::{Document, walk};
 use super::function::Function;
-use super::{Document, Step, are_linear, walk};
+use super::path::{Step, are_linear};
 use crate::error::EvalErrorKind;
 use crate::program::compare;
 use crate::value::Value;

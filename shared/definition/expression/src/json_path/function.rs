@@ -43,7 +43,7 @@ impl Function {
             (Self::Keys, Value::Map(map)) => {
                 Some(Value::list(map.iter().map(|(key, _)| key.clone().into())))
             }
-            (Self::Index(index), Value::List(items)) => super::at(items, index).cloned(),
+            (Self::Index(index), Value::List(items)) => super::path::at(items, index).cloned(),
             (_, Value::List(items)) => self.of_numbers(items).map(Value::from),
             _ => None,
         }

@@ -1,10 +1,10 @@
 //! Path text to steps.
 
-use super::Step;
-use super::filter::{Comparison, Filter, Operand};
-use super::function::Function;
 use tidegate_pattern::Pattern;
 
+use super::filter::{Comparison, Filter, Operand};
+use super::function::Function;
+use super::path::Step;
 use crate::error::{EvalErrorKind, shorten};
 use crate::methods::matches_whole;
 use crate::value::{Text, Value};

@@ -1,6 +1,6 @@
 //! Paths against one document.
 
-use super::JsonPath;
+use super::path::JsonPath;
 use crate::error::EvalErrorKind;
 use crate::value::{Value, ValueMap, parse_json};
 

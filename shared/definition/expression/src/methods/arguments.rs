@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tidegate_pattern::{Pattern, PatternError};
 
-use super::Outcome;
+use super::entry::Outcome;
 use crate::error::{EvalErrorKind, shorten};
 use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use crate::value::{Object, Text, Value};

@@ -8,8 +8,9 @@ use std::str::FromStr as _;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive as _, Zero as _};
 
 use super::arguments::{any, integer, text};
+use super::entry::Outcome;
+use super::method::object;
 use super::statics::{Static, constant, pure};
-use super::{Outcome, object};
 use crate::error::{EvalErrorKind, shorten};
 use crate::syntax::BinaryOp;
 use crate::value::{Object, Text, Value};

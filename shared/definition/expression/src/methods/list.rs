@@ -1,7 +1,7 @@
 //! Methods of lists: the read-only ones of `java.util.List`.
 
 use super::arguments::{any, bounded, integer, list, position};
-use super::{Entry, Outcome, entry};
+use super::entry::{Entry, Outcome, entry};
 use crate::error::EvalErrorKind;
 use crate::limits::COMPARISONS_MAX;
 use crate::value::{ListStyle, Value};

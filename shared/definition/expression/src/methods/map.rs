@@ -1,7 +1,7 @@
 //! Methods of maps: the read-only ones of `java.util.Map`, of map entries and of header maps.
 
 use super::arguments::{any, bounded, text};
-use super::{Entry, Outcome, entry};
+use super::entry::{Entry, Outcome, entry};
 use crate::error::EvalErrorKind;
 use crate::value::{Value, ValueMap};
 

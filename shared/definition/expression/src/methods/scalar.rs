@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::arguments::any;
-use super::{Entry, Outcome, entry};
+use super::entry::{Entry, Outcome, entry};
 use crate::error::EvalErrorKind;
 use crate::program::compare;
 use crate::value::Value;

@@ -6,8 +6,9 @@ use super::arguments::{
     any, bounded, bounded_list, compile_regex, integer, matches_whole, pattern, position, text,
 };
 use super::charset::Charset;
+use super::entry::{Entry, Outcome, entry};
+use super::method::object;
 use super::statics::format;
-use super::{Entry, Outcome, entry, object};
 use crate::error::EvalErrorKind;
 use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use crate::value::{ByteArray, Text, Value};

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::compiled::{Folding, Program};
 use super::evaluate::compile_xpath;
 use super::fold::folded;
 use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, Wanted, XPathSource};
-use super::{Folding, Program};
 use crate::error::{CompileError, EvalErrorKind};
 use crate::json_path::JsonPath;
 use crate::methods::{
@@ -71,13 +71,13 @@ impl Compiler {
                 name,
                 arguments,
                 is_safe,
-            } => self.call(expr.at, target, (name, arguments), *is_safe)?,
+            } => self.call(expr.at, target, name, arguments, *is_safe)?,
             ExprKind::Function { name, arguments } => self.function(expr.at, name, arguments)?,
             ExprKind::Static {
                 class,
                 member,
                 arguments,
-            } => self.static_member(expr.at, (class, member), arguments.as_deref())?,
+            } => self.static_member(expr.at, class, member, arguments.as_deref())?,
             ExprKind::Unary { op, operand } => {
                 let operand = self.boxed(operand)?;
                 match op {
@@ -152,7 +152,8 @@ impl Compiler {
         &mut self,
         at: usize,
         target: &Expr,
-        (name, arguments): (&str, &[Expr]),
+        name: &str,
+        arguments: &[Expr],
         is_safe: bool,
     ) -> Result<Kind, CompileError> {
         let method = method(at, name, arguments.len())?;
@@ -173,7 +174,8 @@ impl Compiler {
     fn static_member(
         &mut self,
         at: usize,
-        (class, member): (&str, &str),
+        class: &str,
+        member: &str,
         arguments: Option<&[Expr]>,
     ) -> Result<Kind, CompileError> {
         let class = known_class(class).ok_or_else(|| unknown_class(at, class))?;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tidegate_xslt::{Selected, TransformError, XPath};
 
-use super::Program;
 use super::access::{element, property};
+use super::compiled::Program;
 use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, Wanted, XPathSource};
 use super::operators::{apply, negate};
 use crate::error::{EvalError, EvalErrorKind, shorten};

@@ -1,6 +1,6 @@
 //! Methods whose results are easy to get almost right, against those of Java.
 
-use super::Program;
+use super::compiled::Program;
 use super::tests::{check, eval};
 use crate::error::EvalErrorKind;
 use crate::methods::Method;

@@ -2,7 +2,7 @@
 //!
 //! They are not errors of compilation, so that an edge goes on serving a definition that was stored with one.
 
-use super::Program;
+use super::compiled::Program;
 use super::evaluate::{Machine, NoScope};
 use super::node::{Kind, Node};
 use crate::error::{CompileError, EvalErrorKind};

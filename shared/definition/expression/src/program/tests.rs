@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use super::{Folding, Machine, Program};
+use super::Machine;
+use super::compiled::{Folding, Program};
 use crate::Evaluation;
 use crate::error::EvalErrorKind;
 use crate::scope::{Ambient, Lookup, Scope, Segment};

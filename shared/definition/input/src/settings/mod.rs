@@ -1,83 +1,10 @@
 //! Settings in TOML. A file may write a value as the flag takes it or in TOML's own types.
 
+mod error;
+mod parse;
 #[cfg(test)]
 mod tests;
 mod value;
 
-use serde::de::DeserializeOwned;
-use tidegate_model::text::no_break_space_remark;
-use toml::{Table, Value};
-
-use value::Setting;
-
-/// Why a settings file is rejected. It never repeats a value, which may be a secret.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{message}", location.as_ref().map(|at| format!("{at}: ")).unwrap_or_default())]
-pub struct SettingsError {
-    /// The key, or the line and column of a syntax error.
-    location: Option<String>,
-    message: String,
-}
-
-impl SettingsError {
-    fn at(mut self, key: &str) -> Self {
-        self.location = Some(match self.location {
-            Some(inner) => format!("{key}.{inner}"),
-            None => key.to_owned(),
-        });
-        self
-    }
-}
-
-impl serde::de::Error for SettingsError {
-    fn custom<T: std::fmt::Display>(message: T) -> Self {
-        Self {
-            location: None,
-            message: message.to_string(),
-        }
-    }
-
-    fn unknown_field(key: &str, known: &'static [&'static str]) -> Self {
-        let spelled = key.to_lowercase().replace('_', "-");
-        let distances = known
-            .iter()
-            .map(|name| (strsim::damerau_levenshtein(&spelled, name), name));
-        Self::custom(match distances.min() {
-            Some((..=2, name)) => format!("unknown setting; did you mean {name}?"),
-            _ => "unknown setting; --help lists all".to_owned(),
-        })
-    }
-}
-
-/// Parses settings. Numbers and booleans may be quoted, an integer or boolean may stand for a string, and the settings in
-/// `lists`, whose flags take comma-separated values, may be arrays.
-///
-/// # Errors
-/// Names the key that is unknown or has a wrong value, or the position of a syntax error.
-pub fn parse_settings<T: DeserializeOwned>(text: &str, lists: &[&str]) -> Result<T, SettingsError> {
-    let mut table: Table = text.parse().map_err(|error| syntax_error(text, &error))?;
-    for key in lists {
-        if let Some(setting) = table.get_mut(*key)
-            && let Value::Array(items) = setting
-        {
-            let items = items.drain(..).map(|item| Setting(item).into_string());
-            let items: Result<Vec<_>, _> = items.collect();
-            *setting = Value::String(items.map_err(|error| error.at(key))?.join(","));
-        }
-    }
-    T::deserialize(Setting(Value::Table(table)))
-}
-
-/// The parser's own message quotes the line.
-fn syntax_error(text: &str, error: &toml::de::Error) -> SettingsError {
-    let start = error.span().map_or(0, |span| span.start);
-    let before = text.get(..start).unwrap_or_default();
-    let line = before.matches('\n').count() + 1;
-    let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
-    let mut causes: Vec<String> = error.message().lines().map(str::to_owned).collect();
-    causes.extend(no_break_space_remark(text, line));
-    SettingsError {
-        location: Some(format!("line {line}, column {column}")),
-        message: format!("invalid TOML ({})", causes.join(", ")),
-    }
-}
+pub use error::SettingsError;
+pub use parse::parse_settings;

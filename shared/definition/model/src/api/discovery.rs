@@ -244,7 +244,7 @@ impl DnsDiscovery {
         let records = at.label("type", DnsRecords::default());
         let port = at
             .member("port")
-            .map(|_given| at.natural("port", (1, 65_535), 1));
+            .map(|_given| at.natural("port", 1..=65_535, 1));
         if port.is_none() && records != DnsRecords::Srv {
             at.missing("port", "a port from 1 to 65535");
         }

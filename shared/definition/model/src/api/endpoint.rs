@@ -130,7 +130,7 @@ impl EndpointGroup {
 impl Endpoint {
     fn read(at: &At<'_>) -> Option<Self> {
         at.members()?;
-        let weight = at.integer("weight", (i64::from(i32::MIN), i64::from(i32::MAX)), 1);
+        let weight = at.integer("weight", i64::from(i32::MIN)..=i64::from(i32::MAX), 1);
         Some(Self {
             name: at.required_text("name", limits::NAME),
             kind: at.required_text("type", limits::NAME),

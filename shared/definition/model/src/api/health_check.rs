@@ -97,8 +97,8 @@ impl HealthCheckRule {
             }
         };
         Some(Self {
-            success_threshold: at.natural("successThreshold", (1, THRESHOLD_MAX), 2),
-            failure_threshold: at.natural("failureThreshold", (1, THRESHOLD_MAX), 2),
+            success_threshold: at.natural("successThreshold", 1..=THRESHOLD_MAX, 2),
+            failure_threshold: at.natural("failureThreshold", 1..=THRESHOLD_MAX, 2),
             schedule: schedule?,
         })
     }

@@ -270,7 +270,7 @@ impl HttpEndpointConfiguration {
 
 impl HttpOptions {
     fn read(at: &At<'_>) -> Self {
-        let duration = |name, default| at.natural(name, (0, DURATION_MS_MAX), default);
+        let duration = |name, default| at.natural(name, 0..=DURATION_MS_MAX, default);
         Self {
             version: at.label("version", HttpVersion::default()),
             connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
@@ -281,7 +281,7 @@ impl HttpOptions {
             pipelining: at.flag("pipelining", false),
             max_concurrent_connections: at.natural(
                 "maxConcurrentConnections",
-                (1, CONNECTIONS_MAX),
+                1..=CONNECTIONS_MAX,
                 CONNECTIONS,
             ),
             use_compression: at.flag("useCompression", true),
@@ -297,7 +297,7 @@ impl HttpOptions {
 impl Http2Options {
     fn read(at: &At<'_>) -> Self {
         let setting = |name| {
-            let number = at.integer(name, (-1, i64::from(i32::MAX)), -1);
+            let number = at.integer(name, -1..=i64::from(i32::MAX), -1);
             u32::try_from(number).ok().filter(|number| *number > 0)
         };
         Self {
@@ -306,7 +306,7 @@ impl Http2Options {
             stream_window_bytes: setting("http2StreamWindowSize"),
             max_frame_bytes: at.natural(
                 "http2MaxFrameSize",
-                (HTTP2_FRAME_BYTES, HTTP2_FRAME_BYTES_MAX),
+                HTTP2_FRAME_BYTES..=HTTP2_FRAME_BYTES_MAX,
                 HTTP2_FRAME_BYTES,
             ),
         }
@@ -327,7 +327,7 @@ impl HttpProxy {
         Self::Server {
             kind: at.label("type", ProxyKind::default()),
             host: at.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(at.natural("port", (1, 65_535), 1)).unwrap_or(1),
+            port: u16::try_from(at.natural("port", 1..=65_535, 1)).unwrap_or(1),
             username: at.text("username", limits::SHORT_TEXT),
             password: at.text("password", limits::SHORT_TEXT).map(Secret::new),
         }

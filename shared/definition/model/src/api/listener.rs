@@ -224,7 +224,7 @@ impl Listener {
             }),
             ListenerKind::Kafka => Self::Kafka(KafkaListener {
                 host: at.required_text("host", limits::SHORT_TEXT),
-                port: u16::try_from(at.natural("port", (1, 65_535), 0))
+                port: u16::try_from(at.natural("port", 1..=65_535, 0))
                     .ok()
                     .filter(|port| *port > 0),
                 servers,
@@ -268,7 +268,7 @@ impl Cors {
             return None;
         }
         let list = |name| at.texts(name, limits::LISTENER_ITEMS, limits::SHORT_TEXT);
-        let max_age = at.integer("maxAge", (-1, i64::from(u32::MAX)), -1);
+        let max_age = at.integer("maxAge", -1..=i64::from(u32::MAX), -1);
         Some(Self {
             allow_origin: list("allowOrigin"),
             allow_headers: list("allowHeaders"),

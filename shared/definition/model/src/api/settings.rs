@@ -115,13 +115,13 @@ impl FlowExecution {
 impl Failover {
     pub(crate) fn read(at: &At<'_>) -> Option<Self> {
         at.members()?;
-        let duration = |name, default| at.natural(name, (1, 86_400_000), default);
+        let duration = |name, default| at.natural(name, 1..=86_400_000, default);
         Some(Self {
             enabled: at.flag("enabled", false),
-            max_retries: at.natural("maxRetries", (0, 100), 2),
+            max_retries: at.natural("maxRetries", 0..=100, 2),
             slow_call_duration_ms: duration("slowCallDuration", 2000),
             open_state_duration_ms: duration("openStateDuration", 10_000),
-            max_failures: at.natural("maxFailures", (1, 10_000), 5),
+            max_failures: at.natural("maxFailures", 1..=10_000, 5),
             per_subscription: at.flag("perSubscription", true),
             idempotent_only: at.flag("idempotentOnly", false),
         })
@@ -187,7 +187,7 @@ impl ResponseTemplate {
         let header = |(name, at): (&str, At<'_>)| Some((name.to_owned(), at.as_text(limits::URL)?));
         let status = at
             .member("status")
-            .map(|_| at.natural("status", (100, 599), 500));
+            .map(|_| at.natural("status", 100..=599, 500));
         Some(Self {
             status: status.and_then(|status| u16::try_from(status).ok()),
             headers: headers.into_iter().filter_map(header).collect(),

@@ -70,15 +70,15 @@ impl TcpEndpointConfiguration {
             target.missing("port", "a port from 1 to 65535");
         }
         let tcp = part(shared, "tcp").unwrap_or_else(|| shared.replaced_by(&EMPTY));
-        let duration = |name, default| tcp.natural(name, (0, DURATION_MS_MAX), default);
+        let duration = |name, default| tcp.natural(name, 0..=DURATION_MS_MAX, default);
         Self {
             host: target.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(target.natural("port", (1, 65_535), 1)).unwrap_or(1),
+            port: u16::try_from(target.natural("port", 1..=65_535, 1)).unwrap_or(1),
             secured: target.flag("secured", false),
             connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
             reconnect_attempts: tcp.natural(
                 "reconnectAttempts",
-                (0, ATTEMPTS_MAX),
+                0..=ATTEMPTS_MAX,
                 RECONNECT_ATTEMPTS,
             ),
             reconnect_interval_ms: duration("reconnectInterval", RECONNECT_INTERVAL_MS),

@@ -75,8 +75,8 @@ impl Dictionary {
             Kind::Dynamic => DictionarySource::Dynamic(Box::new(Feed::of_dictionary(at)?)),
         };
         Some(Self {
-            id: super::identifier(at, "id"),
-            key: super::identifier(at, "key"),
+            id: super::definition::identifier(at, "id"),
+            key: super::definition::identifier(at, "key"),
             name: at.resource_name(at.required_text("name", limits::NAME)),
             description: at
                 .text("description", limits::LONG_TEXT)

@@ -119,7 +119,7 @@ impl Feed {
             Unit::Hours => 3_600_000,
             Unit::Days => 86_400_000,
         };
-        let rate = trigger.natural("rate", (1, 1_000_000), 1);
+        let rate = trigger.natural("rate", 1..=1_000_000, 1);
         let period = u64::from(rate) * unit;
         if period < Self::PERIOD_MIN_MS
             && let Some(rate) = trigger.member("rate")

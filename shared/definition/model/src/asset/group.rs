@@ -82,8 +82,8 @@ impl SharedPolicyGroup {
             }
         }
         let group = Self {
-            id: super::identifier(at, "id"),
-            cross_id: super::identifier(at, "crossId"),
+            id: super::definition::identifier(at, "id"),
+            cross_id: super::definition::identifier(at, "crossId"),
             name: at.resource_name(at.required_text("name", limits::NAME)),
             description: at
                 .text("description", limits::LONG_TEXT)

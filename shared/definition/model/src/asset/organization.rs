@@ -25,7 +25,7 @@ pub struct Organization {
 impl Organization {
     pub(super) fn read(at: &At<'_>) -> Option<Self> {
         at.members()?;
-        let id = super::identifier(at, "id");
+        let id = super::definition::identifier(at, "id");
         if !id.is_empty()
             && id != ORGANIZATION_ID
             && let Some(member) = at.member("id")

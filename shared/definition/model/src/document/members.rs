@@ -339,7 +339,7 @@ struct Unknown {
 pub(super) fn unknown(document: &Map<String, Value>, shape: Shape) -> Vec<Notice> {
     let mut found = Vec::new();
     if let Object(known, parts) = shape {
-        look_at(document, (known, parts), "", &mut |path, _, _| {
+        look_at(document, known, parts, "", &mut |path, _, _| {
             Unknown::add(path, &mut found)
         });
     }
@@ -365,7 +365,7 @@ type Visitor<'a> = dyn FnMut(String, &str, &Map<String, Value>) + 'a;
 fn look_into(value: &Value, shape: Shape, path: &str, found: &mut Visitor<'_>) {
     match (shape, value) {
         (Object(known, parts), Value::Object(members)) => {
-            look_at(members, (known, parts), path, found);
+            look_at(members, known, parts, path, found);
         }
         (Each(shape), Value::Array(items)) => {
             for (index, item) in items.iter().enumerate() {
@@ -384,7 +384,8 @@ fn look_into(value: &Value, shape: Shape, path: &str, found: &mut Visitor<'_>) {
 
 fn look_at(
     members: &Map<String, Value>,
-    (known, parts): (&str, &[(&str, Shape)]),
+    known: &str,
+    parts: &[(&str, Shape)],
     path: &str,
     found: &mut Visitor<'_>,
 ) {

@@ -36,21 +36,11 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
     let (mut groups, mut endpoints) = (HashSet::new(), HashSet::new());
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let path = format!("endpointGroups[{index}]");
-        check_name(
-            &group.name,
-            &path,
-            ("endpoint group", &mut groups),
-            findings,
-        );
+        check_name(&group.name, &path, "endpoint group", &mut groups, findings);
         check_group(group, &path, findings);
         for (i, endpoint) in group.endpoints.iter().enumerate() {
             let path = format!("{path}.endpoints[{i}]");
-            check_name(
-                &endpoint.name,
-                &path,
-                ("endpoint", &mut endpoints),
-                findings,
-            );
+            check_name(&endpoint.name, &path, "endpoint", &mut endpoints, findings);
             check_endpoint(group, endpoint, &path, findings);
         }
     }
@@ -61,7 +51,8 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
 fn check_name<'a>(
     name: &'a str,
     path: &str,
-    (kind, names): (&str, &mut HashSet<&'a str>),
+    kind: &str,
+    names: &mut HashSet<&'a str>,
     findings: &Findings,
 ) {
     let path = format!("{path}.name");

@@ -3,8 +3,9 @@
 use bytes::Bytes;
 
 use super::{
-    Direction, Embedded, Name,
+    Direction, Embedded,
     layout::{Field, Layout, Meaning, Shape},
+    table::Name,
 };
 use crate::{ApiKey, Text, value::Value};
 

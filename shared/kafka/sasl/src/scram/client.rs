@@ -5,9 +5,9 @@ use std::fmt;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 
 use super::{
-    Hash, ITERATIONS, NONCE_BYTES, SaltedPassword, Salting, are_equal,
+    Hash, ITERATIONS, NONCE_BYTES, SaltedPassword, Salting,
+    keys::{are_equal, xor},
     message::{bytes, escaped, nonce, text, value},
-    xor,
 };
 use crate::Malformed;
 
@@ -79,7 +79,7 @@ impl ScramClient {
         password: &str,
         random: &[u8; NONCE_BYTES],
     ) -> (Vec<u8>, Self) {
-        let nonce = super::nonce(random);
+        let nonce = super::keys::nonce(random);
         let bare = format!("n={},r={nonce}", escaped(user));
         let client = Self {
             hash,
@@ -100,10 +100,12 @@ impl ScramClient {
         let nonce = nonce(parts.next())?;
         let salt = bytes(parts.next(), "s")?;
         let iterations = value(parts.next(), "i")?;
-        let iterations = iterations.parse().map_err(|_number| super::MALFORMED)?;
+        let iterations = iterations
+            .parse()
+            .map_err(|_number| super::keys::MALFORMED)?;
         // A server without a part of its own could have heard this client elsewhere.
         if !nonce.starts_with(&self.nonce) || nonce.len() == self.nonce.len() {
-            return Err(super::MALFORMED.into());
+            return Err(super::keys::MALFORMED.into());
         }
         if !(ITERATIONS..=ITERATIONS_MAX).contains(&iterations) {
             return Err(ServerFault::Iterations(iterations));

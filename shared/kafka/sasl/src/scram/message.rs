@@ -2,7 +2,7 @@
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 
-use super::MALFORMED;
+use super::keys::MALFORMED;
 use crate::Malformed;
 
 /// Longest message that is looked at, in bytes.

@@ -3,9 +3,9 @@
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 
 use super::{
-    Hash, Keys, MALFORMED, NONCE_BYTES, are_equal,
+    Hash, Keys, NONCE_BYTES,
+    keys::{MALFORMED, are_equal, xor},
     message::{bytes, nonce, text, unescaped, value},
-    xor,
 };
 use crate::Malformed;
 
@@ -98,7 +98,7 @@ impl ClientFirst {
         account: Account,
         random: &[u8; NONCE_BYTES],
     ) -> (Vec<u8>, Challenge) {
-        let nonce = self.nonce + &super::nonce(random);
+        let nonce = self.nonce + &super::keys::nonce(random);
         let salt = STANDARD.encode(&account.salt);
         let answer = format!("r={nonce},s={salt},i={}", account.iterations);
         let challenge = Challenge {

@@ -1,8 +1,13 @@
 //! The exchange of the standard, both sides against each other, and what must be refused.
 
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use proptest::prelude::*;
 
-use super::*;
+use super::{
+    client::{ScramClient, ServerFault, Waiting},
+    keys::{Hash, ITERATIONS, Keys, MALFORMED, NONCE_BYTES, nonce, xor},
+    server::{Account, Challenge, ClientFirst, Refused},
+};
 
 /// RFC 7677 §3.
 const CLIENT_FIRST: &str = "n,,n=user,r=rOprNGfwEbeRWgbNEkqO";
@@ -30,7 +35,8 @@ fn prove(client: ScramClient, question: &[u8]) -> (Vec<u8>, Waiting) {
 /// Both sides: what the server makes of the client, and the client of the server.
 fn exchange(
     hash: Hash,
-    (user, password): (&str, &str),
+    user: &str,
+    password: &str,
     account: Account,
 ) -> Result<Result<(), ServerFault>, Refused> {
     let (first, client) = ScramClient::new(hash, user, password, &[1; NONCE_BYTES]);
@@ -78,14 +84,14 @@ fn a_client_speaks_as_the_standard_does() {
 fn wrong_passwords_and_unknown_users_fail_at_the_proof() {
     for hash in [Hash::Sha256, Hash::Sha512] {
         let known = || account(hash, Some("secret"));
-        assert_eq!(exchange(hash, ("alice", "secret"), known()), Ok(Ok(())));
+        assert_eq!(exchange(hash, "alice", "secret", known()), Ok(Ok(())));
         assert_eq!(
-            exchange(hash, ("alice", "other"), known()),
+            exchange(hash, "alice", "other", known()),
             Err(Refused::Proof)
         );
         let unknown = account(hash, None);
         assert_eq!(
-            exchange(hash, ("bob", "secret"), unknown),
+            exchange(hash, "bob", "secret", unknown),
             Err(Refused::Proof)
         );
     }
@@ -202,7 +208,7 @@ proptest! {
     fn any_user_and_password_get_in(user in "[^\0]{1,40}", password in "[^\0]{1,40}") {
         let hash = Hash::Sha256;
         let known = account(hash, Some(&password));
-        prop_assert_eq!(exchange(hash, (&user, &password), known), Ok(Ok(())));
+        prop_assert_eq!(exchange(hash, &user, &password, known), Ok(Ok(())));
     }
 
     #[test]

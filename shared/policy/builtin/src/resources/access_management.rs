@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::Secret;
 
-use super::secret;
+use super::fields::secret;
 
 /// A domain of Gravitee Access Management.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::Secret;
 
-use super::{CallHeader, CallMethod, secret};
+use super::{CallHeader, CallMethod, fields::secret};
 use crate::configuration::null_as_default;
 
 /// Users written into the definition.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::Secret;
 
-use super::secret;
+use super::fields::secret;
 
 /// A cache in the memory of an edge.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

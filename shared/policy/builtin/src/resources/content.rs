@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::Secret;
 
-use super::{CallHeader, secret};
+use super::{CallHeader, fields::secret};
 use crate::configuration::null_as_default;
 
 /// A document written into the definition.

@@ -8,14 +8,11 @@ mod authentication;
 mod cache;
 mod content;
 mod expressions;
+mod fields;
 mod oauth2;
 mod registry;
 #[cfg(test)]
 mod tests;
-
-use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer};
-use tidegate_model::Secret;
 
 pub use access_management::{AccessManagementConfig, AmVersion, KeycloakConfig, KeycloakRealm};
 pub use authentication::{HttpUsersConfig, InlineUser, InlineUsersConfig, LdapUsersConfig};
@@ -23,21 +20,6 @@ pub use cache::{CacheConfig, RedisCacheConfig, RedisNode, RedisSentinel, RedisSt
 pub use content::{
     HttpContentConfig, InlineContentConfig, RegistryAuthentication, SchemaRegistryConfig,
 };
+pub use fields::CallHeader;
 pub use oauth2::{CallMethod, OAuth2ServerConfig};
 pub use registry::{RESOURCE_KINDS, ResourceConfig, ResourceKind, find_resource};
-
-/// A header of a call.
-#[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct CallHeader {
-    /// Name of the header.
-    pub name: String,
-    /// Its value; may have expressions.
-    #[serde(default)]
-    pub value: String,
-}
-
-fn secret<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Secret<String>, D::Error> {
-    let text = Option::<String>::deserialize(deserializer)?;
-    Ok(Secret::new(text.unwrap_or_default()))
-}

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::Secret;
 
-use super::secret;
+use super::fields::secret;
 
 /// An OAuth2 server: where it is asked, and how it wants to be asked.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

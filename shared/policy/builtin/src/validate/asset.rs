@@ -2,7 +2,10 @@
 
 use tidegate_model::{Asset, Notice, Violation};
 
-use super::{Findings, undeployable_flow, undeployable_steps};
+use super::{
+    deployability::{undeployable_flow, undeployable_steps},
+    findings::Findings,
+};
 use crate::routing::shared_policy_group::phase_of;
 
 /// Checks the configuration of every step, enabled or not, as [`validate_api`](crate::validate_api) does.

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use tidegate_expression::{Condition, Template, Value};
 
-use super::*;
+use super::connection::KafkaConnection;
+use super::policy::{KafkaPolicy, KafkaStep, Unbound};
+use crate::chain::{Chain, CompiledStep};
+use crate::kind::CompiledPolicy;
 use crate::testing::{exchange, services};
 use crate::{Needs, PlanFacts, SubscriptionFacts};
 

@@ -5,8 +5,12 @@ use std::time::Duration;
 
 use jiff::tz::TimeZone;
 use proptest::prelude::*;
+use tidegate_quota::edge::DEBT_WINDOWS_MAX;
+use tidegate_quota::mode::{Mode, Unreachable};
 
-use super::*;
+use super::interface::{Decision, LimitRequest, Limiter, Standing, Take};
+use super::local::LocalLimiter;
+use super::window::Window;
 
 /// Whether the request may go on, the counter and the end of its window.
 fn take(limiter: &LocalLimiter, key: &str, limit: u64, now_ms: u64) -> (bool, u64, u64) {

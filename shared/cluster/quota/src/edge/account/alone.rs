@@ -1,6 +1,6 @@
 //! What an account does while no owner decides.
 
-use super::Account;
+use super::state::Account;
 use crate::edge::Answer;
 use crate::edge::hand::Hand;
 use crate::edge::lot::Lot;

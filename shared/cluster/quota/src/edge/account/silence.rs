@@ -1,6 +1,6 @@
 //! What becomes of an account whose owner does not know it any more.
 
-use super::Account;
+use super::state::Account;
 use crate::edge::hand::Hand;
 use crate::edge::lot::Lot;
 use crate::time::UNANSWERED_MS;

@@ -2,12 +2,13 @@
 
 use jiff::{RoundMode, Span, Unit, Zoned, ZonedRound};
 
+use super::construct::out_of_range;
 use super::moment::{Kind, Moment};
-use super::out_of_range;
 use super::zone::Zone;
 use crate::error::EvalErrorKind;
 use crate::methods::arguments::{any, integer, text};
-use crate::methods::{Outcome, object};
+use crate::methods::entry::Outcome;
+use crate::methods::method::object;
 use crate::value::Value;
 
 /// The units by the names that `ChronoUnit` prints and that methods end in.

@@ -7,11 +7,11 @@ use jiff::civil::{Date, DateTime, Weekday};
 use jiff::tz::Offset;
 use jiff::{Timestamp, Zoned};
 
+use super::construct::{out_of_range, unparsable};
 use super::pattern::{Format, JAVA_DATE, MONTHS, WEEKDAYS};
 use super::zone::Zone;
-use super::{out_of_range, unparsable};
 use crate::error::EvalErrorKind;
-use crate::methods::object;
+use crate::methods::method::object;
 use crate::value::{Object, Text, Value};
 
 /// Classes that say when something is.

@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use jiff::civil::DateTime;
 
+use super::construct::unparsable;
 use super::iso::IsoPart;
 use super::moment::{Kind, Moment, offset_of, weekday_name, written_offset};
-use super::unparsable;
 use super::zone::Zone;
 use crate::error::EvalErrorKind;
-use crate::methods::object;
+use crate::methods::method::object;
 use crate::value::{Object, Text, Value};
 
 pub(super) const MONTHS: &[&str] = &[
@@ -388,7 +388,7 @@ impl Object for Format {
                 },
                 // `SimpleDateFormat` takes milliseconds as well.
                 Some(Value::Integer(ms)) if self.style == Style::Simple => {
-                    match super::civil_of(*ms) {
+                    match super::construct::civil_of(*ms) {
                         Some(civil) => Ok(self.write(&Moment::new(Kind::Date, civil, 0)).into()),
                         None => Err("date out of range".to_owned()),
                     }

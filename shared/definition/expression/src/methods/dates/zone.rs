@@ -93,7 +93,7 @@ impl Object for Zone {
     fn call(&self, method: &str, _arguments: &[Value]) -> Option<Result<Value, String>> {
         match method {
             "getId" | "getID" => Some(Ok(self.to_text().into())),
-            "toZoneId" => Some(Ok(crate::methods::object(self.clone()))),
+            "toZoneId" => Some(Ok(crate::methods::method::object(self.clone()))),
             _ => None,
         }
     }

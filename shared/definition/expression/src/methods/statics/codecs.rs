@@ -8,8 +8,9 @@ use base64::engine::{DecodePaddingMode, GeneralPurposeConfig};
 
 use super::super::arguments::{bounded, text};
 use super::super::charset::Charset;
-use super::super::{Outcome, object};
-use super::{Static, pure};
+use super::super::entry::Outcome;
+use super::super::method::object;
+use super::member::{Static, pure};
 use crate::error::{EvalErrorKind, shorten};
 use crate::value::{ByteArray, Object, Text, Value};
 

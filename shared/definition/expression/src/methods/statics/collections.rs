@@ -2,10 +2,10 @@
 
 use std::cmp::Ordering;
 
-use super::super::Outcome;
 use super::super::arguments::{any, list};
+use super::super::entry::Outcome;
 use super::super::list::{check_pairs, index, item};
-use super::{Static, pure};
+use super::member::{Static, pure};
 use crate::error::EvalErrorKind;
 use crate::program::compare;
 use crate::value::Value;

@@ -1,6 +1,6 @@
 //! Constants that belong to a family, such as the days of the week.
 
-use super::super::{charset, dates, object};
+use super::super::{charset, dates, method::object};
 use crate::value::{Object, Text, Value};
 
 /// The rounding modes in the order of their numbers in `BigDecimal`.

@@ -1,8 +1,10 @@
 //! `MessageFormat`, `NumberFormat` and `DecimalFormat`.
 
 use super::super::arguments::{bounded, text};
-use super::super::{Outcome, object};
-use super::{Static, or_null, pure};
+use super::super::entry::Outcome;
+use super::super::method::object;
+use super::member::{Static, pure};
+use super::other_classes::or_null;
 use crate::error::EvalErrorKind;
 use crate::limits::TEXT_BYTES_MAX;
 use crate::value::{Object, Text, Value};

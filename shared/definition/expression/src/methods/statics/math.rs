@@ -2,9 +2,9 @@
 
 use std::f64::consts;
 
-use super::super::Outcome;
 use super::super::arguments::{any, float, integer};
-use super::{Static, ambient, constant, pure};
+use super::super::entry::Outcome;
+use super::member::{Static, ambient, constant, pure};
 use crate::error::EvalErrorKind;
 use crate::scope::Ambient;
 use crate::value::Value;

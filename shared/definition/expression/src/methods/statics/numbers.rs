@@ -2,10 +2,10 @@
 
 use bigdecimal::num_bigint::BigInt;
 
-use super::super::Outcome;
 use super::super::arguments::{any, float, integer, text};
+use super::super::entry::Outcome;
 use super::math::{exact, pick};
-use super::{Static, constant, pure};
+use super::member::{Static, constant, pure};
 use crate::error::{EvalErrorKind, shorten};
 use crate::program::compare;
 use crate::value::Value;

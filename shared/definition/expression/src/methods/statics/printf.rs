@@ -4,8 +4,8 @@ use std::str::FromStr as _;
 
 use bigdecimal::{BigDecimal, RoundingMode};
 
-use super::super::Outcome;
 use super::super::arguments::{bounded, text};
+use super::super::entry::Outcome;
 use crate::error::EvalErrorKind;
 use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use crate::value::{ListStyle, Value};

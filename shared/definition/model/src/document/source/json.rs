@@ -3,7 +3,12 @@
 
 use serde_json::{Map, Number, Value};
 
-use super::{Budget, DEPTH_MAX, Error, Located, Place, SourceError, SourceOptions, member_path};
+use super::{
+    DEPTH_MAX, SourceOptions,
+    error::{Error, Place, SourceError},
+    limits::Budget,
+    parse::{Located, member_path},
+};
 
 /// Reads one JSON value, or several in a row as `jq` writes them.
 pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error> {

@@ -6,7 +6,12 @@ use std::collections::HashMap;
 use saphyr_parser::{Event, Parser, ScalarStyle, Span, StrInput, Tag};
 use serde_json::{Map, Value};
 
-use super::{Budget, DEPTH_MAX, Error, Located, Place, SourceError, SourceOptions, member_path};
+use super::{
+    DEPTH_MAX, SourceOptions,
+    error::{Error, Place, SourceError},
+    limits::Budget,
+    parse::{Located, member_path},
+};
 
 /// The key that merges other objects into its own (yaml.org/type/merge).
 const MERGE_KEY: &str = "<<";

@@ -3,17 +3,17 @@
 
 use serde_json::{Value, json};
 
+use super::super::managed::METADATA;
 use super::super::{
-    AssetDocument, ExportFacts, SourceDocument, Spelling, canonical, managed::METADATA, members,
-    v2, yaml,
+    AssetDocument, ExportFacts, SourceDocument, Spelling, canonical, members, v2, yaml,
 };
-use super::{Members, native, take_text};
-use crate::{
-    asset::AssetKind,
-    read::{Findings, is_same_label},
-    slug::slug,
-    violation::Violation,
-};
+use super::fields::Members;
+use super::native;
+use crate::asset::AssetKind;
+use crate::document::parse::take_text;
+use crate::read::{Findings, is_same_label};
+use crate::slug::slug;
+use crate::violation::Violation;
 
 /// The `apiVersion` of the operator's manifests.
 const GKO_GROUP: &str = "gravitee.io/v1alpha1";
@@ -211,7 +211,7 @@ pub(super) fn write(
                     upper(&mut document, &["flowMode"]);
                 }
             }
-            Some(super::json_text(&Value::Object(document)))
+            Some(super::fields::json_text(&Value::Object(document)))
         }
     }
 }

@@ -3,9 +3,11 @@
 use serde_json::{Value, json};
 
 use super::{
-    ExportFacts, Found, Members, SourceDocument, Spelling, canonical, finish, state_label,
+    fields::{Members, state_label},
+    recognize::{Found, finish},
 };
 use crate::{
+    document::{ExportFacts, SourceDocument, Spelling, canonical},
     read::{At, Findings},
     violation::Violation,
 };

@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 
 use super::{
     super::{ObjectName, ResourceDocument},
-    ExportFacts, Found, Members, SourceDocument, Spelling, canonical, finish, state_label,
-    take_object, take_text,
+    fields::{Members, state_label, take_object},
+    recognize::{Found, finish},
 };
 use crate::{
+    document::{ExportFacts, SourceDocument, Spelling, canonical, parse::take_text},
     read::{At, Findings},
     slug::slug,
     validate::operator_templates,

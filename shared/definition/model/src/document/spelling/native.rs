@@ -3,10 +3,12 @@
 use serde_json::{Value, json};
 
 use super::{
-    super::managed::METADATA, ExportFacts, Found, Members, SourceDocument, Spelling, canonical,
-    finish, take_object, take_text,
+    super::managed::METADATA,
+    fields::{Members, take_object},
+    recognize::{Found, finish},
 };
 use crate::{
+    document::{ExportFacts, SourceDocument, Spelling, canonical, parse::take_text},
     read::{At, Findings},
     violation::Violation,
 };

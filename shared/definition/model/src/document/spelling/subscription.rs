@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{
     super::{ObjectName, SourceDocument, SubscriptionDocument, members},
-    Members,
+    fields::Members,
 };
 use crate::{
     limits,

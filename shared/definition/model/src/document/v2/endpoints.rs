@@ -4,7 +4,12 @@ use std::collections::{HashMap, HashSet};
 
 use serde_json::{Value, json};
 
-use super::{Conversion, HTTP_PROXY, Members, carry, is_empty, services, take};
+use super::{
+    conversion::Conversion,
+    convert::HTTP_PROXY,
+    fields::{Members, carry, is_empty, take},
+    services,
+};
 use crate::read::{is_same_label, member_path};
 
 /// Members that hold options of the connection.

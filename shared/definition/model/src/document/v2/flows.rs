@@ -2,7 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{Conversion, Members, REFUSED_UPSTREAM, carry, in_braces, is_empty, take};
+use super::{
+    conversion::Conversion,
+    convert::REFUSED_UPSTREAM,
+    fields::{Members, carry, in_braces, is_empty, take},
+};
 use crate::read::{is_same_label, member_path};
 
 /// Characters of a path that are repeated in remarks.

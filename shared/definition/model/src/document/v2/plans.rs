@@ -2,7 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{Conversion, Members, flows, take};
+use super::{
+    conversion::Conversion,
+    fields::{Members, take},
+    flows,
+};
 use crate::read::{member_path, object_in_text};
 
 /// Old spellings of members that mean the same.

@@ -3,7 +3,11 @@
 use serde_json::{Value, json};
 
 use super::{
-    Conversion, HTTP_PROXY, Members, carry, endpoints, in_braces, services, take, take_flag,
+    conversion::Conversion,
+    convert::HTTP_PROXY,
+    endpoints,
+    fields::{Members, carry, in_braces, take, take_flag},
+    services,
 };
 use crate::read::{is_same_label, member_path};
 

@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::{Conversion, Members, carry, is_empty, take};
+use super::{
+    conversion::Conversion,
+    fields::{Members, carry, is_empty, take},
+};
 use crate::{
     api::CONSUL_DISCOVERY,
     read::{is_same_label, member_path},

@@ -3,8 +3,12 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::{super::canonical, convert, services};
-use crate::{api::Api, document::Notice, validate::validate_api, violation::Violation};
+use super::{super::canonical, convert::convert, services};
+use crate::{
+    api::Api,
+    validate::validate_api,
+    violation::{Notice, Violation},
+};
 
 /// Converts a document, as far as its canonical form.
 fn converted(document: &Value) -> Result<(Value, Vec<Notice>), Vec<Violation>> {

@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use tidegate_expression::ValueMap;
 use tidegate_policy::{Exchange, Phase};
 
-use super::{INVALID_SIGNATURE, milliseconds, with_decimals};
+use super::INVALID_SIGNATURE;
+use super::verify::{milliseconds, with_decimals};
 use crate::testing::{example, exchange, failure, refusal, run};
 
 const NAME: &str = "http-signature";

@@ -16,7 +16,7 @@ use rcgen::{
 use serde_json::{Value, json};
 use tidegate_policy::{CallError, Exchange, Outcome, Phase, Services};
 
-use crate::fakes::FakeHttp;
+use crate::testing::fakes::FakeHttp;
 use crate::testing::{example, exchange, failure, run_with, services};
 
 const NAME: &str = "jws";

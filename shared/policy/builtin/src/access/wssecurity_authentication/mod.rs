@@ -3,82 +3,10 @@
 //! Source: Web Services Security UsernameToken Profile 1.1.1.
 
 mod config;
+mod policy;
 #[cfg(test)]
 mod tests;
 mod token;
 
-use http::StatusCode;
-use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
-};
-
 pub use config::WssecurityAuthenticationConfig;
-
-use crate::access::log_in::{Credentials, find_user, remember};
-use crate::support::failures::internal_error;
-use crate::support::half::Half;
-use crate::support::xml_text::decode;
-
-/// Key of the failure.
-pub const UNAUTHORIZED: &str = "WSSECURITY_AUTH_UNAUTHORIZED";
-
-/// The kind of policy.
-#[derive(Debug)]
-pub struct WssecurityAuthentication;
-
-impl PolicyKind for WssecurityAuthentication {
-    const NAME: &'static str = "policy-wssecurity-authentication";
-    const PHASES: &'static [Phase] = &[Phase::Request];
-    type Config = WssecurityAuthenticationConfig;
-
-    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let policy = PasswordCheck(config.authentication_providers.into());
-        Ok(Compiled::asynchronous(policy, Half::needs_in(ctx.phase)))
-    }
-}
-
-#[derive(Debug)]
-struct PasswordCheck(Box<[String]>);
-
-fn credentials(body: &[u8], content_type: Option<&str>) -> Result<Credentials, String> {
-    let text = decode(body, content_type)?;
-    token::credentials(&text)
-}
-
-fn refuse(cause: impl std::fmt::Display) -> Outcome {
-    Outcome::fail(
-        Failure::new(StatusCode::UNAUTHORIZED)
-            .with_key(UNAUTHORIZED)
-            .with_message("Unauthorized")
-            .with_cause(cause),
-    )
-}
-
-impl AsyncPolicy for PasswordCheck {
-    fn on_request<'a>(
-        &'a self,
-        exchange: &'a mut Exchange,
-        services: &'a Services,
-    ) -> Progress<'a> {
-        let half = Half::Request;
-        let Some(body) = half.body(exchange).cloned() else {
-            return Progress::Done(refuse("no body"));
-        };
-        let content_type = half.content_type(exchange).map(str::to_owned);
-        Progress::waiting(async move {
-            let reading = services.work(Effort::on(body.len()), &(), move |()| {
-                credentials(&body, content_type.as_deref())
-            });
-            let credentials = match reading.await {
-                Ok(Ok(credentials)) => credentials,
-                Ok(Err(cause)) => return refuse(cause),
-                Err(unfinished) => return internal_error(unfinished),
-            };
-            match find_user(&self.0, &credentials, exchange, services).await {
-                Ok(identity) => remember(identity, exchange),
-                Err(cause) => refuse(cause),
-            }
-        })
-    }
-}
+pub use policy::{UNAUTHORIZED, WssecurityAuthentication};

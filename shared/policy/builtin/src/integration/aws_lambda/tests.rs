@@ -5,8 +5,8 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 use tidegate_policy::{CallError, Exchange, Invoker, Outcome, Phase};
 
-use crate::fakes::FakeHttp;
 use crate::registry::find;
+use crate::testing::fakes::FakeHttp;
 use crate::testing::{example, exchange, failure, refusal, run_with, services};
 
 fn run(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::json;
 use tidegate_policy::{Exchange, Phase};
 
-use crate::fakes::FakeCache;
+use crate::testing::fakes::FakeCache;
 use crate::testing::{example, exchange, failure, refusal, run};
 
 fn with_cache(cache: &Arc<FakeCache>) -> Exchange {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tidegate_expression::Value as Expressed;
 use tidegate_policy::{CallError, Exchange, Outcome, Phase, Services};
 
-use crate::fakes::{FakeHttp, FakeTasks};
+use crate::testing::fakes::{FakeHttp, FakeTasks};
 use crate::testing::{example, exchange, failure, refusal, run_with, services};
 
 fn with_http(http: &Rc<FakeHttp>) -> Services {

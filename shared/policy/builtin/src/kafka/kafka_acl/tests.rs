@@ -24,7 +24,9 @@ fn topics(kind: &str, pattern: &str) -> Value {
 
 fn allows(
     configuration: &Value,
-    (resource, name, operation): (KafkaResource, &str, KafkaOperation),
+    resource: KafkaResource,
+    name: &str,
+    operation: KafkaOperation,
 ) -> bool {
     names(NAME, configuration, connection()).allows(resource, name, operation)
 }
@@ -43,14 +45,16 @@ fn the_example_of_the_readme_allows_a_team_its_topics() {
         ((Cluster, "", Create), false),
         ((TransactionalId, "t", Write), false),
     ] {
-        assert_eq!(allows(&configuration, action), expected, "{action:?}");
+        let (resource, name, operation) = action;
+        let is_allowed = allows(&configuration, resource, name, operation);
+        assert_eq!(is_allowed, expected, "{action:?}");
     }
 }
 
 #[test]
 fn without_authorizations_nothing_is_allowed() {
     for configuration in [json!({}), json!({"authorizations": null})] {
-        assert!(!allows(&configuration, (Topic, "a", Describe)));
+        assert!(!allows(&configuration, Topic, "a", Describe));
     }
 }
 
@@ -81,7 +85,7 @@ fn patterns_stand_for_names() {
         let configuration = allowing(&topics(kind, pattern));
         for (names, expected) in [(covered, true), (others, false)] {
             for name in names {
-                let found = allows(&configuration, (Topic, name, Read));
+                let found = allows(&configuration, Topic, name, Read);
                 assert_eq!(found, expected, "{kind} {pattern}: {name}");
             }
         }
@@ -125,10 +129,10 @@ fn operations_imply_what_kafka_lets_them_imply() {
         let resource =
             json!({"type": "TOPIC", "resourcePatternType": "ANY", "operations": [operation]});
         let configuration = allowing(&resource);
-        assert!(allows(&configuration, (Topic, "a", implied)), "{operation}");
+        assert!(allows(&configuration, Topic, "a", implied), "{operation}");
         if operation != "ALL" {
             assert!(
-                !allows(&configuration, (Topic, "a", not_implied)),
+                !allows(&configuration, Topic, "a", not_implied),
                 "{operation}"
             );
         }
@@ -142,10 +146,10 @@ fn what_is_denied_stays_denied() {
         deny(topics("PREFIXED", "secret.")),
         {"resources": [topics("ANY", "")]},
     ]});
-    assert!(allows(&configuration, (Topic, "open", Read)));
-    assert!(!allows(&configuration, (Topic, "secret.plan", Read)));
+    assert!(allows(&configuration, Topic, "open", Read));
+    assert!(!allows(&configuration, Topic, "secret.plan", Read));
     // As in Kafka: who may not read something may still be told that it is there.
-    assert!(allows(&configuration, (Topic, "secret.plan", Describe)));
+    assert!(allows(&configuration, Topic, "secret.plan", Describe));
 }
 
 #[test]
@@ -180,7 +184,7 @@ fn conditions_choose_clients_and_a_failing_one_never_opens_anything() {
         (failing, "DENY", false, false),
     ] {
         let configuration = with(condition, permission);
-        let found = ["always", "other"].map(|name| allows(&configuration, (Topic, name, Read)));
+        let found = ["always", "other"].map(|name| allows(&configuration, Topic, name, Read));
         assert_eq!(found, [always, other], "{permission} if {condition}");
     }
 }
@@ -279,6 +283,6 @@ proptest! {
         }
         let configuration = allowing(&topics("EXPRESSION", &pattern));
         let expected = matches(pattern.as_bytes(), name.as_bytes());
-        prop_assert_eq!(allows(&configuration, (Topic, &name, Read)), expected);
+        prop_assert_eq!(allows(&configuration, Topic, &name, Read), expected);
     }
 }

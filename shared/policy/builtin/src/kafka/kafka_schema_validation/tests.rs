@@ -15,7 +15,7 @@ use tidegate_policy::{
     KafkaVerdict, Phase, Resource, ResourceError, Resources, Services,
 };
 
-use crate::fakes::FakeTasks;
+use crate::testing::fakes::FakeTasks;
 use crate::testing::{apply, bind, connection, example, record, refusal, services};
 
 const NAME: &str = "kafka-schema-validation";

@@ -44,8 +44,10 @@ impl LimitHeaders {
 /// has heard. A request beyond the limit is also told in `Retry-After` when to come back.
 pub(super) fn tell(
     exchange: &mut Exchange,
-    (policy, is_approximate): (&str, bool),
-    (limit, window): (u64, Window),
+    policy: &str,
+    is_approximate: bool,
+    limit: u64,
+    window: Window,
     decision: &Decision,
 ) {
     // Not when the request came: its body may have taken long.

@@ -12,7 +12,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use tidegate_expression::{Needs, Template};
 use tidegate_policy::{ConfigError, Exchange};
 
-use super::Words;
+use super::counter::Words;
 
 /// Longest own key that is kept as it is, in bytes.
 const OWN_BYTES_MAX: usize = 1024;
@@ -33,7 +33,8 @@ impl CounterKey {
     /// not share a counter.
     pub(crate) fn compile(
         words: &Words,
-        (own, is_alone): (Option<&str>, bool),
+        own: Option<&str>,
+        is_alone: bool,
         suffix: String,
     ) -> Result<Self, ConfigError> {
         let own = own
@@ -72,7 +73,7 @@ impl CounterKey {
             text: own.as_deref().unwrap_or_default(),
             is_alone: self.is_alone,
         };
-        Ok(own.within((plan, subscription), &self.suffix))
+        Ok(own.within(plan, subscription, &self.suffix))
     }
 }
 
@@ -87,7 +88,7 @@ pub(crate) struct OwnKey<'a> {
 impl OwnKey<'_> {
     /// The whole key: `plan/subscription:own` and the suffix, or `key=own` and the suffix. So no client can name the counter
     /// of a subscription by an own key that it chooses.
-    pub(crate) fn within(self, (plan, subscription): (&str, &str), suffix: &str) -> String {
+    pub(crate) fn within(self, plan: &str, subscription: &str, suffix: &str) -> String {
         let own = bounded(self.text);
         let subscription = subscriber(subscription);
         let length = plan.len() + subscription.len() + own.len() + suffix.len() + "key=".len();
@@ -144,7 +145,7 @@ mod tests {
             text,
             is_alone: false,
         };
-        own.within(("free", subscription), ":rl")
+        own.within("free", subscription, ":rl")
     }
 
     #[test]
@@ -178,7 +179,7 @@ mod tests {
                 text,
                 is_alone: true,
             };
-            own.within(("free", "s"), ":rl")
+            own.within("free", "s", ":rl")
         };
         assert_eq!(key("s", ""), "free/s:rl");
         assert_eq!(alone("free/s"), "key=free/s:rl");

@@ -2,7 +2,11 @@
 
 use tidegate_policy::{AsyncPolicy, Decision, Exchange, Outcome, Progress, Services};
 
-use super::{Allowance, Counting, LimitHeaders, PeriodUnit};
+use super::{
+    LimitHeaders,
+    counter::{Allowance, Counting},
+    period::PeriodUnit,
+};
 
 /// Lets as many requests through as the window allows.
 #[derive(Debug)]
@@ -27,7 +31,8 @@ impl<U: PeriodUnit> AsyncPolicy for WindowLimit<U> {
         self.counting.count(
             exchange,
             services,
-            (allowance.limit, allowance.window()),
+            allowance.limit,
+            allowance.window(),
             move |exchange, decision| self.finish(exchange, &allowance, &decision),
         )
     }
@@ -42,8 +47,8 @@ impl<U: PeriodUnit> WindowLimit<U> {
     ) -> Outcome {
         if let Some(headers) = self.headers {
             headers.set(exchange, allowance.limit, decision);
-            let bound = (allowance.limit, allowance.window());
-            self.counting.tell(exchange, bound, decision);
+            self.counting
+                .tell(exchange, allowance.limit, allowance.window(), decision);
         }
         (self.note)(exchange, allowance, decision);
         self.counting.outcome(decision, || {

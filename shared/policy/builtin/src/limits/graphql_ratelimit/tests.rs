@@ -4,10 +4,8 @@ use http::HeaderValue;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Phase};
 
-use super::{
-    cost::{Budget, CostError, Query, cost},
-    cost_of_body, cost_of_parameters, is_graphql,
-};
+use super::cost::{Budget, CostError, Query, cost};
+use super::request::{cost_of_body, cost_of_parameters, is_graphql};
 use crate::support::half::Half;
 use crate::testing::{chain, example, exchange, failure, refusal, services};
 

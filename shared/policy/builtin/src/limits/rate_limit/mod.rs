@@ -1,50 +1,9 @@
 //! `rate-limit`: so many requests in so many seconds or minutes.
 
 mod config;
+mod policy;
 #[cfg(test)]
 mod tests;
 
-use http::HeaderName;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
-
 pub use config::{RateLimitConfig, ShortUnit};
-
-use crate::limits::counting::{Counting, LimitHeaders, WindowLimit, Words};
-
-const WORDS: Words = Words {
-    member: "rate",
-    suffix: ":rl",
-    is_limit_in_key: true,
-    policy: "rate-limit",
-    too_many: "RATE_LIMIT_TOO_MANY_REQUESTS",
-    exceeded: "Rate limit exceeded!",
-    server_error: "RATE_LIMIT_SERVER_ERROR",
-    blocked: "RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
-    blocked_message: "Rate limit blocked the query due to internal error",
-};
-
-static HEADERS: LimitHeaders = LimitHeaders {
-    limit: HeaderName::from_static("x-rate-limit-limit"),
-    remaining: HeaderName::from_static("x-rate-limit-remaining"),
-    reset: HeaderName::from_static("x-rate-limit-reset"),
-};
-
-/// The kind of policy.
-#[derive(Debug)]
-pub struct RateLimit;
-
-impl PolicyKind for RateLimit {
-    const NAME: &'static str = "rate-limit";
-    const PHASES: &'static [Phase] = &[Phase::Request];
-    type Config = RateLimitConfig;
-
-    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&WORDS, &config.rate, &config.sharing())?;
-        let policy = WindowLimit {
-            counting,
-            headers: config.add_headers.then_some(&HEADERS),
-            note: |_exchange, _allowance, _decision| {},
-        };
-        Ok(Compiled::asynchronous(policy, needs))
-    }
-}
+pub use policy::RateLimit;

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_policy::Phase;
 
-use super::Slice;
+use super::policy::Slice;
 use crate::testing::{chain, example, exchange, failure, refusal, services};
 
 #[test]

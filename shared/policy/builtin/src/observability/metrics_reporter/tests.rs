@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tidegate_expression::Text;
 use tidegate_policy::{CallError, Exchange, OutboundCall, Phase, Services};
 
-use crate::fakes::{FakeHttp, FakeTasks};
+use crate::testing::fakes::{FakeHttp, FakeTasks};
 use crate::testing::{example, exchange, refusal, run_with, services};
 
 const NAME: &str = "metrics-reporter";

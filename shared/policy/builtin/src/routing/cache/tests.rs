@@ -11,8 +11,8 @@ use tidegate_policy::{Exchange, Phase, SubscriptionFacts};
 
 use super::freshness::{Freshness, freshness};
 use super::stored::{self, BODY_BYTES_MAX};
-use crate::fakes::{Answer, BusyThreads, FakeCache, FakeEndpoint};
 use crate::registry::find;
+use crate::testing::fakes::{Answer, BusyThreads, FakeCache, FakeEndpoint};
 use crate::testing::{example, exchange, failure, refusal, run, services};
 
 fn with_cache(cache: &Arc<FakeCache>) -> Exchange {

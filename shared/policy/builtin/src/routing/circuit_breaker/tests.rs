@@ -6,7 +6,7 @@ use serde_json::json;
 use tidegate_policy::Phase;
 
 use super::circuit::{Call, Circuit, Thresholds};
-use crate::fakes::{Answer, FakeEndpoint};
+use crate::testing::fakes::{Answer, FakeEndpoint};
 use crate::testing::{chain, example, exchange, refusal, services};
 
 const GOOD: Call = Call {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Failure, Phase};
 
-use crate::fakes::{Answer, FakeEndpoint, FakeTasks};
+use crate::testing::fakes::{Answer, FakeEndpoint, FakeTasks};
 use crate::testing::{example, exchange, refusal, run, services};
 
 const DOWN: Answer = Answer::Response(503, &[], "down");

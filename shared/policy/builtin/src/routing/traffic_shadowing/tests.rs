@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tidegate_expression::ValueMap;
 use tidegate_policy::{CallError, Exchange, OutboundCall, Phase};
 
-use crate::fakes::{Answer, FakeEndpoint, FakeHttp, FakeTasks};
+use crate::testing::fakes::{Answer, FakeEndpoint, FakeHttp, FakeTasks};
 use crate::testing::{example, exchange, refusal, run, services};
 
 fn with_endpoint() -> Exchange {

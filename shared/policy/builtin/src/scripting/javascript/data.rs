@@ -11,8 +11,8 @@ use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Text, Value, ValueMap};
 use tidegate_policy::{Exchange, Failure};
 
-use super::Script;
 use super::http_client::Replay;
+use super::policy::Script;
 use super::request_details;
 use crate::observability::assign_metrics::METRICS_MAX;
 use crate::support::json::to_json;

@@ -123,7 +123,7 @@ mod tests {
     use tidegate_policy::{Exchange, Outcome, Phase};
 
     use super::*;
-    use crate::fakes::FakeHttp;
+    use crate::testing::fakes::FakeHttp;
     use crate::testing::{exchange, failure, run_with, services};
 
     fn run(script: &str, http: &Rc<FakeHttp>) -> (Outcome, Exchange) {

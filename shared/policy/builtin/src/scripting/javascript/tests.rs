@@ -8,7 +8,7 @@ use tidegate_expression::Ambient;
 use tidegate_policy::{Exchange, Outcome, Phase, Query, Services};
 
 use super::engine;
-use crate::fakes::BusyThreads;
+use crate::testing::fakes::BusyThreads;
 use crate::testing::{compile, example, exchange, failure, refusal, run, run_with, services};
 
 fn on_request(script: &str, exchange: &mut Exchange) -> Outcome {

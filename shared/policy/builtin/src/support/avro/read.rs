@@ -3,8 +3,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
+use super::error::{DEPTH_MAX, DataError, RESULT_BYTES_MAX};
+use super::json_form::JsonForm;
 use super::schema::{Node, Schema};
-use super::{DEPTH_MAX, DataError, JsonForm, RESULT_BYTES_MAX};
 
 impl Schema {
     /// Writes binary data as JSON.

@@ -4,7 +4,7 @@ use apache_avro::reader::datum::GenericDatumReader;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::{DataError, JsonForm, Schema};
+use super::{Schema, error::DataError, json_form::JsonForm};
 
 fn schema(value: &Value) -> Schema {
     Schema::compile(&value.to_string()).unwrap()

@@ -4,8 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value};
 
+use super::error::{DEPTH_MAX, DataError, RESULT_BYTES_MAX};
+use super::json_form::JsonForm;
 use super::schema::{Field, Node, Schema};
-use super::{DEPTH_MAX, DataError, JsonForm, RESULT_BYTES_MAX};
 
 /// Most values that are tried: a value may be tried once for each branch of each union around it.
 const TRIES_MAX: usize = 2_000_000;

@@ -7,7 +7,7 @@ use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tidegate_policy::{CompileContext, Exchange, Outcome, Phase, PolicyKind};
 
-use crate::fakes::BusyThreads;
+use crate::testing::fakes::BusyThreads;
 use crate::testing::{example, exchange, refusal, run, run_with, services};
 
 const NAME: &str = "json-to-json";

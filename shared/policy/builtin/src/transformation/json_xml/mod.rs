@@ -1,95 +1,10 @@
 //! `json-xml`: makes XML of a JSON body.
 
 mod config;
+mod policy;
 #[cfg(test)]
 mod tests;
 mod write;
 
-use std::sync::Arc;
-
-use http::{HeaderValue, StatusCode};
-use serde_json::{Map, Value};
-use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Services,
-};
-
 pub use config::JsonXmlConfig;
-
-use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, Half, on_either_half};
-
-/// Key of the failure when the body is no JSON object, or cannot be XML.
-pub const FAILURE_KEY: &str = "JSON_INVALID_PAYLOAD";
-
-/// The kind of policy.
-#[derive(Debug)]
-pub struct JsonXml;
-
-impl PolicyKind for JsonXml {
-    const NAME: &'static str = "json-xml";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
-    type Config = JsonXmlConfig;
-
-    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let root = config.root_element.unwrap_or_else(|| "root".to_owned());
-        if !write::is_name(&root) {
-            let expected = "the name of an element";
-            return Err(ConfigError::new(
-                "rootElement",
-                format!("{root:?}"),
-                expected,
-            ));
-        }
-        let step = Step { root: root.into() };
-        Ok(on_either_half(step, Half::needs_in(ctx.phase)))
-    }
-}
-
-#[derive(Debug)]
-struct Step {
-    root: Arc<str>,
-}
-
-impl EitherHalf for Step {
-    fn run<'a>(
-        &'a self,
-        half: Half,
-        exchange: &'a mut Exchange,
-        services: &'a Services,
-    ) -> Progress<'a> {
-        let Some(body) = half.body(exchange).cloned() else {
-            return Progress::CONTINUE;
-        };
-        Progress::waiting(async move {
-            let effort = Effort::on(body.len());
-            let converting = services.work(effort, &self.root, move |root| converted(&body, root));
-            let media_type = HeaderValue::from_static("application/xml;charset=UTF-8");
-            match converting.await {
-                Ok(xml) => xml
-                    .and_then(|xml| half.convert_body(exchange, xml, media_type))
-                    .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(unfinished) => internal_error(unfinished),
-            }
-        })
-    }
-}
-
-fn converted(body: &[u8], root: &str) -> Result<String, String> {
-    let members: Map<String, Value> =
-        serde_json::from_slice(body).map_err(|error| error.to_string())?;
-    write::write(root, &members)
-}
-
-fn failure(half: Half, cause: String) -> Outcome {
-    let status = match half {
-        Half::Request => StatusCode::BAD_REQUEST,
-        Half::Response => StatusCode::INTERNAL_SERVER_ERROR,
-    };
-    Outcome::fail(
-        Failure::new(status)
-            .with_key(FAILURE_KEY)
-            .with_message("Unable to transform invalid JSON to XML")
-            .with_cause(cause),
-    )
-}
+pub use policy::{FAILURE_KEY, JsonXml};

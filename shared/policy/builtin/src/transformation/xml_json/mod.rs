@@ -2,81 +2,9 @@
 
 mod config;
 mod parse;
+mod policy;
 #[cfg(test)]
 mod tests;
 
-use http::{HeaderValue, StatusCode};
-use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Services,
-};
-
 pub use config::XmlJsonConfig;
-
-use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, Half, on_either_half};
-use crate::support::xml_text::decode;
-
-/// Key of the failure when the body is no XML.
-pub const FAILURE_KEY: &str = "XML_INVALID_PAYLOAD";
-
-/// The kind of policy.
-#[derive(Debug)]
-pub struct XmlJson;
-
-impl PolicyKind for XmlJson {
-    const NAME: &'static str = "xml-json";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
-    type Config = XmlJsonConfig;
-
-    fn compile(_config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(on_either_half(Step, Half::needs_in(ctx.phase)))
-    }
-}
-
-#[derive(Debug)]
-struct Step;
-
-impl EitherHalf for Step {
-    fn run<'a>(
-        &'a self,
-        half: Half,
-        exchange: &'a mut Exchange,
-        services: &'a Services,
-    ) -> Progress<'a> {
-        let Some(body) = half.body(exchange).cloned() else {
-            return Progress::CONTINUE;
-        };
-        let content_type = half.content_type(exchange).map(str::to_owned);
-        Progress::waiting(async move {
-            let converting = services.work(Effort::on(body.len()), &(), move |()| {
-                converted(&body, content_type.as_deref())
-            });
-            let media_type = HeaderValue::from_static("application/json");
-            match converting.await {
-                Ok(json) => json
-                    .and_then(|json| half.convert_body(exchange, json, media_type))
-                    .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(unfinished) => internal_error(unfinished),
-            }
-        })
-    }
-}
-
-fn converted(body: &[u8], content_type: Option<&str>) -> Result<String, String> {
-    let text = decode(body, content_type)?;
-    parse::parse(&text).map(|json| json.to_string())
-}
-
-fn failure(half: Half, cause: String) -> Outcome {
-    let status = match half {
-        Half::Request => StatusCode::BAD_REQUEST,
-        Half::Response => StatusCode::INTERNAL_SERVER_ERROR,
-    };
-    Outcome::fail(
-        Failure::new(status)
-            .with_key(FAILURE_KEY)
-            .with_message("Unable to transform invalid XML to Json")
-            .with_cause(cause),
-    )
-}
+pub use policy::{FAILURE_KEY, XmlJson};

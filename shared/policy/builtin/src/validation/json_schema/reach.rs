@@ -5,7 +5,10 @@ use std::collections::HashMap;
 use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
-use super::{Backtracking, Traits, patterns};
+use super::{
+    patterns,
+    schema::{Backtracking, Traits},
+};
 
 /// Returns the traits of each of `roots`, whose references lead into `document`. `most` is the backtracking that they need
 /// together.

@@ -10,7 +10,12 @@ use jsonschema::{ValidationOptions, Validator};
 use serde_json::{Map, Value, json};
 use tidegate_policy::Effort;
 
-use super::{Check, Fault, Traits, build, reach};
+use super::{
+    check::Check,
+    error::Fault,
+    reach,
+    schema::{Traits, build},
+};
 
 /// Compiled schemas, by their index.
 #[derive(Debug)]

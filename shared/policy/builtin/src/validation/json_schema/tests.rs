@@ -1,8 +1,14 @@
 //! The bounds of checks, and what they report.
 
-use serde_json::json;
+use std::time::Duration;
 
-use super::*;
+use serde_json::{Value, json};
+
+use super::{
+    check::{LISTED_PARTS_MAX, NAMES_MAX},
+    reach,
+    schema::{BACKTRACKING_TIME_MAX, Backtracking, Schema},
+};
 
 fn compiled(schema: &Value) -> Schema {
     Schema::compile(&jsonschema::options(), schema, schema).unwrap()

@@ -6,9 +6,9 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_policy::{Failure, Phase, Services};
 
-use super::compile_schema;
-use crate::fakes::BusyThreads;
+use super::policy::compile_schema;
 use crate::support::schema_registry::Referenced;
+use crate::testing::fakes::BusyThreads;
 use crate::testing::{example, exchange, failure, refusal, run, run_with, services};
 
 const NAME: &str = "json-validation";

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tidegate_policy::Phase;
 
-use super::check_description;
+use super::policy::check_description;
 use super::tests::{finding, request, with_body};
 use crate::testing::run;
 

@@ -8,8 +8,8 @@ use http::{HeaderValue, Method, StatusCode};
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Outcome, Phase, Query, RequestPath};
 
-use crate::fakes::{BusyThreads, FakeHttp};
 use crate::registry::find;
+use crate::testing::fakes::{BusyThreads, FakeHttp};
 use crate::testing::{example, exchange, failure, refusal, run, run_with, services};
 
 fn readme() -> Value {

@@ -1,0 +1,9 @@
+//! Tests of the edge and owner halves through their public interfaces.
+
+mod bad_input;
+mod charges;
+mod crowds;
+mod long_windows;
+mod simulation;
+mod without_owner;
+mod workers;

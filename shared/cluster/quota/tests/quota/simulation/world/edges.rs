@@ -1,0 +1,153 @@
+//! The behaviour of simulated edges.
+
+use std::mem;
+
+use tidegate_quota::edge::{Answer, Take, Terms, Turn, WAIT_MS_MAX};
+use tidegate_quota::mode::Unreachable;
+use tidegate_quota::{EdgeId, Grant, TenantId};
+
+use super::event::Event;
+use super::plan::Rule;
+use super::scheduler::{COUNTER, MS, Request, World};
+
+/// The edges and their clients.
+impl World {
+    fn edge_ms(&self, edge: usize) -> u64 {
+        self.edges[edge].clock.ms(self.now_us)
+    }
+
+    pub(super) fn next_request(&mut self, edge: usize) {
+        let others = (self.edges.len() as u64 - 1).max(1);
+        let (percent, sharers) = match edge {
+            0 => (self.plan.first_percent, 1),
+            _ => (100 - self.plan.first_percent, others),
+        };
+        if percent > 0 {
+            let mean_us = 100_000_000 * sharers / (self.plan.requests_per_s * percent);
+            let pause_us = self.random.within(0, 2 * mean_us);
+            self.after(pause_us, Event::Request { edge });
+        }
+    }
+
+    pub(super) fn new_request(&mut self, edge: usize) {
+        self.next_request(edge);
+        let request = Request {
+            weight: self.random.within(1, self.plan.weight_max),
+            number: self.order,
+            since_ms: self.edge_ms(edge),
+        };
+        self.asked += request.weight;
+        let tokens = &self.edges[edge].tokens;
+        match tokens.take(COUNTER, self.limit, request.weight, request.since_ms) {
+            Take::Yes(_) => self.admit(request),
+            Take::No(_) => {}
+            Take::Ask => self.ask(edge, request, Turn::First),
+        }
+        self.plan_reports(edge);
+    }
+
+    fn admit(&mut self, request: Request) {
+        self.oracle.admitted.push((self.now_us, request.weight));
+    }
+
+    pub(super) fn retry(&mut self, edge: usize, request: Request) {
+        let waiting = &mut self.edges[edge].waiting;
+        if let Some(index) = waiting.iter().position(|it| it.number == request.number) {
+            waiting.remove(index);
+            self.again(edge, request);
+        }
+    }
+
+    fn again(&mut self, edge: usize, request: Request) {
+        let since_ms = request.since_ms;
+        let turn = match self.edge_ms(edge) >= since_ms + WAIT_MS_MAX {
+            true => Turn::Last { since_ms },
+            false => Turn::Again { since_ms },
+        };
+        self.ask(edge, request, turn);
+        self.plan_reports(edge);
+    }
+
+    fn ask(&mut self, edge: usize, request: Request, turn: Turn) {
+        let now_ms = self.edge_ms(edge);
+        let terms = Terms {
+            tenant: TenantId(1),
+            limit: self.limit,
+            length_ms: self.plan.length_ms,
+            mode: self.plan.mode,
+            unreachable: Unreachable::Closed,
+        };
+        let it = &mut self.edges[edge];
+        match it
+            .tokens
+            .ask(COUNTER, &terms, (request.weight, turn), now_ms)
+        {
+            Answer::Yes(_) => self.admit(request),
+            Answer::No(_) => {}
+            Answer::Alone { is_allowed: false } => self.undecided += 1,
+            Answer::Alone { is_allowed: true } => unreachable!("nobody allowed this"),
+            Answer::Crowded => unreachable!("one counter has room"),
+            Answer::Wait { until_ms } => {
+                assert!(until_ms > now_ms, "waits until {until_ms} at {now_ms}");
+                it.waiting.push(request);
+                self.waited += u64::from(turn == Turn::First);
+                let until_ms = until_ms.min(request.since_ms + WAIT_MS_MAX);
+                let until_us = it.clock.real_us(until_ms).max(self.now_us);
+                self.after(until_us - self.now_us, Event::Retry { edge, request });
+            }
+        }
+    }
+
+    /// Reports go out a millisecond after somebody began to wait, and otherwise when they are due.
+    fn plan_reports(&mut self, edge: usize) {
+        let it = &mut self.edges[edge];
+        let Some(due_ms) = it.tokens.due_ms() else {
+            return;
+        };
+        let at_us = it.clock.real_us(due_ms).max(self.now_us + MS);
+        if at_us < it.reports_at_us {
+            it.reports_at_us = at_us;
+            self.after(at_us - self.now_us, Event::Reports { edge });
+        }
+    }
+
+    pub(super) fn reports(&mut self, edge: usize) {
+        let now_ms = self.edge_ms(edge);
+        let it = &mut self.edges[edge];
+        if it.reports_at_us > self.now_us {
+            return;
+        }
+        it.reports_at_us = u64::MAX;
+        let (node, life) = (it.owner, it.life);
+        for report in it.tokens.reports(now_ms) {
+            self.send(&Event::Report {
+                node,
+                edge: life,
+                report,
+            });
+        }
+        self.plan_reports(edge);
+    }
+
+    pub(super) fn granted(&mut self, life: EdgeId, mut grant: Grant) {
+        let Some(edge) = self.edges.iter().position(|edge| edge.life == life) else {
+            return;
+        };
+        if self.edges[edge].paused_until_us > self.now_us {
+            let pause_us = self.edges[edge].paused_until_us - self.now_us;
+            return self.after(pause_us, Event::Grant { edge: life, grant });
+        }
+        let now_ms = self.edge_ms(edge);
+        match self.plan.without {
+            Some(Rule::FromSent) => grant.sent_ms = now_ms,
+            Some(Rule::Boundary) => grant.opens_ms = 0,
+            _ => {}
+        }
+        if self.edges[edge].tokens.granted(&grant, now_ms) {
+            for request in mem::take(&mut self.edges[edge].waiting) {
+                self.again(edge, request);
+            }
+        }
+        self.plan_reports(edge);
+    }
+}

@@ -1,0 +1,227 @@
+//! The behaviour of simulated owners, and their failures.
+
+use tidegate_quota::edge::Tokens;
+use tidegate_quota::owner::{Books, Bounds, Effect, Input, Mark, Tenure};
+use tidegate_quota::{EdgeId, Grant};
+
+use super::event::Event;
+use super::plan::Rule;
+use super::scheduler::{COUNTER, MARGIN_MS, MS, Node, ROOM, Row, World};
+use crate::simulation::oracle::Window;
+
+/// The nodes and their replicated state.
+impl World {
+    pub(super) fn tenure(&self, node: usize) -> Option<u64> {
+        self.nodes[node].books.as_ref().map(|(epoch, _)| *epoch)
+    }
+
+    pub(super) fn book(&mut self, node: usize, input: Input) {
+        let it = &mut self.nodes[node];
+        let (clock, now_ms) = (it.clock, it.clock.ms(self.now_us));
+        let is_cut_off = it.cut_off_until_us > self.now_us;
+        let Some((epoch, books)) = &mut it.books else {
+            return;
+        };
+        let epoch = *epoch;
+        for effect in books.handle(input, now_ms) {
+            match effect {
+                Effect::Grant(edge, grant) => {
+                    self.see(node, &grant, now_ms);
+                    self.send(&Event::Grant { edge, grant });
+                }
+                Effect::Reserve(mark) if self.plan.without == Some(Rule::Reserve) => {
+                    self.after(0, Event::Committed { node, epoch, mark });
+                }
+                Effect::Reserve(mark) => {
+                    let row = Row {
+                        mark,
+                        opens_us: clock.real_us(now_ms + mark.opens_ms),
+                        ends_us: clock.real_us(now_ms + mark.remaining_ms),
+                    };
+                    if !is_cut_off {
+                        self.send(&Event::Propose { node, epoch, row });
+                    }
+                }
+            }
+        }
+    }
+
+    /// Notes the window of a grant.
+    fn see(&mut self, node: usize, grant: &Grant, now_ms: u64) {
+        let Node {
+            books: Some((_, books)),
+            clock,
+            ..
+        } = &self.nodes[node]
+        else {
+            return;
+        };
+        if grant.granted == 0 {
+            return;
+        }
+        let opens_ms = now_ms + grant.opens_ms;
+        let statement = books.statement(COUNTER, opens_ms);
+        let number = statement
+            .expect("a granted window is in the books")
+            .line
+            .window;
+        let opens_us = match grant.opens_ms {
+            0 => self.now_us,
+            _ => clock.real_us(opens_ms),
+        };
+        let ends_us = clock.real_us(now_ms + grant.remaining_ms);
+        let window = match self.state.rows.get(&number) {
+            // Later owners know its times less exactly.
+            Some(row) => Window {
+                opens_us: row.opens_us,
+                ends_us: row.ends_us,
+            },
+            None => Window { opens_us, ends_us },
+        };
+        self.oracle.saw(number, window);
+    }
+
+    pub(super) fn propose(&mut self, node: usize, epoch: u64, row: Row) {
+        if (self.state.owner, self.state.epoch) != (node, epoch) {
+            return;
+        }
+        let known = self.state.rows.entry(row.mark.window).or_insert(row);
+        known.mark.up_to = known.mark.up_to.max(row.mark.up_to);
+        self.send(&Event::Committed {
+            node,
+            epoch,
+            mark: row.mark,
+        });
+    }
+
+    pub(super) fn ask_state(&mut self, node: usize) {
+        self.after(200 * MS, Event::Ask { node });
+        let at_ms = self.nodes[node].clock.ms(self.now_us);
+        if let Some(epoch) = self.tenure(node)
+            && self.now_us >= self.nodes[node].cut_off_until_us
+        {
+            self.send(&Event::Confirm { node, epoch, at_ms });
+        }
+    }
+
+    pub(super) fn new_owner(&mut self) {
+        let owner = self.random.within(0, 2) as usize;
+        if owner != self.state.owner {
+            if self.random.chance(50) {
+                self.hand_over();
+            }
+            self.change_owner(owner);
+        }
+    }
+
+    /// Lets the owner close its shard and store exact marks, if it has learned that it is the owner.
+    fn hand_over(&mut self) {
+        let (node, epoch) = (&mut self.nodes[self.state.owner], self.state.epoch);
+        let Some((_, books)) = node.books.take_if(|(of, _)| *of == epoch) else {
+            return;
+        };
+        for (mark, handover) in books.hand_over(node.clock.ms(self.now_us)) {
+            if let Some(row) = self.state.rows.get_mut(&mark.window) {
+                row.mark.up_to = mark.up_to;
+                self.state
+                    .handovers
+                    .insert((epoch + 1, mark.window), handover);
+            }
+        }
+    }
+
+    /// Gives the shard to another node; all learn it after a while.
+    pub(crate) fn change_owner(&mut self, owner: usize) {
+        self.state.owner = owner;
+        self.state.epoch += 1;
+        let epoch = self.state.epoch;
+        let rows: Vec<_> = self.state.rows.values().copied().collect();
+        for node in 0..self.nodes.len() {
+            let late_ms = self.random.pick(&[20, 300, 3000]);
+            let delay_us = self.random.within(0, late_ms * MS);
+            let rows = rows.clone();
+            self.after(
+                delay_us,
+                Event::Learn {
+                    node,
+                    owner,
+                    epoch,
+                    rows,
+                },
+            );
+        }
+        for edge in 0..self.edges.len() {
+            let delay_us = self.random.within(0, 500 * MS);
+            self.after(delay_us, Event::Follow { edge, owner });
+        }
+    }
+
+    pub(super) fn learn(&mut self, node: usize, owner: usize, epoch: u64, rows: &[Row]) {
+        // Entries of the log come in order.
+        if self.tenure(node).is_some_and(|known| known > epoch) {
+            return;
+        }
+        let error_us = self.random.within(0, 2 * (MARGIN_MS - 5) * MS);
+        let it = &mut self.nodes[node];
+        it.books = None;
+        if node != owner {
+            return;
+        }
+        let from_now_ms =
+            |at_us: u64| (at_us + error_us).saturating_sub(self.now_us + (MARGIN_MS - 5) * MS) / MS;
+        let marks = rows
+            .iter()
+            .filter(|_| self.plan.without != Some(Rule::Marks))
+            .filter(|row| row.ends_us + 2 * MARGIN_MS * MS > self.now_us)
+            .map(|row| Mark {
+                opens_ms: from_now_ms(row.opens_us),
+                remaining_ms: from_now_ms(row.ends_us),
+                ..row.mark
+            });
+        let tenure = Tenure {
+            epoch,
+            is_inherited: epoch > 0 && self.plan.without != Some(Rule::Quiet),
+            margin_ms: MARGIN_MS,
+        };
+        let now_ms = it.clock.ms(self.now_us);
+        let mut books = Books::new(tenure, Bounds::default(), marks, now_ms);
+        for ((_, row), handover) in self.state.handovers.range((epoch, 0)..(epoch + 1, 0)) {
+            books.resume((COUNTER, *row), handover, now_ms);
+        }
+        it.books = Some((epoch, books));
+    }
+
+    pub(super) fn misfortune(&mut self) {
+        let pause_ms = self.random.within(0, 2 * self.plan.misfortune_ms);
+        self.after(pause_ms * MS, Event::Misfortune);
+        let time_us = self.random.within(1, 3000) * MS;
+        let until_us = self.now_us + time_us;
+        let node = self.random.within(0, 2) as usize;
+        let edge = self.random.within(0, self.edges.len() as u64 - 1) as usize;
+        match self.random.within(0, 7) {
+            0 | 1 => self.new_owner(),
+            2 => {
+                // Killed; the others notice and choose another owner.
+                self.nodes[self.state.owner].books = None;
+                self.after(time_us / 3, Event::NewOwner);
+            }
+            3 => self.nodes[node].paused_until_us = until_us,
+            4 => {
+                self.nodes[self.state.owner].cut_off_until_us = until_us;
+                self.after(time_us / 3, Event::NewOwner);
+            }
+            5 => self.edges[edge].paused_until_us = self.now_us + time_us / 10,
+            6 => {
+                let life = EdgeId(self.edges[edge].life.0 + 1000);
+                let it = &mut self.edges[edge];
+                (it.tokens, it.life) = (Tokens::new(ROOM), life);
+                it.waiting.clear();
+                it.reports_at_us = u64::MAX;
+            }
+            _ => {
+                self.limit = self.random.within(1, 2 * self.plan.limit);
+                self.oracle.limits.push((self.now_us, self.limit));
+            }
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! The simulated system, its event queue and its network.
+
+use std::collections::{BTreeMap, BinaryHeap};
+
+use tidegate_quota::edge::{Bounds as EdgeBounds, Tokens};
+use tidegate_quota::owner::{Books, Handover, Input, Mark};
+use tidegate_quota::time::RATE_MS;
+use tidegate_quota::{CounterId, EdgeId};
+
+use super::event::{Due, Event};
+use super::plan::Plan;
+use crate::simulation::clock::Clock;
+use crate::simulation::oracle::Oracle;
+use crate::simulation::random::Random;
+
+pub(super) const COUNTER: CounterId = CounterId(7);
+pub(super) const MS: u64 = 1000;
+
+#[derive(Clone, Copy)]
+pub(super) struct Request {
+    pub(super) weight: u64,
+    pub(super) number: u64,
+    pub(super) since_ms: u64,
+}
+
+/// A mark with its times, as the replicated state keeps it.
+#[derive(Clone, Copy)]
+pub(super) struct Row {
+    pub(super) mark: Mark,
+    pub(super) opens_us: u64,
+    pub(super) ends_us: u64,
+}
+
+pub(super) struct Edge {
+    pub(super) tokens: Tokens,
+    pub(super) life: EdgeId,
+    pub(super) clock: Clock,
+    pub(super) paused_until_us: u64,
+    pub(super) owner: usize,
+    pub(super) waiting: Vec<Request>,
+    pub(super) reports_at_us: u64,
+}
+
+pub(super) struct Node {
+    pub(super) clock: Clock,
+    /// Epoch and books, while it believes that it owns the shard.
+    pub(super) books: Option<(u64, Books)>,
+    pub(super) paused_until_us: u64,
+    pub(super) cut_off_until_us: u64,
+}
+
+/// What survives all nodes: who owns the shard, and the marks by window.
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) epoch: u64,
+    pub(super) owner: usize,
+    pub(super) rows: BTreeMap<u64, Row>,
+    /// Accounts by the epoch that may continue them, and by window.
+    pub(super) handovers: BTreeMap<(u64, u64), Handover>,
+}
+
+pub(crate) struct World {
+    pub(super) plan: Plan,
+    pub(super) random: Random,
+    pub(super) now_us: u64,
+    events: BinaryHeap<Due>,
+    pub(super) order: u64,
+    pub(super) edges: Vec<Edge>,
+    pub(super) nodes: Vec<Node>,
+    pub(super) state: State,
+    pub(super) limit: u64,
+    pub(crate) oracle: Oracle,
+    /// Tokens that were asked for.
+    pub(crate) asked: u64,
+    pub(crate) messages: u64,
+    /// Requests that had to wait.
+    pub(crate) waited: u64,
+    /// Requests that no owner decided.
+    pub(crate) undecided: u64,
+}
+
+/// How long a message takes at most.
+const LATE_US: u64 = 2_000 * MS;
+
+/// Room for the counters of one edge.
+pub(super) const ROOM: EdgeBounds = EdgeBounds {
+    counters_max: 32,
+    tenant_counters_max: 32,
+};
+
+/// How wrong the times of marks are at most.
+pub(super) const MARGIN_MS: u64 = 100;
+
+impl World {
+    pub(crate) fn new(plan: Plan, seed: u64) -> Self {
+        let mut random = Random(seed);
+        let nodes = (0..3).map(|_| Node {
+            clock: Clock::random(&mut random),
+            books: None,
+            paused_until_us: 0,
+            cut_off_until_us: 0,
+        });
+        let nodes = nodes.collect();
+        let edges = (0..plan.edges).map(|index| Edge {
+            tokens: Tokens::new(ROOM),
+            life: EdgeId(index as u64),
+            clock: Clock::random(&mut random),
+            paused_until_us: 0,
+            owner: 0,
+            waiting: Vec::new(),
+            reports_at_us: u64::MAX,
+        });
+        let edges = edges.collect();
+        let mut world = Self {
+            random,
+            now_us: 0,
+            events: BinaryHeap::new(),
+            order: 0,
+            edges,
+            nodes,
+            state: State::default(),
+            limit: plan.limit,
+            oracle: Oracle::default(),
+            asked: 0,
+            messages: 0,
+            waited: 0,
+            undecided: 0,
+            plan,
+        };
+        world.oracle.limits.push((0, world.limit));
+        world.learn(0, 0, 0, &[]);
+        for edge in 0..world.edges.len() {
+            world.next_request(edge);
+        }
+        if world.plan.misfortune_ms > 0 {
+            world.after(world.plan.misfortune_ms * MS, Event::Misfortune);
+        }
+        for node in 0..3 {
+            world.after(0, Event::Ask { node });
+        }
+        world
+    }
+
+    /// Lets it run until an instant.
+    pub(crate) fn run_until(&mut self, end_ms: u64) {
+        while self.events.peek().is_some_and(|due| due.0 <= end_ms * MS) {
+            let Some(Due(at_us, _, event)) = self.events.pop() else {
+                break;
+            };
+            self.now_us = at_us;
+            self.happen(event);
+        }
+    }
+
+    /// Says which window let too many through.
+    pub(crate) fn verdict(&self) -> Result<(), String> {
+        match self.is_rate() {
+            true => self.oracle.verdict_of_rate(LATE_US),
+            false => self.oracle.verdict(LATE_US),
+        }
+    }
+
+    /// Whether tokens may be used a little late.
+    pub(crate) fn is_rate(&self) -> bool {
+        self.plan.length_ms <= RATE_MS
+    }
+
+    /// Sends all further requests to other edges.
+    pub(crate) fn move_load(&mut self, first_percent: u64) {
+        self.plan.first_percent = first_percent;
+        self.events
+            .retain(|due| !matches!(due.2, Event::Request { .. }));
+        for edge in 0..self.edges.len() {
+            self.next_request(edge);
+        }
+    }
+
+    pub(super) fn after(&mut self, time_us: u64, event: Event) {
+        self.order += 1;
+        self.events
+            .push(Due(self.now_us + time_us, self.order, event));
+    }
+
+    /// Sends a message over a network that may lose, double, delay and thereby reorder it.
+    pub(super) fn send(&mut self, event: &Event) {
+        self.messages += 1;
+        let copies = match self.random.chance(self.plan.trouble) {
+            true => self.random.pick(&[0, 0, 2]),
+            false => 1,
+        };
+        for _ in 0..copies {
+            let (low, high) = self.plan.delay_us;
+            let high = if self.random.chance(self.plan.trouble) {
+                LATE_US
+            } else {
+                high
+            };
+            let delay_us = self.random.within(low, high);
+            self.after(delay_us, event.clone());
+        }
+    }
+
+    /// Who stands still does nothing until it goes on, and then has not noticed.
+    fn paused_until(&self, event: &Event) -> u64 {
+        match event {
+            Event::Request { edge } | Event::Retry { edge, .. } | Event::Reports { edge } => {
+                self.edges[*edge].paused_until_us
+            }
+            Event::Report { node, .. }
+            | Event::Committed { node, .. }
+            | Event::Ask { node }
+            | Event::Confirmed { node, .. }
+            | Event::Learn { node, .. } => self.nodes[*node].paused_until_us,
+            _ => 0,
+        }
+    }
+
+    fn happen(&mut self, event: Event) {
+        let paused_until_us = self.paused_until(&event);
+        if paused_until_us > self.now_us {
+            return self.after(paused_until_us - self.now_us, event);
+        }
+        match event {
+            Event::Request { edge } => self.new_request(edge),
+            Event::Retry { edge, request } => self.retry(edge, request),
+            Event::Reports { edge } => self.reports(edge),
+            Event::Report { node, edge, report } => self.book(node, Input::Report(edge, report)),
+            Event::Grant { edge, grant } => self.granted(edge, grant),
+            Event::Propose { node, epoch, row } => self.propose(node, epoch, row),
+            Event::Committed { node, epoch, mark } => {
+                if self.tenure(node) == Some(epoch) {
+                    self.book(node, Input::Reserved(mark));
+                }
+            }
+            Event::Ask { node } => self.ask_state(node),
+            Event::Confirm { node, epoch, at_ms } => {
+                if (self.state.owner, self.state.epoch) == (node, epoch) {
+                    self.send(&Event::Confirmed { node, epoch, at_ms });
+                }
+            }
+            Event::Confirmed { node, epoch, at_ms } => {
+                if self.tenure(node) == Some(epoch) {
+                    self.book(node, Input::Confirmed { at_ms });
+                }
+            }
+            Event::Learn {
+                node,
+                owner,
+                epoch,
+                rows,
+            } => self.learn(node, owner, epoch, &rows),
+            Event::Follow { edge, owner } => self.edges[edge].owner = owner,
+            Event::NewOwner => self.new_owner(),
+            Event::Misfortune => self.misfortune(),
+        }
+    }
+}

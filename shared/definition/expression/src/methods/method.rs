@@ -1,0 +1,165 @@
+//! Resolves a method by name and calls it.
+
+use super::arguments::{compile_regex, matches_whole};
+use super::entry::{Entry, Outcome};
+use super::{arguments, dates, decimals, list, map, scalar, text};
+use crate::error::EvalErrorKind;
+use crate::value::{Object, Text, Value, ValueMap};
+
+/// The entries that a method name and argument count stand for.
+#[derive(Clone, Debug)]
+pub(crate) struct Method {
+    name: Box<str>,
+    text: Option<&'static Entry<Text>>,
+    list: Option<&'static Entry<[Value]>>,
+    map: Option<&'static Entry<ValueMap>>,
+    scalar: Option<&'static Entry<Value>>,
+}
+
+/// Why a method name cannot be resolved.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Unresolved {
+    /// No type has a method of this name.
+    Name,
+    /// No method of this name takes so many arguments.
+    ArgumentCount,
+}
+
+/// Methods that only objects have: encoders and decoders, and stores of secrets with a path and a key.
+const OBJECT_METHODS: &[(&str, usize)] = &[
+    ("get", 2),
+    ("encodeToString", 1),
+    ("encode", 1),
+    ("decode", 1),
+    ("withoutPadding", 0),
+    // Formats of numbers and messages.
+    ("format", 1),
+];
+
+/// Every method that only objects have.
+fn object_methods() -> impl Iterator<Item = &'static (&'static str, usize)> {
+    [OBJECT_METHODS, dates::METHODS, decimals::METHODS]
+        .into_iter()
+        .flatten()
+}
+
+impl Method {
+    /// Resolves a name for a number of arguments.
+    pub(crate) fn resolve(name: &str, arguments: usize) -> Result<Self, Unresolved> {
+        let method = Self {
+            name: name.into(),
+            text: pick(text::METHODS, name, arguments),
+            list: pick(list::METHODS, name, arguments),
+            map: pick(map::METHODS, name, arguments),
+            scalar: pick(scalar::METHODS, name, arguments),
+        };
+        let is_resolved = method.text.is_some()
+            || method.list.is_some()
+            || method.map.is_some()
+            || method.scalar.is_some()
+            || object_methods().any(|known| *known == (name, arguments));
+        if is_resolved {
+            return Ok(method);
+        }
+        let is_known = object_methods().any(|(known, _)| *known == name)
+            || text::METHODS.iter().any(|entry| entry.name == name)
+            || list::METHODS.iter().any(|entry| entry.name == name)
+            || map::METHODS.iter().any(|entry| entry.name == name)
+            || scalar::METHODS.iter().any(|entry| entry.name == name);
+        Err(if is_known {
+            Unresolved::ArgumentCount
+        } else {
+            Unresolved::Name
+        })
+    }
+
+    /// Tells whether the first argument is a regular expression, unless it was compiled before.
+    pub(crate) fn compiles_pattern(&self, arguments: &[Value]) -> bool {
+        self.takes_pattern() && matches!(arguments.first(), Some(Value::Text(_)))
+    }
+
+    /// Compiles a pattern argument that is known before evaluation.
+    pub(crate) fn compile_pattern(&self, source: &str) -> Option<Outcome> {
+        let compile = if *self.name == *"matches" {
+            matches_whole
+        } else {
+            compile_regex
+        };
+        self.takes_pattern()
+            .then(|| Ok(object(arguments::CompiledPattern(compile(source)?))))
+    }
+
+    /// Whether a call may take more than linear time, because its regular expression may backtrack or is only known when it
+    /// is evaluated. `pattern` is the first argument if it is constant.
+    pub(crate) fn searches(&self, pattern: Option<&Value>) -> bool {
+        self.takes_pattern() && !pattern.is_some_and(arguments::is_linear)
+    }
+
+    fn takes_pattern(&self) -> bool {
+        matches!(
+            &*self.name,
+            "matches" | "replaceAll" | "replaceFirst" | "split"
+        )
+    }
+
+    /// Calls the method on a value that is not null.
+    pub(crate) fn call(&self, target: &Value, arguments: &[Value]) -> Outcome {
+        let result = match target {
+            Value::Text(text) => self.text.map(|entry| (entry.run)(text, arguments)),
+            Value::List(list) => self.list.map(|entry| (entry.run)(list, arguments)),
+            Value::Map(map) => self.map.map(|entry| (entry.run)(map, arguments)),
+            Value::Object(object) => object
+                .call(&self.name, arguments)
+                .map(|result| result.map_err(EvalErrorKind::Method))
+                .or_else(|| match (&*self.name, arguments) {
+                    ("toString", []) => Some(Ok(object.to_text().into())),
+                    ("equals", [other]) => Some(Ok((target == other).into())),
+                    _ => None,
+                }),
+            Value::Null => None,
+            Value::Bool(_) | Value::Integer(_) | Value::Float(_) => {
+                self.scalar.map(|entry| (entry.run)(target, arguments))
+            }
+        };
+        result.unwrap_or_else(|| {
+            Err(EvalErrorKind::WrongType {
+                operation: format!("method '{}'", self.name),
+                found: target.type_name().to_owned(),
+            })
+        })
+    }
+
+    /// Returns the name as written.
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+}
+
+/// Reads a property through a method without arguments, as Spring does: `bytes` is `getBytes()`, and `size` is `size()`.
+pub(crate) fn getter(target: &Value, property: &str) -> Option<Value> {
+    let (first, rest) = property.split_at_checked(1)?;
+    let capitalised = first.to_ascii_uppercase() + rest;
+    let names = [
+        format!("get{capitalised}"),
+        format!("is{capitalised}"),
+        property.to_owned(),
+    ];
+    names
+        .iter()
+        .find_map(|name| Method::resolve(name, 0).ok()?.call(target, &[]).ok())
+}
+
+fn pick<R: ?Sized>(
+    table: &'static [Entry<R>],
+    name: &str,
+    arguments: usize,
+) -> Option<&'static Entry<R>> {
+    table
+        .iter()
+        .find(|entry| entry.name == name && entry.arguments.contains(&arguments))
+}
+
+/// Wraps an object of the language.
+pub(super) fn object(object: impl Object + 'static) -> Value {
+    Value::Object(std::sync::Arc::new(object))
+}

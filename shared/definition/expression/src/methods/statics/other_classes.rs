@@ -1,0 +1,80 @@
+//! Static methods of classes that have no table of their own.
+
+use super::member::{Static, ambient, constant, pure};
+use super::printf;
+use crate::error::EvalErrorKind;
+use crate::methods::arguments::{any, bounded, text};
+use crate::methods::charset::Charset;
+use crate::methods::entry::Outcome;
+use crate::scope::Ambient;
+use crate::value::{ListStyle, Text, Value};
+
+pub(super) const OTHERS: &[Static] = &[
+    pure("String", "valueOf", 1..=1, |args| {
+        bounded(any(args, 0).java_text(ListStyle::Java))
+    }),
+    pure("String", "new", 0..=2, |args| {
+        let (charset, source) = (Charset::argument(args, 1)?, any(args, 0));
+        match &source {
+            Value::Object(object) if let Some(bytes) = object.as_bytes() => {
+                bounded(charset.decode(bytes))
+            }
+            _ => Ok(source.to_text().unwrap_or_default().into()),
+        }
+    }),
+    pure("String", "format", 1..=255, printf::format_static),
+    pure("String", "join", 2..=255, join),
+    pure("Boolean", "parseBoolean", 1..=1, parse_boolean),
+    pure("Boolean", "valueOf", 1..=1, parse_boolean),
+    constant("Boolean", "TRUE", |_args| Ok(true.into())),
+    constant("Boolean", "FALSE", |_args| Ok(false.into())),
+    ambient("System", "currentTimeMillis", |ambient| {
+        ambient.now_ms().into()
+    }),
+    ambient("System", "nanoTime", |ambient| ambient.nanos().into()),
+    ambient("UUID", "randomUUID", random_uuid),
+];
+
+/// `toString()` of what `#jsonPath` has found.
+pub(crate) fn json_to_string(args: &[Value]) -> Outcome {
+    match any(args, 0) {
+        Value::Null => Err(EvalErrorKind::NullTarget {
+            what: "method 'toString'".to_owned(),
+        }),
+        found => bounded(found.java_text(ListStyle::Json)),
+    }
+}
+
+fn parse_boolean(args: &[Value]) -> Outcome {
+    let text = any(args, 0).to_text().unwrap_or_default();
+    Ok(text.eq_ignore_ascii_case("true").into())
+}
+
+/// `join(separator, list)` or `join(separator, a, b, …)`
+fn join(args: &[Value]) -> Outcome {
+    let separator = text(args, 0)?;
+    let parts: Vec<Text> = match args.get(1) {
+        Some(Value::List(items)) if args.len() == 2 => items.iter().map(or_null).collect(),
+        _ => args[1..].iter().map(or_null).collect(),
+    };
+    bounded(parts.join(separator.as_str()))
+}
+
+pub(super) fn or_null(value: &Value) -> Text {
+    value.to_text().unwrap_or(Text::constant("null"))
+}
+
+/// Formats 122 random bits as a version 4 UUID (RFC 9562 §5.4).
+fn random_uuid(ambient: &dyn Ambient) -> Value {
+    let (high, low) = (ambient.random(), ambient.random());
+    let high = (high & !0xF000) | 0x4000;
+    let low = (low & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000;
+    Value::from(format!(
+        "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
+        high >> 32,
+        (high >> 16) & 0xFFFF,
+        high & 0xFFFF,
+        low >> 48,
+        low & 0xFFFF_FFFF_FFFF
+    ))
+}

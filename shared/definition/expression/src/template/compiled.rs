@@ -1,0 +1,202 @@
+//! A compiled template and its evaluation.
+
+use std::borrow::Cow;
+
+use super::split;
+use crate::error::{CompileError, EvalError, EvalErrorKind};
+use crate::limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX};
+use crate::needs::Needs;
+use crate::program::{Machine, Program};
+use crate::scope::Scope;
+use crate::value::{Text, Value};
+
+/// A compiled text with embedded expressions.
+#[derive(Clone, Debug)]
+pub struct Template {
+    parts: Parts,
+    needs: Needs,
+}
+
+#[derive(Clone, Debug)]
+enum Parts {
+    Literal(Text),
+    Whole(Program),
+    Mixed(Box<[Part]>),
+}
+
+#[derive(Clone, Debug)]
+enum Part {
+    Literal(Text),
+    Expression(Program),
+}
+
+/// A part of an evaluated text.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Piece<'t> {
+    /// What stands in the text.
+    Written(&'t str),
+    /// What an expression gave, as text; `None` for null.
+    Computed(Option<Text>),
+}
+
+impl Template {
+    /// Compiles a text: literal parts are kept, each `{#…}`, `{(…)}` or `{T…}` becomes a program.
+    ///
+    /// # Errors
+    /// Fails on the first expression that does not parse, names something that does not exist or
+    /// passes a limit.
+    pub fn compile(source: &str) -> Result<Self, CompileError> {
+        if source.len() > SOURCE_BYTES_MAX {
+            return Err(CompileError::new(
+                SOURCE_BYTES_MAX,
+                format!("a text of {} bytes", source.len()),
+                format!("at most {SOURCE_BYTES_MAX} bytes"),
+            ));
+        }
+        let mut parts = Vec::new();
+        let mut needs = Needs::NONE;
+        for piece in split::pieces(source)? {
+            parts.push(match piece {
+                split::Piece::Literal(text) => Part::Literal(Text::from(text)),
+                split::Piece::Expression { text, position } => {
+                    let program = Program::compile(text, position)?;
+                    needs |= program.needs();
+                    Part::Expression(program)
+                }
+            });
+        }
+        let parts = match parts.len() {
+            0 => Parts::Literal(Text::constant("")),
+            1 => match parts.remove(0) {
+                Part::Literal(text) => Parts::Literal(text),
+                Part::Expression(program) => Parts::Whole(program),
+            },
+            _ => Parts::Mixed(parts.into()),
+        };
+        Ok(Self { parts, needs })
+    }
+
+    /// Looks for what compiles but fails for every request, such as a date pattern or character set that is not supported.
+    ///
+    /// # Errors
+    /// The first such part.
+    pub fn lint(&self) -> Result<(), CompileError> {
+        match &self.parts {
+            Parts::Literal(_) => Ok(()),
+            Parts::Whole(program) => program.lint(),
+            Parts::Mixed(parts) => parts.iter().try_for_each(|part| match part {
+                Part::Literal(_) => Ok(()),
+                Part::Expression(program) => program.lint(),
+            }),
+        }
+    }
+
+    /// Tells whether the text has no expression.
+    #[must_use]
+    pub fn is_literal(&self) -> bool {
+        matches!(self.parts, Parts::Literal(_))
+    }
+
+    /// Returns the text if it has no expression.
+    #[must_use]
+    pub fn as_literal(&self) -> Option<&str> {
+        match &self.parts {
+            Parts::Literal(text) => Some(text),
+            Parts::Whole(_) | Parts::Mixed(_) => None,
+        }
+    }
+
+    /// Tells which bodies must be buffered before evaluation.
+    #[must_use]
+    pub fn needs(&self) -> Needs {
+        self.needs
+    }
+
+    /// Tells whether an expression of the text uses `#variable`.
+    #[must_use]
+    pub fn mentions(&self, variable: &str) -> bool {
+        match &self.parts {
+            Parts::Literal(_) => false,
+            Parts::Whole(program) => program.mentions(variable),
+            Parts::Mixed(parts) => parts.iter().any(|part| match part {
+                Part::Literal(_) => false,
+                Part::Expression(program) => program.mentions(variable),
+            }),
+        }
+    }
+
+    /// Evaluates the text; a whole expression keeps its type.
+    ///
+    /// # Errors
+    /// Fails if an expression meets a value it cannot work with, or a limit.
+    pub fn evaluate(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
+        match &self.parts {
+            Parts::Literal(text) => Ok(Value::Text(text.clone())),
+            Parts::Whole(program) => Machine::new(scope).run(program),
+            Parts::Mixed(parts) => evaluate_mixed(parts, scope).map(Value::from),
+        }
+    }
+
+    /// Evaluates the text and converts the result to text; null gives `None`.
+    ///
+    /// A literal costs nothing.
+    ///
+    /// # Errors
+    /// As [`Template::evaluate`].
+    pub fn evaluate_text(&self, scope: &dyn Scope) -> Result<Option<Cow<'_, str>>, EvalError> {
+        match &self.parts {
+            Parts::Literal(text) => Ok(Some(Cow::Borrowed(text))),
+            Parts::Whole(program) => {
+                let value = Machine::new(scope).run(program)?;
+                Ok(value
+                    .to_text()
+                    .map(|text| Cow::Owned(text.as_str().to_owned())))
+            }
+            Parts::Mixed(parts) => evaluate_mixed(parts, scope).map(|text| Some(Cow::Owned(text))),
+        }
+    }
+
+    /// Evaluates the text part by part, for texts in which some characters mean something only where they were written,
+    /// such as the wildcards of a pattern.
+    ///
+    /// # Errors
+    /// As [`Template::evaluate`].
+    pub fn evaluate_pieces(&self, scope: &dyn Scope) -> Result<Vec<Piece<'_>>, EvalError> {
+        let mut machine = Machine::new(scope);
+        let mut computed = |program| Ok(Piece::Computed(machine.run(program)?.to_text()));
+        match &self.parts {
+            Parts::Literal(text) => Ok(vec![Piece::Written(text)]),
+            Parts::Whole(program) => Ok(vec![computed(program)?]),
+            Parts::Mixed(parts) => parts
+                .iter()
+                .map(|part| match part {
+                    Part::Literal(text) => Ok(Piece::Written(text)),
+                    Part::Expression(program) => computed(program),
+                })
+                .collect(),
+        }
+    }
+}
+
+fn evaluate_mixed(parts: &[Part], scope: &dyn Scope) -> Result<String, EvalError> {
+    let mut machine = Machine::new(scope);
+    let mut out = String::new();
+    for part in parts {
+        match part {
+            Part::Literal(text) => out.push_str(text),
+            Part::Expression(program) => {
+                let value = machine.run(program)?;
+                if let Some(text) = value.to_text() {
+                    out.push_str(&text);
+                }
+            }
+        }
+        if out.len() > TEXT_BYTES_MAX {
+            return Err(EvalError {
+                position: 0,
+                kind: EvalErrorKind::Limit("length of text"),
+            });
+        }
+    }
+    Ok(out)
+}

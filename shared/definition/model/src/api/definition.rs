@@ -1,0 +1,184 @@
+//! An API and how it is read from its canonical document.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{
+    endpoint::EndpointGroup,
+    flow::Flow,
+    listener::Listener,
+    plan::Plan,
+    property::Property,
+    resource::Resource,
+    settings::{self, Analytics, ApiServices, Failover, FlowExecution, ResponseTemplates},
+};
+use crate::{
+    id::ApiId,
+    limits,
+    read::{At, Findings, Label},
+    violation::Violation,
+};
+
+/// The id of an API whose document has none yet; plans get it with their index. Whoever stores a document assigns
+/// ids first.
+pub const UNASSIGNED: &str = "unassigned";
+
+/// An API definition.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Api {
+    /// Unique in the environment; [`UNASSIGNED`] while the document has none.
+    pub id: ApiId,
+    /// Its name.
+    pub name: String,
+    /// Its version, free text; may be empty, as in many runtime definitions.
+    pub version: String,
+    /// What it carries.
+    pub kind: ApiKind,
+    /// Sharding tags.
+    pub tags: BTreeSet<String>,
+    /// Values that expressions can read.
+    pub properties: Vec<Property>,
+    /// Things policies refer to by name.
+    pub resources: Vec<Resource>,
+    /// Where it accepts clients.
+    pub listeners: Vec<Listener>,
+    /// Its backends; the first group is the default target.
+    pub endpoint_groups: Vec<EndpointGroup>,
+    /// Under which terms it is used.
+    pub plans: Vec<Plan>,
+    /// Policies for all plans.
+    pub flows: Vec<Flow>,
+    /// How flows are chosen.
+    pub flow_execution: FlowExecution,
+    /// Replacements for default error responses.
+    pub response_templates: ResponseTemplates,
+    /// Services beside it.
+    pub services: ApiServices,
+    /// Retries on other endpoints.
+    pub failover: Option<Failover>,
+    /// What is measured and logged.
+    pub analytics: Analytics,
+}
+
+/// What an API carries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ApiKind {
+    /// Requests and responses, or bytes.
+    Proxy,
+    /// Messages.
+    Message,
+    /// A native protocol, Kafka.
+    Native,
+}
+
+impl Label for ApiKind {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("proxy", Self::Proxy),
+        ("message", Self::Message),
+        ("native", Self::Native),
+    ];
+}
+
+impl ApiKind {
+    /// The canonical name.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        self.label()
+    }
+}
+
+impl Api {
+    /// Reads a canonical document.
+    ///
+    /// Checks types, required members and limits; the rules between parts are checked by
+    /// [`validate_api`](crate::validate::validate_api).
+    ///
+    /// # Errors
+    /// Lists everything that cannot be read.
+    pub fn from_canonical(document: &Value) -> Result<Self, Vec<Violation>> {
+        let findings = Findings::default();
+        let api = Self::read(&At::root(document, &findings));
+        match (api, findings) {
+            (Some(api), findings) => findings.finish(api),
+            (None, findings) => Err(findings.finish(()).err().unwrap_or_default()),
+        }
+    }
+
+    /// The first endpoint group, where requests go unless a policy says otherwise.
+    #[must_use]
+    pub fn default_group(&self) -> Option<&EndpointGroup> {
+        self.endpoint_groups.first()
+    }
+
+    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
+        at.members()?;
+        if at.member("type").is_none() {
+            at.missing("type", &ApiKind::names());
+        }
+        let kind = at.optional_label("type").unwrap_or(ApiKind::Proxy);
+        let plans = at.list("plans", limits::PLANS);
+        Some(Self {
+            id: read_id(at)?,
+            name: at.resource_name(at.required_text("name", limits::NAME)),
+            version: at.text("apiVersion", limits::NAME).unwrap_or_default(),
+            kind,
+            tags: at
+                .texts("tags", limits::TAGS, limits::NAME)
+                .into_iter()
+                .collect(),
+            properties: read_each(at, "properties", limits::PROPERTIES, Property::read),
+            resources: read_each(at, "resources", limits::RESOURCES, Resource::read),
+            listeners: read_each(at, "listeners", limits::LISTENERS, Listener::read),
+            endpoint_groups: read_each(
+                at,
+                "endpointGroups",
+                limits::ENDPOINT_GROUPS,
+                EndpointGroup::read,
+            ),
+            plans: plans
+                .iter()
+                .enumerate()
+                .filter_map(|(i, plan)| Plan::read(plan, i))
+                .collect(),
+            flows: read_each(at, "flows", limits::FLOWS, Flow::read),
+            flow_execution: at
+                .member("flowExecution")
+                .map(|at| FlowExecution::read(&at))
+                .unwrap_or_default(),
+            response_templates: at
+                .member("responseTemplates")
+                .map(|at| settings::read_response_templates(&at))
+                .unwrap_or_default(),
+            services: at
+                .member("services")
+                .map(|at| ApiServices::read(&at))
+                .unwrap_or_default(),
+            failover: at.member("failover").and_then(|at| Failover::read(&at)),
+            analytics: at
+                .member("analytics")
+                .map(|at| Analytics::read(&at))
+                .unwrap_or_default(),
+        })
+    }
+}
+
+fn read_each<T>(
+    at: &At<'_>,
+    name: &str,
+    max: usize,
+    read: impl Fn(&At<'_>) -> Option<T>,
+) -> Vec<T> {
+    at.list(name, max).iter().filter_map(read).collect()
+}
+
+fn read_id(at: &At<'_>) -> Option<ApiId> {
+    let text = at
+        .text("id", limits::NAME)
+        .unwrap_or_else(|| UNASSIGNED.to_owned());
+    let id = ApiId::parse(text);
+    if let (Err(error), Some(member)) = (&id, at.member("id")) {
+        member.fail(format!("an identifier: {error}"));
+    }
+    id.ok()
+}

@@ -1,0 +1,80 @@
+//! The kinds of asset and their names.
+
+use std::{fmt, str::FromStr};
+
+use crate::config_snapshot::ObjectKind;
+
+/// What an asset is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum AssetKind {
+    /// A [`SharedPolicyGroup`].
+    SharedPolicyGroup,
+    /// A [`Dictionary`].
+    Dictionary,
+    /// The [`Organization`].
+    Organization,
+}
+
+impl AssetKind {
+    /// All kinds.
+    pub const ALL: [Self; 3] = [
+        Self::SharedPolicyGroup,
+        Self::Dictionary,
+        Self::Organization,
+    ];
+
+    /// The name in ids, views and messages.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        self.object_kind().as_str()
+    }
+
+    /// The `kind` of its manifests.
+    #[must_use]
+    pub const fn manifest_kind(self) -> &'static str {
+        match self {
+            Self::SharedPolicyGroup => "SharedPolicyGroup",
+            Self::Dictionary => "Dictionary",
+            Self::Organization => "Organization",
+        }
+    }
+
+    /// What it is in a view.
+    #[must_use]
+    pub const fn object_kind(self) -> ObjectKind {
+        match self {
+            Self::SharedPolicyGroup => ObjectKind::SharedPolicyGroup,
+            Self::Dictionary => ObjectKind::Dictionary,
+            Self::Organization => ObjectKind::Organization,
+        }
+    }
+
+    /// The kind of a manifest.
+    pub(crate) fn of_manifest(kind: &str) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|known| known.manifest_kind() == kind)
+    }
+}
+
+impl fmt::Display for AssetKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.as_str())
+    }
+}
+
+/// A kind of asset that this build does not know.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("unknown kind {0:?}, expected shared-policy-group, dictionary or organization")]
+pub struct UnknownAssetKind(pub String);
+
+impl FromStr for AssetKind {
+    type Err = UnknownAssetKind;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        Self::ALL
+            .into_iter()
+            .find(|kind| kind.as_str() == text)
+            .ok_or_else(|| UnknownAssetKind(text.to_owned()))
+    }
+}

@@ -1,0 +1,80 @@
+//! Decodes a source file and parses it as JSON or YAML.
+
+use std::borrow::Cow;
+
+use serde_json::Value;
+
+use super::{
+    error::{Error, Place, SourceError},
+    json,
+    limits::SourceOptions,
+    reindent, yaml,
+};
+use crate::text;
+
+/// A document of a file, and the line it begins on (from 1).
+#[derive(Debug)]
+pub(in crate::document) struct Located {
+    pub(in crate::document) value: Value,
+    pub(in crate::document) line: usize,
+}
+
+/// Reads every document of a file. A file that begins with `{` or `[` is JSON, if it can be read as JSON.
+pub(in crate::document) fn parse(
+    content: &[u8],
+    options: SourceOptions,
+) -> Result<Vec<Located>, SourceError> {
+    let text = decode(content, options.bytes_max)?;
+    let start = text.trim_start();
+    let parsed = if start.starts_with(['{', '[']) || json::is_comment(start) {
+        match json::parse(&text, options) {
+            // YAML in flow style looks like JSON; it must not profit from the detour, so limits and duplicates stay errors.
+            Err(error @ Error::Syntax(_)) => yaml::parse(&text, options).or(Err(error)),
+            other => other,
+        }
+    } else {
+        parse_yaml(&text, options)
+    };
+    parsed.map_err(|(Error::Syntax(error) | Error::Refused(error))| error)
+}
+
+fn parse_yaml(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error> {
+    let mut error = match yaml::parse(text, options) {
+        Err(Error::Syntax(error)) => error,
+        other => return other,
+    };
+    let line = error.place.map_or(0, |place| place.line);
+    if let Some(remark) = text::no_break_space_remark(text, line) {
+        error.expected = format!("{} ({remark})", error.expected);
+    }
+    match reindent::reindent(text).map(|text| yaml::parse(&text, options)) {
+        // After a forgotten quote the first error is nearer to the cause.
+        None | Some(Err(Error::Syntax(_))) => Err(Error::Syntax(error)),
+        Some(other) => other,
+    }
+}
+
+fn decode(content: &[u8], bytes_max: usize) -> Result<Cow<'_, str>, SourceError> {
+    if content.len() > bytes_max {
+        return Err(SourceError {
+            place: None,
+            path: String::new(),
+            found: format!("{} bytes", content.len()),
+            expected: format!("at most {bytes_max} bytes"),
+        });
+    }
+    text::decode(content).map_err(|error| {
+        let place = Place {
+            line: error.line,
+            column: error.column,
+        };
+        let found = format!("invalid {}", error.encoding);
+        SourceError::new(place, found, "a file saved as UTF-8")
+    })
+}
+
+/// The path of a member below a path, for errors.
+pub(super) fn member_path(parent: &str, name: &str) -> String {
+    let short: String = name.chars().take(80).collect();
+    crate::read::member_path(parent, &short)
+}

@@ -1,0 +1,143 @@
+//! Converts the top level of a version 2 definition.
+
+use serde_json::{Value, json};
+
+use super::{
+    conversion::Conversion,
+    fields::{Members, take},
+    flows, plans, proxy, services,
+};
+use crate::{
+    document::canonical::DEFINITION_VERSION,
+    read::is_same_label,
+    violation::{Notice, Violation},
+};
+
+/// The connector of every endpoint and entrypoint of an old definition.
+pub(super) const HTTP_PROXY: &str = "http-proxy";
+
+/// Old names of members of the root that only changed their spelling.
+const RENAMED: &[(&str, &str)] = &[
+    ("version", "apiVersion"),
+    ("response_templates", "responseTemplates"),
+    ("lifecycle_state", "lifecycleState"),
+    ("workflow_state", "workflowState"),
+    ("primary_owner", "primaryOwner"),
+    ("created_at", "createdAt"),
+    ("updated_at", "updatedAt"),
+    ("deployed_at", "deployedAt"),
+    ("definition_context", "definitionContext"),
+    (
+        "disable_membership_notifications",
+        "disableMembershipNotifications",
+    ),
+];
+/// Members of the root that say nothing about the API itself.
+const WITHOUT_MEANING: &[&str] = &["gravitee", "definitionVersion", "local", "etag"];
+/// Policies whose steps Gravitee's own migration refuses to convert.
+pub(super) const REFUSED_UPSTREAM: &[&str] = &[
+    "cloud-events",
+    "html-json",
+    "message-filtering",
+    "metrics-reporter",
+    "policy-interrupt",
+    "policy-wssecurity-authentication",
+];
+
+/// True if a definition of this version is converted.
+pub(in crate::document) fn is_converted(version: &str) -> bool {
+    ["v1", "v2", "1.0.0", "2.0.0"]
+        .iter()
+        .any(|known| is_same_label(known, version))
+}
+
+/// Converts the members of an old definition, adding a remark for everything that is lost or behaves differently.
+///
+/// # Errors
+/// Lists members of the wrong kind, by their place in the old definition.
+pub(in crate::document) fn convert(
+    mut old: Members,
+    notices: &mut Vec<Notice>,
+) -> Result<Members, Vec<Violation>> {
+    let mut conversion = Conversion::default();
+    conversion.notice("", converted_from(&mut old));
+    let mut new = Members::new();
+    new.insert("definitionVersion".to_owned(), json!(DEFINITION_VERSION));
+    new.insert("type".to_owned(), json!("proxy"));
+    for name in WITHOUT_MEANING {
+        old.shift_remove(*name);
+    }
+    for (from, to) in RENAMED {
+        if let Some(value) = take(&mut old, &[to, from]) {
+            new.insert((*to).to_owned(), value);
+        }
+    }
+    new.entry("apiVersion")
+        .or_insert_with(|| json!("undefined"));
+    if let Some(mode) = take(&mut old, &["flow_mode", "flowMode"]) {
+        new.insert("flowExecution".to_owned(), json!({"mode": mode}));
+    }
+    properties(&mut old, &mut new);
+    let services = services::Root::take(&mut old, &mut conversion);
+    services.dynamic_property(&mut new, &mut conversion);
+    let flows = flows::root(&mut old, &mut conversion);
+    proxy::convert(&mut old, &services, &mut new, &mut conversion);
+    if !flows.is_empty() {
+        new.insert("flows".to_owned(), Value::Array(flows));
+    }
+    plans::convert(&mut old, &mut new, &mut conversion);
+    // What is left has the same name and shape in both versions, or is unknown.
+    for (name, value) in old {
+        new.entry(name).or_insert(value);
+    }
+    conversion.finish(new, notices)
+}
+
+/// Converts the flows of an organisation: management keeps them as v2 has them, with the sharding tags they are for as
+/// consumers.
+///
+/// # Errors
+/// Lists members of the wrong kind.
+pub(in crate::document) fn convert_organization(
+    document: &mut Members,
+    notices: &mut Vec<Notice>,
+) -> Result<(), Vec<Violation>> {
+    let mut conversion = Conversion::default();
+    for flow in document
+        .get_mut("flows")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        if let Value::Object(flow) = flow {
+            flows::tags_of_consumers(flow);
+        }
+    }
+    let flows = flows::of(document, "", &mut conversion);
+    document.insert("flows".to_owned(), Value::Array(flows));
+    conversion.finish(Members::new(), notices).map(drop)
+}
+
+/// What becomes of an old definition as a whole, by the engine it was made for.
+fn converted_from(old: &mut Members) -> &'static str {
+    let engine = take(old, &["execution_mode", "executionMode"]);
+    let engine = engine.as_ref().and_then(Value::as_str).unwrap_or("v3");
+    if is_same_label(engine, "v4-emulation-engine") {
+        "converted to version 4"
+    } else {
+        "converted to version 4; it ran on the v3 engine, and runs by the rules of the v4 engine now"
+    }
+}
+
+/// Properties are a list now; they were a map from name to value at first.
+fn properties(old: &mut Members, new: &mut Members) {
+    let properties = match take(old, &["properties"]) {
+        None => return,
+        Some(Value::Object(by_key)) => by_key
+            .into_iter()
+            .map(|(key, value)| json!({"key": key, "value": value}))
+            .collect(),
+        Some(other) => other,
+    };
+    new.insert("properties".to_owned(), properties);
+}

@@ -1,0 +1,47 @@
+//! One cause of a validation error.
+
+use crate::explain::list;
+
+/// One wrong field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cause {
+    /// JSON pointer of the value; for a missing field, of its object.
+    pub pointer: String,
+    /// What is wrong with it.
+    pub problem: Problem,
+}
+
+/// What is wrong with a value. The value itself is never a part of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Problem {
+    /// It has none of these types.
+    Type(Vec<String>),
+    /// It is none of these values or types, each written for a message.
+    Choice(Vec<String>),
+    /// The object has none of these fields.
+    Missing(Vec<String>),
+    /// It breaks another rule, written to follow "expected".
+    Other(String),
+}
+
+impl Problem {
+    /// Returns what is allowed, written to follow "expected".
+    #[must_use]
+    pub fn expected(&self) -> String {
+        match self {
+            Self::Type(types) => format!("type {}", list(types)),
+            Self::Choice(choices) => list(choices),
+            Self::Missing(fields) => format!("the field {}", list(fields)),
+            Self::Other(expected) => expected.clone(),
+        }
+    }
+
+    /// What a value may be, if the problem is that it is something else altogether.
+    pub(crate) fn choices(&self) -> Option<Vec<String>> {
+        match self {
+            Self::Type(types) => Some(types.iter().map(|name| format!("type {name}")).collect()),
+            Self::Choice(choices) => Some(choices.clone()),
+            Self::Missing(_) | Self::Other(_) => None,
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Looks up message layouts by API key and version.
+
+use std::{
+    collections::HashMap,
+    sync::{LazyLock, OnceLock},
+};
+
+use super::{
+    layout::Layout,
+    parse::{self, Message},
+};
+use crate::ApiKey;
+
+/// Which way a message goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Direction {
+    /// From a client to a broker.
+    Request,
+    /// From a broker to a client.
+    Response,
+}
+
+/// Structures that messages hold as bytes, written by the clients of a group for each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Embedded {
+    /// What a member of a consumer group subscribes to.
+    Subscription,
+    /// What a member of a consumer group gets.
+    Assignment,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Name {
+    Message(Direction, ApiKey),
+    Embedded(Embedded),
+}
+
+/// One message in all its versions; a layout is made when a version is first seen.
+#[derive(Debug)]
+struct Entry {
+    message: Message,
+    layouts: Box<[OnceLock<Layout>]>,
+}
+
+static ENTRIES: LazyLock<HashMap<Name, Entry>> = LazyLock::new(|| {
+    let messages = parse::parse(include_str!("messages.txt"));
+    #[expect(
+        clippy::expect_used,
+        reason = "the table is part of the program; a test reads it"
+    )]
+    let messages = messages.expect("messages.txt is well-formed");
+    let entries = messages.into_iter().map(|message| {
+        let layouts = message.versions.iter().map(|_| OnceLock::new()).collect();
+        (message.name, Entry { message, layouts })
+    });
+    entries.collect()
+});
+
+/// The layout of a message, or `None` if this version of it is not known.
+#[must_use]
+pub fn layout(direction: Direction, key: ApiKey, version: i16) -> Option<&'static Layout> {
+    find(Name::Message(direction, key), version)
+}
+
+/// The layout of a structure within a message. Clients may be newer than the table: the newest known version of a structure
+/// is the beginning of all later ones.
+#[must_use]
+pub fn embedded(kind: Embedded, version: i16) -> Option<&'static Layout> {
+    let newest = ENTRIES.get(&Name::Embedded(kind))?.message.versions.last;
+    find(Name::Embedded(kind), version.min(newest))
+}
+
+/// The versions of a message that are known, first and last; `None` for an unknown one.
+#[must_use]
+pub fn versions(key: ApiKey) -> Option<(i16, i16)> {
+    let entry = ENTRIES.get(&Name::Message(Direction::Request, key))?;
+    let versions = entry.message.versions;
+    Some((versions.first, versions.last))
+}
+
+/// All messages that are known.
+pub fn api_keys() -> impl Iterator<Item = ApiKey> {
+    ENTRIES.keys().filter_map(|name| match name {
+        Name::Message(Direction::Request, key) => Some(*key),
+        _ => None,
+    })
+}
+
+fn find(name: Name, version: i16) -> Option<&'static Layout> {
+    let entry = ENTRIES.get(&name)?;
+    let index = version.checked_sub(entry.message.versions.first)?;
+    let slot = entry.layouts.get(usize::try_from(index).ok()?)?;
+    Some(slot.get_or_init(|| entry.message.layout(version)))
+}

@@ -1,0 +1,46 @@
+//! The supported SASL mechanisms.
+
+use crate::scram::Hash;
+
+/// A way to prove who one is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Mechanism {
+    /// User and password in clear (RFC 4616).
+    Plain,
+    /// A password that is not shown (RFC 5802, RFC 7677).
+    Scram(Hash),
+    /// A token of an authorisation server (RFC 7628).
+    OAuthBearer,
+    /// A signed request, for clusters of AWS. Only clients speak it here.
+    AwsMskIam,
+}
+
+impl Mechanism {
+    /// All mechanisms that are spoken here as a server.
+    pub const ALL: [Self; 4] = [
+        Self::Plain,
+        Self::Scram(Hash::Sha256),
+        Self::Scram(Hash::Sha512),
+        Self::OAuthBearer,
+    ];
+
+    /// Its registered name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "PLAIN",
+            Self::Scram(Hash::Sha256) => "SCRAM-SHA-256",
+            Self::Scram(Hash::Sha512) => "SCRAM-SHA-512",
+            Self::OAuthBearer => "OAUTHBEARER",
+            Self::AwsMskIam => "AWS_MSK_IAM",
+        }
+    }
+
+    /// The mechanism of a name, if a server speaks it.
+    #[must_use]
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|mechanism| mechanism.name() == name)
+    }
+}

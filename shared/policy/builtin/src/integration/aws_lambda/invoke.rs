@@ -1,0 +1,197 @@
+//! Invokes the function and converts its response.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::header::CONTENT_TYPE;
+use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri};
+use tidegate_expression::{Needs, Template, Text};
+use tidegate_policy::{
+    CallOptions, Effort, Exchange, Failure, Invoker, MockResponse, OutboundCall, Outcome, Progress,
+    Services,
+};
+
+use super::policy::{INVALID_RESPONSE, INVALID_STATUS_CODE, VARIABLE_EXCEPTION};
+use crate::integration::aws_signature::{Signer, encoded};
+use crate::support::half::{EitherHalf, Half};
+use crate::support::outbound::absolute;
+use crate::support::variables::{Variable, Variables};
+
+const FUNCTION_ERROR: HeaderName = HeaderName::from_static("x-amz-function-error");
+const INVOCATION_TYPE: HeaderName = HeaderName::from_static("x-amz-invocation-type");
+const LOG_TYPE: HeaderName = HeaderName::from_static("x-amz-log-type");
+
+/// Statuses with which the service rejects a payload, which may come from the client. Throttling, wrong keys and failures of
+/// the service are not the client's fault.
+const PAYLOAD_REJECTED: [StatusCode; 3] = [
+    StatusCode::BAD_REQUEST,
+    StatusCode::PAYLOAD_TOO_LARGE,
+    StatusCode::UNSUPPORTED_MEDIA_TYPE,
+];
+
+pub(super) struct Lambda {
+    pub(super) base: String,
+    pub(super) region: String,
+    pub(super) access_key: Template,
+    pub(super) secret_key: Template,
+    pub(super) function: Template,
+    pub(super) qualifier: Option<String>,
+    pub(super) invocation: &'static str,
+    pub(super) log: &'static str,
+    pub(super) payload: Option<Template>,
+    pub(super) variables: Variables,
+    pub(super) needs_of_variables: Needs,
+    pub(super) answers_client: bool,
+    pub(super) options: Arc<CallOptions>,
+}
+
+impl EitherHalf for Lambda {
+    fn run<'a>(
+        &'a self,
+        half: Half,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let call = match self.call(exchange, services.ambient.now_ms()) {
+            Ok(call) => call,
+            Err(cause) => return Progress::Done(invalid_response(cause)),
+        };
+        Progress::waiting(async move {
+            match services.http.send(call).await {
+                Ok(response) => self.answered(half, exchange, response, services).await,
+                Err(error) => invalid_response(error),
+            }
+        })
+    }
+}
+
+impl Lambda {
+    /// Makes the signed call (Lambda API, `Invoke`).
+    fn call(&self, exchange: &Exchange, now_ms: u64) -> Result<OutboundCall, String> {
+        let text = |template: &Template, name: &str| {
+            let text = template.evaluate_text(exchange);
+            let text = text.map_err(|error| format!("{name}: {error}"))?;
+            Ok::<_, String>(text.unwrap_or_default().into_owned())
+        };
+        let payload = match &self.payload {
+            None => Bytes::new(),
+            Some(payload) => Bytes::from(text(payload, "payload")?),
+        };
+        let mut request = Request::new(payload);
+        *request.method_mut() = Method::POST;
+        *request.uri_mut() = self.uri(&text(&self.function, "function")?)?;
+        let headers = request.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        headers.insert(INVOCATION_TYPE, HeaderValue::from_static(self.invocation));
+        headers.insert(LOG_TYPE, HeaderValue::from_static(self.log));
+        let signer = Signer {
+            access_key: &text(&self.access_key, "accessKey")?,
+            secret_key: &text(&self.secret_key, "secretKey")?,
+            region: &self.region,
+            service: "lambda",
+        };
+        signer
+            .sign(&mut request, now_ms)
+            .ok_or("the request cannot be signed")?;
+        Ok(OutboundCall {
+            request,
+            options: Arc::clone(&self.options),
+        })
+    }
+
+    fn uri(&self, function: &str) -> Result<Uri, String> {
+        let (base, function) = (&self.base, encoded(function));
+        let mut url = format!("{base}/2015-03-31/functions/{function}/invocations");
+        if let Some(qualifier) = &self.qualifier {
+            url += "?Qualifier=";
+            url += &encoded(qualifier);
+        }
+        absolute(&url)
+    }
+
+    async fn answered(
+        &self,
+        half: Half,
+        exchange: &mut Exchange,
+        response: http::Response<Bytes>,
+        services: &Services,
+    ) -> Outcome {
+        if response.headers().contains_key(FUNCTION_ERROR) {
+            return invalid_response("the function failed");
+        }
+        if !response.status().is_success() {
+            if !PAYLOAD_REJECTED.contains(&response.status()) {
+                return invalid_response(format!("the service responded {}", response.status()));
+            }
+            return Outcome::fail(
+                Failure::new(StatusCode::BAD_REQUEST)
+                    .with_key(INVALID_STATUS_CODE)
+                    .with_message(Text::constant(
+                        "Invalid status code from lambda function response.",
+                    ))
+                    .with_cause(response.status()),
+            );
+        }
+        if !self.variables.is_empty() {
+            let effort = exchange.effort(self.needs_of_variables);
+            let effort = effort.max(Effort::on(response.body().len()));
+            let answer = response.clone();
+            let setting = exchange.work(
+                services,
+                effort,
+                &self.variables,
+                move |variables, exchange| {
+                    variables.set(exchange, &Variable::response("lambdaResponse", &answer))
+                },
+            );
+            let set = setting.await;
+            if let Err(cause) = set.unwrap_or_else(|unfinished| Err(unfinished.to_string())) {
+                return Outcome::fail(
+                    Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                        .with_key(VARIABLE_EXCEPTION)
+                        .with_message(Text::constant(
+                            "An error occurs while processing context variables.",
+                        ))
+                        .with_cause(cause),
+                );
+            }
+        }
+        if self.answers_client {
+            answer(half, exchange, response);
+        }
+        Outcome::Continue
+    }
+}
+
+/// Puts the function's answer in the endpoint's place.
+fn answer(half: Half, exchange: &mut Exchange, response: http::Response<Bytes>) {
+    let (parts, content) = response.into_parts();
+    match half {
+        Half::Request => {
+            let mut headers = HeaderMap::new();
+            if let Some(content_type) = parts.headers.get(CONTENT_TYPE) {
+                headers.insert(CONTENT_TYPE, content_type.clone());
+            }
+            exchange.invoker = Invoker::Mock(Box::new(MockResponse {
+                status: parts.status,
+                headers,
+                content,
+            }));
+        }
+        Half::Response => {
+            exchange.response.status = parts.status;
+            half.replace_body(exchange, content);
+        }
+    }
+}
+
+fn invalid_response(cause: impl std::fmt::Display) -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+            .with_key(INVALID_RESPONSE)
+            .with_message(Text::constant(
+                "An error occurs while invoking lambda function.",
+            ))
+            .with_cause(cause),
+    )
+}

@@ -1,0 +1,63 @@
+//! Compiles the `data-cache` policy.
+
+use tidegate_expression::Text;
+use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
+
+use super::config::DataCacheConfig;
+use super::step::{MISS_ATTRIBUTE, Step};
+use crate::support::half::on_either_half;
+
+/// Key of the failure when the cache does not answer.
+pub const NO_CACHE: &str = "NO_CACHE";
+
+/// Key of the failure when the API has no such cache.
+pub const NO_CACHE_RESOURCE: &str = "NO_CACHE_RESOURCE";
+
+const TIME_TO_LIVE_SECONDS: u64 = 3600;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct DataCache;
+
+impl PolicyKind for DataCache {
+    const NAME: &'static str = "data-cache";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = DataCacheConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        for (member, text) in [
+            ("resource", &config.resource),
+            ("cacheKey", &config.cache_key),
+        ] {
+            if text.trim().is_empty() {
+                return Err(ConfigError::new(member, "\"\"", "a name"));
+            }
+        }
+        let resource = ConfigError::template("resource", &config.resource)?;
+        let key = ConfigError::template("cacheKey", &config.cache_key)?;
+        let value = config
+            .value
+            .as_deref()
+            .filter(|value| !value.is_empty())
+            .map(|value| ConfigError::template("value", value))
+            .transpose()?;
+        let mut needs = resource.needs() | key.needs();
+        if let Some(value) = &value {
+            needs |= value.needs();
+        }
+        let miss = config
+            .cache_miss_attribute_key
+            .filter(|name| !name.trim().is_empty());
+        let policy = Step {
+            resource,
+            key,
+            value,
+            operation: config.default_operation,
+            seconds: config
+                .time_to_live
+                .map_or(TIME_TO_LIVE_SECONDS, |seconds| seconds.0),
+            miss: Text::from(miss.as_deref().unwrap_or(MISS_ATTRIBUTE)),
+        };
+        Ok(on_either_half(policy, needs))
+    }
+}

@@ -1,0 +1,220 @@
+//! Compiles and runs the `policy-http-callout` policy.
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+use http::StatusCode;
+use tidegate_expression::{Condition, Needs, Template, Text};
+use tidegate_policy::{
+    CallOptions, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, OutboundCall,
+    Outcome, Phase, PolicyKind, Progress, Services,
+};
+
+use super::config::HttpCalloutConfig;
+use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::outbound::{CallConfig, CompiledCall};
+use crate::support::variables::{Variable, Variables};
+
+/// Key of the failure when the answer meets the error condition.
+pub const EXIT_KEY: &str = "CALLOUT_EXIT_ON_ERROR";
+
+/// Key of the failure when there is no answer, or nothing can be made of it.
+pub const ERROR_KEY: &str = "CALLOUT_HTTP_ERROR";
+
+const ERROR_CONDITION: &str = "{#calloutResponse.status >= 400 and #calloutResponse.status <= 599}";
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct HttpCallout;
+
+impl PolicyKind for HttpCallout {
+    const NAME: &'static str = "policy-http-callout";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = HttpCalloutConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let (call, mut needs) = CompiledCall::compile(CallConfig {
+            method: config.method.as_deref().unwrap_or("GET"),
+            url: &config.url,
+            headers: &config.headers,
+            body: config.body.as_deref(),
+            options: CallOptions {
+                use_system_proxy: config.use_system_proxy,
+                ..CallOptions::default()
+            },
+        })?;
+        let (variables, needs_of_variables) = Variables::compile(&config.variables, "variables")?;
+        let (exit, needs_of_exit) = Exit::compile(&config)?;
+        let needs_of_answer = needs_of_variables | needs_of_exit;
+        // How long these expressions may take depends on the answer, and is decided when it is there.
+        needs |= needs_of_answer.without_evaluation();
+        let policy = Callout {
+            call,
+            is_forgotten: config.fire_and_forget,
+            answer: Answer {
+                variables,
+                exit: config.exit_on_error.then_some(exit),
+                needs: needs_of_answer,
+            },
+        };
+        Ok(on_either_half(policy, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Callout {
+    call: CompiledCall,
+    is_forgotten: bool,
+    answer: Answer,
+}
+
+/// What to do with an answer.
+#[derive(Clone, Debug)]
+struct Answer {
+    variables: Variables,
+    exit: Option<Exit>,
+    /// What the expressions read besides the answer.
+    needs: Needs,
+}
+
+/// What ends the exchange, and how.
+#[derive(Clone, Debug)]
+struct Exit {
+    condition: Condition,
+    status: StatusCode,
+    content: Option<Template>,
+}
+
+impl Exit {
+    fn compile(config: &HttpCalloutConfig) -> Result<(Self, Needs), ConfigError> {
+        let condition = config
+            .error_condition
+            .as_deref()
+            .filter(|condition| !condition.trim().is_empty())
+            .unwrap_or(ERROR_CONDITION);
+        let condition = ConfigError::condition("errorCondition", condition)?;
+        let content = config
+            .error_content
+            .as_deref()
+            .map(|content| ConfigError::template("errorContent", content))
+            .transpose()?;
+        let mut needs = condition.needs();
+        if let Some(content) = &content {
+            needs |= content.needs();
+        }
+        let number = config.error_status_code.map_or(500, |status| status.0);
+        let status = u16::try_from(number)
+            .ok()
+            .filter(|number| (200..=599).contains(number))
+            .and_then(|number| StatusCode::from_u16(number).ok())
+            .ok_or_else(|| {
+                let expected = "a status from 200 to 599";
+                ConfigError::new("errorStatusCode", number.to_string(), expected)
+            })?;
+        let exit = Self {
+            condition,
+            status,
+            content,
+        };
+        Ok((exit, needs))
+    }
+}
+
+impl EitherHalf for Callout {
+    fn run<'a>(
+        &'a self,
+        _half: Half,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let call = match self.call.evaluate(exchange) {
+            Ok(call) => call,
+            Err(cause) => return Progress::Done(self.answer.broken(cause)),
+        };
+        if self.is_forgotten {
+            send_and_forget(call, services);
+            return Progress::CONTINUE;
+        }
+        Progress::waiting(async move {
+            let response = match services.http.send(call).await {
+                Ok(response) => response,
+                Err(error) => return self.answer.broken(error),
+            };
+            if self.answer.is_ignored() {
+                return Outcome::Continue;
+            }
+            let effort = exchange.effort(self.answer.needs);
+            let effort = effort.max(Effort::on(response.body().len()));
+            let reading = exchange.work(services, effort, &self.answer, move |answer, exchange| {
+                answer.read(exchange, &response)
+            });
+            let read = reading.await;
+            read.unwrap_or_else(|unfinished| self.answer.broken(unfinished))
+        })
+    }
+}
+
+impl Answer {
+    fn is_ignored(&self) -> bool {
+        self.variables.is_empty() && self.exit.is_none()
+    }
+
+    fn read(&self, exchange: &mut Exchange, response: &http::Response<Bytes>) -> Outcome {
+        let variable = Variable::response("calloutResponse", response);
+        if let Some(exit) = &self.exit {
+            match exit.condition.evaluate(&variable.beside(exchange)) {
+                Ok(false) => {}
+                Ok(true) => return exit.outcome(exchange, &variable),
+                // Whoever asks for permission has none while the answer cannot be read.
+                Err(error) => return self.broken(format!("errorCondition: {error}")),
+            }
+        }
+        match self.variables.set(exchange, &variable) {
+            Ok(()) => Outcome::Continue,
+            Err(cause) => self.broken(cause),
+        }
+    }
+
+    /// The answer did not come or is of no use: that is an error whether or not answers can be one.
+    fn broken(&self, cause: impl std::fmt::Display) -> Outcome {
+        let status = self
+            .exit
+            .as_ref()
+            .map_or(StatusCode::INTERNAL_SERVER_ERROR, |exit| exit.status);
+        Outcome::fail(
+            Failure::new(status)
+                .with_key(ERROR_KEY)
+                .with_message(Text::constant("An error occurred while invoking URL"))
+                .with_cause(cause),
+        )
+    }
+}
+
+impl Exit {
+    fn outcome(&self, exchange: &Exchange, variable: &Variable) -> Outcome {
+        let failure = Failure::new(self.status).with_key(EXIT_KEY);
+        let content = match &self.content {
+            None => Ok(None),
+            Some(content) => content.evaluate_text(&variable.beside(exchange)),
+        };
+        Outcome::fail(match content {
+            Ok(Some(content)) => failure.with_message(content.into_owned()),
+            Ok(None) => failure.with_message(Text::constant("Request is terminated.")),
+            Err(error) => failure
+                .with_message(Text::constant("Request is terminated."))
+                .with_cause(error),
+        })
+    }
+}
+
+fn send_and_forget(call: OutboundCall, services: &Services) {
+    let http = Rc::clone(&services.http);
+    let task = Box::pin(async move {
+        if let Err(error) = http.send(call).await {
+            tracing::debug!(%error, "callout without an answer");
+        }
+    });
+    if let Err(error) = services.tasks.spawn(task) {
+        tracing::warn!(%error, "callout not made");
+    }
+}

@@ -1,0 +1,47 @@
+//! Compiles and runs the `kafka-message-filtering` policy.
+
+use tidegate_expression::Condition;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaRecord, KafkaVerdict, Phase,
+    PolicyKind,
+};
+
+use super::config::KafkaMessageFilteringConfig;
+use crate::kafka::support::{Message, RecordStep, seeing_records};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct KafkaMessageFiltering;
+
+impl PolicyKind for KafkaMessageFiltering {
+    const NAME: &'static str = "kafka-message-filtering";
+    const PHASES: &'static [Phase] = &[Phase::MessageResponse];
+    const IS_FOR_KAFKA: bool = true;
+    type Config = KafkaMessageFilteringConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        if config.filter.trim().is_empty() {
+            return Err(ConfigError::new("filter", "nothing", "a condition"));
+        }
+        Ok(seeing_records(Filter {
+            condition: ConfigError::condition("filter", &config.filter)?,
+            drops_on_error: config.exclude_messages_on_error.unwrap_or(false),
+        }))
+    }
+}
+
+#[derive(Debug)]
+struct Filter {
+    condition: Condition,
+    drops_on_error: bool,
+}
+
+impl RecordStep for Filter {
+    fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
+        let holds = self.condition.evaluate(&Message { record, connection });
+        match holds.unwrap_or(!self.drops_on_error) {
+            true => KafkaVerdict::Keep,
+            false => KafkaVerdict::Drop,
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! Compiles and runs the `kafka-quota` policy.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Scope, Template};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaMeasure, KafkaPolicy, KafkaRate,
+    KafkaStep, Phase, PolicyKind, Unbound, Window,
+};
+
+use super::config::{ByteUnit, KafkaQuotaConfig};
+use crate::limits::counting::{Number, OwnKey, Sharing, SharingConfig};
+
+/// Limits are per second, as those of brokers.
+const WINDOW: Window = Window::Millis(1000);
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct KafkaQuota;
+
+impl PolicyKind for KafkaQuota {
+    const NAME: &'static str = "kafka-quota";
+    const PHASES: &'static [Phase] = &[
+        Phase::Connect,
+        Phase::Interact,
+        Phase::MessageRequest,
+        Phase::MessageResponse,
+    ];
+    const IS_FOR_KAFKA: bool = true;
+    type Config = KafkaQuotaConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let measure = match ctx.phase {
+            Phase::Connect => KafkaMeasure::Connections,
+            Phase::Interact => KafkaMeasure::Requests,
+            Phase::MessageRequest => KafkaMeasure::Produced,
+            Phase::MessageResponse | Phase::Request | Phase::Response => KafkaMeasure::Fetched,
+        };
+        let sharing = Sharing::compile(&SharingConfig {
+            mode: config.mode,
+            on_unreachable: config.on_unreachable,
+            last_lease_ms: config.last_lease_ms,
+            ..SharingConfig::default()
+        })?;
+        sharing.check(WINDOW)?;
+        let key = config.key.as_deref().filter(|key| !key.trim().is_empty());
+        Ok(Compiled::kafka(Quota {
+            measure,
+            own: key
+                .map(|key| ConfigError::template("key", key))
+                .transpose()?,
+            is_alone: config.use_key_only,
+            limit: Number::compile(
+                config.limit.value.unwrap_or(0),
+                config.limit.dynamic_value.as_deref(),
+                "limit.value",
+                "limit.dynamicValue",
+            )?,
+            unit: unit(measure, config.limit.unit)?,
+            sharing,
+        }))
+    }
+}
+
+/// How much one of the limit is.
+fn unit(measure: KafkaMeasure, unit: Option<ByteUnit>) -> Result<u64, ConfigError> {
+    let is_of_bytes = matches!(measure, KafkaMeasure::Produced | KafkaMeasure::Fetched);
+    Ok(match unit.unwrap_or_default() {
+        ByteUnit::Bytes => 1,
+        unit if !is_of_bytes => {
+            let expected = "nothing: connections and requests are counted one by one";
+            return Err(ConfigError::new(
+                "limit.unit",
+                format!("{unit:?}"),
+                expected,
+            ));
+        }
+        ByteUnit::Kilobytes => 1024,
+        ByteUnit::Megabytes => 1024 * 1024,
+    })
+}
+
+#[derive(Debug)]
+struct Quota {
+    measure: KafkaMeasure,
+    own: Option<Template>,
+    is_alone: bool,
+    limit: Number,
+    unit: u64,
+    sharing: Sharing,
+}
+
+impl Quota {
+    /// Who shares the limit: the plan and the subscription unless an own key stands alone. One that gives nothing counts as
+    /// none, as for other limits.
+    fn entity(&self, connection: &KafkaConnection) -> Result<String, Unbound> {
+        let own = match &self.own {
+            None => None,
+            Some(own) => own
+                .evaluate_text(connection)
+                .map_err(|error| Unbound::new("key", error.to_string(), "text"))?,
+        };
+        let api = connection.api.id.as_str();
+        let plan = connection
+            .plan
+            .as_ref()
+            .map_or(api, |plan| plan.id.as_str());
+        let subscription = connection.subscription.as_ref();
+        let subscription = subscription.map_or("", |subscription| subscription.id.as_str());
+        let own = OwnKey {
+            text: own.as_deref().unwrap_or_default(),
+            is_alone: self.is_alone,
+        };
+        Ok(own.within(plan, subscription, ""))
+    }
+}
+
+impl KafkaPolicy for Quota {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+        let scope: &dyn Scope = &**connection;
+        let limit = self.limit.evaluate(scope);
+        let expected = "a whole number above 0";
+        let limit = limit.map_err(|reason| Unbound::new("limit.dynamicValue", reason, expected))?;
+        if limit == 0 {
+            return Err(Unbound::new("limit.dynamicValue", "0", expected));
+        }
+        let per_second = limit.saturating_mul(self.unit);
+        let measure = match self.measure {
+            KafkaMeasure::Connections => "connections",
+            KafkaMeasure::Requests => "requests",
+            KafkaMeasure::Produced => "produced",
+            KafkaMeasure::Fetched => "fetched",
+        };
+        let entity = self.entity(connection)?;
+        Ok(vec![KafkaStep::Rate(KafkaRate {
+            measure: self.measure,
+            key: format!("kafka:{measure}:{per_second}:{entity}").into(),
+            per_second,
+            mode: self.sharing.mode(WINDOW),
+            unreachable: self.sharing.unreachable,
+        })])
+    }
+}

@@ -1,0 +1,148 @@
+//! Compiles and runs the `kafka-schema-validation` policy.
+
+use tidegate_expression::Scope as _;
+use tidegate_policy::{
+    BoxFuture, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaRecord, KafkaVerdict,
+    Phase, PolicyKind, Services,
+};
+
+use super::config::KafkaSchemaValidationConfig;
+use super::registered::{Found, Registered};
+use super::schema::Schema;
+use crate::kafka::support::{NamePattern, RecordStep, seeing_records};
+use crate::support::schema_registry::unframed;
+use crate::transformation::avro_json::SerializationFormat;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct KafkaSchemaValidation;
+
+impl PolicyKind for KafkaSchemaValidation {
+    const NAME: &'static str = "kafka-schema-validation";
+    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
+    const IS_FOR_KAFKA: bool = true;
+    type Config = KafkaSchemaValidationConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let topics = config.topics.iter().enumerate();
+        let topics = topics
+            .map(|(index, topic)| NamePattern::topic(topic, || format!("topics[{index}]")))
+            .collect::<Result<_, _>>()?;
+        let skips = config.skip_invalid.unwrap_or(false) && ctx.phase == Phase::MessageResponse;
+        Ok(seeing_records(Validation {
+            topics,
+            schemas: Schemas::new(&config)?,
+            skips_invalid: skips,
+        }))
+    }
+}
+
+/// Where the schema of a record comes from.
+#[derive(Debug)]
+enum Schemas {
+    Inline { schema: Schema, is_framed: bool },
+    Registered(Registered),
+}
+
+/// Why a value does not pass.
+enum Fault {
+    /// It does not follow its schema, for this reason. Nothing of the value is in the text.
+    Invalid(String),
+    /// Nobody can say whether it does.
+    Unusable(String),
+    /// Its schema has to be fetched.
+    Missing,
+}
+
+impl Schemas {
+    fn new(config: &KafkaSchemaValidationConfig) -> Result<Self, ConfigError> {
+        let format = config.serialization_format;
+        match (config.schema.as_deref(), config.resource_name.as_deref()) {
+            (Some(_), None) if config.subject_name_strategy.is_some() => {
+                let expected = "nothing: only schemas of a registry have subjects";
+                Err(ConfigError::new("subjectNameStrategy", "one", expected))
+            }
+            (Some(text), None) => Ok(Self::Inline {
+                schema: Schema::new(text, config.format.unwrap_or_default(), &[])?,
+                is_framed: format == Some(SerializationFormat::Confluent),
+            }),
+            (None, Some(_)) if format == Some(SerializationFormat::Simple) => {
+                let expected = "confluent: the id of the schema stands in its header";
+                Err(ConfigError::new("serializationFormat", "simple", expected))
+            }
+            (None, Some(name)) if !name.trim().is_empty() => {
+                let has_subjects = config.subject_name_strategy.is_some();
+                Ok(Self::Registered(Registered::new(name, has_subjects)))
+            }
+            (Some(_), Some(_)) => {
+                let expected = "no schema of its own beside resourceName";
+                Err(ConfigError::new("schema", "one", expected))
+            }
+            (None, _) => {
+                let expected = "a schema as text, or resourceName";
+                Err(ConfigError::new("schema", "nothing", expected))
+            }
+        }
+    }
+
+    /// Checks the value of a record in `topic`.
+    fn check(&self, value: &[u8], topic: &str, now_ms: u64) -> Result<(), Fault> {
+        let registered = match self {
+            Self::Inline { schema, is_framed } => {
+                return schema.check(value, *is_framed).map_err(Fault::Invalid);
+            }
+            Self::Registered(registered) => registered,
+        };
+        let (id, _) = unframed(value).map_err(Fault::Invalid)?;
+        match registered.find(id, topic, now_ms) {
+            Some(Found::Schema(schema)) => schema.check(value, true).map_err(Fault::Invalid),
+            Some(Found::Elsewhere) => Err(Fault::Invalid(format!(
+                "schema {id} does not belong to {topic}"
+            ))),
+            Some(Found::Nothing) => Err(Fault::Invalid(format!("there is no schema {id}"))),
+            Some(Found::Unusable(reason)) => Err(Fault::Unusable(format!("schema {id}: {reason}"))),
+            None => Err(Fault::Missing),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Validation {
+    topics: Box<[NamePattern]>,
+    schemas: Schemas,
+    skips_invalid: bool,
+}
+
+impl RecordStep for Validation {
+    fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
+        let mut topics = self.topics.iter();
+        let is_concerned =
+            self.topics.is_empty() || topics.any(|topic| topic.rest(&record.topic).is_some());
+        // A record without a value deletes what has its key.
+        let Some(value) = record.value.as_deref().filter(|_| is_concerned) else {
+            return KafkaVerdict::Keep;
+        };
+        let now_ms = connection.ambient().now_ms();
+        match self.schemas.check(value, &record.topic, now_ms) {
+            Ok(()) => KafkaVerdict::Keep,
+            Err(Fault::Missing) => KafkaVerdict::Undecided,
+            Err(Fault::Invalid(_reason)) if self.skips_invalid => KafkaVerdict::Drop,
+            Err(Fault::Invalid(reason) | Fault::Unusable(reason)) => {
+                KafkaVerdict::Refuse(format!("a record does not follow its schema: {reason}"))
+            }
+        }
+    }
+
+    fn prepare<'a>(
+        &'a self,
+        connection: &'a KafkaConnection,
+        services: &'a Services,
+    ) -> BoxFuture<'a, ()> {
+        match &self.schemas {
+            Schemas::Inline { .. } => Box::pin(std::future::ready(())),
+            Schemas::Registered(registered) => {
+                Box::pin(registered.fetch(&connection.api, services))
+            }
+        }
+    }
+}

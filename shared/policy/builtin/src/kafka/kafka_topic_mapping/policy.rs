@@ -1,0 +1,148 @@
+//! Compiles and runs the `kafka-topic-mapping` policy.
+
+use std::sync::Arc;
+
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaPolicy, KafkaStep, Phase,
+    PolicyKind, Unbound,
+};
+
+use super::{
+    config::{KafkaTopicMappingConfig, TopicMappingConfig},
+    topics::{Fault, Mapping, Topics},
+};
+use crate::kafka::support::{ConnectionText, NamePattern};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct KafkaTopicMapping;
+
+impl PolicyKind for KafkaTopicMapping {
+    const NAME: &'static str = "kafka-topic-mapping";
+    const PHASES: &'static [Phase] = &[Phase::Interact];
+    const IS_FOR_KAFKA: bool = true;
+    type Config = KafkaTopicMappingConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let only_mapped = config.only_mapped.unwrap_or(false);
+        let mappings = config.mappings.iter().enumerate();
+        let mappings = mappings
+            .map(|(index, mapping)| MappingSource::compile(mapping, index))
+            .collect::<Result<Vec<_>, _>>()?;
+        let constant: Option<Vec<Mapping>> =
+            mappings.iter().map(MappingSource::as_constant).collect();
+        let Some(constant) = constant else {
+            return Ok(Compiled::kafka(Mappings::Computed {
+                mappings,
+                only_mapped,
+            }));
+        };
+        let topics = Topics::new(constant, only_mapped)
+            .map_err(|fault| ConfigError::new(fault.path(), fault.found, fault.expected))?;
+        Ok(Compiled::kafka(Mappings::Constant(Arc::new(topics))))
+    }
+}
+
+/// Mappings as configured: the same for all connections, or made for each.
+#[derive(Debug)]
+enum Mappings {
+    Constant(Arc<Topics>),
+    Computed {
+        mappings: Vec<MappingSource>,
+        only_mapped: bool,
+    },
+}
+
+#[derive(Debug)]
+struct MappingSource {
+    client: PatternSource,
+    broker: PatternSource,
+}
+
+#[derive(Debug)]
+struct PatternSource {
+    /// `None` for the empty beginning of all names.
+    text: Option<ConnectionText>,
+    is_prefix: bool,
+}
+
+impl MappingSource {
+    fn compile(config: &TopicMappingConfig, index: usize) -> Result<Self, ConfigError> {
+        let path = format!("mappings[{index}]");
+        Ok(Self {
+            client: PatternSource::compile(&config.client, format!("{path}.client"))?,
+            broker: PatternSource::compile(&config.broker, format!("{path}.broker"))?,
+        })
+    }
+
+    fn as_constant(&self) -> Option<Mapping> {
+        Some(Mapping {
+            client: self.client.as_constant()?,
+            broker: self.broker.as_constant()?,
+        })
+    }
+
+    fn bind(&self, connection: &KafkaConnection) -> Result<Mapping, Unbound> {
+        Ok(Mapping {
+            client: self.client.bind(connection)?,
+            broker: self.broker.bind(connection)?,
+        })
+    }
+}
+
+impl PatternSource {
+    fn compile(source: &str, member: String) -> Result<Self, ConfigError> {
+        let (text, is_prefix) = NamePattern::split(source.trim());
+        let text = match text.is_empty() && is_prefix {
+            true => None,
+            false => Some(ConnectionText::compile(member, text)?),
+        };
+        Ok(Self { text, is_prefix })
+    }
+
+    fn pattern(&self, text: impl Into<Box<str>>) -> NamePattern {
+        NamePattern {
+            text: text.into(),
+            is_prefix: self.is_prefix,
+        }
+    }
+
+    fn as_constant(&self) -> Option<NamePattern> {
+        match &self.text {
+            None => Some(self.pattern("")),
+            Some(text) => text.as_constant().map(|text| self.pattern(text)),
+        }
+    }
+
+    fn bind(&self, connection: &KafkaConnection) -> Result<NamePattern, Unbound> {
+        match &self.text {
+            None => Ok(self.pattern("")),
+            Some(text) => Ok(self.pattern(text.of(connection)?)),
+        }
+    }
+}
+
+impl Fault {
+    fn path(&self) -> String {
+        format!("mappings[{}].{}", self.index, self.member)
+    }
+}
+
+impl KafkaPolicy for Mappings {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+        let topics = match self {
+            Self::Constant(topics) => Arc::clone(topics),
+            Self::Computed {
+                mappings,
+                only_mapped,
+            } => {
+                let mappings = mappings.iter().map(|mapping| mapping.bind(connection));
+                let topics = Topics::new(mappings.collect::<Result<_, _>>()?, *only_mapped);
+                let topics = topics
+                    .map_err(|fault| Unbound::new(fault.path(), fault.found, fault.expected))?;
+                Arc::new(topics)
+            }
+        };
+        Ok(vec![KafkaStep::Names(topics)])
+    }
+}

@@ -1,0 +1,106 @@
+//! Compiles and runs the `kafka-transform-headers` policy.
+
+use bytes::Bytes;
+use tidegate_expression::Template;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaHeader, KafkaRecord, KafkaVerdict,
+    Phase, PolicyKind,
+};
+
+use super::config::KafkaTransformHeadersConfig;
+use crate::kafka::support::{Message, RecordStep, seeing_records};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct KafkaTransformHeaders;
+
+impl PolicyKind for KafkaTransformHeaders {
+    const NAME: &'static str = "kafka-transform-headers";
+    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
+    const IS_FOR_KAFKA: bool = true;
+    type Config = KafkaTransformHeadersConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let set = config.add_headers.iter().enumerate();
+        let set = set.map(|(index, header)| {
+            let path = format!("addHeaders[{index}]");
+            let name = name(&header.name, || format!("{path}.name"))?;
+            let value = ConfigError::template(format!("{path}.value"), &header.value)?;
+            Ok((name, value))
+        });
+        Ok(seeing_records(Transformation {
+            set: set.collect::<Result<_, ConfigError>>()?,
+            keep: names(&config.whitelist_headers, "whitelistHeaders")?,
+            remove: names(&config.remove_headers, "removeHeaders")?,
+        }))
+    }
+}
+
+fn names(names: &[String], path: &str) -> Result<Box<[Bytes]>, ConfigError> {
+    let names = names.iter().enumerate();
+    names
+        .map(|(index, text)| name(text, || format!("{path}[{index}]")))
+        .collect()
+}
+
+fn name(text: &str, path: impl Fn() -> String) -> Result<Bytes, ConfigError> {
+    match text.trim() {
+        "" => Err(ConfigError::new(
+            path(),
+            format!("{text:?}"),
+            "the name of a header",
+        )),
+        name => Ok(Bytes::copy_from_slice(name.as_bytes())),
+    }
+}
+
+#[derive(Debug)]
+struct Transformation {
+    set: Box<[(Bytes, Template)]>,
+    keep: Box<[Bytes]>,
+    remove: Box<[Bytes]>,
+}
+
+impl Transformation {
+    /// Tells whether something has changed. Each value sees the headers set before it.
+    fn transform(
+        &self,
+        record: &mut KafkaRecord,
+        connection: &KafkaConnection,
+    ) -> Result<bool, String> {
+        let mut is_changed = false;
+        for (name, template) in &self.set {
+            let message = Message { record, connection };
+            let value = template.evaluate_text(&message).map_err(|error| {
+                let name = String::from_utf8_lossy(name);
+                format!("no value for the header {name}: {error}")
+            })?;
+            let Some(value) = value else {
+                continue;
+            };
+            let value = Some(Bytes::copy_from_slice(value.as_bytes()));
+            record.headers.retain(|header| header.name != *name);
+            record.headers.push(KafkaHeader {
+                name: name.clone(),
+                value,
+            });
+            is_changed = true;
+        }
+        let before = record.headers.len();
+        record.headers.retain(|header| {
+            (self.keep.is_empty() || self.keep.contains(&header.name))
+                && !self.remove.contains(&header.name)
+        });
+        Ok(is_changed || record.headers.len() != before)
+    }
+}
+
+impl RecordStep for Transformation {
+    fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
+        match self.transform(record, connection) {
+            Ok(true) => KafkaVerdict::Change,
+            Ok(false) => KafkaVerdict::Keep,
+            Err(reason) => KafkaVerdict::Refuse(reason),
+        }
+    }
+}

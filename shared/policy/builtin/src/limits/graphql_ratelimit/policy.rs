@@ -1,0 +1,154 @@
+//! Compiles and runs the `policy-graphql-ratelimit` policy.
+
+use http::StatusCode;
+use tidegate_expression::Text;
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Decision, Effort, Exchange, Failure,
+    Outcome, Phase, PolicyKind, Progress, Services,
+};
+
+use super::config::GraphqlRatelimitConfig;
+use super::cost::CostError;
+use super::request::{cost_of_body, cost_of_parameters, is_graphql};
+use crate::limits::counting::{Allowance, Counting, WeightedRequest, WindowConfig, Words};
+use crate::limits::rate_limit::ShortUnit;
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+
+/// Key of the failure when one query costs too much.
+pub const MAX_COST_KEY: &str = "GRAPHQL_RATE_LIMIT_REACH_MAX_COST";
+
+const WORDS: Words = Words {
+    member: "",
+    suffix: ":grl",
+    is_limit_in_key: true,
+    policy: "graphql",
+    too_many: "GRAPHQL_RATE_LIMIT_TOO_MANY_REQUESTS",
+    exceeded: "Rate limit exceeded!",
+    server_error: "GRAPHQL_RATE_LIMIT_SERVER_ERROR",
+    blocked: "GRAPHQL_RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
+    blocked_message: "Rate limit blocked the query due to internal error",
+};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct GraphqlRatelimit;
+
+impl PolicyKind for GraphqlRatelimit {
+    const NAME: &'static str = "policy-graphql-ratelimit";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = GraphqlRatelimitConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let window = WindowConfig {
+            limit: config.limit,
+            period_time: config.period_time,
+            period_time_unit: config.period_time_unit,
+            ..WindowConfig::default()
+        };
+        let (counting, mut needs) = Counting::compile(&WORDS, &window, &config.sharing())?;
+        needs.request_content = true;
+        let max = config.max_cost.map_or(0, |max| max.0);
+        let policy = Step {
+            counting,
+            has_headers: config.add_headers,
+            cost_max: (max > 0).then_some(max),
+        };
+        Ok(Compiled::asynchronous(policy, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Step {
+    counting: Counting<ShortUnit>,
+    has_headers: bool,
+    cost_max: Option<u64>,
+}
+
+impl AsyncPolicy for Step {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let Some(body) = Half::Request.body(exchange).cloned() else {
+            let weight = cost_of_parameters(exchange);
+            return self.count(weight, exchange, services);
+        };
+        let is_graphql = is_graphql(exchange);
+        Progress::waiting(async move {
+            let weighing = services.work(Effort::on(body.len()), &(), move |()| {
+                cost_of_body(&body, is_graphql)
+            });
+            match weighing.await {
+                Ok(weight) => self.count(weight, exchange, services).outcome().await,
+                Err(unfinished) => internal_error(unfinished),
+            }
+        })
+    }
+}
+
+impl Step {
+    /// Counts a request that costs so much.
+    fn count<'a>(
+        &'a self,
+        weight: Result<u64, CostError>,
+        exchange: &'a mut Exchange,
+        services: &Services,
+    ) -> Progress<'a> {
+        let weight = match weight {
+            Ok(weight) => weight,
+            Err(error) => {
+                return Progress::fail(
+                    Failure::new(StatusCode::BAD_REQUEST)
+                        .with_message(Text::constant("Invalid GraphQL query"))
+                        .with_cause(error),
+                );
+            }
+        };
+        if let Some(max) = self.cost_max.filter(|max| weight > *max) {
+            return Progress::fail(too_expensive(weight, max));
+        }
+        let allowance = match self.counting.allowance(exchange) {
+            Ok(allowance) => allowance,
+            Err(failure) => return Progress::Done(Outcome::Fail(failure)),
+        };
+        let request = WeightedRequest {
+            limit: allowance.limit,
+            window: allowance.window(),
+            weight,
+        };
+        self.counting
+            .count_weight(exchange, services, request, move |exchange, decision| {
+                self.finish(exchange, &allowance, &decision)
+            })
+    }
+
+    fn finish(
+        &self,
+        exchange: &mut Exchange,
+        allowance: &Allowance<ShortUnit>,
+        decision: &Decision,
+    ) -> Outcome {
+        if self.has_headers {
+            self.counting
+                .tell(exchange, allowance.limit, allowance.window(), decision);
+        }
+        self.counting.outcome(decision, || {
+            self.counting.exceeded(&allowance.sentence(), allowance)
+        })
+    }
+}
+
+fn too_expensive(cost: u64, max: u64) -> Failure {
+    let mut failure = Failure::new(StatusCode::BAD_REQUEST)
+        .with_key(MAX_COST_KEY)
+        .with_message(format!(
+            "The query costs {cost}, at most {max} are allowed."
+        ));
+    failure.parameters = vec![
+        (Text::constant("cost"), cost.into()),
+        (Text::constant("max_cost"), max.into()),
+    ];
+    failure
+}

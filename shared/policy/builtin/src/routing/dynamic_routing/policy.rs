@@ -1,0 +1,107 @@
+//! Compiles and runs the `dynamic-routing` policy.
+
+use http::StatusCode;
+use percent_encoding::percent_decode_str;
+use tidegate_expression::{Needs, Template, Value};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
+    PolicyKind,
+};
+
+use super::config::DynamicRoutingConfig;
+use crate::support::failures::internal_error;
+use crate::support::outbound::encoded_url;
+use crate::support::pattern::{Groups, PathPattern};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct DynamicRouting;
+
+impl PolicyKind for DynamicRouting {
+    const NAME: &'static str = "dynamic-routing";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = DynamicRoutingConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let mut needs = Needs::NONE;
+        let mut rules = Vec::with_capacity(config.rules.len());
+        for (index, rule) in config.rules.iter().enumerate() {
+            let path = format!("rules[{index}].pattern");
+            let pattern = PathPattern::compile(&rule.pattern, &path)?;
+            let url = ConfigError::template(format!("rules[{index}].url"), &rule.url)?;
+            needs |= pattern.needs() | url.needs();
+            rules.push(Rule { pattern, url });
+        }
+        Ok(Compiled::inline(Rules(rules.into()), needs))
+    }
+}
+
+#[derive(Debug)]
+struct Rules(Box<[Rule]>);
+
+#[derive(Debug)]
+struct Rule {
+    pattern: PathPattern,
+    url: Template,
+}
+
+impl InlinePolicy for Rules {
+    fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        if self.0.is_empty() {
+            return Outcome::Continue;
+        }
+        match self.endpoint(exchange) {
+            Ok(Some(endpoint)) => {
+                let attributes = &mut exchange.attributes;
+                if attributes.set_platform("request.endpoint", endpoint) {
+                    Outcome::Continue
+                } else {
+                    internal_error("too many attributes")
+                }
+            }
+            Ok(None) => Outcome::fail(
+                Failure::new(StatusCode::BAD_REQUEST)
+                    .with_message("No routing rule is matching path"),
+            ),
+            Err(cause) => internal_error(cause),
+        }
+    }
+}
+
+impl Rules {
+    /// Evaluates the URL of the first rule that matches.
+    ///
+    /// A rule may be written for the decoded path or for the path as it was sent. Groups are taken from
+    /// the path as it was sent where that matches, so that `%3F` in it never becomes a query.
+    fn endpoint(&self, exchange: &Exchange) -> Result<Option<Value>, String> {
+        let sent = exchange.request.path.info();
+        let decoded = percent_decode_str(sent).decode_utf8_lossy();
+        for rule in &self.0 {
+            let wrong = |error: String| format!("pattern: {error}");
+            let pattern = rule.pattern.of(exchange).map_err(wrong)?;
+            let find = |path| pattern.find(path).map_err(|error| wrong(error.to_string()));
+            let found = match find(sent)? {
+                Some(found) => Some(found),
+                None => find(&decoded)?,
+            };
+            let Some(found) = found else {
+                continue;
+            };
+            let groups = Groups::new(exchange, &pattern, &found);
+            let url = rule
+                .url
+                .evaluate_text(&groups)
+                .map_err(|error| format!("url: {error}"))?
+                .ok_or("url: null")?;
+            // The name of an endpoint may have spaces, and is not part of the URL.
+            let url = match url.split_once(':') {
+                Some((name, path)) if exchange.api.endpoints.get(name).is_some() => {
+                    format!("{name}:{}", encoded_url(path))
+                }
+                _ => encoded_url(&url).into_owned(),
+            };
+            return Ok(Some(Value::from(url)));
+        }
+        Ok(None)
+    }
+}

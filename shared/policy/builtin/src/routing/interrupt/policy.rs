@@ -1,0 +1,101 @@
+//! Compiles and runs the `policy-interrupt` policy.
+
+use http::StatusCode;
+use tidegate_expression::{Needs, Template, Text, Value};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
+    PolicyKind,
+};
+
+use super::config::{InterruptConfig, InterruptScope};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct Interrupt;
+
+impl PolicyKind for Interrupt {
+    const NAME: &'static str = "policy-interrupt";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = InterruptConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let mut needs = Needs::NONE;
+        let mut variables = Vec::with_capacity(config.variables.len());
+        for (index, variable) in config.variables.iter().enumerate() {
+            let Some(value) = &variable.value else {
+                continue;
+            };
+            let value = ConfigError::template(format!("variables[{index}].value"), value)?;
+            needs |= value.needs();
+            variables.push((Text::from(variable.name.as_str()), value));
+        }
+        let number = config.status_code.unwrap_or(500);
+        let status = StatusCode::from_u16(number)
+            .ok()
+            .filter(|_| (300..=599).contains(&number))
+            .ok_or_else(|| {
+                ConfigError::new("statusCode", number.to_string(), "a status from 300 to 599")
+            })?;
+        let phase = match config.scope {
+            None => ctx.phase,
+            Some(InterruptScope::Request) => Phase::Request,
+            Some(InterruptScope::Response) => Phase::Response,
+            Some(InterruptScope::RequestContent) => {
+                needs.request_content = true;
+                Phase::Request
+            }
+            Some(InterruptScope::ResponseContent) => {
+                needs.response_content = true;
+                Phase::Response
+            }
+        };
+        if phase != ctx.phase {
+            return Ok(Compiled::inline(Elsewhere, Needs::NONE));
+        }
+        let policy = Interruption {
+            status,
+            key: config.error_key.map(Text::from),
+            message: config.message.map(Text::from),
+            variables: variables.into(),
+        };
+        Ok(Compiled::inline(policy, needs))
+    }
+}
+
+/// A step whose scope is the other phase.
+#[derive(Debug)]
+struct Elsewhere;
+
+impl InlinePolicy for Elsewhere {}
+
+#[derive(Debug)]
+struct Interruption {
+    status: StatusCode,
+    key: Option<Text>,
+    message: Option<Text>,
+    variables: Box<[(Text, Template)]>,
+}
+
+impl Interruption {
+    fn interrupt(&self, exchange: &Exchange) -> Outcome {
+        let parameters = self.variables.iter().filter_map(|(name, value)| {
+            let text = value.evaluate(exchange).ok()?.to_text()?;
+            Some((name.clone(), Value::from(text)))
+        });
+        let mut failure = Failure::new(self.status);
+        failure.message.clone_from(&self.message);
+        failure.key.clone_from(&self.key);
+        failure.parameters = parameters.collect();
+        Outcome::fail(failure)
+    }
+}
+
+impl InlinePolicy for Interruption {
+    fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        self.interrupt(exchange)
+    }
+
+    fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        self.interrupt(exchange)
+    }
+}

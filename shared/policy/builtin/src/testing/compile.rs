@@ -1,0 +1,44 @@
+//! Compiles a policy or a README example for a test.
+
+use serde_json::Value;
+use tidegate_policy::{Chain, CompileContext, CompiledStep, ConfigError, Phase};
+
+use crate::registry::find;
+
+/// Compiles one step.
+pub(crate) fn compile(
+    policy: &str,
+    configuration: &Value,
+    phase: Phase,
+) -> Result<CompiledStep, ConfigError> {
+    let ctx = CompileContext {
+        phase,
+        environment: "DEFAULT",
+        api: "shop",
+        files: None,
+    };
+    let compiled = find(policy).unwrap().compile(configuration, &ctx)?;
+    Ok(CompiledStep {
+        name: policy.into(),
+        policy: compiled.policy,
+        condition: None,
+        needs: compiled.needs,
+    })
+}
+
+/// Compiles one step, to run it more than once.
+pub(crate) fn chain(policy: &str, configuration: &Value, phase: Phase) -> Chain {
+    Chain::new(vec![compile(policy, configuration, phase).unwrap()])
+}
+
+/// Compiles one step that must be refused.
+pub(crate) fn refusal(policy: &str, configuration: &Value) -> ConfigError {
+    compile(policy, configuration, Phase::Request).unwrap_err()
+}
+
+/// Returns the JSON example of a README: its first fenced block marked `json`.
+pub(crate) fn example(readme: &str) -> Value {
+    let start = readme.find("```json\n").unwrap() + "```json\n".len();
+    let end = start + readme[start..].find("```").unwrap();
+    serde_json::from_str(&readme[start..end]).unwrap()
+}

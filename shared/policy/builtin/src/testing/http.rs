@@ -1,0 +1,93 @@
+//! Runs a policy on a test exchange.
+
+use std::sync::Arc;
+
+use futures::executor::block_on;
+use http::Method;
+use http::uri::PathAndQuery;
+use serde_json::Value;
+use tidegate_expression::{Ambient, ValueMap};
+use tidegate_policy::{
+    ApiFacts, Exchange, Failure, NodeFacts, Outcome, Phase, RequestFacts, Services,
+};
+
+use super::compile::chain;
+
+#[derive(Debug)]
+struct FixedAmbient;
+
+impl Ambient for FixedAmbient {
+    fn now_ms(&self) -> u64 {
+        1_700_000_000_000
+    }
+
+    fn nanos(&self) -> u64 {
+        0
+    }
+
+    fn random(&self) -> u64 {
+        42
+    }
+}
+
+/// Services without an outside; a test replaces single ones.
+pub(crate) fn services() -> Services {
+    Services::isolated(Arc::new(FixedAmbient))
+}
+
+/// `GET /shop/items?page=2` of the API `shop`.
+pub(crate) fn exchange() -> Exchange {
+    let target = PathAndQuery::from_static("/shop/items?page=2");
+    let mut request = RequestFacts::new(Method::GET, target, Arc::from("/shop/"));
+    request.headers.insert("x-tenant", "acme".parse().unwrap());
+    let api = ApiFacts {
+        id: "shop".into(),
+        name: "Shop".into(),
+        version: "1".into(),
+        organization: "DEFAULT".into(),
+        environment: "DEFAULT".into(),
+        properties: Arc::new(ValueMap::from_iter([("limit", "10")])),
+        endpoints: Arc::new(ValueMap::new()),
+        targets: Arc::default(),
+        dictionaries: Arc::new(ValueMap::new()),
+        resources: Arc::default(),
+    };
+    let node = NodeFacts {
+        id: "edge-1".into(),
+        version: "0".into(),
+        tenant: None,
+        sharding_tags: Vec::new(),
+        zone: None,
+    };
+    Exchange::new(request, Arc::new(api), Arc::new(node), &services())
+}
+
+/// Compiles and runs one step.
+pub(crate) fn run(
+    policy: &str,
+    configuration: &Value,
+    phase: Phase,
+    exchange: &mut Exchange,
+) -> Outcome {
+    run_with(policy, configuration, phase, exchange, &services())
+}
+
+/// Compiles and runs one step with given services.
+pub(crate) fn run_with(
+    policy: &str,
+    configuration: &Value,
+    phase: Phase,
+    exchange: &mut Exchange,
+    services: &Services,
+) -> Outcome {
+    let chain = chain(policy, configuration, phase);
+    block_on(chain.run(phase, exchange, services))
+}
+
+/// The failure that an outcome must be.
+pub(crate) fn failure(outcome: Outcome) -> Failure {
+    match outcome {
+        Outcome::Fail(failure) => *failure,
+        other => panic!("no failure: {other:?}"),
+    }
+}

@@ -1,0 +1,81 @@
+//! Runs a Kafka policy on a test connection.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_policy::{
+    KafkaConnection, KafkaHeader, KafkaNames, KafkaRecord, KafkaStep, KafkaVerdict, Phase,
+    PlanFacts, SubscriptionFacts, Unbound,
+};
+
+use super::compile::chain;
+use super::http::{exchange, services};
+
+/// A Kafka connection of the team `blue`, by the plan `gold`.
+pub(crate) fn connection() -> KafkaConnection {
+    let exchange = exchange();
+    let mut connection = KafkaConnection::new(exchange.api, exchange.node, services().ambient);
+    connection.plan = Some(Arc::new(PlanFacts {
+        id: "gold".into(),
+        name: "Gold".into(),
+    }));
+    connection.subscription = Some(Arc::new(SubscriptionFacts {
+        id: "s-1".into(),
+        application: "till".into(),
+        client_id: None,
+        metadata: [("team".to_owned(), "blue".to_owned())].into(),
+    }));
+    connection
+}
+
+/// Compiles one step and binds it to a connection.
+pub(crate) fn bind(
+    policy: &str,
+    configuration: &Value,
+    phase: Phase,
+    connection: KafkaConnection,
+) -> Result<Vec<KafkaStep>, Unbound> {
+    chain(policy, configuration, phase).bind(&Arc::new(connection))
+}
+
+/// The names and rights that one step gives a connection.
+pub(crate) fn names(
+    policy: &str,
+    configuration: &Value,
+    connection: KafkaConnection,
+) -> Arc<dyn KafkaNames> {
+    let bound = bind(policy, configuration, Phase::Interact, connection).unwrap();
+    match bound.as_slice() {
+        [KafkaStep::Names(names)] => Arc::clone(names),
+        other => panic!("not names alone: {other:?}"),
+    }
+}
+
+/// A record of the topic `orders`.
+pub(crate) fn record(key: &str, value: &str, headers: &[(&str, &str)]) -> KafkaRecord {
+    let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
+    let headers = headers.iter().map(|(name, value)| KafkaHeader {
+        name: bytes(name),
+        value: Some(bytes(value)),
+    });
+    KafkaRecord {
+        topic: "orders".into(),
+        partition: 3,
+        offset: Some(41),
+        timestamp_ms: 1_700_000_000_000,
+        key: Some(bytes(key)),
+        value: Some(bytes(value)),
+        headers: headers.collect(),
+    }
+}
+
+/// Shows a record to one step.
+pub(crate) fn apply(policy: &str, configuration: &Value, record: &mut KafkaRecord) -> KafkaVerdict {
+    let phase = Phase::MessageResponse;
+    let bound = bind(policy, configuration, phase, connection()).unwrap();
+    match bound.as_slice() {
+        [KafkaStep::Records(records)] => records.apply(record),
+        other => panic!("not records alone: {other:?}"),
+    }
+}

@@ -1,0 +1,358 @@
+//! Checks of whole definitions.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use tidegate_model::api::{ApiKind, Resource, Step};
+use tidegate_model::{Api, Asset, AssetKind};
+use tidegate_policy::{CompileContext, Phase, resolved};
+
+use crate::routing::shared_policy_group::NoGroups;
+use crate::{
+    POLICIES, SECURITY_KINDS, compile_steps, find, find_security, undeployable, undeployable_asset,
+    validate_api,
+};
+
+fn api(flows: &Value, plans: &Value) -> Api {
+    let document = json!({
+        "id": "shop", "name": "Shop", "apiVersion": "1", "definitionVersion": "4.0.0",
+        "type": "proxy",
+        "listeners": [{"type": "http", "paths": [{"path": "/shop/"}],
+            "entrypoints": [{"type": "http-proxy"}]}],
+        "endpointGroups": [{"name": "default", "type": "http-proxy", "endpoints": [{
+            "name": "one", "type": "http-proxy", "configuration": {"target": "http://localhost"}}]}],
+        "flows": flows, "plans": plans
+    });
+    Api::from_canonical(&document).unwrap()
+}
+
+fn plan(kind: &str, configuration: &Value) -> Value {
+    json!({"id": kind, "name": kind, "mode": "standard", "status": "published",
+        "security": {"type": kind, "configuration": configuration}})
+}
+
+fn step(policy: &str, configuration: &Value) -> Value {
+    json!({"policy": policy, "enabled": true, "configuration": configuration})
+}
+
+#[test]
+fn every_wrong_configuration_is_reported_with_its_path() {
+    let flows = json!([{
+        "name": "f", "enabled": true,
+        "selectors": [{"type": "condition", "condition": "{#a +}"}],
+        "request": [
+            step("mock", &json!({})),
+            step("transform-headers", &json!({"addHeaders": [{"name": []}], "removeHeaders": "x"})),
+            {"policy": "mock", "enabled": false, "condition": "{#b.}", "configuration": {}}
+        ],
+        "response": [step("policy-assign-attributes", &json!({"attributes": [{"name": " "}]}))]
+    }]);
+    let plans = json!([plan(
+        "api-key",
+        &json!({"enableCustomApiKeyHeader": true, "propagateApiKey": "yes"})
+    )]);
+    let (violations, _) = validate_api(&api(&flows, &plans));
+    let mut paths: Vec<&str> = violations.iter().map(|found| found.path.as_str()).collect();
+    paths.sort_unstable();
+    assert_eq!(
+        paths,
+        [
+            "flows[0].request[1].configuration.addHeaders[0].name",
+            "flows[0].request[1].configuration.removeHeaders",
+            "flows[0].request[2].condition",
+            "flows[0].response[0].configuration.attributes[0].name",
+            "flows[0].selectors[0].condition",
+            "plans[0].security.configuration.propagateApiKey",
+        ]
+    );
+}
+
+#[test]
+fn unknown_policies_and_members_are_notices_and_only_enabled_ones_keep_from_deploying() {
+    let flows = json!([{
+        "name": "f", "enabled": true,
+        "request": [
+            step("mock", &json!({"scope": "REQUEST", "extra": 1})),
+            step("unheard-of", &json!({})),
+            {"policy": "unheard-of", "enabled": false}
+        ],
+        "response": [step("mock", &json!({}))]
+    }, {"name": "g", "enabled": false, "request": [step("unheard-of", &json!({}))]}]);
+    let api = api(
+        &flows,
+        &json!([
+            plan("key-less", &Value::Null),
+            plan("mtls", &json!({"a": 1}))
+        ]),
+    );
+    let (violations, notices) = validate_api(&api);
+    assert!(violations.is_empty(), "{violations:?}");
+    let notices: Vec<(&str, &str)> = notices
+        .iter()
+        .map(|notice| (notice.code, notice.path.as_str()))
+        .collect();
+    assert_eq!(
+        notices,
+        [
+            ("unknown-field", "flows[0].request[0].configuration.extra"),
+            ("unknown-policy", "flows[0].request[1].policy"),
+            ("unknown-policy", "flows[0].request[2].policy"),
+            ("unused-step", "flows[0].response[0]"),
+            ("unknown-policy", "flows[1].request[0].policy"),
+            ("unknown-field", "plans[1].security.configuration.a"),
+        ]
+    );
+    let refused: Vec<String> = undeployable(&api)
+        .into_iter()
+        .map(|found| found.path)
+        .collect();
+    assert_eq!(refused, ["flows[0].request[1].policy"]);
+}
+
+#[test]
+fn a_description_that_cannot_be_used_is_found_before_requests_need_it() {
+    let step = step("oas-validation", &json!({"resourceName": "specification"}));
+    let mut api = api(&json!([{"name": "f", "request": [step]}]), &json!([]));
+    for (content, expected) in [
+        ("{openapi: 3.0.3, paths: {}}", None),
+        (
+            "{swagger: '1.2', paths: {}}",
+            Some("resources[0].configuration.content"),
+        ),
+    ] {
+        api.resources = vec![Resource {
+            name: "specification".to_owned(),
+            kind: "content-provider-inline-resource".to_owned(),
+            enabled: true,
+            configuration: json!({"content": content}),
+        }];
+        let (violations, _) = validate_api(&api);
+        let found = violations.first().map(|found| found.path.as_str());
+        assert_eq!(found, expected, "{violations:?}");
+    }
+}
+
+#[test]
+fn a_resource_that_the_api_does_not_have_is_told_before_requests_miss_it() {
+    let flows = json!([{"name": "f", "request": [
+        step("cache", &json!({"cacheName": "answers"})),
+        step("cache", &json!({"cacheName": "anwsers"})),
+        step("cache", &json!({"cacheName": "{#properties['cache']}"})),
+        step("policy-basic-authentication", &json!({"authenticationProviders": ["answers", "users"]})),
+        {"policy": "cache", "enabled": false, "configuration": {"cacheName": "later"}}
+    ]}]);
+    let mut api = api(
+        &flows,
+        &json!([plan("oauth2", &json!({"oauthResource": "identity"}))]),
+    );
+    api.resources = vec![Resource {
+        name: "answers".to_owned(),
+        kind: "cache".to_owned(),
+        enabled: true,
+        configuration: json!({}),
+    }];
+    let (violations, notices) = validate_api(&api);
+    assert!(violations.is_empty(), "{violations:?}");
+    let told: Vec<(&str, &str)> = notices
+        .iter()
+        .map(|notice| (notice.path.as_str(), notice.message.as_str()))
+        .collect();
+    assert_eq!(
+        told,
+        [
+            (
+                "flows[0].request[1].configuration.cacheName",
+                "the API has no enabled resource 'anwsers'"
+            ),
+            (
+                "flows[0].request[3].configuration.authenticationProviders",
+                "the API has no enabled resource 'users'"
+            ),
+            (
+                "plans[0].security.configuration.oauthResource",
+                "the API has no enabled resource 'identity'"
+            ),
+        ]
+    );
+}
+
+#[test]
+fn chains_have_the_enabled_steps_that_do_something() {
+    let flows = json!([{"name": "f", "request": [
+        {"policy": "mock", "name": "Answer", "configuration": {}, "condition": "{#request.content != ''}"},
+        {"policy": "mock", "enabled": false}
+    ]}]);
+    let api = api(&flows, &json!([]));
+    let steps: &[Step] = &api.flows[0].request;
+    let ctx = |phase| CompileContext {
+        phase,
+        environment: "DEFAULT",
+        api: "shop",
+        files: None,
+    };
+    let chain = compile_steps(steps, "flows[0].request", &ctx(Phase::Request), &NoGroups).unwrap();
+    assert_eq!(chain.steps().len(), 1);
+    assert_eq!(&*chain.steps()[0].name, "Answer");
+    assert!(chain.needs().request_content);
+    let elsewhere =
+        compile_steps(steps, "flows[0].response", &ctx(Phase::Response), &NoGroups).unwrap();
+    assert!(elsewhere.is_empty());
+}
+
+#[test]
+fn names_are_unique_and_schemas_describe_every_member() {
+    let policies: Vec<&str> = POLICIES.iter().map(|policy| policy.name()).collect();
+    let kinds: Vec<&str> = SECURITY_KINDS.iter().map(|kind| kind.name).collect();
+    for mut names in [policies, kinds] {
+        let count = names.len();
+        names.sort_unstable();
+        names.dedup();
+        assert_eq!(names.len(), count);
+    }
+    for policy in POLICIES {
+        let schema = policy.schema();
+        // A policy without a configuration has no properties.
+        let members = schema["properties"].as_object();
+        for (name, member) in members.into_iter().flatten() {
+            assert!(
+                member["description"].is_string(),
+                "{}.{name}",
+                policy.name()
+            );
+        }
+    }
+}
+
+/// The member that a path such as `rules[].status` leads to, and whether it must be given.
+fn member<'s>(root: &'s Value, path: &str) -> Option<(&'s Value, bool)> {
+    let mut found = (root, false);
+    for part in path.split('.') {
+        let object = resolved(root, found.0);
+        let object = resolved(root, object.get("items").unwrap_or(object));
+        let name = part.trim_end_matches("[]");
+        let mut needed = object["required"].as_array().into_iter().flatten();
+        let is_needed = needed.any(|one| one == name);
+        found = (object["properties"].get(name)?, is_needed);
+    }
+    Some(found)
+}
+
+/// Pages are for people and schemas for tools: both say what must be given, and what holds for what is not.
+#[test]
+fn pages_and_schemas_have_the_same_defaults() {
+    let categories = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).unwrap();
+    let folders = categories
+        .filter_map(|category| fs::read_dir(category.unwrap().path()).ok())
+        .flatten();
+    let pages = folders.map(|folder| folder.unwrap().path().join("README.md"));
+    let mut compared = 0;
+    for page in pages.filter_map(|page| fs::read_to_string(page).ok()) {
+        let name = page.lines().next().unwrap().trim_start_matches("# ");
+        let security = || find_security(name).map(|kind| (kind.schema)());
+        let schema = find(name).map(|policy| policy.schema()).or_else(security);
+        let Some(schema) = schema else { continue };
+        for row in page.lines().filter(|line| line.starts_with("| `")) {
+            let cells: Vec<&str> = row.trim_matches('|').split(" | ").map(str::trim).collect();
+            let &[option, default, _] = cells.as_slice() else {
+                continue;
+            };
+            let Some((member, is_needed)) = member(&schema, option.trim_matches('`')) else {
+                continue;
+            };
+            assert_eq!(default == "required", is_needed, "{name}: {option}");
+            let code = default.trim_matches('`');
+            let is_word = default.len() == code.len() + 2 && !code.contains('`');
+            let said: Option<Value> = serde_json::from_str(code).ok();
+            let said = said.or_else(|| is_word.then(|| code.into()));
+            // What a page says in a sentence, a schema does not say.
+            let Some(said) = said.filter(|said| !said.is_null()) else {
+                continue;
+            };
+            let told = member.get("default");
+            let told = told.or_else(|| resolved(&schema, member).get("default"));
+            assert_eq!(
+                told.unwrap_or(&Value::Bool(false)),
+                &said,
+                "{name}: {option}"
+            );
+            compared += 1;
+        }
+    }
+    assert!(compared > 150, "{compared}");
+}
+
+#[test]
+fn a_step_that_cannot_be_deployed_is_kept_with_a_notice_and_refused_with_its_place() {
+    let flows = json!([{"name": "f", "enabled": true, "request": [
+        step("groovy", &json!({"script": "1"})),
+        {"policy": "groovy", "enabled": false, "configuration": {"script": "2"}}
+    ]}]);
+    let api = api(&flows, &json!([]));
+    let (violations, notices) = validate_api(&api);
+    assert!(violations.is_empty(), "{violations:?}");
+    let places: Vec<(&str, &str)> = notices
+        .iter()
+        .map(|notice| (notice.code, notice.path.as_str()))
+        .collect();
+    assert_eq!(
+        places,
+        [
+            (
+                "undeployable-step",
+                "flows[0].request[0].configuration.script"
+            ),
+            (
+                "undeployable-step",
+                "flows[0].request[1].configuration.script"
+            ),
+        ]
+    );
+    let refused = undeployable(&api);
+    assert_eq!(refused.len(), 1);
+    assert_eq!(refused[0].path, "flows[0].request[0].configuration.script");
+    let ctx = CompileContext {
+        phase: Phase::Request,
+        environment: "DEFAULT",
+        api: "shop",
+        files: None,
+    };
+    let steps: &[Step] = &api.flows[0].request;
+    assert_eq!(
+        compile_steps(steps, "s", &ctx, &NoGroups)
+            .unwrap_err()
+            .len(),
+        1
+    );
+}
+
+#[test]
+fn a_flow_that_nobody_can_select_is_not_deployed_for_an_api_nor_for_the_organisation() {
+    let selectors = json!([{"type": "http", "path": "/"}, {"type": "mcp"}]);
+    let flow = |enabled: bool| json!({"name": "f", "enabled": enabled, "selectors": selectors});
+    let flows = json!([flow(false), flow(true)]);
+    let organization = json!({"id": "DEFAULT", "name": "Default", "flows": flows});
+    let organization = Asset::from_canonical(AssetKind::Organization, &organization).unwrap();
+    for refused in [
+        undeployable(&api(&flows, &json!([]))),
+        undeployable_asset(&organization),
+    ] {
+        let paths: Vec<&str> = refused.iter().map(|found| found.path.as_str()).collect();
+        assert_eq!(paths, ["flows[1].selectors[1].type"]);
+    }
+}
+
+#[test]
+fn policies_of_another_protocol_cannot_be_deployed() {
+    let acl = step("kafka-acl", &json!({}));
+    let flows =
+        json!([{"name": "f", "enabled": true, "interact": [acl, step("mock", &json!({}))]}]);
+    let mut api = api(&flows, &json!([]));
+    let refused = |api: &Api| -> Vec<String> {
+        let refused = undeployable(api).into_iter();
+        refused.map(|found| found.path).collect()
+    };
+    assert_eq!(refused(&api), ["flows[0].interact[0].policy"]);
+    api.kind = ApiKind::Native;
+    assert_eq!(refused(&api), ["flows[0].interact[1].policy"]);
+}

@@ -1,0 +1,4 @@
+//! Tests that cover all policies.
+
+mod definitions;
+mod long_bodies;

@@ -1,0 +1,82 @@
+//! Compiles and runs the `policy-assign-attributes` policy.
+
+use tidegate_expression::{Needs, Template, Text, Value};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+};
+
+use super::config::AssignAttributesConfig;
+use crate::support::failures::internal_error;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct AssignAttributes;
+
+impl PolicyKind for AssignAttributes {
+    const NAME: &'static str = "policy-assign-attributes";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = AssignAttributesConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let mut needs = Needs::NONE;
+        let mut attributes = Vec::with_capacity(config.attributes.len());
+        for (index, attribute) in config.attributes.iter().enumerate() {
+            let name = attribute.name.trim();
+            if name.is_empty() {
+                let path = format!("attributes[{index}].name");
+                return Err(ConfigError::new(path, "\"\"", "a name"));
+            }
+            let Some(source) = &attribute.value else {
+                continue;
+            };
+            let value = ConfigError::template(format!("attributes[{index}].value"), source)?;
+            needs |= value.needs();
+            attributes.push(Assignment {
+                name: Text::from(name),
+                value,
+            });
+        }
+        let policy = Assignments(attributes.into());
+        Ok(Compiled::inline(policy, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Assignments(Box<[Assignment]>);
+
+#[derive(Debug)]
+struct Assignment {
+    name: Text,
+    value: Template,
+}
+
+impl Assignments {
+    /// Sets the attributes in order; each value sees those set before it.
+    fn apply(&self, exchange: &mut Exchange) -> Outcome {
+        for Assignment { name, value } in &self.0 {
+            let value = match value.evaluate(exchange) {
+                // As the reference engine has it, the request goes on without a value that there is not.
+                Ok(Value::Null) => continue,
+                Ok(value) => value,
+                Err(error) => {
+                    tracing::debug!(%error, name = name.as_str(), "attribute not set");
+                    continue;
+                }
+            };
+            if !exchange.attributes.set(name, value) {
+                return internal_error("too many attributes");
+            }
+        }
+        Outcome::Continue
+    }
+}
+
+impl InlinePolicy for Assignments {
+    fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange)
+    }
+
+    fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange)
+    }
+}

@@ -1,0 +1,61 @@
+//! Compiles and runs the `policy-assign-content` policy.
+
+use bytes::Bytes;
+use http::StatusCode;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
+    PolicyKind,
+};
+
+use super::config::AssignContentConfig;
+use crate::freemarker::{SyntaxError, Template};
+use crate::support::half::Half;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct AssignContent;
+
+impl PolicyKind for AssignContent {
+    const NAME: &'static str = "policy-assign-content";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = AssignContentConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let template = Template::compile(&config.body).map_err(SyntaxError::in_body)?;
+        let needs = template.needs();
+        Ok(Compiled::inline(Step(template), needs))
+    }
+
+    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
+        Template::undeployable(&config.body).map(SyntaxError::in_body)
+    }
+}
+
+#[derive(Debug)]
+struct Step(Template);
+
+impl Step {
+    fn apply(&self, exchange: &mut Exchange, half: Half) -> Outcome {
+        match self.0.render(exchange) {
+            Ok(text) => {
+                half.replace_body(exchange, Bytes::from(text));
+                Outcome::Continue
+            }
+            Err(cause) => Outcome::fail(
+                Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                    .with_message("Unable to assign body content")
+                    .with_cause(cause),
+            ),
+        }
+    }
+}
+
+impl InlinePolicy for Step {
+    fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange, Half::Request)
+    }
+
+    fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange, Half::Response)
+    }
+}

@@ -1,0 +1,148 @@
+//! Compiles and runs the `avro-protobuf` policy.
+
+use bytes::Bytes;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Phase, PolicyKind, Services,
+};
+
+use super::config::{
+    AvroProtobufConfig, AvroProtobufConversion, SchemaConfig, SchemaLocation, SerializationFormat,
+};
+use crate::support::avro;
+use crate::support::avro::JsonForm;
+use crate::support::schema_registry::RegisteredSchema;
+use crate::transformation::conversion::{Conversion, Making, converting};
+use crate::transformation::data_schema::DataSchema;
+use crate::transformation::protobuf_json;
+use crate::transformation::protobuf_json::{FAILURE_KEY, JsonOptions};
+
+/// Every field is there for Avro, under the name it has in the schema.
+const ALL_FIELDS: JsonOptions = JsonOptions {
+    including_default_value_fields: true,
+    preserving_proto_field_names: true,
+    sorting_map_keys: false,
+    omitting_insignificant_whitespace: true,
+};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct AvroProtobuf;
+
+impl PolicyKind for AvroProtobuf {
+    const NAME: &'static str = "avro-protobuf";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = AvroProtobufConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let makes_protobuf = config.conversion == AvroProtobufConversion::AvroToProtobuf;
+        let step = Step {
+            avro: schema(&config.avro, "avro", !makes_protobuf)?,
+            protobuf: schema(&config.protobuf, "protobuf", makes_protobuf)?,
+            conversion: config.conversion,
+        };
+        Ok(converting(step, ctx.phase))
+    }
+
+    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
+        let sides = [("avro", &config.avro), ("protobuf", &config.protobuf)];
+        sides.into_iter().find_map(|(member, side)| {
+            let registry = side.schema_registry_config.as_ref();
+            let registry =
+                registry.filter(|_| side.location() == SchemaLocation::SchemaRegistry)?;
+            if registry.serialization_format == Some(SerializationFormat::Simple) {
+                let path = format!("{member}.schemaRegistryConfig.serializationFormat");
+                let expected = "confluent: the id of the schema stands in its header";
+                return Some(ConfigError::new(path, "simple", expected));
+            }
+            let origin = registry
+                .schema_id_config
+                .as_ref()?
+                .schema_id_location
+                .as_deref()?;
+            (!origin.is_empty() && origin != "inline").then(|| {
+                let path = format!("{member}.schemaRegistryConfig.schemaIdConfig.schemaIdLocation");
+                ConfigError::new(path, origin, "inline")
+            })
+        })
+    }
+}
+
+/// The schema of the form of data that `member` describes; `is_made` of the one that data is converted to.
+fn schema<S: RegisteredSchema>(
+    config: &SchemaConfig,
+    member: &str,
+    is_made: bool,
+) -> Result<DataSchema<S>, ConfigError> {
+    if config.location() == SchemaLocation::Inline {
+        let inline = config.inline_config.clone().unwrap_or_default();
+        let place = format!("{member}.inlineConfig.schemaDefinition");
+        let text = inline.schema_definition.as_deref();
+        return DataSchema::inline(place, text, inline.serialization_format);
+    }
+    let registry = config.schema_registry_config.clone().unwrap_or_default();
+    let place = format!("{member}.schemaRegistryConfig");
+    let id = registry
+        .schema_id_config
+        .and_then(|config| config.schema_id);
+    let resource = registry.resource_name.as_deref();
+    let schema = DataSchema::registered(format!("{place}.resourceName"), resource, id)?;
+    if is_made && id.is_none() {
+        let place = format!("{place}.schemaIdConfig.schemaId");
+        return Err(ConfigError::new(place, "nothing", "the id of a schema"));
+    }
+    Ok(schema)
+}
+
+#[derive(Debug)]
+struct Step {
+    avro: DataSchema<avro::Schema>,
+    protobuf: DataSchema<protobuf_json::Schema>,
+    conversion: AvroProtobufConversion,
+}
+
+impl Conversion for Step {
+    const FAILURE_KEY: &'static str = FAILURE_KEY;
+    const FAILURE_MESSAGE: &'static str = "Unable to transform the content";
+
+    fn media_type(&self) -> &'static str {
+        match self.conversion {
+            AvroProtobufConversion::AvroToProtobuf => "application/x-protobuf",
+            AvroProtobufConversion::ProtobufToAvro => "application/avro",
+        }
+    }
+
+    async fn making(
+        &self,
+        body: Bytes,
+        exchange: &Exchange,
+        services: &Services,
+    ) -> Result<Making, String> {
+        let (avro, protobuf) = (&self.avro, &self.protobuf);
+        match self.conversion {
+            AvroProtobufConversion::AvroToProtobuf => {
+                let from = avro.of(&body, exchange, services).await?;
+                let to = protobuf.of_made(exchange, services).await?;
+                let content = body.slice_ref(avro.content(&body)?);
+                let id = protobuf.header_id();
+                Ok(Box::new(move || {
+                    let json = from.to_json(&content, JsonForm::Protobuf);
+                    let json = json.map_err(|error| error.to_string())?;
+                    to.to_data(json.as_bytes(), id)
+                }))
+            }
+            AvroProtobufConversion::ProtobufToAvro => {
+                let from = protobuf.of(&body, exchange, services).await?;
+                let to = avro.of_made(exchange, services).await?;
+                let is_framed = protobuf.is_framed();
+                let mut out = avro.header();
+                Ok(Box::new(move || {
+                    let json = from.to_json(&body, is_framed, &ALL_FIELDS)?;
+                    let json = serde_json::from_slice(&json).map_err(|error| error.to_string())?;
+                    let written = to.to_binary(&json, JsonForm::Protobuf, &mut out);
+                    written.map_err(|error| error.to_string())?;
+                    Ok(out)
+                }))
+            }
+        }
+    }
+}

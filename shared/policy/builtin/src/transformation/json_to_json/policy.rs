@@ -1,0 +1,172 @@
+//! Compiles and runs the `json-to-json` policy.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::{HeaderValue, StatusCode};
+use tidegate_expression::Template;
+use tidegate_jolt::limits::WORK_MAX;
+use tidegate_jolt::{TransformError, Transformation};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
+    Progress, Services,
+};
+
+use super::config::JsonToJsonConfig;
+use crate::support::half::{EitherHalf, Half, on_either_half};
+
+/// Key of the failure when specification or body do not allow the transformation. The reference engine documents another one
+/// and sends this.
+pub const FAILURE_KEY: &str = "JSON_INVALID_SPECIFICATION";
+
+/// Most work that a worker does itself, counted as [`WORK_MAX`] is. A short body may take far more: a specification can give
+/// each of its items a copy of all that stands beside them.
+const SMALL_WORK_MAX: u64 = 1024 * 1024;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct JsonToJson;
+
+impl PolicyKind for JsonToJson {
+    const NAME: &'static str = "json-to-json";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = JsonToJsonConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let template = ConfigError::template("specification", &config.specification)?;
+        let needs = Half::needs_in(ctx.phase) | template.needs();
+        let specification = match template.as_literal() {
+            Some(text) => {
+                let transformation = compile(text).map_err(|error| {
+                    let path = match error.path {
+                        path if path.is_empty() => "specification".to_owned(),
+                        path => format!("specification{path}"),
+                    };
+                    ConfigError::new(path, error.found, error.expected)
+                })?;
+                Specification::Fixed(Arc::new(transformation))
+            }
+            None => Specification::Computed(template),
+        };
+        let policy = Step {
+            specification,
+            sets_content_type: config.override_content_type.unwrap_or(true),
+        };
+        Ok(on_either_half(policy, needs))
+    }
+}
+
+fn compile(text: &str) -> Result<Transformation, tidegate_jolt::CompileError> {
+    let specification =
+        serde_json::from_str(text).map_err(|error| tidegate_jolt::CompileError {
+            path: String::new(),
+            found: format!("text that is no JSON ({error})"),
+            expected: "a list of operations".to_owned(),
+        })?;
+    Transformation::compile(&specification)
+}
+
+#[derive(Debug)]
+struct Step {
+    specification: Specification,
+    sets_content_type: bool,
+}
+
+#[derive(Debug)]
+enum Specification {
+    Fixed(Arc<Transformation>),
+    /// Has expressions, so that it can only be compiled when they are known.
+    Computed(Template),
+}
+
+impl EitherHalf for Step {
+    fn run<'a>(
+        &'a self,
+        half: Half,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let is_json = half
+            .content_type(exchange)
+            .is_some_and(|content_type| content_type.to_ascii_lowercase().contains("json"));
+        let Some(body) = half.body(exchange).filter(|_| is_json).cloned() else {
+            return Progress::CONTINUE;
+        };
+        Progress::waiting(async move {
+            let transformed = self.specification.transform(body, exchange, services).await;
+            let replaced = transformed.and_then(|body| {
+                if self.sets_content_type {
+                    let media_type = HeaderValue::from_static("application/json");
+                    return half.convert_body(exchange, body, media_type);
+                }
+                half.replace_body(exchange, body.into());
+                Ok(())
+            });
+            replaced.map_or_else(failure, |()| Outcome::Continue)
+        })
+    }
+}
+
+impl Specification {
+    async fn transform(
+        &self,
+        body: Bytes,
+        exchange: &Exchange,
+        services: &Services,
+    ) -> Result<Vec<u8>, String> {
+        let transformation = self.transformation(exchange)?;
+        if Effort::on(body.len()) == Effort::Small {
+            match transformed(&transformation, &body, SMALL_WORK_MAX) {
+                Err(Problem::Transformation(TransformError::Work)) => {}
+                output => return output.map_err(|problem| problem.to_string()),
+            }
+        }
+        let transformation = transformation.into_owned();
+        let transforming = services.compute(move || transformed(&transformation, &body, WORK_MAX));
+        let output = transforming.await;
+        let output = output.map_err(|unfinished| unfinished.to_string())?;
+        output.map_err(|problem| problem.to_string())
+    }
+
+    fn transformation(&self, exchange: &Exchange) -> Result<Cow<'_, Arc<Transformation>>, String> {
+        let template = match self {
+            Self::Fixed(transformation) => return Ok(Cow::Borrowed(transformation)),
+            Self::Computed(template) => template,
+        };
+        let text = template
+            .evaluate_text(exchange)
+            .map_err(|error| format!("specification: {error}"))?
+            .ok_or("specification: null")?;
+        let compiled = compile(&text).map_err(|error| format!("specification: {error}"))?;
+        Ok(Cow::Owned(Arc::new(compiled)))
+    }
+}
+
+/// Why a body was not transformed.
+#[derive(Debug, thiserror::Error)]
+enum Problem {
+    #[error("body: {0}")]
+    Body(serde_json::Error),
+    #[error(transparent)]
+    Transformation(#[from] TransformError),
+}
+
+fn transformed(
+    transformation: &Transformation,
+    body: &[u8],
+    work_max: u64,
+) -> Result<Vec<u8>, Problem> {
+    let document = serde_json::from_slice(body).map_err(Problem::Body)?;
+    let output = transformation.apply_within(work_max, document)?;
+    serde_json::to_vec(&output).map_err(Problem::Body)
+}
+
+fn failure(cause: String) -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+            .with_key(FAILURE_KEY)
+            .with_message("Unable to apply JSON to JSON transformation")
+            .with_cause(cause),
+    )
+}

@@ -1,0 +1,116 @@
+//! Compiles and runs the `transform-headers` policy.
+
+use http::{HeaderMap, HeaderName, StatusCode};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, Headers, InlinePolicy, Outcome,
+    Phase, PolicyKind, are_lookalike_names,
+};
+
+use super::config::TransformHeadersConfig;
+use crate::support::header::{CompiledHeader, compile_headers, compile_names};
+
+/// Key of the failure when a value cannot be evaluated or set.
+pub const FAILURE_KEY: &str = "TRANSFORM_HEADERS_FAILURE";
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct TransformHeaders;
+
+impl PolicyKind for TransformHeaders {
+    const NAME: &'static str = "transform-headers";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = TransformHeadersConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let (set, needs) = compile_headers(&config.add_headers, "addHeaders")?;
+        let (add, needs_to_add) = compile_headers(&config.append_headers, "appendHeaders")?;
+        let policy = Transformation {
+            set,
+            add,
+            keep: compile_names(&config.whitelist_headers, "whitelistHeaders")?,
+            remove: compile_names(&config.remove_headers, "removeHeaders")?,
+        };
+        Ok(Compiled::inline(policy, needs | needs_to_add))
+    }
+}
+
+#[derive(Debug)]
+struct Transformation {
+    set: Box<[CompiledHeader]>,
+    add: Box<[CompiledHeader]>,
+    keep: Box<[HeaderName]>,
+    remove: Box<[HeaderName]>,
+}
+
+impl Transformation {
+    /// Applies the lists to the headers that `half` picks.
+    ///
+    /// Each value sees the headers set before it.
+    fn apply(
+        &self,
+        exchange: &mut Exchange,
+        half: fn(&mut Exchange) -> &mut Headers,
+    ) -> Result<(), String> {
+        for header in &self.set {
+            if let Some(value) = header.value(exchange)? {
+                half(exchange).put(header.name(), &value);
+            }
+        }
+        for header in &self.add {
+            if let Some(value) = header.value(exchange)? {
+                header.add(value, half(exchange))?;
+            }
+        }
+        let headers = half(exchange);
+        if !self.keep.is_empty() {
+            keep_only(headers, &self.keep);
+        }
+        for name in &self.remove {
+            headers.discard(name);
+        }
+        Ok(())
+    }
+}
+
+impl InlinePolicy for Transformation {
+    fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        let applied = self.apply(exchange, |exchange| &mut exchange.request.headers);
+        // An upstream may read the client's `X_Admin` as the `X-Admin` that was removed.
+        let request = &mut exchange.request;
+        for name in &request.unusual_names {
+            let is_alike =
+                |removed: &HeaderName| are_lookalike_names(removed.as_ref(), name.as_ref());
+            if self.remove.iter().any(is_alike) {
+                request.headers.discard(name);
+            }
+        }
+        outcome(applied)
+    }
+
+    fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        outcome(self.apply(exchange, |exchange| &mut exchange.response.headers))
+    }
+}
+
+fn keep_only(headers: &mut HeaderMap, keep: &[HeaderName]) {
+    let dropped: Vec<HeaderName> = headers
+        .keys()
+        .filter(|name| !keep.contains(name))
+        .cloned()
+        .collect();
+    for name in dropped {
+        headers.remove(name);
+    }
+}
+
+fn outcome(applied: Result<(), String>) -> Outcome {
+    match applied {
+        Ok(()) => Outcome::Continue,
+        Err(cause) => Outcome::fail(
+            Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                .with_key(FAILURE_KEY)
+                .with_message("Unable to transform headers")
+                .with_cause(cause),
+        ),
+    }
+}

@@ -1,0 +1,134 @@
+//! Compiles and runs the `xslt` policy.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::{HeaderValue, StatusCode};
+use tidegate_expression::Template;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
+    Services,
+};
+use tidegate_xslt::{Limits, Output, Stylesheet};
+
+use super::config::XsltConfig;
+use crate::support::half::{EitherHalf, Half, on_either_half};
+
+/// Bounds of a transformation. It runs beside the worker, but there are few threads for such work.
+const LIMITS: Limits = Limits {
+    steps: 5_000_000,
+    depth: 1_000,
+    bytes: 16 * 1024 * 1024,
+    time: Duration::from_millis(250),
+};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct Xslt;
+
+impl PolicyKind for Xslt {
+    const NAME: &'static str = "xslt";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = XsltConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let stylesheet = Stylesheet::compile(&config.stylesheet).map_err(|error| {
+            ConfigError::new("stylesheet", error.to_string(), "a stylesheet of XSLT 1.0")
+        })?;
+        let mut needs = Half::needs_in(ctx.phase);
+        let mut parameters = Vec::with_capacity(config.parameters.len());
+        for (index, parameter) in config.parameters.into_iter().enumerate() {
+            if parameter.name.trim().is_empty() {
+                let place = format!("parameters[{index}].name");
+                return Err(ConfigError::new(
+                    place,
+                    "nothing",
+                    "the name of a parameter",
+                ));
+            }
+            let place = format!("parameters[{index}].value");
+            let value = ConfigError::template(place, &parameter.value)?;
+            needs |= value.needs();
+            parameters.push((parameter.name, value));
+        }
+        let step = Step {
+            stylesheet: Arc::new(stylesheet),
+            parameters: parameters.into(),
+        };
+        Ok(on_either_half(step, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Step {
+    stylesheet: Arc<Stylesheet>,
+    parameters: Box<[(String, Template)]>,
+}
+
+impl EitherHalf for Step {
+    fn run<'a>(
+        &'a self,
+        half: Half,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let Some(source) = half.body(exchange).cloned() else {
+            return Progress::CONTINUE;
+        };
+        let parameters = match self.values(exchange) {
+            Ok(parameters) => parameters,
+            Err(cause) => return Progress::Done(failure(cause)),
+        };
+        let stylesheet = Arc::clone(&self.stylesheet);
+        Progress::waiting(async move {
+            let transforming =
+                services.compute(move || transform(&stylesheet, &source, &parameters));
+            let output = match transforming.await {
+                Ok(output) => output,
+                Err(unfinished) => Err(unfinished.to_string()),
+            };
+            output
+                .and_then(|output| replace(exchange, half, output))
+                .map_or_else(failure, |()| Outcome::Continue)
+        })
+    }
+}
+
+impl Step {
+    /// Parameters with a value; null leaves that of the stylesheet.
+    fn values(&self, exchange: &Exchange) -> Result<Vec<(String, String)>, String> {
+        let mut values = Vec::with_capacity(self.parameters.len());
+        for (name, value) in &self.parameters {
+            let value = value
+                .evaluate_text(exchange)
+                .map_err(|error| format!("parameter {name}: {error}"))?;
+            values.extend(value.map(|value| (name.clone(), value.into_owned())));
+        }
+        Ok(values)
+    }
+}
+
+fn transform(
+    stylesheet: &Stylesheet,
+    source: &[u8],
+    parameters: &[(String, String)],
+) -> Result<Output, String> {
+    let source =
+        std::str::from_utf8(source).map_err(|_invalid| "the body is no UTF-8 text".to_owned())?;
+    let transformed = stylesheet.transform(source, parameters, &LIMITS);
+    transformed.map_err(|error| error.to_string())
+}
+
+fn replace(exchange: &mut Exchange, half: Half, output: Output) -> Result<(), String> {
+    let media_type = HeaderValue::try_from(format!("{};charset=UTF-8", output.media_type))
+        .map_err(|_invalid| "the media type of the stylesheet is none".to_owned())?;
+    half.convert_body(exchange, output.text, media_type)
+}
+
+fn failure(cause: String) -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+            .with_message("Unable to apply the XSL transformation")
+            .with_cause(cause),
+    )
+}

@@ -1,0 +1,46 @@
+//! Validates the policy, plan and resource configurations of an API.
+
+use std::collections::BTreeSet;
+
+use tidegate_model::api::Api;
+use tidegate_model::{Notice, Violation};
+
+use super::findings::Findings;
+use super::flows::{flows, phases};
+use crate::validation::oas_validation;
+
+/// Checks the configuration of every step and plan, enabled or not, and compiles every expression.
+///
+/// Unknown policies and members are notices: the definition is kept as it is.
+#[must_use]
+pub fn validate_api(api: &Api) -> (Vec<Violation>, Vec<Notice>) {
+    let mut findings = Findings {
+        api: api.id.as_str(),
+        resources: Some(&api.resources),
+        violations: Vec::new(),
+        notices: Vec::new(),
+    };
+    for (flow, path) in flows(api) {
+        findings.flow(flow, &path);
+    }
+    for (index, plan) in api.plans.iter().enumerate() {
+        findings.plan(plan, &format!("plans[{index}]"));
+    }
+    let descriptions = descriptions(api);
+    for (index, resource) in api.resources.iter().enumerate() {
+        let path = format!("resources[{index}]");
+        findings.resource(resource, &path);
+        if resource.enabled && descriptions.contains(resource.name.as_str()) {
+            findings.description(resource, &path);
+        }
+    }
+    (findings.violations, findings.notices)
+}
+
+/// Names of the resources that steps have OpenAPI descriptions from.
+fn descriptions(api: &Api) -> BTreeSet<&str> {
+    let phases = flows(api).into_iter().flat_map(|(flow, _)| phases(flow));
+    let steps = phases.flat_map(|(_, steps)| steps);
+    let enabled = steps.filter(|step| step.enabled);
+    enabled.filter_map(oas_validation::resource_of).collect()
+}

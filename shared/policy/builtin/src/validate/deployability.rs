@@ -1,0 +1,128 @@
+//! Finds the parts of an API that this release cannot deploy.
+
+use tidegate_model::Violation;
+use tidegate_model::api::{Api, ApiKind, Flow, Plan, PlanStatus, Resource, Selector, Step};
+
+use super::flows::{flows, phases};
+use crate::compile::undeployable_step;
+use crate::configuration::unknown_security_settings;
+use crate::registry::{find, find_security};
+use crate::resources::find_resource;
+
+/// Lists what keeps a definition from being deployed: in enabled flows, selectors that are unknown and enabled steps
+/// whose policy is unknown or does not do what they ask for; and plans that would be served whose security is not
+/// implemented.
+#[must_use]
+pub fn undeployable(api: &Api) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    for (flow, path) in flows(api).into_iter().filter(|(flow, _)| flow.enabled) {
+        undeployable_flow(flow, &path, &mut violations);
+        foreign_steps(flow, &path, api.kind == ApiKind::Native, &mut violations);
+    }
+    let resources = api.resources.iter().enumerate();
+    for (index, resource) in resources.filter(|(_, resource)| resource.enabled) {
+        let path = format!("resources[{index}].configuration");
+        match find_resource(&resource.kind) {
+            Some(kind) => violations.extend(unknown_security_settings(
+                &resource.configuration,
+                &(kind.schema)(),
+                &path,
+            )),
+            None => violations.push(unusable_resource(resource, index)),
+        }
+    }
+    for (index, plan) in api
+        .plans
+        .iter()
+        .enumerate()
+        .filter(|(_, plan)| is_served(plan))
+    {
+        let Some(security) = &plan.security else {
+            continue;
+        };
+        let path = format!("plans[{index}].security.configuration");
+        match find_security(security.kind.as_str()) {
+            Some(kind) => violations.extend(unknown_security_settings(
+                &security.configuration,
+                &(kind.schema)(),
+                &path,
+            )),
+            None => violations.push(Violation::new(
+                format!("plans[{index}].security.type"),
+                security.kind.as_str(),
+                "a kind of plan security that Tidegate has",
+            )),
+        }
+    }
+    violations
+}
+
+/// Only a reference to a manifest of the Kubernetes operator has no type.
+fn unusable_resource(resource: &Resource, index: usize) -> Violation {
+    if resource.kind.is_empty() {
+        return Violation::new(
+            format!("resources[{index}].ref"),
+            "a reference",
+            "its ApiResource manifest among the files, or the resource itself",
+        );
+    }
+    Violation::new(
+        format!("resources[{index}].type"),
+        &resource.kind,
+        "a kind of resource that Tidegate has (disable it to deploy without it)",
+    )
+}
+
+pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Violation>) {
+    for (index, selector) in flow.selectors.iter().enumerate() {
+        // Nobody can evaluate it, so that the flow, and the policies in it, would never run.
+        if let Selector::Other(_) = selector {
+            let path = format!("{path}.selectors[{index}].type");
+            let expected = "http or condition (disable the flow to deploy without it)";
+            violations.push(Violation::new(path, selector.kind(), expected));
+        }
+    }
+    for (phase, steps) in phases(flow) {
+        let path = format!("{path}.{}", phase.flow_member());
+        undeployable_steps(steps, &path, violations);
+    }
+}
+
+/// Steps of policies for another protocol: no edge could run them.
+fn foreign_steps(flow: &Flow, path: &str, is_kafka: bool, violations: &mut Vec<Violation>) {
+    for (phase, steps) in phases(flow) {
+        for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.enabled) {
+            let is_group = step.shared_policy_group().is_some();
+            let is_foreign =
+                find(&step.policy).is_some_and(|policy| policy.is_for_kafka() != is_kafka);
+            if is_foreign && !is_group {
+                let expected = match is_kafka {
+                    true => "a policy for native Kafka APIs",
+                    false => "a policy for HTTP: this one is for native Kafka APIs",
+                };
+                let path = format!("{path}.{}[{index}].policy", phase.flow_member());
+                violations.push(Violation::new(path, &step.policy, expected));
+            }
+        }
+    }
+}
+
+pub(super) fn undeployable_steps(steps: &[Step], path: &str, violations: &mut Vec<Violation>) {
+    for (index, step) in steps.iter().enumerate() {
+        if step.enabled {
+            violations.extend(undeployable_step(step, &format!("{path}[{index}]")));
+            if let Some(policy) = find(&step.policy) {
+                let path = format!("{path}[{index}].configuration");
+                violations.extend(unknown_security_settings(
+                    &step.configuration,
+                    &policy.schema(),
+                    &path,
+                ));
+            }
+        }
+    }
+}
+
+fn is_served(plan: &Plan) -> bool {
+    matches!(plan.status, PlanStatus::Published | PlanStatus::Deprecated)
+}

@@ -1,0 +1,227 @@
+//! Collects the violations of steps, plans and resources.
+
+use serde_json::Value;
+use tidegate_model::api::{Flow, Plan, Resource, Selector, Step};
+use tidegate_model::{Notice, Violation};
+use tidegate_policy::{CompileContext, Phase, RegisteredPolicy};
+
+use super::expressions;
+use super::flows::phases;
+use super::resources::find_missing;
+use crate::compile::{
+    compile_condition, configuration_violation, every_fault, step_faults, undeployable_step,
+};
+use crate::configuration::{check, normalized};
+use crate::limits::counting::exact_but_open;
+use crate::registry::{find, find_security, nearest};
+use crate::resources::find_resource;
+use crate::validation::oas_validation;
+
+pub(super) struct Findings<'a> {
+    pub(super) api: &'a str,
+    /// `None` where each API brings its own.
+    pub(super) resources: Option<&'a [Resource]>,
+    pub(super) violations: Vec<Violation>,
+    pub(super) notices: Vec<Notice>,
+}
+
+impl Findings<'_> {
+    pub(super) fn flow(&mut self, flow: &Flow, path: &str) {
+        for (index, selector) in flow.selectors.iter().enumerate() {
+            if let Selector::Condition { condition } = selector {
+                self.condition(condition, &format!("{path}.selectors[{index}].condition"));
+            }
+        }
+        for (phase, steps) in phases(flow) {
+            self.steps(steps, phase, &format!("{path}.{}", phase.flow_member()));
+        }
+    }
+
+    pub(super) fn steps(&mut self, steps: &[Step], phase: Phase, path: &str) {
+        for (index, step) in steps.iter().enumerate() {
+            self.step(step, phase, &format!("{path}[{index}]"));
+        }
+    }
+
+    fn step(&mut self, step: &Step, phase: Phase, path: &str) {
+        if let Some(condition) = &step.message_condition {
+            self.condition(condition, &format!("{path}.messageCondition"));
+        }
+        let Some(policy) = find(&step.policy) else {
+            let reason = if find_security(&step.policy).is_some() {
+                "kept, but this is the security of a plan and no step"
+            } else {
+                "kept, but Tidegate has no such policy"
+            };
+            let consequence = if step.enabled {
+                ": the API cannot be deployed"
+            } else {
+                ""
+            };
+            let message = format!("{reason}{consequence}");
+            let meant = nearest(&step.policy).map(|name| format!(" (did you mean {name}?)"));
+            let meant = meant.unwrap_or_default();
+            let message = format!("'{}'{meant}: {message}", step.policy);
+            self.notices.push(Notice::new(
+                "unknown-policy",
+                format!("{path}.policy"),
+                message,
+            ));
+            return;
+        };
+        self.known_step(step, policy, phase, path);
+    }
+
+    fn known_step(&mut self, step: &Step, policy: &dyn RegisteredPolicy, phase: Phase, path: &str) {
+        if !policy.phases().contains(&phase) {
+            let message = format!("'{}' does nothing in this phase", step.policy);
+            self.notices.push(Notice::new("unused-step", path, message));
+        }
+        let place = format!("{path}.configuration");
+        if step.enabled {
+            self.named_resources(&step.configuration, &place);
+            self.notices
+                .extend(exact_but_open(&step.policy, &step.configuration, &place));
+        }
+        let found = check(&step.configuration, &policy.schema(), &place);
+        // Nearly every definition carries `scope` from the second version; the phase says what it said.
+        let scope = format!("{place}.scope");
+        let notices = found.notices.into_iter();
+        self.notices
+            .extend(notices.filter(|notice| notice.path != scope));
+        if !found.violations.is_empty() {
+            self.violations.extend(found.violations);
+            if let Some(condition) = &step.condition {
+                self.condition(condition, &format!("{path}.condition"));
+            }
+            return;
+        }
+        if let Some(reason) = undeployable_step(step, path) {
+            let message = if step.enabled {
+                format!(
+                    "'{}': kept, but the API cannot be deployed: {}",
+                    step.policy, reason.expected
+                )
+            } else {
+                format!(
+                    "'{}': kept, but it cannot be deployed: {}",
+                    step.policy, reason.expected
+                )
+            };
+            self.notices
+                .push(Notice::new("undeployable-step", reason.path, message));
+        }
+        let ctx = CompileContext {
+            phase,
+            environment: "",
+            api: self.api,
+            files: None,
+        };
+        self.violations
+            .extend(step_faults(step, policy, path, &ctx));
+        if step.enabled {
+            let configuration = normalized(&step.configuration).unwrap_or_default();
+            expressions::lint(&configuration, &place, &mut self.violations);
+            let condition = step.condition.as_deref().unwrap_or_default();
+            self.lint_condition(condition, &format!("{path}.condition"));
+        }
+    }
+
+    pub(super) fn plan(&mut self, plan: &Plan, path: &str) {
+        if let Some(rule) = &plan.selection_rule {
+            self.condition(rule, &format!("{path}.selectionRule"));
+        }
+        let Some(security) = &plan.security else {
+            return;
+        };
+        let Some(kind) = find_security(security.kind.as_str()) else {
+            let message = format!(
+                "'{}': kept, but Tidegate has no such plan security: the plan cannot be served",
+                security.kind.as_str()
+            );
+            let path = format!("{path}.security.type");
+            self.notices
+                .push(Notice::new("unsupported-security", path, message));
+            return;
+        };
+        let place = format!("{path}.security.configuration");
+        self.named_resources(&security.configuration, &place);
+        let found = check(&security.configuration, &(kind.schema)(), &place);
+        self.notices.extend(found.notices);
+        let is_well_formed = found.violations.is_empty();
+        self.violations.extend(found.violations);
+        if is_well_formed {
+            let faults = every_fault(&security.configuration, &kind.check);
+            let faults = faults
+                .into_iter()
+                .map(|fault| configuration_violation(fault, &place));
+            self.violations.extend(faults);
+        }
+    }
+
+    fn named_resources(&mut self, configuration: &Value, path: &str) {
+        if let (Some(resources), Ok(configuration)) = (self.resources, normalized(configuration)) {
+            find_missing(&configuration, path, resources, &mut self.notices);
+        }
+    }
+
+    pub(super) fn resource(&mut self, resource: &Resource, path: &str) {
+        let Some(kind) = find_resource(&resource.kind) else {
+            let (member, message) = match resource.kind.as_str() {
+                "" => (
+                    "ref",
+                    "kept, but its ApiResource manifest is not among the files".to_owned(),
+                ),
+                kind => (
+                    "type",
+                    format!("'{kind}': kept, but Tidegate has no such resource"),
+                ),
+            };
+            let path = format!("{path}.{member}");
+            self.notices
+                .push(Notice::new("unknown-resource", path, message));
+            return;
+        };
+        let place = format!("{path}.configuration");
+        let found = check(&resource.configuration, &(kind.schema)(), &place);
+        self.notices.extend(found.notices);
+        let is_well_formed = found.violations.is_empty();
+        self.violations.extend(found.violations);
+        if !is_well_formed {
+            return;
+        }
+        // What expressions give is known when the API is deployed.
+        let checked = match kind.has_expressions(&resource.configuration) {
+            Ok(true) => Ok(()),
+            Ok(false) => (kind.parse)(&resource.configuration).map(drop),
+            Err(error) => Err(error),
+        };
+        if let Err(error) = checked {
+            self.violations.push(configuration_violation(error, &place));
+        }
+    }
+
+    /// Checks a description in the definition: its step would find out with the first request only.
+    pub(super) fn description(&mut self, resource: &Resource, path: &str) {
+        let content = resource.configuration.get("content");
+        let content = content.and_then(Value::as_str);
+        if let Some(Err(reason)) = content.map(oas_validation::check_description) {
+            let path = format!("{path}.configuration.content");
+            let expected = "an OpenAPI description";
+            self.violations.push(Violation::new(path, reason, expected));
+        }
+    }
+
+    fn condition(&mut self, source: &str, path: &str) {
+        if let Err(violation) = compile_condition(source, path) {
+            self.violations.push(violation);
+        }
+        self.lint_condition(source, path);
+    }
+
+    fn lint_condition(&mut self, source: &str, path: &str) {
+        if let Ok(Err(error)) = compile_condition(source, path).map(|found| found.lint()) {
+            self.violations.push(expressions::violation(path, error));
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! Iterates over the flows of an API and their phases.
+
+use tidegate_model::api::{Api, Flow, Step};
+use tidegate_policy::Phase;
+
+/// Returns the flows of the API and of its plans with their paths.
+pub(super) fn flows(api: &Api) -> Vec<(&Flow, String)> {
+    let of_api = api.flows.iter().enumerate();
+    let of_api = of_api.map(|(index, flow)| (flow, format!("flows[{index}]")));
+    let of_plans = api.plans.iter().enumerate().flat_map(|(plan_index, plan)| {
+        let flows = plan.flows.iter().enumerate();
+        flows.map(move |(index, flow)| (flow, format!("plans[{plan_index}].flows[{index}]")))
+    });
+    of_api.chain(of_plans).collect()
+}
+
+pub(super) fn phases(flow: &Flow) -> [(Phase, &[Step]); 6] {
+    [
+        (Phase::Request, &flow.request),
+        (Phase::Response, &flow.response),
+        (Phase::MessageRequest, &flow.publish),
+        (Phase::MessageResponse, &flow.subscribe),
+        (Phase::Connect, &flow.connect),
+        (Phase::Interact, &flow.interact),
+    ]
+}

@@ -1,0 +1,68 @@
+//! Compiles and runs the `json-threat-protection` policy.
+
+use tidegate_expression::Needs;
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    PolicyKind, Progress, Services,
+};
+
+use super::config::JsonThreatProtectionConfig;
+use super::scan::Limits;
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+use crate::validation::threat::{limit, media_types, refusal};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct JsonThreatProtection;
+
+impl PolicyKind for JsonThreatProtection {
+    const NAME: &'static str = "json-threat-protection";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = JsonThreatProtectionConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let limits = Limits {
+            entries: limit(config.max_entries),
+            array_size: limit(config.max_array_size),
+            depth: limit(config.max_depth),
+            name_length: limit(config.max_name_length),
+            value_length: limit(config.max_value_length),
+            unique_names: config.prevent_duplicate_key.unwrap_or(true),
+        };
+        let needs = Needs {
+            request_content: true,
+            ..Needs::NONE
+        };
+        Ok(Compiled::asynchronous(Protection { limits }, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Protection {
+    limits: Limits,
+}
+
+impl AsyncPolicy for Protection {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let is_json = media_types(&exchange.request.headers)
+            .any(|kind| kind == "application/json" || kind.ends_with("+json"));
+        let body = Half::Request.body(exchange).filter(|_| is_json);
+        let Some(body) = body.cloned() else {
+            return Progress::CONTINUE;
+        };
+        Progress::waiting(async move {
+            let effort = Effort::on(body.len());
+            let checking = services.work(effort, &self.limits, move |limits| limits.check(&body));
+            match checking.await {
+                Ok(Ok(())) => Outcome::Continue,
+                Ok(Err(threat)) => refusal(threat.key(), threat),
+                Err(unfinished) => internal_error(unfinished),
+            }
+        })
+    }
+}

@@ -1,0 +1,205 @@
+//! Compiles and runs the `oas-validation` policy.
+
+use std::sync::Arc;
+
+use http::StatusCode;
+use serde_json::{Value, json};
+use tidegate_expression::Text;
+use tidegate_model::api::Step;
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, Needs, Outcome, Phase, PolicyKind,
+    Progress, Services,
+};
+
+use super::check;
+use super::check::{Checks, Findings};
+use super::config::{OasValidationConfig, ValidationOptions};
+use super::source::Source;
+use super::spec::Spec;
+use crate::support::failures::{internal_error, let_pass};
+use crate::support::half::{EitherHalf, Half, on_either_half};
+
+/// Key of the failure when a request or a response does not fit.
+pub const INVALID: &str = "OAS_VALIDATION_ERROR";
+
+/// Key of the failure when the API has no such resource.
+pub const NO_RESOURCE: &str = "NO_OAS_RESOURCE";
+
+/// Key of the failure when the description cannot be fetched.
+pub const NOT_PROVIDED: &str = "NO_OAS_PROVIDED";
+
+/// Key of the failure when the description cannot be used.
+pub const NOT_LOADED: &str = "UNABLE_TO_LOAD_OAS_KEY";
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct OasValidation;
+
+impl PolicyKind for OasValidation {
+    const NAME: &'static str = "oas-validation";
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    type Config = OasValidationConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let options = &config.validation_options;
+        let needs = Needs {
+            request_content: ctx.phase == Phase::Request && options.validate_request_body,
+            response_content: ctx.phase == Phase::Response && options.validate_response_body,
+            ..Needs::NONE
+        };
+        let policy = Validation {
+            source: Source::compile(&config)?,
+            base_path: config
+                .base_path
+                .as_deref()
+                .map(|path| path.trim().trim_end_matches('/').to_owned())
+                .filter(|path| !path.is_empty()),
+            options: config.validation_options,
+        };
+        Ok(on_either_half(policy, needs))
+    }
+
+    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
+        config
+            .validation_options
+            .validate_request_security
+            .then(|| {
+                let expected =
+                    "false: plans decide who may call (security schemes are not checked)";
+                ConfigError::new(
+                    "validationOptions.validateRequestSecurity",
+                    "true",
+                    expected,
+                )
+            })
+    }
+}
+
+/// The resource that a step has its description from.
+pub(crate) fn resource_of(step: &Step) -> Option<&str> {
+    let text = |name: &str| {
+        let text = step.configuration.get(name).and_then(Value::as_str);
+        text.map(str::trim).filter(|text| !text.is_empty())
+    };
+    let others = ["sourceJson", "sourceYaml", "sourceUrl"];
+    if step.policy == OasValidation::NAME && others.iter().all(|name| text(name).is_none()) {
+        text("resourceName")
+    } else {
+        None
+    }
+}
+
+/// Says why a text is no description that messages can be checked against.
+pub(crate) fn check_description(text: &str) -> Result<(), String> {
+    Spec::compile(text.as_bytes()).map(drop)
+}
+
+#[derive(Debug)]
+struct Validation {
+    source: Source,
+    base_path: Option<String>,
+    options: ValidationOptions,
+}
+
+impl EitherHalf for Validation {
+    fn run<'a>(
+        &'a self,
+        half: Half,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        match &self.source {
+            Source::Inline(spec) => Progress::waiting(self.check(half, exchange, spec, services)),
+            Source::Fetched { origin, last } => Progress::waiting(async move {
+                match origin.spec(last, exchange, services).await {
+                    Ok(spec) => self.check(half, exchange, &spec, services).await,
+                    Err((key, cause)) => Outcome::fail(
+                        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                            .with_key(key)
+                            .with_message(Text::constant("Internal Server Error"))
+                            .with_cause(cause),
+                    ),
+                }
+            }),
+        }
+    }
+}
+
+impl Validation {
+    async fn check(
+        &self,
+        half: Half,
+        exchange: &mut Exchange,
+        spec: &Arc<Spec>,
+        services: &Services,
+    ) -> Outcome {
+        let checks = self.begin(half, exchange, spec);
+        let effort = checks.effort(spec);
+        let checking = services.work(effort, spec, move |spec| checks.finish(spec));
+        let findings = match checking.await {
+            Ok(findings) => findings,
+            Err(unfinished) => return internal_error(unfinished),
+        };
+        if findings.0.is_empty() {
+            return Outcome::Continue;
+        }
+        if self.options.log_instead_of_throw_error {
+            return let_pass(exchange, format!("{INVALID}: {}", findings.0.join("; ")));
+        }
+        Outcome::fail(self.failure(half, &findings))
+    }
+
+    /// Holds an exchange against its operation, all but the schemas.
+    fn begin(&self, half: Half, exchange: &Exchange, spec: &Spec) -> Checks {
+        let options = &self.options;
+        let path = self.path(exchange);
+        let method = exchange.request.method.as_str();
+        let found = spec.find(method, path, options.strict_operation_path_matching);
+        match (&found, half) {
+            (Some(found), Half::Request) => check::request(exchange, found, options),
+            (Some(found), Half::Response) => check::response(exchange, found, options),
+            (None, Half::Request) if options.validate_request_path_and_method => {
+                Checks::found(format!("{method} {path}: not described"))
+            }
+            (None, _) => Checks::default(),
+        }
+    }
+
+    /// The path below the API's context path, without the base path.
+    fn path<'e>(&self, exchange: &'e Exchange) -> &'e str {
+        let info = exchange.request.path.info();
+        let Some(base) = &self.base_path else {
+            return info;
+        };
+        [exchange.request.path.raw(), info]
+            .into_iter()
+            .find_map(|path| {
+                let rest = path.strip_prefix(base.as_str())?;
+                (rest.is_empty() || rest.starts_with('/')).then_some(rest)
+            })
+            .unwrap_or(info)
+    }
+
+    fn failure(&self, half: Half, findings: &Findings) -> Failure {
+        let (status, message) = match half {
+            Half::Request => (
+                StatusCode::BAD_REQUEST,
+                "Request does not match the OpenAPI Specification",
+            ),
+            Half::Response => (
+                StatusCode::INTERNAL_SERVER_ERROR,
+                "Response does not match the OpenAPI Specification",
+            ),
+        };
+        let mut failure = Failure::new(status)
+            .with_key(INVALID)
+            .with_cause(findings.0.join("; "));
+        if half == Half::Request && self.options.return_detailed_error_report {
+            let report = json!({"message": message, "errors": findings.0});
+            failure.content_type = Some(Text::constant("application/json"));
+            failure.with_message(report.to_string())
+        } else {
+            failure.with_message(Text::constant(message))
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Compiles and runs the `regex-threat-protection` policy.
+
+use std::borrow::Cow;
+use std::iter;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use http::HeaderMap;
+use percent_encoding::percent_decode_str;
+use tidegate_expression::Needs;
+use tidegate_pattern::Pattern;
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    PolicyKind, Progress, Query, Services,
+};
+
+use super::config::RegexThreatProtectionConfig;
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+use crate::support::pattern::{compile, compile_whole};
+use crate::validation::threat::refusal;
+
+/// Time for backtracking in the texts of one request; the one that is under way is finished.
+const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct RegexThreatProtection;
+
+impl PolicyKind for RegexThreatProtection {
+    const NAME: &'static str = "regex-threat-protection";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = RegexThreatProtectionConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let flags = if config.case_sensitive.unwrap_or(false) {
+            "(?s)"
+        } else {
+            "(?si)"
+        };
+        let source = format!("{flags}{}", config.regex);
+        let refused = |reason| ConfigError::new("regex", format!("{:?}", config.regex), reason);
+        let whole = compile_whole(&source).map_err(refused)?;
+        let in_body = match (
+            config.check_body.unwrap_or(true),
+            config.full_matching.unwrap_or(true),
+        ) {
+            (false, _) => None,
+            (true, true) => Some(whole.clone()),
+            (true, false) => Some(compile(&source).map_err(refused)?),
+        };
+        let needs = Needs {
+            request_content: in_body.is_some(),
+            ..Needs::NONE
+        };
+        let search = Search {
+            whole,
+            in_body,
+            checks_headers: config.check_headers.unwrap_or(true),
+            checks_path: config.check_path.unwrap_or(true),
+        };
+        Ok(Compiled::asynchronous(Protection(Arc::new(search)), needs))
+    }
+}
+
+#[derive(Debug)]
+struct Protection(Arc<Search>);
+
+impl AsyncPolicy for Protection {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let (search, request) = (&self.0, &exchange.request);
+        let body = Half::Request.body(exchange).cloned().unwrap_or_default();
+        if search.whole.is_linear() {
+            let found = search.in_head(&request.headers, request.path.info(), &request.query);
+            if found.is_some() || search.in_body.is_none() {
+                return Progress::Done(outcome(found));
+            }
+            return Progress::waiting(async move {
+                let effort = Effort::on(body.len());
+                let searching = services.work(effort, search, move |search| search.in_body(&body));
+                searching.await.map_or_else(internal_error, outcome)
+            });
+        }
+        let headers = request.headers.clone().into_map();
+        let path = request.path.info().to_owned();
+        let query = Query::new(request.query.to_text().as_deref());
+        Progress::waiting(async move {
+            let searching = services.work(Effort::Large, search, move |search| {
+                let found = search.in_head(&headers, &path, &query);
+                found.or_else(|| search.in_body(&body))
+            });
+            searching.await.map_or_else(internal_error, outcome)
+        })
+    }
+}
+
+/// Where the expression was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    Header,
+    Path,
+    Body,
+}
+
+fn outcome(found: Option<Place>) -> Outcome {
+    match found {
+        None => Outcome::Continue,
+        Some(Place::Header) => refusal("REGEX_THREAT_HEADER_DETECTED", "found in a header"),
+        Some(Place::Path) => refusal("REGEX_THREAT_PATH_DETECTED", "found in path or query"),
+        Some(Place::Body) => refusal("REGEX_THREAT_BODY_DETECTED", "found in the body"),
+    }
+}
+
+/// What is searched for, and where.
+#[derive(Debug)]
+struct Search {
+    whole: Pattern,
+    in_body: Option<Pattern>,
+    checks_headers: bool,
+    checks_path: bool,
+}
+
+impl Search {
+    fn in_head(&self, headers: &HeaderMap, path: &str, query: &Query) -> Option<Place> {
+        let begun = Instant::now();
+        let is_hit = |text: &str| {
+            let is_late = !self.whole.is_linear() && begun.elapsed() > BACKTRACKING_TIME_MAX;
+            is_late || is_threat(&self.whole, text)
+        };
+        if self.checks_headers && is_in_headers(headers, is_hit) {
+            return Some(Place::Header);
+        }
+        let is_in_path = || is_hit(&decoded(path)) || is_in_query(query, is_hit);
+        (self.checks_path && is_in_path()).then_some(Place::Path)
+    }
+
+    fn in_body(&self, body: &[u8]) -> Option<Place> {
+        let pattern = self.in_body.as_ref()?;
+        is_threat(pattern, &String::from_utf8_lossy(body)).then_some(Place::Body)
+    }
+}
+
+fn is_in_headers(headers: &HeaderMap, is_hit: impl Fn(&str) -> bool) -> bool {
+    headers.iter().any(|(name, value)| {
+        is_hit(name.as_str()) || is_hit(&String::from_utf8_lossy(value.as_bytes()))
+    })
+}
+
+fn is_in_query(query: &Query, is_hit: impl Fn(&str) -> bool) -> bool {
+    let is_hit = |(name, value): (&str, Option<&str>)| {
+        let mut texts = iter::once(name).chain(value);
+        texts.any(|text| is_hit(&decoded(text)))
+    };
+    let parameters = query.parameters().iter();
+    let mut parameters = parameters.map(|known| (known.name.as_str(), known.value.as_deref()));
+    if parameters.any(is_hit) {
+        return true;
+    }
+    // A semicolon ends a parameter here, but for many endpoints it is part of the value.
+    let sent = query.to_text().filter(|text| text.contains(';'));
+    sent.is_some_and(|text| {
+        text.split('&').any(|pair| match pair.split_once('=') {
+            Some((name, value)) => is_hit((name, Some(value))),
+            None => is_hit((pair, None)),
+        })
+    })
+}
+
+/// What takes too much work to tell is a threat of its own.
+fn is_threat(pattern: &Pattern, text: &str) -> bool {
+    pattern.is_match(text).unwrap_or(true)
+}
+
+/// Decodes as a form: `+` is a blank.
+fn decoded(text: &str) -> Cow<'_, str> {
+    if !text.contains(['%', '+']) {
+        return Cow::Borrowed(text);
+    }
+    let text = text.replace('+', " ");
+    Cow::Owned(percent_decode_str(&text).decode_utf8_lossy().into_owned())
+}

@@ -1,0 +1,73 @@
+//! Compiles and runs the `xml-threat-protection` policy.
+
+use tidegate_expression::Needs;
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    PolicyKind, Progress, Services,
+};
+
+use super::config::XmlThreatProtectionConfig;
+use super::scan::{Limits, Threat};
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+use crate::validation::threat::{limit, media_types, refusal};
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct XmlThreatProtection;
+
+impl PolicyKind for XmlThreatProtection {
+    const NAME: &'static str = "xml-threat-protection";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = XmlThreatProtectionConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let limits = Limits {
+            elements: limit(config.max_elements),
+            depth: limit(config.max_depth),
+            length: limit(config.max_length),
+            attributes: limit(config.max_attributes_per_element),
+            attribute_length: limit(config.max_attribute_value_length),
+            children: limit(config.max_children_per_element),
+            text_length: limit(config.max_text_value_length),
+            entities: limit(config.max_entities),
+            entity_depth: limit(config.max_entity_depth),
+            allows_external: config.allow_external_entities.unwrap_or(false),
+        };
+        let needs = Needs {
+            request_content: true,
+            ..Needs::NONE
+        };
+        Ok(Compiled::asynchronous(Protection { limits }, needs))
+    }
+}
+
+#[derive(Debug)]
+struct Protection {
+    limits: Limits,
+}
+
+impl AsyncPolicy for Protection {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let is_xml = media_types(&exchange.request.headers).any(|kind| kind.ends_with("xml"));
+        if !is_xml {
+            return Progress::CONTINUE;
+        }
+        let body = Half::Request.body(exchange).cloned().unwrap_or_default();
+        Progress::waiting(async move {
+            let checking = services.work(Effort::on(body.len()), &self.limits, move |limits| {
+                let text = std::str::from_utf8(&body).map_err(|_error| Threat::Malformed)?;
+                limits.check(text)
+            });
+            match checking.await {
+                Ok(Ok(())) => Outcome::Continue,
+                Ok(Err(threat)) => refusal(threat.key(), threat),
+                Err(unfinished) => internal_error(unfinished),
+            }
+        })
+    }
+}

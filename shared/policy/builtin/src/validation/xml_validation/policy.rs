@@ -1,0 +1,116 @@
+//! Compiles and runs the `xml-validation` policy.
+
+use std::sync::Arc;
+
+use http::StatusCode;
+use tidegate_expression::{Template, Text};
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase,
+    PolicyKind, Progress, Services,
+};
+use tidegate_xsd::Schema;
+
+use super::config::XmlValidationConfig;
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+use crate::support::xml_text::decode;
+
+/// Key of the failure.
+pub const INVALID_PAYLOAD: &str = "XML_INVALID_PAYLOAD";
+
+/// Most characters of a violation in the log.
+const CAUSE_CHARACTERS_MAX: usize = 500;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct XmlValidation;
+
+impl PolicyKind for XmlValidation {
+    const NAME: &'static str = "xml-validation";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = XmlValidationConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let schema = Schema::compile(&config.xsd_schema).map_err(|error| {
+            let line = line_of(&config.xsd_schema, error.position);
+            let found = format!("line {line}: {}", error.found);
+            ConfigError::new("xsdSchema", found, error.expected)
+        })?;
+        let error_message = config
+            .error_message
+            .as_deref()
+            .filter(|message| !message.is_empty())
+            .map(|message| ConfigError::template("errorMessage", message))
+            .transpose()?;
+        let mut needs = Half::needs_in(ctx.phase);
+        if let Some(message) = &error_message {
+            needs |= message.needs();
+        }
+        let policy = Validation {
+            schema: Arc::new(schema),
+            error_message,
+        };
+        Ok(Compiled::asynchronous(policy, needs))
+    }
+}
+
+/// The line of a byte, from one.
+fn line_of(text: &str, position: u64) -> usize {
+    let position = usize::try_from(position).unwrap_or(usize::MAX);
+    let before = text.bytes().take(position);
+    before.filter(|byte| *byte == b'\n').count() + 1
+}
+
+#[derive(Debug)]
+struct Validation {
+    schema: Arc<Schema>,
+    error_message: Option<Template>,
+}
+
+fn check(schema: &Schema, body: &[u8], content_type: Option<&str>) -> Result<(), String> {
+    let text = decode(body, content_type)?;
+    schema.check(&text).map_err(|error| error.to_string())
+}
+
+impl AsyncPolicy for Validation {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let half = Half::Request;
+        let body = half.body(exchange).cloned().unwrap_or_default();
+        let content_type = half.content_type(exchange).map(str::to_owned);
+        Progress::waiting(async move {
+            let checking = services.work(Effort::on(body.len()), &self.schema, move |schema| {
+                check(schema, &body, content_type.as_deref())
+            });
+            match checking.await {
+                Ok(Ok(())) => Outcome::Continue,
+                Ok(Err(cause)) => self.refuse(exchange, &cause),
+                Err(unfinished) => internal_error(unfinished),
+            }
+        })
+    }
+}
+
+impl Validation {
+    fn refuse(&self, exchange: &Exchange, cause: &str) -> Outcome {
+        let cause: String = cause.chars().take(CAUSE_CHARACTERS_MAX).collect();
+        let mut failure = Failure::new(StatusCode::BAD_REQUEST)
+            .with_key(INVALID_PAYLOAD)
+            .with_cause(cause);
+        let configured = self
+            .error_message
+            .as_ref()
+            .and_then(|template| template.evaluate_text(exchange).ok().flatten());
+        match configured {
+            Some(text) => {
+                failure.message = Some(Text::from(text.into_owned()));
+                failure.content_type = Some(Text::constant("application/xml"));
+            }
+            None => failure.message = Some(Text::constant("Bad Request")),
+        }
+        Outcome::fail(failure)
+    }
+}

@@ -1,0 +1,99 @@
+//! One compiled step with its condition.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Condition, Evaluation, Needs};
+
+use crate::compute::{Effort, run_in};
+use crate::exchange::Exchange;
+use crate::kind::CompiledPolicy;
+use crate::outcome::Outcome;
+use crate::phase::Phase;
+use crate::services::Services;
+
+/// One step of a flow, ready to run.
+#[derive(Clone, Debug)]
+pub struct CompiledStep {
+    /// Name for logs: the step's name, else the policy's.
+    pub name: Arc<str>,
+    /// The policy.
+    pub policy: CompiledPolicy,
+    /// The step is skipped unless this holds; one that fails to evaluate does not hold, and is recorded in the exchange.
+    pub condition: Option<Condition>,
+    /// Bodies that policy and condition read.
+    pub needs: Needs,
+}
+
+impl CompiledStep {
+    pub(super) async fn run(
+        &self,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let CompiledPolicy::Async(policy) = &self.policy else {
+            return self.run_inline(phase, exchange);
+        };
+        if !self.applies(exchange) {
+            return Outcome::Continue;
+        }
+        match phase {
+            Phase::Request => policy.on_request(exchange, services).outcome().await,
+            Phase::Response => policy.on_response(exchange, services).outcome().await,
+            _ => Outcome::Continue,
+        }
+    }
+
+    /// Runs a step that does not wait for anything outside.
+    fn run_inline(&self, phase: Phase, exchange: &mut Exchange) -> Outcome {
+        if !self.applies(exchange) {
+            return Outcome::Continue;
+        }
+        match (&self.policy, phase) {
+            (CompiledPolicy::Inline(policy), Phase::Request) => policy.on_request(exchange),
+            (CompiledPolicy::Inline(policy), Phase::Response) => policy.on_response(exchange),
+            _ => Outcome::Continue,
+        }
+    }
+
+    /// Whether the condition holds; a step without one always runs.
+    fn applies(&self, exchange: &Exchange) -> bool {
+        let condition = self.condition.as_ref();
+        condition.is_none_or(|condition| exchange.holds(condition))
+    }
+
+    /// Runs a step that may take long on another thread, so that it does not block the worker.
+    ///
+    /// An inline step goes to the compute threads. An asynchronous one waits for services, so it goes to the slow lane, and
+    /// only if it evaluates expressions: its policy hands any other long work to the compute threads by itself.
+    pub(super) async fn run_long(
+        &self,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let evaluates = self.needs.evaluation != Evaluation::Instant;
+        let done = match (&self.policy, &services.slow_lane) {
+            (CompiledPolicy::Inline(_), _) => {
+                let running =
+                    exchange.work(services, Effort::Large, self, move |step, exchange| {
+                        step.run_inline(phase, exchange)
+                    });
+                running.await
+            }
+            (CompiledPolicy::Async(_), Some(lane)) if evaluates => {
+                let (step, mut copy) = (self.clone(), exchange.clone());
+                let running = run_in(&**lane, move |services| async move {
+                    let outcome = step.run(phase, &mut copy, &services).await;
+                    (outcome, copy)
+                });
+                running.await.map(|(outcome, changed)| {
+                    *exchange = changed;
+                    outcome
+                })
+            }
+            _ => Ok(self.run(phase, exchange, services).await),
+        };
+        done.unwrap_or_else(|unfinished| Outcome::Fail(unfinished.into()))
+    }
+}

@@ -1,0 +1,237 @@
+//! Starts, stops and connects to a test cluster.
+
+use std::{
+    fs,
+    net::{Ipv4Addr, SocketAddr},
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
+    sync::atomic::{AtomicU8, Ordering},
+    time::Duration,
+};
+
+use anyhow::{Context as _, ensure};
+use nix::{
+    sys::signal::{Signal, kill},
+    unistd::Pid,
+};
+use tempfile::TempDir;
+
+use super::{broker::Broker, certificates, properties};
+use crate::{PATIENCE, wait_for};
+
+/// How long a broker may take to answer its first request.
+pub(super) const ANSWER_DEADLINE: Duration = Duration::from_secs(2);
+
+/// Runs a program until its standard input ends, so that no broker outlives the test that started it.
+pub(super) const BOUND: &str =
+    r#"exec 3<&0; (read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null"#;
+
+/// Quick to start and small, not fast.
+const QUICK: [&str; 3] = ["-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
+
+/// Users of all SASL listeners and mechanisms with their passwords. Access rules hold for all but `admin`.
+pub const USERS: [(&str, &str); 3] = [
+    ("admin", "admin-secret"),
+    ("alice", "alice-secret"),
+    ("bob", "bob-secret"),
+];
+
+/// How clients may connect to a broker. The value is the port.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u16)]
+pub enum Listener {
+    /// Anybody, who may do everything.
+    Plaintext = 9092,
+    /// [`USERS`] with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.
+    Sasl = 9093,
+    /// TLS; whoever shows [`Kafka::client_certificate`] is `User:CN=client`.
+    Tls = 9094,
+    /// As [`Listener::Sasl`], over TLS.
+    SaslTls = 9095,
+}
+
+/// A running cluster. Its brokers end, and their files go, when it is dropped.
+#[derive(Debug)]
+pub struct Kafka {
+    pub(super) jars: String,
+    pub(super) jvm: Vec<&'static str>,
+    pub(super) brokers: Vec<Broker>,
+    pub(super) directory: TempDir,
+}
+
+impl Kafka {
+    /// Starts a cluster of brokers with these node ids and waits until all of them answer.
+    ///
+    /// # Errors
+    /// Fails if Kafka cannot be downloaded, or a broker does not come up.
+    pub fn start(ids: &[u32]) -> anyhow::Result<Self> {
+        Self::start_with(ids, "")
+    }
+
+    /// As [`Kafka::start`], with more lines for `server.properties`.
+    ///
+    /// # Errors
+    /// As [`Kafka::start`].
+    pub fn start_with(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
+        Self::start_on(&QUICK, ids, settings)
+    }
+
+    /// As [`Kafka::start_with`], on a Java machine as it is in production, for many clients or measurements.
+    ///
+    /// # Errors
+    /// As [`Kafka::start`].
+    pub fn start_for_load(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
+        Self::start_on(&["-Xmx1g", "-Xms1g"], ids, settings)
+    }
+
+    fn start_on(jvm: &[&'static str], ids: &[u32], settings: &str) -> anyhow::Result<Self> {
+        let directory = tempfile::tempdir()?;
+        let brokers: Vec<Broker> = ids
+            .iter()
+            .map(|id| Broker {
+                id: *id,
+                address: own_address(),
+                process: None,
+            })
+            .collect();
+        let voters: Vec<(u32, Ipv4Addr)> = brokers
+            .iter()
+            .map(|broker| (broker.id, broker.address))
+            .collect();
+        let addresses: Vec<Ipv4Addr> = brokers.iter().map(|broker| broker.address).collect();
+        certificates::write(directory.path(), &addresses)?;
+        for (id, address) in &voters {
+            let text = properties::server(*id, *address, &voters, directory.path());
+            fs::write(
+                directory.path().join(format!("{id}.properties")),
+                text + settings,
+            )?;
+        }
+        let mut cluster = Self {
+            jars: format!("{}/jars/*", tools()?.display()),
+            jvm: jvm.to_vec(),
+            brokers,
+            directory,
+        };
+        cluster.format()?;
+        for id in ids {
+            cluster.launch(*id)?;
+        }
+        for id in ids {
+            cluster.wait_until_ready(*id)?;
+        }
+        Ok(cluster)
+    }
+
+    /// Where brokers listen, separated by commas: what clients call bootstrap servers.
+    #[must_use]
+    pub fn bootstrap(&self, listener: Listener) -> String {
+        let servers: Vec<String> = self
+            .brokers
+            .iter()
+            .map(|broker| SocketAddr::from((broker.address, listener as u16)).to_string())
+            .collect();
+        servers.join(",")
+    }
+
+    /// The authority that signed the certificates of the brokers.
+    #[must_use]
+    pub fn authority(&self) -> PathBuf {
+        self.directory.path().join(certificates::AUTHORITY)
+    }
+
+    /// A certificate for [`Listener::Tls`], followed by its key.
+    #[must_use]
+    pub fn client_certificate(&self) -> PathBuf {
+        self.directory.path().join(certificates::CLIENT)
+    }
+
+    /// Runs a console tool such as `org.apache.kafka.tools.TopicCommand` on [`Listener::Plaintext`], and gives what it printed.
+    ///
+    /// # Errors
+    /// Fails if the tool does.
+    pub fn tool(&self, class: &str, arguments: &[&str]) -> anyhow::Result<String> {
+        self.tool_on(&self.bootstrap(Listener::Plaintext), class, arguments)
+    }
+
+    /// The same on other servers, such as a gateway.
+    ///
+    /// # Errors
+    /// As [`Kafka::tool`].
+    pub fn tool_on(
+        &self,
+        servers: &str,
+        class: &str,
+        arguments: &[&str],
+    ) -> anyhow::Result<String> {
+        let output = self
+            .java()
+            .args([class, "--bootstrap-server", servers])
+            .args(arguments)
+            .stdin(Stdio::null())
+            .output()?;
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        ensure!(
+            output.status.success(),
+            "{class} {arguments:?} ended with {}: {text}{}",
+            output.status,
+            String::from_utf8_lossy(&output.stderr)
+        );
+        Ok(text)
+    }
+
+    /// Lets a user do things, or forbids them: the arguments are those of `kafka-acls.sh --add`.
+    ///
+    /// # Errors
+    /// Fails if the rule is refused.
+    pub fn rule(&self, arguments: &[&str]) -> anyhow::Result<()> {
+        self.tool(
+            "org.apache.kafka.tools.AclCommand",
+            &[&["--add"], arguments].concat(),
+        )?;
+        Ok(())
+    }
+
+    /// Ends a broker: SIGTERM lets it hand over what it leads, SIGKILL does not.
+    ///
+    /// # Errors
+    /// Fails if there is no such broker, or it does not end.
+    pub fn stop(&mut self, id: u32, signal: Signal) -> anyhow::Result<()> {
+        let broker = self.broker(id)?;
+        let mut process = broker.process.take().context("the broker runs")?;
+        kill(Pid::from_raw(i32::try_from(process.id())?), signal)?;
+        wait_for("the broker to end", PATIENCE, || Ok(process.try_wait()?))?;
+        Ok(())
+    }
+
+    /// Starts a broker that was stopped, with the data and the addresses it had.
+    ///
+    /// # Errors
+    /// Fails if there is no such broker, or it does not come up.
+    pub fn resume(&mut self, id: u32) -> anyhow::Result<()> {
+        self.launch(id)?;
+        self.wait_until_ready(id)
+    }
+}
+
+/// The folder with Kafka and its clients, which is filled at first use.
+///
+/// # Errors
+/// Fails if something cannot be downloaded.
+pub fn tools() -> anyhow::Result<PathBuf> {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/setup-kafka.sh");
+    let output = Command::new("sh")
+        .arg(script)
+        .stderr(Stdio::inherit())
+        .output()?;
+    ensure!(output.status.success(), "Kafka cannot be installed");
+    Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
+}
+
+/// An address of the loopback network that nothing else has: all its ports are free.
+#[must_use]
+pub fn own_address() -> Ipv4Addr {
+    static NEXT: AtomicU8 = AtomicU8::new(64);
+    let [.., high, low] = std::process::id().to_be_bytes();
+    Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), high, low)
+}
