@@ -101,7 +101,7 @@ impl Key {
 }
 
 /// An edge that was given so many tokens of each of `keys` counters.
-fn tokens(bounds: Bounds, (names, keys): (Names, u64), granted: u64) -> Tokens {
+fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
     let tokens = Tokens::new(bounds);
     let mut key = Key::new();
     for number in 0..keys {
@@ -162,10 +162,10 @@ fn main() {
         tenant_counters_max: KEYS as usize,
     };
     let (many, used_up) = (
-        tokens(all, (names, KEYS), LIMIT),
-        tokens(all, (names, KEYS), 0),
+        tokens(all, names, KEYS, LIMIT),
+        tokens(all, names, KEYS, 0),
     );
-    let usual = tokens(Bounds::default(), (names, room()), LIMIT);
+    let usual = tokens(Bounds::default(), names, room(), LIMIT);
     let local = LocalLimiter::new(2 * KEYS as usize);
     let governor = RateLimiter::keyed(Quota::per_second(NonZeroU32::MAX));
     let take = |tokens: &Tokens, key: &String| {

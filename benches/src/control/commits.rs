@@ -43,16 +43,12 @@ pub(crate) fn compare(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     let tidegate = |operation, clients| {
         let connections = ours.iter().take(clients).cloned().collect();
         let pids = our_pids.clone();
-        load(
-            ("Tidegate", connections, pids),
-            (operation, clients),
-            runtime,
-        )
+        load("Tidegate", connections, pids, operation, clients, runtime)
     };
     let peer = |operation, clients| {
         let connections = theirs.iter().take(clients).cloned().collect();
         let pids = their_pids.clone();
-        load(("etcd", connections, pids), (operation, clients), runtime)
+        load("etcd", connections, pids, operation, clients, runtime)
     };
     let mut rows = Vec::new();
     for operation in [Operation::Write, Operation::Read] {
@@ -69,8 +65,11 @@ pub(crate) fn compare(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
 }
 
 fn load<S: Store>(
-    (name, connections, pids): (&'static str, Vec<S>, Vec<u32>),
-    (operation, clients): (Operation, usize),
+    name: &'static str,
+    connections: Vec<S>,
+    pids: Vec<u32>,
+    operation: Operation,
+    clients: usize,
     runtime: &Runtime,
 ) -> Load<S> {
     Load {

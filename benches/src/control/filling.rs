@@ -64,7 +64,8 @@ pub(super) fn applications(
 pub(super) fn subscriptions(
     cluster: &Cluster,
     connections: &[Channel],
-    (apis, count): (usize, usize),
+    apis: usize,
+    count: usize,
 ) -> impl Stream<Item = anyhow::Result<usize>> {
     let batches = (0..count).step_by(HELD).enumerate();
     let calls = batches.zip(connections.iter().cycle());
@@ -86,7 +87,9 @@ pub(super) fn subscriptions(
 pub(super) fn single_subscriptions(
     cluster: &Cluster,
     connections: &[Channel],
-    (apis, holders, count): (usize, usize, usize),
+    apis: usize,
+    holders: usize,
+    count: usize,
 ) -> impl Stream<Item = anyhow::Result<usize>> {
     let calls = (0..count).zip(connections.iter().cycle());
     let calls = calls.map(move |(number, channel)| async move {

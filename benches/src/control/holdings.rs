@@ -38,7 +38,8 @@ type Rows = Vec<(&'static str, String)>;
 /// `limit` fails.
 pub(crate) fn measure(
     runtime: &Runtime,
-    (apis, subscriptions): (usize, usize),
+    apis: usize,
+    subscriptions: usize,
     limit: Duration,
 ) -> anyhow::Result<()> {
     ensure!(
@@ -56,7 +57,7 @@ pub(crate) fn measure(
     let phases = Phases { limit, processes };
     let empty = memory(&cluster, "edge-1")?;
     let mut rows = vec![("memory of the edge without any of them", empty)];
-    rows.extend(runtime.block_on(fill(&cluster, &phases, (apis, subscriptions)))?);
+    rows.extend(runtime.block_on(fill(&cluster, &phases, apis, subscriptions))?);
     rows.extend(look(runtime, &cluster)?);
     rows.extend(restart_node(runtime, &cluster)?);
     rows.extend(restart_edge(&cluster)?);
@@ -78,7 +79,8 @@ pub(crate) fn measure(
 async fn fill(
     cluster: &Cluster,
     phases: &Phases,
-    (apis, subscriptions): (usize, usize),
+    apis: usize,
+    subscriptions: usize,
 ) -> anyhow::Result<Rows> {
     let mut connections = Vec::new();
     for _ in 0..CONNECTIONS {
@@ -89,10 +91,10 @@ async fn fill(
     let holders = subscriptions.div_ceil(HELD);
     let done = filling::applications(cluster, &connections, holders);
     phases.run("applications", holders, done).await?;
-    let done = filling::subscriptions(cluster, &connections, (apis, subscriptions));
+    let done = filling::subscriptions(cluster, &connections, apis, subscriptions);
     let together = phases.run("subscriptions", subscriptions, done).await?;
     let more = holders * SINGLE;
-    let done = filling::single_subscriptions(cluster, &connections, (apis, holders, more));
+    let done = filling::single_subscriptions(cluster, &connections, apis, holders, more);
     let single = phases.run("subscriptions, one by one", more, done).await?;
     Ok(vec![
         ("APIs applied and deployed", told(made)),

@@ -51,14 +51,14 @@ impl Phases {
                 Ok(None) => break,
                 Err(_elapsed) => {
                     tell += TELL_EVERY;
-                    let far = self.far((name, count, total), begun.elapsed(), &busy)?;
+                    let far = self.far(name, count, total, begun.elapsed(), &busy)?;
                     writeln!(io::stderr().lock(), "{far}")?;
                     ensure!(begun.elapsed() < self.limit, "given up: {far}");
                 }
             }
         }
         let elapsed = begun.elapsed();
-        let far = self.far((name, count, total), elapsed, &busy)?;
+        let far = self.far(name, count, total, elapsed, &busy)?;
         writeln!(io::stderr().lock(), "{far}")?;
         let (before, after) = (busy.first(), self.busy_us()?);
         let cpu_us = after
@@ -75,7 +75,9 @@ impl Phases {
     /// Describes the progress of a phase, with the number of cores that each process used.
     fn far(
         &self,
-        (name, count, total): (&str, usize, usize),
+        name: &str,
+        count: usize,
+        total: usize,
         elapsed: Duration,
         before: &[f64],
     ) -> anyhow::Result<String> {

@@ -19,7 +19,7 @@ use nix::{
 };
 use tidegate_testkit::eventually;
 
-use super::{BODY_BYTES, nginx};
+use super::{nginx, run::BODY_BYTES};
 
 /// Requests of the two runs.
 const FEW: u64 = 200;

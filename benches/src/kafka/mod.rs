@@ -5,66 +5,6 @@ mod edge;
 mod kroxylicious;
 mod load;
 mod report;
+mod run;
 
-use tidegate_testkit::kafka::{Kafka, Listener};
-
-use self::{
-    edge::Edge,
-    load::{Figures, Target},
-};
-
-/// Sizes of messages in bytes, and how many are sent in a run: enough that the first second, in which clients connect, log in and
-/// warm up, does not matter.
-const MESSAGES: [(usize, usize); 2] = [(1024, 400_000), (100, 2_000_000)];
-/// How often each target is measured.
-const ROUNDS: usize = 5;
-/// Topics are deleted soon after they were read, so that the page cache has room for the next ones.
-const RETENTION: &str = "log.retention.ms=120000\nlog.retention.check.interval.ms=20000\n";
-/// Idle connections whose memory is counted.
-const CONNECTIONS: usize = 1000;
-
-/// What one target showed in each round.
-#[derive(Debug)]
-pub(crate) struct Shown {
-    name: &'static str,
-    runs: Vec<Figures>,
-}
-
-/// Compares all ways to the cluster.
-pub(crate) fn run() -> anyhow::Result<()> {
-    let kafka = Kafka::start_for_load(&[1], RETENTION)?;
-    let edge = Edge::start(&kafka)?;
-    let direct = Target::new("direct", kafka.bootstrap(Listener::Plaintext));
-    let proxy = kroxylicious::proxying(&direct.servers)?;
-    let peer = Target {
-        pid: Some(proxy.pid()?),
-        ..Target::new("Kroxylicious, pass-through", proxy.address().to_string())
-    };
-    let twin = Target::new("direct (twin)", direct.servers.clone());
-    let (plain, governed) = (edge.plain.clone(), edge.governed.clone());
-    let targets = [direct, twin, plain, governed, peer.clone()];
-    let mut shown: Vec<Shown> = targets
-        .iter()
-        .map(|target| Shown {
-            name: target.name,
-            runs: Vec::new(),
-        })
-        .collect();
-    // Java machines compile what they run often: the first run of each is not counted.
-    for target in &targets {
-        target.measure(&MESSAGES)?;
-    }
-    for round in 0..ROUNDS {
-        // In alternating order, so that a machine that becomes slower does so for all targets.
-        let mut order: Vec<_> = targets.iter().zip(&mut shown).collect();
-        if round % 2 == 1 {
-            order.reverse();
-        }
-        for (target, shown) in order {
-            shown.runs.push(target.measure(&MESSAGES)?);
-        }
-    }
-    let kib = [&edge.plain, &peer].map(|target| target.connection_kib(CONNECTIONS));
-    let [edge_kib, peer_kib] = kib;
-    report::publish(&shown, edge_kib?, peer_kib?)
-}
+pub(crate) use run::run;

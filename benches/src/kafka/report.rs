@@ -2,7 +2,10 @@
 
 use std::fmt::Write as _;
 
-use super::{CONNECTIONS, MESSAGES, ROUNDS, Shown, load::Figures};
+use super::{
+    load::Figures,
+    run::{CONNECTIONS, MESSAGES, ROUNDS, Shown},
+};
 use crate::{page, rounds::median};
 
 /// Prints the results and writes them into `results.md`. The first two targets are the cluster itself, the last one is

@@ -131,7 +131,8 @@ async fn exchange(others: Others, message: Vec<Proposal>) {
     let deadline = latest.unwrap_or(first.deadline);
     let proposals = message.into_iter();
     let (txns, waiting): (_, Vec<_>) = proposals.map(|next| (next.txn, next.ended)).unzip();
-    let (outcomes, otherwise) = match ask(others, &leader, txns, deadline).await {
+    let (peers, status) = others;
+    let (outcomes, otherwise) = match ask(&peers, status, &leader, txns, deadline).await {
         Ok(outcomes) => (outcomes, "no outcome in the answer".to_owned()),
         Err(why) => (Vec::new(), why),
     };
@@ -145,7 +146,8 @@ async fn exchange(others: Others, message: Vec<Proposal>) {
 
 /// The outcomes in order, or why none is known.
 async fn ask(
-    (peers, status): Others,
+    peers: &Peers,
+    status: watch::Receiver<Status>,
     leader: &Leader,
     txns: Vec<Bytes>,
     deadline: Instant,

@@ -48,7 +48,8 @@ pub(crate) enum Attempt {
 
 /// Proposes on this node, which may find that it does not lead, or not under this leadership.
 pub(crate) async fn on_this_node(
-    (raft, space): (&Raft<TypeConfig, StateMachine>, &Space),
+    raft: &Raft<TypeConfig, StateMachine>,
+    space: &Space,
     txn: Bytes,
     under: Option<Leadership>,
     deadline: Instant,
@@ -85,7 +86,8 @@ pub(crate) async fn on_this_node(
 ///
 /// Every attempt carries the same idempotency key, so it happens once, whatever was lost on the way.
 pub(crate) async fn until_done(
-    node: (&Raft<TypeConfig, StateMachine>, &Space),
+    raft: &Raft<TypeConfig, StateMachine>,
+    space: &Space,
     forwarder: &Forwarder,
     status: impl Fn() -> Status,
     txn: &Txn,
@@ -110,7 +112,7 @@ pub(crate) async fn until_done(
                 let forwarded = forwarder.propose(leader, encoded.clone(), attempt_deadline);
                 forwarded.await
             }
-            _ => on_this_node(node, encoded.clone(), None, attempt_deadline).await,
+            _ => on_this_node(raft, space, encoded.clone(), None, attempt_deadline).await,
         };
         match attempt {
             Attempt::Done(reply) => return Ok(Reply::decode(&reply)?),
@@ -146,7 +148,8 @@ pub(crate) async fn until_done(
 /// Proposes once, under one leadership. `None` if that has ended: nothing happened.
 pub(crate) async fn under(
     leadership: Leadership,
-    node: (&Raft<TypeConfig, StateMachine>, &Space),
+    raft: &Raft<TypeConfig, StateMachine>,
+    space: &Space,
     forwarder: &Forwarder,
     txn: &Txn,
     deadline: Instant,
@@ -155,10 +158,10 @@ pub(crate) async fn under(
     admit(txn, encoded.len())?;
     let deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
     let under = Some(leadership);
-    let attempt = if leadership.node() == *node.0.node_id() {
-        on_this_node(node, encoded, under, deadline).await
+    let attempt = if leadership.node() == *raft.node_id() {
+        on_this_node(raft, space, encoded, under, deadline).await
     } else {
-        let Some(address) = leadership.address(node.0) else {
+        let Some(address) = leadership.address(raft) else {
             return Ok(None);
         };
         let leader = Leader {

@@ -94,7 +94,8 @@ pub(crate) async fn on_this_node(
 
 async fn on_other_node(
     peers: &Peers,
-    (node, address): (u64, &str),
+    node: u64,
+    address: &str,
     news: watch::Receiver<Status>,
     deadline: Instant,
 ) -> Confirmed {
@@ -128,7 +129,8 @@ async fn on_other_node(
 pub(crate) async fn serve(
     raft: Raft<TypeConfig, StateMachine>,
     peers: Peers,
-    (status, news): (impl Fn() -> Status, watch::Receiver<Status>),
+    status: impl Fn() -> Status,
+    news: watch::Receiver<Status>,
     mut readers: mpsc::Receiver<Waiting>,
 ) {
     let mut waiting: Vec<Waiting> = Vec::new();
@@ -145,8 +147,7 @@ pub(crate) async fn serve(
         let target = hint.take().or(known.leader_id).unwrap_or(known.node_id);
         let confirmed = match known.members.iter().find(|member| member.id == target) {
             Some(member) if target != known.node_id => {
-                let leader = (target, member.raft_address.as_str());
-                on_other_node(&peers, leader, news.clone(), deadline).await
+                on_other_node(&peers, target, &member.raft_address, news.clone(), deadline).await
             }
             _ => on_this_node(&raft, &peers, deadline).await,
         };

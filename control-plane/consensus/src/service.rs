@@ -56,37 +56,18 @@ const NO_ROOM_PAUSE: Duration = Duration::from_secs(10);
 /// The service behind [`crate::Consensus::raft_service`].
 #[derive(Debug, Clone)]
 pub struct RaftEndpoint {
-    raft: Raft<TypeConfig, StateMachine>,
+    pub(crate) raft: Raft<TypeConfig, StateMachine>,
     /// Index up to which this node has applied the log; whoever was acknowledged stands before it.
-    applied: watch::Receiver<u64>,
-    peers: Peers,
-    snapshots: SnapshotStore,
-    incoming: Arc<Semaphore>,
-    space: Arc<Space>,
-    digests: Digests,
-    tasks: Tasks,
+    pub(crate) applied: watch::Receiver<u64>,
+    pub(crate) peers: Peers,
+    pub(crate) snapshots: SnapshotStore,
+    pub(crate) incoming: Arc<Semaphore>,
+    pub(crate) space: Arc<Space>,
+    pub(crate) digests: Digests,
+    pub(crate) tasks: Tasks,
 }
 
 impl RaftEndpoint {
-    pub(crate) fn new(
-        (raft, applied): (Raft<TypeConfig, StateMachine>, watch::Receiver<u64>),
-        peers: Peers,
-        snapshots: SnapshotStore,
-        incoming: Arc<Semaphore>,
-        (space, digests, tasks): (Arc<Space>, Digests, Tasks),
-    ) -> Self {
-        Self {
-            raft,
-            applied,
-            peers,
-            snapshots,
-            incoming,
-            space,
-            digests,
-            tasks,
-        }
-    }
-
     fn check(&self, stamp: Option<&pb::ClusterStamp>) -> Result<(), Status> {
         let stamp = stamp.ok_or_else(|| Status::invalid_argument("a message without a stamp"))?;
         self.peers.admit(stamp, |node| self.has_member(node))
@@ -108,7 +89,7 @@ impl RaftEndpoint {
         if let Err(why) = admitted {
             return Attempt::Refused(why);
         }
-        propose::on_this_node((&self.raft, &*self.space), txn, under, deadline).await
+        propose::on_this_node(&self.raft, &*self.space, txn, under, deadline).await
     }
 
     fn open<T: DeserializeOwned>(&self, envelope: &pb::Envelope) -> Result<T, Status> {

@@ -62,7 +62,9 @@ pub(crate) struct StateMachine {
 
 impl StateMachine {
     pub(crate) fn new(
-        (state, snapshots, space): (StateDb, SnapshotStore, Arc<Space>),
+        state: StateDb,
+        snapshots: SnapshotStore,
+        space: Arc<Space>,
         events: broadcast::Sender<Arc<AppliedBatch>>,
         applied: watch::Sender<u64>,
         checks: mpsc::Sender<Due>,

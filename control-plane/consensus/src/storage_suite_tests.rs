@@ -28,8 +28,14 @@ impl StoreBuilder<TypeConfig, Log, StateMachine, TempDir> for Builder {
         let (applied, _) = watch::channel(0);
         let (checks, _) = mpsc::channel(1);
         let space = Space::new(1, directory.path().to_owned(), 0, storage.free_bytes);
-        let kept = (storage.state, storage.snapshots, Arc::new(space));
-        let machine = StateMachine::new(kept, events, applied, checks);
+        let machine = StateMachine::new(
+            storage.state,
+            storage.snapshots,
+            Arc::new(space),
+            events,
+            applied,
+            checks,
+        );
         Ok((directory, Log::new(storage.log, limits), machine))
     }
 }

@@ -95,7 +95,7 @@ struct Links {
 impl<T: Serialize + JsonSchema + Send> Entity for Page<T> {}
 
 impl<T> Page<T> {
-    pub(crate) fn new(caller: &Caller, paging: Paging, (data, total): (Vec<T>, u32)) -> Self {
+    pub(crate) fn new(caller: &Caller, paging: Paging, data: Vec<T>, total: u32) -> Self {
         let per_page = paging.size();
         let page_count = total.div_ceil(per_page);
         let link = |page: u32| link(&caller.target, page, per_page);

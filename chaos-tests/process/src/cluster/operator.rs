@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use tidegate_testkit::Ran;
 
-use super::{Cluster, GRPC_PORT};
+use super::{Cluster, topology::GRPC_PORT};
 
 impl Cluster {
     /// Runs `tidegate` with all nodes that there are.

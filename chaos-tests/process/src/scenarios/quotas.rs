@@ -30,8 +30,8 @@ pub(super) const SHARED_LIMITS: Scenario = Scenario {
     is_short: false,
     run: |world| {
         let limits = [
-            Limit::new("Daily", ("quota", 6000, "DAYS"), 800),
-            Limit::new("Rated", ("rate-limit", 50, "SECONDS"), 40),
+            Limit::new("Daily", "quota", 6000, "DAYS", 800),
+            Limit::new("Rated", "rate-limit", 50, "SECONDS", 40),
         ];
         for limit in &limits {
             limit.deploy(world)?;
@@ -131,7 +131,9 @@ struct Limit {
 impl Limit {
     fn new(
         name: &'static str,
-        (policy, limit, unit): (&'static str, u64, &'static str),
+        policy: &'static str,
+        limit: u64,
+        unit: &'static str,
         pause_ms: u64,
     ) -> Self {
         Self {

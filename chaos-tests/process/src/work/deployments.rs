@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
 };
 use tonic::{Code, Status};
 
-use super::Shared;
+use super::shared::Shared;
 use crate::access::{Client, Node};
 
 const NAME: &str = "Numbered";

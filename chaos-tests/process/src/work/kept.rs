@@ -15,7 +15,7 @@ use tidegate_proto::admin::v1::{
 };
 use tonic::Status;
 
-use super::Shared;
+use super::shared::Shared;
 use crate::access::{Client, Node};
 
 /// Names of what was acknowledged, with their ids.

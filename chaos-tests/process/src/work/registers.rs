@@ -10,7 +10,7 @@ use tidegate_sim::check::history::Operation;
 use tidegate_wire::status::conflict_of;
 use tonic::{Response, Status};
 
-use super::Shared;
+use super::shared::Shared;
 use crate::access::{Client, Node};
 
 /// Few, so that clients meet.

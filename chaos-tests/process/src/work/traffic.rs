@@ -14,8 +14,8 @@ use std::{
 use tidegate_testkit::http::{self, Response};
 
 use super::{
-    Shared,
     deployments::{HEADERS, PATH},
+    shared::Shared,
 };
 
 /// Pause between two requests through any of the edges: enough to see every deployment, and time for everybody else, however

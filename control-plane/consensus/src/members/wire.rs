@@ -4,7 +4,7 @@ use tidegate_proto::raft::v1::{
     self as pb, change_members_reply as reply, change_members_request::Kind,
 };
 
-use super::{MemberChange, Outcome};
+use super::{MemberChange, change::Outcome};
 use crate::options::Member;
 
 /// A change on its way to the leader; the caller adds stamp and deadline.

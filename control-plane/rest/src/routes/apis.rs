@@ -244,7 +244,7 @@ async fn page(
         .into_iter()
         .map(Api::of)
         .collect::<Result<Vec<_>, _>>()?;
-    Ok(Found(Page::new(caller, paging, (apis, found.total_size))))
+    Ok(Found(Page::new(caller, paging, apis, found.total_size)))
 }
 
 async fn get(caller: Caller, given: Given<OfApi>) -> Result<Found<Api>, Problem> {

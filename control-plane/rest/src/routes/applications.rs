@@ -185,7 +185,8 @@ async fn list(
     Ok(Found(Page::new(
         &caller,
         paging,
-        (applications, found.total_size),
+        applications,
+        found.total_size,
     )))
 }
 

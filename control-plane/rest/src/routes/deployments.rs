@@ -218,7 +218,7 @@ async fn list(
     deployments.retain(|deployment| period.contains(&deployment.created_ms));
     let (deployments, total) = paging.of(deployments);
     let events = deployments.into_iter().map(Event::of).collect();
-    Ok(Found(Page::new(&caller, paging, (events, total))))
+    Ok(Found(Page::new(&caller, paging, events, total)))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -137,7 +137,7 @@ async fn list(
         .into_iter()
         .map(|key| ApiKey::of(key, &subscription))
         .collect();
-    Ok(Found(Page::new(&caller, given.query, (keys, total))))
+    Ok(Found(Page::new(&caller, given.query, keys, total)))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -219,7 +219,7 @@ async fn list(
         .into_iter()
         .map(|plan| Plan::of(&api.id, plan))
         .collect();
-    Ok(Found(Page::new(&caller, paging, (plans, total))))
+    Ok(Found(Page::new(&caller, paging, plans, total)))
 }
 
 async fn get(caller: Caller, given: Given<OfPlan>) -> Result<Found<Plan>, Problem> {

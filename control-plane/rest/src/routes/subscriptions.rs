@@ -276,7 +276,8 @@ async fn list(
     Ok(Found(Page::new(
         &caller,
         filter.paging,
-        (subscriptions, found.total_size),
+        subscriptions,
+        found.total_size,
     )))
 }
 

@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 
-use super::{LogStats, Shared};
+use super::{LogStats, store::Shared};
 use crate::{Error, LogMark};
 
 /// A handle that reads the log; clones read independently.

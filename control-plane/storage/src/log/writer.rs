@@ -13,7 +13,7 @@ use std::{
 
 use bytes::Bytes;
 
-use super::{Completion, Shared, backend::LogChange};
+use super::{Completion, backend::LogChange, store::Shared};
 use crate::{Error, LogMark, durable};
 
 /// Commands one batch takes at most; the rest waits for the next fsync.

@@ -10,7 +10,7 @@ use std::{
 
 use parking_lot::Mutex;
 
-use super::Health;
+use super::disk::Health;
 use crate::{
     Error,
     durable::file_error,

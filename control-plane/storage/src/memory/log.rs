@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use super::{Health, Survivors};
+use super::{Survivors, disk::Health};
 use crate::{
     Error, LogMark,
     log::{LogBackend, LogChange, LogContent, StoredEntries},

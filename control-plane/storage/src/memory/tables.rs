@@ -6,7 +6,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tidegate_state::{MemoryState, ReadError, StateReader, Table, Write};
 
-use super::{Health, Survivors};
+use super::{Survivors, disk::Health};
 use crate::{
     Commit, Error, LogMark,
     state::{

@@ -12,7 +12,10 @@ use std::{
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
-use super::tests::{Node, PATIENCE, certificates, write};
+use super::{
+    node::{Node, certificates},
+    requests::{PATIENCE, write},
+};
 use crate::{Member, types::Command};
 
 /// Tells a child where its data is; unset in a normal run.
@@ -22,7 +25,7 @@ fn child(test: &str, directory: &Path) -> process::Child {
     process::Command::new(env::current_exe().unwrap())
         .args([
             "--exact",
-            &format!("handle::process_tests::{test}"),
+            &format!("handle::tests::process::{test}"),
             "--nocapture",
         ])
         .env(DIRECTORY, directory)

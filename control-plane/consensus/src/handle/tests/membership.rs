@@ -11,7 +11,11 @@ use tidegate_state::{
 };
 use tidegate_storage::{Commit, StateDb};
 
-use super::tests::{Cluster, PATIENCE, incarnation, until, write};
+use super::{
+    cluster::Cluster,
+    node::incarnation,
+    requests::{PATIENCE, until, write},
+};
 use crate::{Dismissal, Error, MemberChange, MembersError, Refill, force_sole_voter, found_on};
 
 fn record(id: u64, is_removed: bool) -> Op {

@@ -24,12 +24,13 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Code;
 
 use super::{
-    Shared,
-    tests::{Cluster, PATIENCE, leadership, put, write},
+    cluster::Cluster,
+    requests::{PATIENCE, leadership, put, write},
 };
 use crate::{
     Dismissal, Member, ProposeError,
     forward::TXNS_MAX,
+    handle::node::Shared,
     peers::{Lane, Transport},
     propose,
     space::Space,
@@ -165,7 +166,7 @@ async fn a_leader_that_hangs_costs_one_attempt_and_not_the_deadline() {
     };
     let deadline = Instant::now() + PATIENCE;
     let begun = Instant::now();
-    let reply = propose::until_done((raft, space), forwarder, status, &txn, deadline)
+    let reply = propose::until_done(raft, space, forwarder, status, &txn, deadline)
         .await
         .unwrap();
     assert!(
@@ -210,7 +211,7 @@ async fn a_full_disk_does_not_deny_what_an_earlier_attempt_may_have_done() {
     let deadline = Instant::now() + PATIENCE;
     for expected_unknown in [true, false] {
         let txn = put("denied");
-        let refused = propose::until_done((raft, &full), forwarder, status, &txn, deadline).await;
+        let refused = propose::until_done(raft, &full, forwarder, status, &txn, deadline).await;
         let is_unknown = matches!(refused, Err(ProposeError::Timeout));
         assert_eq!(is_unknown, expected_unknown, "{refused:?}");
         assert!(refused.is_err());
@@ -236,7 +237,7 @@ async fn a_lost_answer_is_not_the_end_of_a_leadership() {
             ..put("late")
         };
         let past = Instant::now() - Duration::from_secs(1);
-        let outcome = propose::under(led, (raft, space), forwarder, &txn, past).await;
+        let outcome = propose::under(led, raft, space, forwarder, &txn, past).await;
         assert!(
             matches!(outcome, Err(ProposeError::Timeout)),
             "{id}: {outcome:?}"
@@ -270,7 +271,7 @@ async fn a_leader_without_a_quorum_looks_for_another_before_the_deadline() {
         ..put("lost")
     };
     let deadline = Instant::now() + Duration::from_secs(4);
-    let outcome = propose::until_done((raft, space), forwarder, status, &txn, deadline).await;
+    let outcome = propose::until_done(raft, space, forwarder, status, &txn, deadline).await;
     assert!(outcome.is_err(), "{outcome:?}");
     assert!(looked.into_inner() >= 2, "one attempt took the whole time");
     cluster.finish().await;

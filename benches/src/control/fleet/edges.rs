@@ -1,0 +1,195 @@
+//! Starts the simulated edges and waits for their activations.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use anyhow::{Context as _, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rcgen::KeyPair;
+use rustls::{
+    ClientConfig, RootCertStore,
+    client::Resumption,
+    pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _},
+};
+use tidegate_identity::{JoinBundle, PeerKind};
+use tidegate_proto::{
+    admin::v1::{CreateTokenRequest, Role, token_service_client::TokenServiceClient},
+    join::v1::{JoinRequest, join_service_client::JoinServiceClient},
+    sync::v1::Hello,
+};
+use tidegate_sync::limits::FEATURE_LEVEL;
+use tokio::{
+    sync::{mpsc, watch},
+    task::JoinSet,
+    time::{Instant, sleep, timeout},
+};
+use tokio_rustls::TlsConnector;
+use tonic::transport::Channel;
+
+use super::{edge::Edge, link::Way};
+use crate::control::cluster::Cluster;
+
+/// Edges that join at a time.
+const JOINING: usize = 32;
+
+/// Pause between two looks at what edges have done. To be woken by each of them would take the processors away from the node.
+const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// Time for all edges to have a version.
+const DEADLINE: Duration = Duration::from_secs(300);
+
+/// Many edges of one node.
+#[derive(Debug)]
+pub(crate) struct Fleet {
+    /// Whether edges are connected to their node.
+    line: watch::Sender<bool>,
+    activations: mpsc::Receiver<Activation>,
+    received: Arc<AtomicU64>,
+    edges: JoinSet<()>,
+}
+
+/// An edge runs a version from now on.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Activation {
+    pub(super) edge: usize,
+    pub(super) revision: u64,
+    pub(super) at: Instant,
+}
+
+impl Fleet {
+    /// Lets `count` edges join. They connect only when told to.
+    pub(crate) async fn join(cluster: &Cluster, count: usize) -> anyhow::Result<Self> {
+        let channel = cluster.connect(1).await?;
+        let request = CreateTokenRequest {
+            name: "fleet".to_owned(),
+            role: Role::Edge.into(),
+            uses: u32::try_from(count)?,
+            ..CreateTokenRequest::default()
+        };
+        let mut tokens = TokenServiceClient::new(channel.clone());
+        let made = tokens.create_token(cluster.authorised(request)).await?;
+        let bundle = JoinBundle::parse(&made.into_inner().bundle, PeerKind::Edge)?;
+        let joining = stream::iter(0..count).map(|number| join(&channel, &bundle, number));
+        let joined: Vec<TlsConnector> = joining.buffered(JOINING).try_collect().await?;
+
+        let address = cluster.address(1)?;
+        let (line, has_line) = watch::channel(false);
+        // Room for some versions that nobody waits for.
+        let (activated, activations) = mpsc::channel(count * 8);
+        let received = Arc::new(AtomicU64::new(0));
+        let mut edges = JoinSet::new();
+        for (number, tls) in joined.into_iter().enumerate() {
+            let hello = Hello {
+                edge_id: name(number),
+                boot_id: "1".to_owned(),
+                environment: bundle.environment.clone(),
+                feature_level: FEATURE_LEVEL,
+                answers: true,
+                ..Hello::default()
+            };
+            let edge = Edge {
+                number,
+                way: Way { address, tls },
+                hello,
+                activated: activated.clone(),
+                received: Arc::clone(&received),
+            };
+            edges.spawn(edge.run(has_line.clone()));
+        }
+        Ok(Self {
+            line,
+            activations,
+            received,
+            edges,
+        })
+    }
+
+    /// Makes all edges connect at once.
+    pub(crate) fn connect(&self) {
+        self.line.send_replace(true);
+    }
+
+    /// Cuts all streams; what edges hold stays.
+    pub(crate) fn disconnect(&self) {
+        self.line.send_replace(false);
+    }
+
+    /// Bytes of all messages that edges got so far.
+    pub(crate) fn received_bytes(&self) -> u64 {
+        self.received.load(Ordering::Relaxed)
+    }
+
+    /// Waits until every edge runs `revision` or a later one; gives how long after `begun` each did, sorted, in
+    /// milliseconds.
+    pub(crate) async fn active(
+        &mut self,
+        revision: u64,
+        begun: Instant,
+    ) -> anyhow::Result<Vec<f64>> {
+        let mut waits_ms = vec![None; self.edges.len()];
+        let mut missing = waits_ms.len();
+        let mut news = Vec::new();
+        while missing > 0 {
+            sleep(LOOK_EVERY).await;
+            let received = self.activations.recv_many(&mut news, waits_ms.len());
+            let received = timeout(DEADLINE, received)
+                .await
+                .with_context(|| format!("{missing} edges do not get revision {revision}"))?;
+            ensure!(received > 0, "the edges have ended");
+            for activation in news.drain(..) {
+                let wait_ms = waits_ms.get_mut(activation.edge).context("a known edge")?;
+                if activation.revision >= revision && wait_ms.is_none() {
+                    *wait_ms = Some((activation.at - begun).as_secs_f64() * 1_000.0);
+                    missing -= 1;
+                }
+            }
+        }
+        let mut waits_ms: Vec<f64> = waits_ms.into_iter().flatten().collect();
+        waits_ms.sort_by(f64::total_cmp);
+        Ok(waits_ms)
+    }
+}
+
+fn name(number: usize) -> String {
+    format!("edge-{number}")
+}
+
+/// Joins with a new key; returns a connector with the certificate.
+async fn join(
+    channel: &Channel,
+    bundle: &JoinBundle,
+    number: usize,
+) -> anyhow::Result<TlsConnector> {
+    let key = KeyPair::generate()?;
+    let request = JoinRequest {
+        token: bundle.token.clone(),
+        request: tidegate_identity::request(&key, &name(number))?.into(),
+    };
+    let joined = JoinServiceClient::new(channel.clone())
+        .join(request)
+        .await?;
+    let joined = joined.into_inner();
+    let mut roots = RootCertStore::empty();
+    for authority in CertificateDer::pem_slice_iter(joined.authorities.as_bytes()) {
+        roots.add(authority?)?;
+    }
+    let chain = joined.chain.iter();
+    let chain = chain.map(|der| CertificateDer::from(der.to_vec()));
+    let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
+    let mut config = ClientConfig::builder()
+        .with_root_certificates(roots)
+        .with_client_auth_cert(chain.collect(), key)?;
+    config.alpn_protocols.push(b"h2".to_vec());
+    config.resumption = Resumption::disabled();
+    Ok(TlsConnector::from(Arc::new(config)))
+}
+
+/// Returns when the edges are to disconnect.
+pub(super) async fn cut(mut line: watch::Receiver<bool>) {
+    // An error means that the fleet is gone.
+    let _ = line.wait_for(|is_up| !*is_up).await;
+}

@@ -1,0 +1,52 @@
+//! The size of a cluster, and the hosts and ports of its members.
+
+use std::net::Ipv4Addr;
+
+use crate::network::Host;
+
+pub(super) const CLUSTER_ID: &str = "chaos";
+
+pub(super) const GRPC_PORT: u16 = 7400;
+pub(super) const RAFT_PORT: u16 = 7401;
+pub(super) const REST_PORT: u16 = 8083;
+pub(super) const HTTP_PORT: u16 = 8082;
+pub(super) const TECHNICAL_PORT: u16 = 18082;
+
+/// What a scenario begins with.
+#[derive(Debug, Clone, Copy)]
+pub struct Shape {
+    /// Voters.
+    pub nodes: u64,
+    /// Edges.
+    pub edges: u64,
+    /// Further settings of every node.
+    pub settings: &'static [&'static str],
+    /// Size of the disk of each node, in MiB; the disk of this machine if `None`.
+    pub disk_mib: Option<u64>,
+    /// Whether nodes and edges run the programs in the directory `PREVIOUS` first, if there is one.
+    pub is_previous: bool,
+}
+
+/// Three voters and two edges.
+pub const USUAL: Shape = Shape {
+    nodes: 3,
+    edges: 2,
+    settings: &[],
+    disk_mib: None,
+    is_previous: false,
+};
+
+/// The host of a control-plane node.
+pub(super) fn node_host(id: u64) -> anyhow::Result<Host> {
+    Ok(Host {
+        name: format!("control-{id}"),
+        address: Ipv4Addr::new(10, 77, 0, 10 + u8::try_from(id)?),
+    })
+}
+
+pub(super) fn edge_host(number: u64) -> anyhow::Result<Host> {
+    Ok(Host {
+        name: format!("edge-{number}"),
+        address: Ipv4Addr::new(10, 77, 0, 100 + u8::try_from(number)?),
+    })
+}

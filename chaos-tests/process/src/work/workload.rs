@@ -1,0 +1,267 @@
+//! Starts, pauses and finishes the client workload.
+
+use std::{
+    net::SocketAddr,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context as _, anyhow};
+use futures::future::join_all;
+use tidegate_sim::check::history::History;
+use tidegate_testkit::{eventually, wait_for};
+use tokio::runtime::{Builder, Runtime};
+
+use super::{
+    deployments, kept, registers,
+    shared::{HURRIED, Shared, Writes},
+    traffic::{self, Target},
+};
+use crate::{access::Access, story::Story};
+
+/// Clients of registers.
+const CLIENTS: u64 = 4;
+
+/// Time without an acknowledged write after which there will be none.
+const SILENCE: Duration = Duration::from_secs(5);
+/// Time everything may take to be well again once the faults are over.
+const SOON: Duration = Duration::from_secs(90);
+
+/// What clients did in all.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Sum {
+    /// Calls of the operator API that were answered.
+    pub operations: u64,
+    /// Requests through edges.
+    pub requests: u64,
+    /// Requests that failed.
+    pub requests_failed: u64,
+    /// Acknowledged writes that are gone.
+    pub lost: u64,
+    /// Longest time without an acknowledged write.
+    pub longest_pause: Duration,
+}
+
+/// Clients at work.
+#[derive(Debug)]
+pub struct Work {
+    shared: Arc<Shared>,
+    runtime: Runtime,
+    upstream: String,
+    targets: Vec<Target>,
+    writers: Vec<thread::JoinHandle<()>>,
+    traffic: Vec<thread::JoinHandle<()>>,
+}
+
+impl Work {
+    /// Lets clients begin: against these nodes, and against these edges in front of `upstream`.
+    pub(crate) fn start(
+        access: Access,
+        story: Arc<Story>,
+        targets: Vec<Target>,
+        upstream: SocketAddr,
+    ) -> anyhow::Result<Self> {
+        let writes = Writes {
+            count: 0,
+            newest: Instant::now(),
+            longest_pause: Duration::ZERO,
+        };
+        let shared = Arc::new(Shared {
+            access,
+            story,
+            history: History::default(),
+            values: AtomicU64::new(0),
+            kept: kept::Kept::default(),
+            deployments: deployments::Deployments::default(),
+            is_writing: AtomicBool::new(true),
+            is_over: AtomicBool::new(false),
+            operations: AtomicU64::new(0),
+            requests: AtomicU64::new(0),
+            requests_failed: AtomicU64::new(0),
+            writes: Mutex::new(writes),
+        });
+        let mut work = Self {
+            shared,
+            runtime: runtime()?,
+            upstream: upstream.to_string(),
+            targets,
+            writers: Vec::new(),
+            traffic: Vec::new(),
+        };
+        work.prepare().context("cannot prepare the clients' work")?;
+        work.resume();
+        let edges = u32::try_from(work.targets.len())?;
+        for target in work.targets.clone() {
+            let shared = Arc::clone(&work.shared);
+            let thread = thread::spawn(move || traffic::work(&shared, &target, edges));
+            work.traffic.push(thread);
+        }
+        Ok(work)
+    }
+
+    fn prepare(&self) -> anyhow::Result<()> {
+        let mut client = self.shared.access.client();
+        self.runtime.block_on(async {
+            registers::create(&mut client).await?;
+            let deployments = &self.shared.deployments;
+            deployments.next(&mut client, &self.upstream).await
+        })?;
+        self.await_running(1, &self.targets)
+    }
+
+    /// Lets clients of the control plane begin, or go on after a [`Work::rest`].
+    pub fn resume(&mut self) {
+        self.shared.is_writing.store(true, Ordering::Relaxed);
+        self.shared.writes().newest = Instant::now();
+        for _ in 0..CLIENTS {
+            self.spawn(async |shared| registers::work(shared).await);
+        }
+        self.spawn(async |shared| kept::work(shared).await);
+        let upstream = self.upstream.clone();
+        self.spawn(async move |shared| deployments::work(shared, &upstream).await);
+    }
+
+    /// Ends the clients of the control plane, and returns when all their calls have. Traffic goes on.
+    ///
+    /// # Errors
+    /// Fails if one panicked.
+    pub fn rest(&mut self) -> anyhow::Result<()> {
+        self.shared.is_writing.store(false, Ordering::Relaxed);
+        join(&mut self.writers)
+    }
+
+    fn spawn(&mut self, client: impl AsyncFnOnce(&Shared) + Send + 'static) {
+        let shared = Arc::clone(&self.shared);
+        let thread = thread::spawn(move || match runtime() {
+            Ok(runtime) => runtime.block_on(client(&shared)),
+            Err(error) => shared.violated(format!("a client has no runtime: {error}")),
+        });
+        self.writers.push(thread);
+    }
+
+    /// Writes `count` times as fast as 64 clients can, and returns when all calls have.
+    pub fn hurry(&self, count: u64) {
+        let clients = (0..HURRIED).map(|_| kept::hurry(&self.shared, count / HURRIED));
+        self.runtime.block_on(join_all(clients));
+    }
+
+    /// Waits until `count` more writes were acknowledged.
+    ///
+    /// # Errors
+    /// Fails if they are not in time.
+    pub fn await_writes(&self, count: u64) -> anyhow::Result<()> {
+        let wanted = self.shared.written() + count;
+        eventually("writes to go on", SOON, || {
+            Ok(self.shared.written() >= wanted)
+        })
+    }
+
+    /// Waits until no write is acknowledged for five seconds, while clients go on trying. What was done before may still be on
+    /// its way to them.
+    ///
+    /// # Errors
+    /// Fails if writes go on.
+    pub fn await_silence(&self) -> anyhow::Result<()> {
+        eventually("writes to end", SOON, || {
+            let before = self.shared.written();
+            thread::sleep(SILENCE);
+            Ok(self.shared.written() == before)
+        })
+    }
+
+    /// Waits until all edges run something that was deployed after this call.
+    ///
+    /// # Errors
+    /// Fails if they do not in time.
+    pub fn await_deployment(&self) -> anyhow::Result<()> {
+        self.await_deployment_at(&self.targets)
+    }
+
+    /// As [`Work::await_deployment`], for some edges.
+    ///
+    /// # Errors
+    /// Fails if they do not in time.
+    pub fn await_deployment_at(&self, targets: &[Target]) -> anyhow::Result<()> {
+        self.await_running(self.shared.deployments.proposed() + 1, targets)
+    }
+
+    fn await_running(&self, number: u64, targets: &[Target]) -> anyhow::Result<()> {
+        for target in targets {
+            let what = format!("{} to run deployment {number}", target.name);
+            eventually(&what, SOON, || {
+                Ok(traffic::running(target.address)? >= Some(number))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Ends everything and checks what must be true at every one of `nodes`.
+    pub(crate) fn finish(mut self) -> anyhow::Result<Sum> {
+        self.await_writes(10)?;
+        self.await_deployment()?;
+        self.rest()?;
+        self.shared.is_over.store(true, Ordering::Relaxed);
+        join(&mut self.traffic)?;
+        let mut lost = 0;
+        for node in self.shared.access.nodes.all() {
+            lost = lost.max(self.check_at(node)?);
+        }
+        for register in self.shared.history.check() {
+            let what = format!("{register} is not linearizable");
+            self.shared.violated(what);
+        }
+        let shared = &self.shared;
+        Ok(Sum {
+            operations: shared.operations.load(Ordering::Relaxed),
+            requests: shared.requests.load(Ordering::Relaxed),
+            requests_failed: shared.requests_failed.load(Ordering::Relaxed),
+            lost,
+            longest_pause: shared.writes().longest_pause,
+        })
+    }
+
+    /// Reads everything at one node, and gives how many acknowledged writes it lacks.
+    fn check_at(&self, node: SocketAddr) -> anyhow::Result<u64> {
+        let mut client = self.shared.access.client();
+        let lost = wait_for(&format!("{node} to answer reads"), SOON, || {
+            let lost = self.runtime.block_on(async {
+                registers::read_all_at(&self.shared, &mut client, node).await?;
+                self.shared.kept.lost_at(&mut client, node).await
+            });
+            Ok(Some(lost?))
+        })?;
+        if let Some(first) = lost.first() {
+            let count = lost.len();
+            let what = format!("{node} has lost {count} acknowledged writes, such as {first}");
+            self.shared.violated(what);
+        }
+        Ok(lost.len() as u64)
+    }
+}
+
+impl Drop for Work {
+    fn drop(&mut self) {
+        self.shared.is_writing.store(false, Ordering::Relaxed);
+        self.shared.is_over.store(true, Ordering::Relaxed);
+        // What a client that panicked has to say was said.
+        let _ = join(&mut self.writers);
+        let _ = join(&mut self.traffic);
+    }
+}
+
+fn join(threads: &mut Vec<thread::JoinHandle<()>>) -> anyhow::Result<()> {
+    for thread in threads.drain(..) {
+        thread
+            .join()
+            .map_err(|_panic| anyhow!("a client panicked"))?;
+    }
+    Ok(())
+}
+
+fn runtime() -> std::io::Result<Runtime> {
+    Builder::new_current_thread().enable_all().build()
+}

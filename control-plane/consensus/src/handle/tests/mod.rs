@@ -1,0 +1,12 @@
+//! Whole nodes, several in one process, that talk over real sockets and mutual TLS.
+
+mod abuse;
+mod authentication;
+mod cluster;
+mod leader_changes;
+mod membership;
+mod node;
+mod process;
+mod replication;
+mod requests;
+mod snapshots;
