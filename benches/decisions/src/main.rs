@@ -106,7 +106,7 @@ fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
     let mut key = Key::new();
     for number in 0..keys {
         key.set(number);
-        let answer = tokens.ask(names.of(&key.0), &TERMS, (1, Turn::First), 0);
+        let answer = tokens.ask(names.of(&key.0), &TERMS, 1, Turn::First, 0);
         assert!(matches!(answer, Answer::Wait { .. }), "{answer:?}");
     }
     for report in tokens.reports(0) {
@@ -176,7 +176,7 @@ fn main() {
     let lost = |key: &String| {
         let counter = names.of(key);
         assert_eq!(used_up.take(counter, LIMIT, 1, 1), Take::Ask);
-        let answer = used_up.ask(counter, &TERMS, (1, Turn::Only), 1);
+        let answer = used_up.ask(counter, &TERMS, 1, Turn::Only, 1);
         assert_eq!(answer, Answer::Alone { is_allowed: false });
     };
     let name = |key: &String| _ = black_box(names.of(key));

@@ -190,7 +190,7 @@ impl Shelf {
                 continue;
             };
             if let Some(handover) = handover::from_record(record, epoch) {
-                books.resume((counter, row.window), &handover, now_ms);
+                books.resume(counter, row.window, &handover, now_ms);
             }
             if !record.key.is_empty() {
                 keys.learn(counter, &record.key, &books, now_ms);

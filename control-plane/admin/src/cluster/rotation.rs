@@ -64,8 +64,13 @@ impl Rotation {
         let certificate = newest.certificate.as_ref().into();
         let issuer = Authority::new(&certificate, open(&newest.key)?);
         let issuer = issuer.map_err(|error| internal(&error))?;
-        let validity = (OffsetDateTime::now_utc(), AUTHORITY_LIFE);
-        let made = issuer.succeed(&open(&kept)?, (self.tls.cluster(), number), validity);
+        let made = issuer.succeed(
+            &open(&kept)?,
+            self.tls.cluster(),
+            number,
+            OffsetDateTime::now_utc(),
+            AUTHORITY_LIFE,
+        );
         let made = made.map_err(|error| Fault::refused("AUTHORITY_ENDED", error.to_string()))?;
         let last = self.tls.life() * (GRACE_LIVES + 1);
         let last_ms = u64::try_from(last.whole_milliseconds()).unwrap_or(u64::MAX);

@@ -200,12 +200,17 @@ impl JoinEndpoint {
         };
         let internal = |error: &dyn Error| JoinError::Internal(error.to_string());
         let material = self.tls.current();
-        let validity = (OffsetDateTime::now_utc(), self.tls.life());
         let grant = Grant {
             tags: &identity.tags,
             relays: identity.relays,
         };
-        let own = material.issuer.edge((&edge, asked), grant, validity);
+        let own = material.issuer.edge(
+            &edge,
+            asked,
+            grant,
+            OffsetDateTime::now_utc(),
+            self.tls.life(),
+        );
         let own = own.map_err(|error| internal(&error))?;
         let environment = query::environment(&self.consensus.state(), &identity.environment)?;
         let property_key = self.property_keys.secret(&identity.environment);

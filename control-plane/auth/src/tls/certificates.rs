@@ -256,7 +256,7 @@ pub(super) mod tests {
             let kept = keys.make_authority()?;
             let key = keys.authority(&kept)?;
             let life = 10 * time::Duration::days(365);
-            let certificate = first_authority(&key, "c", (born, life));
+            let certificate = first_authority(&key, "c", born, life);
             Ok(AuthorityRecord {
                 number: 1,
                 certificate: Bytes::copy_from_slice(&certificate.map_err(KeyError::from)?),

@@ -71,7 +71,7 @@ impl Material {
             kind: PeerKind::Node,
             name: place.node_id.to_string(),
         };
-        let own = issuer.node((&me, &key), &place.hosts, (now, place.life))?;
+        let own = issuer.node(&me, &key, &place.hosts, now, place.life)?;
         let bridges: Vec<_> = authorities
             .iter()
             .rev()

@@ -24,8 +24,12 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub(crate) fn cluster_file(cluster_id: &str) -> Result<ClusterFile, BootstrapError> {
     let made = ClusterFile::make(|keys| {
         let kept = keys.make_authority()?;
-        let validity = (OffsetDateTime::now_utc(), AUTHORITY_LIFE);
-        let certificate = first_authority(&keys.authority(&kept)?, cluster_id, validity);
+        let certificate = first_authority(
+            &keys.authority(&kept)?,
+            cluster_id,
+            OffsetDateTime::now_utc(),
+            AUTHORITY_LIFE,
+        );
         Ok(AuthorityRecord {
             number: 1,
             certificate: Bytes::copy_from_slice(&certificate.map_err(KeyError::from)?),

@@ -57,8 +57,9 @@ impl SharedLimiter {
             Some(_) => Turn::First,
             None => Turn::Only,
         };
-        let asked = (request.weight, turn);
-        let answer = counters.tokens.ask(counter, &terms, asked, now_ms);
+        let answer = counters
+            .tokens
+            .ask(counter, &terms, request.weight, turn, now_ms);
         match (counters.decision(answer, request), place) {
             (Some(decision), _) => Take::Decided(decision),
             (None, Some((reach, place))) => {
@@ -115,9 +116,10 @@ impl SharedLimiter {
         };
         let reach = owners.reach(counter);
         let is_lost = reach.is_none_or(|reach| reach.is_lost(now_ms));
-        let charge = (request.weight, is_lost);
         let terms = counters.terms(request);
-        let pause_ms = counters.tokens.charge(counter, &terms, charge, now_ms);
+        let pause_ms = counters
+            .tokens
+            .charge(counter, &terms, request.weight, is_lost, now_ms);
         let Some(pause_ms) = pause_ms else {
             counters.tally.count(Outcome::Crowded);
             return counters.charge_unshared(request);

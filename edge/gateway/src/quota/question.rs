@@ -82,7 +82,7 @@ impl Question {
                 (false, false) => Turn::Again { since_ms },
             };
             let tokens = &self.counters.tokens;
-            let answer = tokens.ask(self.counter, &self.terms, (request.weight, turn), now_ms);
+            let answer = tokens.ask(self.counter, &self.terms, request.weight, turn, now_ms);
             if let Answer::Wait { until_ms } = answer {
                 self.counters.asked.notify_one();
                 // A millisecond at least, so that the clock has moved.

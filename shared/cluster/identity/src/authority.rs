@@ -72,7 +72,8 @@ pub struct Successor {
 pub fn first_authority(
     key: &impl SigningKey,
     cluster: &str,
-    (now, life): (OffsetDateTime, Duration),
+    now: OffsetDateTime,
+    life: Duration,
 ) -> Result<CertificateDer<'static>, AuthorityError> {
     let params = authority_params(cluster, 1, now, now + life);
     Ok(params.self_signed(key)?.into())
@@ -105,8 +106,10 @@ impl<K: SigningKey> Authority<K> {
     pub fn succeed(
         &self,
         key: &impl SigningKey,
-        (cluster, number): (&str, u64),
-        (now, life): (OffsetDateTime, Duration),
+        cluster: &str,
+        number: u64,
+        now: OffsetDateTime,
+        life: Duration,
     ) -> Result<Successor, AuthorityError> {
         let certificate = authority_params(cluster, number, now, now + life).self_signed(key)?;
         let end = self.end(now, life)?;
@@ -123,9 +126,11 @@ impl<K: SigningKey> Authority<K> {
     /// When the name or a tag cannot stand in a certificate, or this authority has ended.
     pub fn edge(
         &self,
-        (edge, request): (&Peer, &Request),
+        edge: &Peer,
+        request: &Request,
         Grant { tags, relays }: Grant<'_>,
-        (now, life): (OffsetDateTime, Duration),
+        now: OffsetDateTime,
+        life: Duration,
     ) -> Result<CertificateDer<'static>, AuthorityError> {
         let mut params = peer_params(edge, &request.key, now)?;
         params.not_after = self.end(now, life)?;
@@ -151,9 +156,11 @@ impl<K: SigningKey> Authority<K> {
     /// When a name cannot stand in a certificate, or this authority has ended.
     pub fn node(
         &self,
-        (node, key): (&Peer, &impl PublicKeyData),
+        node: &Peer,
+        key: &impl PublicKeyData,
         hosts: &[String],
-        (now, life): (OffsetDateTime, Duration),
+        now: OffsetDateTime,
+        life: Duration,
     ) -> Result<CertificateDer<'static>, AuthorityError> {
         let mut params = peer_params(node, key, now)?;
         params.not_after = self.end(now, life)?;

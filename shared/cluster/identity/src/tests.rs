@@ -22,7 +22,7 @@ fn edge(name: &str) -> Peer {
 
 fn authority(life: Duration) -> Authority<KeyPair> {
     let key = KeyPair::generate().unwrap();
-    let certificate = first_authority(&key, "c1", (now(), life)).unwrap();
+    let certificate = first_authority(&key, "c1", now(), life).unwrap();
     Authority::new(&certificate, key).unwrap()
 }
 
@@ -37,7 +37,7 @@ fn a_certificate_says_whose_it_is_and_what_was_granted() {
         tags: &tags,
         relays: false,
     };
-    let made = authority(10 * HOUR).edge((&peer, &asked), grant, (now(), HOUR));
+    let made = authority(10 * HOUR).edge(&peer, &asked, grant, now(), HOUR);
     let read = Certificate::read(&made.unwrap()).unwrap();
     assert_eq!(read.peer, peer);
     assert_eq!(read.peer.to_string(), "spiffe://c1/edge/fra-1");
@@ -59,7 +59,7 @@ fn a_relay_serves_by_its_own_name_and_no_edge_by_that_of_a_node() {
     let authority = authority(HOUR);
     let hosts = |relays| {
         let grant = Grant { tags: &[], relays };
-        let made = authority.edge((&edge("a"), &asked), grant, (now(), HOUR));
+        let made = authority.edge(&edge("a"), &asked, grant, now(), HOUR);
         let made = made.unwrap();
         let (_, read) = x509_parser::parse_x509_certificate(&made).unwrap();
         let usage = read.extended_key_usage().unwrap().unwrap().value.clone();
@@ -83,12 +83,12 @@ fn nothing_outlives_its_issuer() {
     let authority = authority(HOUR / 2);
     let key = KeyPair::generate().unwrap();
     let asked = Request::read(&request(&key, "a").unwrap()).unwrap();
-    let made = |now| authority.edge((&edge("a"), &asked), Grant::default(), (now, HOUR));
+    let made = |now| authority.edge(&edge("a"), &asked, Grant::default(), now, HOUR);
     let read = Certificate::read(&made(now()).unwrap()).unwrap();
     assert_eq!(read.not_after, now() + HOUR / 2);
     let late = made(now() + HOUR);
     assert!(matches!(late, Err(AuthorityError::Ended(_))), "{late:?}");
-    let next = authority.succeed(&key, ("c1", 2), (now(), 10 * HOUR));
+    let next = authority.succeed(&key, "c1", 2, now(), 10 * HOUR);
     let next = next.unwrap();
     let end = |der: &[u8]| {
         let (_, read) = x509_parser::parse_x509_certificate(der).unwrap();

@@ -75,13 +75,13 @@ impl Node {
         directory: &Path,
         ahead: time::Duration,
     ) -> Outcome<Self> {
-        let life = (OffsetDateTime::now_utc(), time::Duration::DAY);
+        let (now, life) = (OffsetDateTime::now_utc(), time::Duration::DAY);
         let ca_key = KeyPair::generate()?;
-        let ca = first_authority(&ca_key, CLUSTER, life)?;
+        let ca = first_authority(&ca_key, CLUSTER, now, life)?;
         let authority = Authority::new(&ca, ca_key)?;
         let key = KeyPair::generate()?;
         let peer = peer(PeerKind::Node, "1");
-        let certificate = authority.node((&peer, &key), &[], life)?;
+        let certificate = authority.node(&peer, &key, &[], now, life)?;
         let ca_pem = certificate_pem(&ca);
 
         let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -181,10 +181,10 @@ impl Joining {
         let invalid = |error: &dyn std::fmt::Display| Status::invalid_argument(error.to_string());
         let request = CertificateRequest::read(request).map_err(|error| invalid(&error))?;
         let edge = peer(PeerKind::Edge, request.name());
-        let life = (OffsetDateTime::now_utc() + self.ahead, time::Duration::DAY);
+        let (now, life) = (OffsetDateTime::now_utc() + self.ahead, time::Duration::DAY);
         let certificate = self
             .authority
-            .edge((&edge, &request), Grant::default(), life);
+            .edge(&edge, &request, Grant::default(), now, life);
         let certificate = certificate.map_err(|error| invalid(&error))?;
         self.issued.fetch_add(1, Ordering::Relaxed);
         Ok(Response::new(Credentials {

@@ -76,11 +76,12 @@ impl Tokens {
         &self,
         counter: CounterId,
         terms: &Terms,
-        (weight, turn): (u64, Turn),
+        weight: u64,
+        turn: Turn,
         now_ms: u64,
     ) -> Answer {
         let answer = self.with_account(counter, terms, now_ms, |hand, account| {
-            let answer = account.ask(hand, terms, (weight, turn), now_ms);
+            let answer = account.ask(hand, terms, weight, turn, now_ms);
             if matches!(answer, Answer::Wait { .. }) {
                 self.hurry(counter, hand, account, now_ms);
             }
@@ -99,11 +100,12 @@ impl Tokens {
         &self,
         counter: CounterId,
         terms: &Terms,
-        (weight, is_lost): (u64, bool),
+        weight: u64,
+        is_lost: bool,
         now_ms: u64,
     ) -> Option<u64> {
         let pause_ms = self.with_account(counter, terms, now_ms, |hand, account| {
-            let pause_ms = account.charge(hand, terms, (weight, is_lost), now_ms);
+            let pause_ms = account.charge(hand, terms, weight, is_lost, now_ms);
             if account.is_in_debt() && now_ms >= hand.refused_until_ms() {
                 self.hurry(counter, hand, account, now_ms);
             }

@@ -56,7 +56,7 @@ impl Books {
 
     /// Continues a window with the accounts of its last owner. Call it right after [`Books::new`], and only in the tenure
     /// that directly follows the one that handed over: any other may have changed the accounts since.
-    pub fn resume(&mut self, (counter, row): (CounterId, u64), handover: &Handover, now_ms: u64) {
+    pub fn resume(&mut self, counter: CounterId, row: u64, handover: &Handover, now_ms: u64) {
         let Some(ledger) = self.ledgers.get_mut(&counter) else {
             return;
         };

@@ -297,7 +297,7 @@ fn terms(limit: u64) -> Terms {
 fn grants_for_others_and_old_ones_give_an_edge_nothing() {
     let tokens = Tokens::new(edge::Bounds::default());
     let terms = terms(10);
-    tokens.ask(COUNTER, &terms, (1, Turn::First), 0);
+    tokens.ask(COUNTER, &terms, 1, Turn::First, 0);
     let report = tokens.reports(0)[0];
     let grant = Grant {
         counter: COUNTER,
@@ -346,7 +346,7 @@ fn grants_for_others_and_old_ones_give_an_edge_nothing() {
 #[test]
 fn requests_that_can_never_pass_do_not_wait() {
     let tokens = Tokens::new(edge::Bounds::default());
-    let ask = |limit, weight| tokens.ask(COUNTER, &terms(limit), (weight, Turn::First), 0);
+    let ask = |limit, weight| tokens.ask(COUNTER, &terms(limit), weight, Turn::First, 0);
     // Nothing is used, and a window that opened now would end in a minute.
     let standing = Standing {
         count: 0,
@@ -377,7 +377,7 @@ fn keys_that_crowd_one_place_are_apart_under_a_secret() {
     assert!(shards.len() > 500, "{} shards", shards.len());
 
     let tokens = Tokens::new(edge::Bounds::default());
-    let ask = |counter| tokens.ask(counter, &terms(10), (1, Turn::First), 0);
+    let ask = |counter| tokens.ask(counter, &terms(10), 1, Turn::First, 0);
     for key in collide(place).take(200) {
         let answer = ask(names.of(&key));
         assert!(matches!(answer, Answer::Wait { .. }), "{key}: {answer:?}");

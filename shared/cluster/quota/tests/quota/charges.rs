@@ -61,7 +61,7 @@ impl Clients {
             for (client, (edge, size)) in self.clients.iter().enumerate() {
                 if ready_ms[client] <= now_ms {
                     let tokens = &self.edges[*edge];
-                    let pause_ms = tokens.charge(COUNTER, &self.terms, (*size, false), now_ms);
+                    let pause_ms = tokens.charge(COUNTER, &self.terms, *size, false, now_ms);
                     sent[client] += size;
                     ready_ms[client] = now_ms + pause_ms.unwrap_or(time_ms).max(1);
                 }
@@ -125,11 +125,11 @@ fn without_an_owner_the_policy_decides_and_nobody_waits() {
     ] {
         let terms = terms(Mode::Lease, unreachable);
         let lost = &edges(1)[0];
-        let paused_ms = lost.charge(COUNTER, &terms, (10, true), 0);
+        let paused_ms = lost.charge(COUNTER, &terms, 10, true, 0);
         assert_eq!(paused_ms, Some(pause_ms), "{unreachable:?}");
         let silent = &edges(1)[0];
-        assert_eq!(silent.charge(COUNTER, &terms, (10, false), 0), Some(0));
-        let paused_ms = silent.charge(COUNTER, &terms, (10, false), WAIT_MS_MAX);
+        assert_eq!(silent.charge(COUNTER, &terms, 10, false, 0), Some(0));
+        let paused_ms = silent.charge(COUNTER, &terms, 10, false, WAIT_MS_MAX);
         assert_eq!(paused_ms, Some(pause_ms), "{unreachable:?}");
     }
 }
@@ -147,7 +147,7 @@ fn an_async_limit_is_charged_without_an_owner() {
         // The rest is forgiven.
         (1200, 1000 * LIMIT, 10_000),
     ] {
-        let paused_ms = tokens.charge(COUNTER, &terms, (weight, true), now_ms);
+        let paused_ms = tokens.charge(COUNTER, &terms, weight, true, now_ms);
         assert_eq!(paused_ms, Some(pause_ms), "at {now_ms}");
     }
 }

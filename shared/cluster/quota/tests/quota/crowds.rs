@@ -92,13 +92,13 @@ impl World {
             Take::No(standing) => return Answer::No(standing),
             Take::Ask => {}
         }
-        let first = self.tokens.ask(counter, &TERMS, (1, Turn::First), now_ms);
+        let first = self.tokens.ask(counter, &TERMS, 1, Turn::First, now_ms);
         if !matches!(first, Answer::Wait { .. }) {
             return first;
         }
         self.speak();
         let again = Turn::Again { since_ms: now_ms };
-        self.tokens.ask(counter, &TERMS, (1, again), now_ms)
+        self.tokens.ask(counter, &TERMS, 1, again, now_ms)
     }
 
     /// Uses up the limit of so many counters.
@@ -122,7 +122,7 @@ fn ten_million_keys_of_one_api_leave_room_for_others() {
     });
     let mut crowded = 0;
     for counter in 0..10_000_000 {
-        let answer = tokens.ask(CounterId(counter), &TERMS, (1, Turn::First), 0);
+        let answer = tokens.ask(CounterId(counter), &TERMS, 1, Turn::First, 0);
         crowded += usize::from(answer == Answer::Crowded);
         books.handle(Input::Report(EDGE, report(counter, 0, 1)), 0);
     }
@@ -135,7 +135,7 @@ fn ten_million_keys_of_one_api_leave_room_for_others() {
     assert!(grant.is_crowded && grant.window == 0, "{grant:?}");
 
     let (other, tenant) = (CounterId(u128::MAX), TenantId(2));
-    let answer = tokens.ask(other, &Terms { tenant, ..TERMS }, (1, Turn::First), 0);
+    let answer = tokens.ask(other, &Terms { tenant, ..TERMS }, 1, Turn::First, 0);
     assert!(matches!(answer, Answer::Wait { .. }), "{answer:?}");
     for (counter, tenant, group) in [(u128::MAX, 1, 2), (u128::MAX - 1, 2, 1)] {
         let other = Report {
@@ -189,10 +189,9 @@ fn an_edge_asks_later_whether_the_owner_has_room() {
     let mut world = World::new(100, full);
     assert_eq!(world.request(1), Answer::Crowded);
     let counter = CounterId(1);
-    let charge = (5, false);
-    let pause_ms = world.tokens.charge(counter, &TERMS, charge, world.now_ms);
+    let pause_ms = world.tokens.charge(counter, &TERMS, 5, false, world.now_ms);
     assert_eq!(pause_ms, None);
-    let again = |now_ms| world.tokens.ask(counter, &TERMS, (1, Turn::First), now_ms);
+    let again = |now_ms| world.tokens.ask(counter, &TERMS, 1, Turn::First, now_ms);
     assert_eq!(again(world.now_ms + 900), Answer::Crowded);
     let answer = again(world.now_ms + 1000);
     assert!(matches!(answer, Answer::Wait { .. }), "{answer:?}");

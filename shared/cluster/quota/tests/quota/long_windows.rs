@@ -92,7 +92,7 @@ impl World {
         self.books = Books::new(tenure, owner::Bounds::default(), marks, self.now_ms);
         for (mark, handover) in &closed {
             self.books
-                .resume((COUNTER, mark.window), handover, self.now_ms);
+                .resume(COUNTER, mark.window, handover, self.now_ms);
         }
     }
 
@@ -118,8 +118,7 @@ impl World {
         let since_ms = self.now_ms;
         let mut turn = Turn::First;
         loop {
-            let asked = (1, turn);
-            match self.edges[edge].ask(COUNTER, terms, asked, self.now_ms) {
+            match self.edges[edge].ask(COUNTER, terms, 1, turn, self.now_ms) {
                 Answer::Yes(_) => return true,
                 Answer::No(_) => return false,
                 Answer::Alone { .. } | Answer::Crowded => {
@@ -259,7 +258,7 @@ fn nobody_waits_while_a_new_owner_cannot_tell_whether_a_window_is_over() {
     world.pass(line.remaining_ms + 500);
 
     let since_ms = world.now_ms;
-    let ask = |world: &World, turn| world.edges[0].ask(COUNTER, &minute, (1, turn), since_ms);
+    let ask = |world: &World, turn| world.edges[0].ask(COUNTER, &minute, 1, turn, since_ms);
     let first = ask(&world, Turn::First);
     assert!(matches!(first, Answer::Wait { .. }), "{first:?}");
     world.speak();

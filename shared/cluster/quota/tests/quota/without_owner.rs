@@ -36,7 +36,7 @@ fn grant(window: u64, sent_ms: u64, granted: u64, others: u64) -> Grant {
 /// An edge that was given 40 of 100 tokens for ten seconds.
 fn leased(terms: &Terms) -> Tokens {
     let tokens = Tokens::new(Bounds::default());
-    tokens.ask(COUNTER, terms, (1, Turn::First), 0);
+    tokens.ask(COUNTER, terms, 1, Turn::First, 0);
     assert_eq!(tokens.reports(0)[0].account, 1);
     assert!(tokens.granted(&grant(1, 0, 40, 0), 0));
     tokens
@@ -47,7 +47,7 @@ fn pass(tokens: &Tokens, terms: &Terms, from_ms: u64, until_ms: u64) -> u64 {
     let passes = |now_ms: &u64| match tokens.take(COUNTER, terms.limit, 1, *now_ms) {
         Take::Yes(_) => true,
         Take::No(_) => false,
-        Take::Ask => match tokens.ask(COUNTER, terms, (1, Turn::Only), *now_ms) {
+        Take::Ask => match tokens.ask(COUNTER, terms, 1, Turn::Only, *now_ms) {
             Answer::Yes(_) => true,
             Answer::No(_) => false,
             Answer::Alone { is_allowed } => is_allowed,
@@ -175,7 +175,7 @@ fn a_counter_whose_mode_changes_begins_a_new_account() {
     let lease = terms(Mode::Lease, Unreachable::Closed);
     let tokens = leased(&lease);
     let exact = terms(Mode::Exact, Unreachable::Closed);
-    let answer = tokens.ask(COUNTER, &exact, (1, Turn::First), 10);
+    let answer = tokens.ask(COUNTER, &exact, 1, Turn::First, 10);
     assert!(matches!(answer, Answer::Wait { .. }), "{answer:?}");
     let report = tokens.reports(10)[0];
     assert_eq!((report.account, report.window, report.needed), (2, 0, 1));

@@ -37,7 +37,7 @@ fn no_token_is_taken_twice() {
                     Take::No(_) => false,
                     // Nobody waits here: the question alone brings tokens for the next.
                     Take::Ask => {
-                        let answer = tokens.ask(*counter, &terms, (1, Turn::First), now_ms);
+                        let answer = tokens.ask(*counter, &terms, 1, Turn::First, now_ms);
                         matches!(answer, Answer::Yes(_))
                     }
                 };

@@ -14,7 +14,8 @@ impl Account {
         &mut self,
         hand: &Hand,
         terms: &Terms,
-        (weight, turn): (u64, Turn),
+        weight: u64,
+        turn: Turn,
         now_ms: u64,
     ) -> Answer {
         if !matches!(turn, Turn::First | Turn::Only) {
@@ -92,7 +93,8 @@ impl Account {
         &mut self,
         hand: &Hand,
         terms: &Terms,
-        (weight, is_lost): (u64, bool),
+        weight: u64,
+        is_lost: bool,
         now_ms: u64,
     ) -> Option<u64> {
         self.follow(hand, now_ms);

@@ -78,10 +78,7 @@ impl World {
             unreachable: Unreachable::Closed,
         };
         let it = &mut self.edges[edge];
-        match it
-            .tokens
-            .ask(COUNTER, &terms, (request.weight, turn), now_ms)
-        {
+        match it.tokens.ask(COUNTER, &terms, request.weight, turn, now_ms) {
             Answer::Yes(_) => self.admit(request),
             Answer::No(_) => {}
             Answer::Alone { is_allowed: false } => self.undecided += 1,

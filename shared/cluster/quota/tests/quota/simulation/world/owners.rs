@@ -186,7 +186,7 @@ impl World {
         let now_ms = it.clock.ms(self.now_us);
         let mut books = Books::new(tenure, Bounds::default(), marks, now_ms);
         for ((_, row), handover) in self.state.handovers.range((epoch, 0)..(epoch + 1, 0)) {
-            books.resume((COUNTER, *row), handover, now_ms);
+            books.resume(COUNTER, *row, handover, now_ms);
         }
         it.books = Some((epoch, books));
     }
