@@ -18,14 +18,12 @@ use tonic::{Request, Response, Status};
 use super::{
     bundle,
     render::{render, wire_role},
-    validate::{check, keep_an_admin},
+    validate::{LIST_MAX, check, keep_an_admin},
 };
 use crate::{Call, Decision, Fault, Intent, Mint, Store, environment};
 
 /// Lifetime of tokens for joining that were given none: they are used at once, or forgotten.
 const JOIN_TTL_SECONDS: u64 = 3600;
-/// Most tokens listed.
-pub(super) const LIST_MAX: usize = query::PAGE_MAX;
 
 /// Serves `tidegate.admin.v1.TokenService`.
 #[derive(Debug)]

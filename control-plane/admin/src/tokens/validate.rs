@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{CreateTokenRequest, Role as WireRole};
 use tidegate_state::{Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{bundle, service::LIST_MAX};
+use super::bundle;
 use crate::{Decision, Fault, bounded_name};
 
 /// Most characters of a name.
@@ -19,6 +19,8 @@ const TTL_SECONDS_MAX: u64 = 10 * 365 * 86_400;
 const USES_MAX: u32 = 100_000;
 /// Most characters of a region.
 const REGION_CHARS_MAX: usize = 64;
+/// Most tokens listed.
+pub(super) const LIST_MAX: usize = query::PAGE_MAX;
 
 pub(super) fn check(request: &CreateTokenRequest) -> Result<Role, Fault> {
     bounded_name("name", &request.name, 1, NAME_CHARS_MAX)?;
