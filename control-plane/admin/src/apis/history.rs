@@ -22,6 +22,16 @@ use crate::{Fault, Page, document_text, etag, lookup};
 /// Unchanged lines around each change of a text diff.
 const CONTEXT_LINES: usize = 3;
 
+/// The deployment history of one API or asset.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct History<'a> {
+    pub environment: &'a str,
+    /// The key under which the deployments are stored.
+    pub owner: &'a str,
+    /// Number of the deployment that edges run; 0 if there is none.
+    pub live: u64,
+}
+
 pub(super) fn list(
     state: &dyn StateReader,
     environment: &str,
@@ -30,22 +40,33 @@ pub(super) fn list(
 ) -> Result<ListDeploymentsResponse, Fault> {
     let stored = lookup::api(state, environment, &request.api)?;
     let api = &stored.value;
-    let whose = (environment, api.id.as_str(), api.deployed_number);
+    let history = History {
+        environment,
+        owner: &api.id,
+        live: api.deployed_number,
+    };
     deployments(
         state,
-        whose,
-        (request.page_size, &request.page_token),
+        history,
+        request.page_size,
+        &request.page_token,
         revision,
     )
 }
 
-/// A page of the history of an API or asset, of which the deployment `live` is what edges have.
+/// Returns one page of a deployment history.
 pub(crate) fn deployments(
     state: &dyn StateReader,
-    (environment, owner, live): (&str, &str, u64),
-    (page_size, page_token): (u32, &str),
+    history: History<'_>,
+    page_size: u32,
+    page_token: &str,
     revision: u64,
 ) -> Result<ListDeploymentsResponse, Fault> {
+    let History {
+        environment,
+        owner,
+        live,
+    } = history;
     let list = ["deployments", environment, owner];
     let page = Page::parse(page_size, page_token, &list)?;
     let before = match page.after.as_deref() {

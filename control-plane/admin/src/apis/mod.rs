@@ -22,6 +22,6 @@ pub(super) use self::{
     definition::{PlanStage, find_plan, plan_id, text},
     deploy::{Remarks, Trial},
     draft::to_bytes,
-    history::{deployments, historic, unified},
+    history::{History, deployments, historic, unified},
     render::{deployment as render_deployment, notice as render_notice},
 };

@@ -178,12 +178,12 @@ impl asset_service_server::AssetService for AssetService {
                 .value
                 .is_deployed
                 .then_some(stored.value.deployed_number);
-            apis::deployments(
-                state,
-                (&named.environment, &owner, newest.unwrap_or_default()),
-                (body.page_size, &body.page_token),
-                revision,
-            )
+            let history = apis::History {
+                environment: &named.environment,
+                owner: &owner,
+                live: newest.unwrap_or_default(),
+            };
+            apis::deployments(state, history, body.page_size, &body.page_token, revision)
         };
         Ok(Response::new(
             self.store.read_with_revision(&call, work).await?,
