@@ -1,6 +1,10 @@
 //! Logs recorded by older releases come to the same state in this one.
 
-use crate::{MemoryState, Txn, apply, digest, level, query};
+use crate::{
+    ApplicationRecord, AssetKind, AssetRecord, MemoryState, Op, Txn, apply, digest, level,
+    op::{DeleteApplication, DeleteAsset, PutApplication, PutAsset, PutEnvironment},
+    query,
+};
 
 /// A log as the first release wrote it, and the digest of the state it came to there. An entry is its index (8 bytes,
 /// big-endian), the length of the transaction (4 bytes) and the transaction.
@@ -32,4 +36,85 @@ fn a_log_of_an_older_level_comes_to_the_same_state() {
     const { assert!(level::SUPPORTED > 1) };
     let digest = blake3::Hash::from(digest(&state).unwrap());
     assert_eq!(digest.to_hex().as_str(), LEVEL_1_DIGEST.trim());
+}
+
+/// Rejections are stored for retries, so the digest covers their messages too. If one changes, replicas of two releases
+/// diverge during an upgrade.
+#[test]
+fn applications_dictionaries_and_their_rejections_keep_their_released_bytes() {
+    let (environment, kind) = (|| "DEFAULT".to_owned(), AssetKind::Dictionary.into());
+    let mut ops = vec![Op::from(PutEnvironment {
+        id: environment(),
+        api_key_pepper: vec![7; 32].into(),
+    })];
+    for fields in [
+        ["1", "one", "key"],
+        ["2", "one", ""],
+        ["2", "two", "key"],
+        ["2", "two", "\n"],
+        ["2", "two", ""],
+        ["1", "renamed", "other key"],
+    ] {
+        let [id, name, client_id] = fields.map(String::from);
+        let record = ApplicationRecord {
+            id,
+            name,
+            client_id,
+            ..Default::default()
+        };
+        ops.push(
+            PutApplication {
+                environment: environment(),
+                record,
+            }
+            .into(),
+        );
+        let [id, name, alias] = fields.map(String::from);
+        let record = AssetRecord {
+            kind,
+            id,
+            name,
+            alias,
+            ..Default::default()
+        };
+        ops.push(
+            PutAsset {
+                environment: environment(),
+                record,
+            }
+            .into(),
+        );
+    }
+    for id in ["2", "missing"] {
+        ops.push(
+            DeleteApplication {
+                environment: environment(),
+                id: id.into(),
+            }
+            .into(),
+        );
+        ops.push(
+            DeleteAsset {
+                environment: environment(),
+                kind,
+                id: id.into(),
+            }
+            .into(),
+        );
+    }
+    let mut state = MemoryState::new();
+    for (index, op) in (1_u64..).zip(ops) {
+        let txn = Txn {
+            idempotency_key: index.to_string(),
+            ops: vec![op],
+            ..Txn::default()
+        };
+        state.commit(apply(&state, index, &txn).unwrap().writes);
+    }
+    assert_eq!(
+        blake3::Hash::from(digest(&state).unwrap())
+            .to_hex()
+            .as_str(),
+        "41c352bda7793484bec2b2872965835368bc50d39a418ecfc6aed9be8620eaea"
+    );
 }
