@@ -1,4 +1,4 @@
-//! The `cluster` commands that take a single call.
+//! Dispatches the `cluster` commands, and runs those for members, status and diagnosis.
 
 use std::process::Command;
 

@@ -11,7 +11,8 @@ use crate::{Decision, Fault, apis::to_bytes, mint};
 /// What is particular to one plain kind.
 ///
 /// Hooks run before the write is proposed, and again after a conflict. Whatever a hook reads and depends on, it adds to the
-/// decision with [`relies_on`](super::relies_on).
+/// decision with [`relies_on`](super::relies_on). To refer to a resource whose deletion checks for references,
+/// [`put`](super::put) it unchanged: a deletion that was decided before then conflicts, and is decided again.
 pub(crate) trait PlainHooks: Sync {
     /// Returns its names and validation.
     fn definition(&self) -> &'static PlainKind;

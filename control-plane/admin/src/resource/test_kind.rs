@@ -7,7 +7,7 @@ use tidegate_state::{Collection as _, DocumentRecord, StateReader, level};
 use super::{
     Kind as _, find,
     plain::{Plain, PlainHooks},
-    relies_on,
+    put,
 };
 use crate::{Decision, Fault};
 
@@ -81,7 +81,14 @@ impl PlainHooks for Notes {
     ) -> Result<(), Fault> {
         let (id, _) = record.keys[0].split_once('/').unwrap();
         let notebook = find(state, environment, NOTEBOOKS, id)?;
-        relies_on(decision, environment, NOTEBOOKS, &notebook);
-        Ok(())
+        // Writing the notebook unchanged makes this write and a concurrent deletion conflict, in either order.
+        put(
+            state,
+            decision,
+            environment,
+            NOTEBOOKS,
+            Some(&notebook),
+            &notebook.value,
+        )
     }
 }

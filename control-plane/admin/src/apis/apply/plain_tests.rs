@@ -105,11 +105,11 @@ impl Cluster {
         }
     }
 
-    fn delete(&mut self, kind: Plain, name: &str) -> Result<Reply, Fault> {
+    fn deletion(&self, kind: Plain, name: &str) -> Result<Decision, Fault> {
         let stored = resource::find(&self.state, ENV, kind, name)?;
         let mut decision = Decision::default();
         resource::delete(&self.state, &mut decision, ENV, kind, &stored)?;
-        Ok(self.commit(decision))
+        Ok(decision)
     }
 }
 
@@ -159,12 +159,12 @@ fn a_kind_is_created_updated_listed_and_deleted() {
     );
     assert_eq!(cluster.names(NOTES), ["a", "b"]);
 
-    assert_eq!(error_key(cluster.delete(NOTEBOOKS, "work")), "IN_USE");
+    assert_eq!(error_key(cluster.deletion(NOTEBOOKS, "work")), "IN_USE");
     for (kind, name) in [(NOTES, "a"), (NOTES, "b"), (NOTEBOOKS, "work")] {
-        cluster.delete(kind, name).unwrap();
+        cluster.commit(cluster.deletion(kind, name).unwrap());
     }
     assert!(cluster.names(NOTEBOOKS).is_empty());
-    let again = cluster.delete(NOTES, "a");
+    let again = cluster.deletion(NOTES, "a");
     assert!(matches!(again, Err(Fault::NotFound { kind: "note", .. })));
 }
 
@@ -263,12 +263,18 @@ fn wrong_documents_are_reported_with_their_file() {
 }
 
 #[test]
-fn a_write_conflicts_when_what_its_hook_read_has_changed() {
-    let mut cluster = Cluster::new();
-    cluster.outcomes(&files([notebook("work")]));
-    let decision = cluster.decide(&files([note("a", "1")])).unwrap();
-    cluster.delete(NOTEBOOKS, "work").unwrap();
-    assert!(matches!(cluster.commit(decision), Reply::Conflict { .. }));
+fn a_new_reference_and_a_deletion_conflict_in_either_order() {
+    for is_deleted_first in [true, false] {
+        let mut cluster = Cluster::new();
+        cluster.outcomes(&files([notebook("work")]));
+        let mut first = cluster.decide(&files([note("a", "1")])).unwrap();
+        let mut second = cluster.deletion(NOTEBOOKS, "work").unwrap();
+        if is_deleted_first {
+            std::mem::swap(&mut first, &mut second);
+        }
+        assert!(matches!(cluster.commit(first), Reply::Done { .. }));
+        assert!(matches!(cluster.commit(second), Reply::Conflict { .. }));
+    }
 }
 
 #[test]
