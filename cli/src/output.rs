@@ -68,7 +68,11 @@ pub(crate) fn list(format: Format, columns: &[Column], rows: Vec<Value>) -> Resu
 pub(crate) fn one(format: Format, value: &Value) -> Result<(), Failure> {
     match format {
         Format::Json => line(&pretty(value)),
-        Format::Yaml => line(tidegate_model::document::to_yaml(value).trim_end()),
+        Format::Yaml => {
+            // Further trailing white space belongs to a literal block.
+            let yaml = tidegate_model::document::to_yaml(value);
+            line(yaml.strip_suffix('\n').unwrap_or(&yaml))
+        }
         Format::Table | Format::Wide => line(&members(value)),
     }
 }
