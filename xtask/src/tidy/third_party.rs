@@ -14,6 +14,8 @@ const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 pub(super) fn check(metadata: &Value, built: &[String], deny: &str) -> anyhow::Result<Vec<String>> {
     let allowed = quoted(deny, "\nallow = [")?;
     let banned = quoted(deny, "\ndeny = [")?;
+    // Pairs of a crate and the one licence that is allowed for it alone.
+    let exceptions = quoted(deny, "\nexceptions = [").unwrap_or_default();
     let packages = metadata["packages"]
         .as_array()
         .context("metadata lists packages")?;
@@ -35,7 +37,8 @@ pub(super) fn check(metadata: &Value, built: &[String], deny: &str) -> anyhow::R
             complaints.push(format!("{name} is banned by deny.toml"));
         }
         let licence = package["license"].as_str().unwrap_or("none");
-        if !is_allowed(licence, &allowed) {
+        let is_exception = exceptions.chunks(2).any(|pair| pair == [name, licence]);
+        if !is_exception && !is_allowed(licence, &allowed) {
             complaints.push(format!(
                 "{name}: licence {licence} is not on the list of deny.toml"
             ));
@@ -75,7 +78,7 @@ mod tests {
 
     use super::*;
 
-    const DENY: &str = "\nallow = [\n    \"MIT\",\n    \"Apache-2.0\",\n]\n\ndeny = [\n    { name = \"ring\" },\n]\n";
+    const DENY: &str = "\nallow = [\n    \"MIT\",\n    \"Apache-2.0\",\n]\nexceptions = [\n    { name = \"css\", allow = [\"MPL-2.0\"] },\n]\n\ndeny = [\n    { name = \"ring\" },\n]\n";
 
     fn complaints(name: &str, licence: &str, source: &str) -> usize {
         let package = json!({"name": name, "license": licence, "source": source});
@@ -90,6 +93,13 @@ mod tests {
         assert_eq!(complaints("a", "(MIT OR X) AND Apache-2.0", REGISTRY), 0);
         assert_eq!(complaints("a", "MIT AND GPL-3.0", REGISTRY), 1);
         assert_eq!(complaints("a", "GPL-3.0", REGISTRY), 1);
+    }
+
+    #[test]
+    fn an_exception_holds_for_its_crate_and_licence_only() {
+        assert_eq!(complaints("css", "MPL-2.0", REGISTRY), 0);
+        assert_eq!(complaints("css", "GPL-3.0", REGISTRY), 1);
+        assert_eq!(complaints("a", "MPL-2.0", REGISTRY), 1);
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! `html-json`: makes a JSON object of texts in an HTML body.
 
 mod config;
+mod document;
 mod selector;
 #[cfg(test)]
 mod tests;
+mod text;
 mod tree;
 
 use std::sync::Arc;
@@ -21,60 +23,9 @@ pub use config::{HtmlJsonConfig, HtmlMember};
 
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
-use selector::{Document, Selector};
-use tree::{Data, Tree};
-
-/// Elements that stand on lines of their own, so that a blank is between their text and others'.
-const BLOCKS: [&str; 45] = [
-    "address",
-    "article",
-    "aside",
-    "blockquote",
-    "body",
-    "br",
-    "caption",
-    "dd",
-    "details",
-    "div",
-    "dl",
-    "dt",
-    "fieldset",
-    "figcaption",
-    "figure",
-    "footer",
-    "form",
-    "h1",
-    "h2",
-    "h3",
-    "h4",
-    "h5",
-    "h6",
-    "head",
-    "header",
-    "hr",
-    "html",
-    "legend",
-    "li",
-    "main",
-    "nav",
-    "ol",
-    "option",
-    "p",
-    "pre",
-    "section",
-    "summary",
-    "table",
-    "tbody",
-    "td",
-    "tfoot",
-    "th",
-    "thead",
-    "tr",
-    "ul",
-];
-
-/// Elements whose content is no text for readers.
-const HIDDEN: [&str; 3] = ["script", "style", "template"];
+use document::Document;
+use selector::Selector;
+use text::{WORK_MAX, text_of};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -113,14 +64,14 @@ struct Member {
 
 /// Makes JSON of what the members of the result are in a document.
 fn extracted(members: &[Member], text: &str) -> Result<String, String> {
-    let tree = Tree::parse(text)?;
+    let tree = tree::parse(text)?;
     let document = Document::new(&tree);
     let mut work_left = WORK_MAX;
     let mut json = Map::new();
     for member in members {
         let mut texts = Vec::new();
-        for id in document.find(&member.selector) {
-            texts.push(text_of(&tree, id, &mut work_left)?);
+        for element in document.find(&member.selector)? {
+            texts.push(text_of(element, &mut work_left)?);
         }
         let value = if member.is_list {
             texts.into()
@@ -130,48 +81,6 @@ fn extracted(members: &[Member], text: &str) -> Result<String, String> {
         json.insert(member.name.clone(), value);
     }
     Ok(Value::Object(json).to_string())
-}
-
-/// Most nodes and bytes looked at for all texts together: an element and those around it have the same text, so that
-/// it may be asked for again and again.
-const WORK_MAX: usize = 16 * 1024 * 1024;
-
-/// The text of an element with everything in it, runs of white space as one blank.
-fn text_of(tree: &Tree, id: usize, work_left: &mut usize) -> Result<String, String> {
-    let mut text = String::new();
-    let mut pending = vec![(id, false)];
-    while let Some((id, is_left)) = pending.pop() {
-        let node = &tree.0[id];
-        let work = match &node.data {
-            Data::Text(part) => part.len(),
-            Data::Element(_) | Data::Other => 1,
-        };
-        *work_left = work_left.checked_sub(work).ok_or("too much text")?;
-        match &node.data {
-            Data::Text(part) => append(&mut text, part),
-            Data::Element(element) => {
-                if BLOCKS.binary_search(&element.name()).is_ok() && !text.ends_with(' ') {
-                    text.push(' ');
-                }
-                if !is_left && !HIDDEN.contains(&element.name()) {
-                    pending.push((id, true));
-                    pending.extend(node.children.iter().rev().map(|child| (*child, false)));
-                }
-            }
-            Data::Other => {}
-        }
-    }
-    Ok(text.trim().to_owned())
-}
-
-fn append(text: &mut String, part: &str) {
-    for character in part.chars() {
-        if !character.is_ascii_whitespace() {
-            text.push(character);
-        } else if !text.ends_with(' ') {
-            text.push(' ');
-        }
-    }
 }
 
 impl AsyncPolicy for Extraction {

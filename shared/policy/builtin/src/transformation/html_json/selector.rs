@@ -1,11 +1,8 @@
-//! CSS selectors (Selectors Level 3), found in time in proportion to the document.
+//! Splits a selector at its combinators, and translates the parts into strict CSS for `scraper`.
 //!
-//! A selector is followed from left to right: which elements fit its first part, which of the next part stand in the
-//! right place to one of those, and so on. Each step walks the document once.
-
-use std::collections::HashMap;
-
-use super::tree::{Element, ROOT, Tree};
+//! Definitions may use what CSS forbids: `#1`, `[width=100]`, `:nth-child(2 n)`, and a backslash as an ordinary
+//! character in quotes. Attribute values are always case-sensitive. Pseudo-classes beyond Selectors Level 3 are
+//! rejected, since `:has()` and the like cannot be matched in linear time.
 
 /// Longest selector in bytes.
 const SELECTOR_BYTES_MAX: usize = 1024;
@@ -15,11 +12,11 @@ const DEPTH_MAX: usize = 4;
 
 /// Alternatives, separated by commas.
 #[derive(Debug)]
-pub(super) struct Selector(Vec<Vec<(Combinator, Compound)>>);
+pub(super) struct Selector(pub(super) Vec<Vec<(Combinator, Compound)>>);
 
 /// Where an element stands to the one before it in a selector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Combinator {
+pub(super) enum Combinator {
     Descendant,
     Child,
     Next,
@@ -27,199 +24,11 @@ enum Combinator {
 }
 
 /// What one element must be.
-#[derive(Debug, Default)]
-struct Compound(Vec<Test>);
-
 #[derive(Debug)]
-enum Test {
-    Name(String),
-    Attribute(String, Operator, String),
-    HasAttribute(String),
-    Class(String),
-    Root,
-    Empty,
-    /// `an+b`, counted from the first or last, among all or those of its name.
-    Nth {
-        step: i64,
-        offset: i64,
-        from_last: bool,
-        of_type: bool,
-    },
-    Only {
-        of_type: bool,
-    },
-    Not(Compound),
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Operator {
-    Equals,
-    Word,
-    Dash,
-    Begins,
-    Ends,
-    Contains,
-}
-
-/// Places of elements among their siblings, from one.
-#[derive(Debug, Default, Clone, Copy)]
-struct Place {
-    first: i64,
-    last: i64,
-    first_of_type: i64,
-    last_of_type: i64,
-    previous: Option<usize>,
-}
-
-/// A document with what selectors ask about it.
-pub(super) struct Document<'t> {
-    tree: &'t Tree,
-    elements: Vec<usize>,
-    places: Vec<Place>,
-}
-
-impl<'t> Document<'t> {
-    pub(super) fn new(tree: &'t Tree) -> Self {
-        let mut places = vec![Place::default(); tree.0.len()];
-        for node in &tree.0 {
-            let siblings = node.children.iter().copied();
-            let siblings: Vec<usize> = siblings.filter(|id| tree.element(*id).is_some()).collect();
-            let mut names: HashMap<&str, i64> = HashMap::new();
-            let mut previous = None;
-            let name = |id: usize| tree.element(id).map_or("", Element::name);
-            for (index, id) in (1_i64..).zip(siblings.iter().copied()) {
-                let of_type = names.entry(name(id)).or_default();
-                *of_type += 1;
-                places[id].first = index;
-                places[id].first_of_type = *of_type;
-                places[id].previous = previous;
-                previous = Some(id);
-            }
-            names.clear();
-            for (index, id) in (1_i64..).zip(siblings.iter().rev().copied()) {
-                let of_type = names.entry(name(id)).or_default();
-                *of_type += 1;
-                places[id].last = index;
-                places[id].last_of_type = *of_type;
-            }
-        }
-        Self {
-            elements: tree.elements(),
-            tree,
-            places,
-        }
-    }
-
-    /// The elements that a selector finds, in the order of the document.
-    pub(super) fn find(&self, selector: &Selector) -> Vec<usize> {
-        let mut found = vec![false; self.tree.0.len()];
-        for path in &selector.0 {
-            let mut fitting: Option<Vec<bool>> = None;
-            for (combinator, compound) in path {
-                fitting = Some(self.step(fitting.as_deref(), *combinator, compound));
-            }
-            for (known, new) in found.iter_mut().zip(fitting.unwrap_or_default()) {
-                *known |= new;
-            }
-        }
-        let elements = self.elements.iter().copied();
-        elements.filter(|id| found[*id]).collect()
-    }
-
-    /// Which elements fit a part and stand in place to one that fitted the part before.
-    fn step(
-        &self,
-        before: Option<&[bool]>,
-        combinator: Combinator,
-        compound: &Compound,
-    ) -> Vec<bool> {
-        let mut reached = vec![before.is_none(); self.tree.0.len()];
-        if let Some(before) = before {
-            for id in self.elements.iter().copied() {
-                let parent = self.tree.0[id].parent.unwrap_or(ROOT);
-                let previous = self.places[id].previous;
-                // Parents and earlier siblings come first in the order of the document.
-                reached[id] = match combinator {
-                    Combinator::Child => before[parent],
-                    Combinator::Descendant => before[parent] || reached[parent],
-                    Combinator::Next => previous.is_some_and(|previous| before[previous]),
-                    Combinator::Later => {
-                        previous.is_some_and(|previous| before[previous] || reached[previous])
-                    }
-                };
-            }
-        }
-        let mut fitting = vec![false; self.tree.0.len()];
-        for id in self.elements.iter().copied().filter(|id| reached[*id]) {
-            fitting[id] = self.fits(id, compound);
-        }
-        fitting
-    }
-
-    fn fits(&self, id: usize, compound: &Compound) -> bool {
-        let Some(element) = self.tree.element(id) else {
-            return false;
-        };
-        compound.0.iter().all(|test| self.passes(id, element, test))
-    }
-
-    fn passes(&self, id: usize, element: &Element, test: &Test) -> bool {
-        let place = self.places[id];
-        match test {
-            Test::Name(name) => element.name().eq_ignore_ascii_case(name),
-            Test::HasAttribute(name) => element.attribute(name).is_some(),
-            Test::Attribute(name, operator, wanted) => {
-                let value = element.attribute(name);
-                value.is_some_and(|value| operator.holds(value, wanted))
-            }
-            Test::Class(name) => element
-                .attribute("class")
-                .is_some_and(|value| value.split_ascii_whitespace().any(|word| word == name)),
-            Test::Root => self.tree.0[id].parent == Some(ROOT),
-            Test::Empty => self.tree.0[id]
-                .children
-                .iter()
-                .all(|child| matches!(self.tree.0[*child].data, super::tree::Data::Other)),
-            Test::Nth {
-                step,
-                offset,
-                from_last,
-                of_type,
-            } => {
-                let index = match (from_last, of_type) {
-                    (false, false) => place.first,
-                    (true, false) => place.last,
-                    (false, true) => place.first_of_type,
-                    (true, true) => place.last_of_type,
-                };
-                let distance = index - offset;
-                if *step == 0 {
-                    distance == 0
-                } else {
-                    distance % step == 0 && distance / step >= 0
-                }
-            }
-            Test::Only { of_type: false } => place.first == 1 && place.last == 1,
-            Test::Only { of_type: true } => place.first_of_type == 1 && place.last_of_type == 1,
-            Test::Not(compound) => !self.fits(id, compound),
-        }
-    }
-}
-
-impl Operator {
-    fn holds(self, value: &str, wanted: &str) -> bool {
-        let has_text = !wanted.is_empty();
-        match self {
-            Self::Equals => value == wanted,
-            Self::Word => value.split_ascii_whitespace().any(|word| word == wanted),
-            Self::Dash => value
-                .strip_prefix(wanted)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with('-')),
-            Self::Begins => has_text && value.starts_with(wanted),
-            Self::Ends => has_text && value.ends_with(wanted),
-            Self::Contains => has_text && value.contains(wanted),
-        }
-    }
+pub(super) struct Compound {
+    pub(super) css: scraper::Selector,
+    /// Number of `:…-of-type` pseudo-classes in it.
+    pub(super) of_type_count: usize,
 }
 
 impl Selector {
@@ -231,7 +40,10 @@ impl Selector {
         if text.len() > SELECTOR_BYTES_MAX {
             return Err(format!("more than {SELECTOR_BYTES_MAX} bytes"));
         }
-        let mut parser = Parser { rest: text.trim() };
+        let mut parser = Parser {
+            rest: text.trim(),
+            of_type_count: 0,
+        };
         let mut alternatives = Vec::new();
         loop {
             alternatives.push(parser.path()?);
@@ -245,6 +57,8 @@ impl Selector {
 
 struct Parser<'t> {
     rest: &'t str,
+    /// Number of `:…-of-type` pseudo-classes in the current compound selector.
+    of_type_count: usize,
 }
 
 impl<'t> Parser<'t> {
@@ -282,7 +96,7 @@ impl<'t> Parser<'t> {
 
     fn path(&mut self) -> Result<Vec<(Combinator, Compound)>, String> {
         self.skip_blanks();
-        let mut path = vec![(Combinator::Descendant, self.compound(0)?)];
+        let mut path = vec![(Combinator::Descendant, self.compile_compound()?)];
         loop {
             let has_blanks = self.skip_blanks();
             if self.rest.is_empty() || self.rest.starts_with(',') {
@@ -300,31 +114,39 @@ impl<'t> Parser<'t> {
                 return Err(self.unexpected());
             };
             self.skip_blanks();
-            path.push((combinator, self.compound(0)?));
+            path.push((combinator, self.compile_compound()?));
         }
     }
 
-    fn compound(&mut self, depth: usize) -> Result<Compound, String> {
-        let mut tests = Vec::new();
-        let is_any = self.is_next("*");
-        if !is_any && self.rest.starts_with(is_name_start) {
-            tests.push(Test::Name(self.name()?.to_owned()));
+    fn compile_compound(&mut self) -> Result<Compound, String> {
+        let css = self.compound(0)?;
+        Ok(Compound {
+            css: scraper::Selector::parse(&css).map_err(|error| error.to_string())?,
+            of_type_count: std::mem::take(&mut self.of_type_count),
+        })
+    }
+
+    fn compound(&mut self, depth: usize) -> Result<String, String> {
+        let mut css = String::new();
+        if self.is_next("*") {
+            css.push('*');
+        } else if self.rest.starts_with(is_name_start) {
+            css = escape(&self.name()?.to_ascii_lowercase());
         }
         loop {
-            if self.is_next("#") {
-                let id = self.name()?.to_owned();
-                tests.push(Test::Attribute("id".to_owned(), Operator::Equals, id));
+            css += &if self.is_next("#") {
+                attribute_selector("id", "=", self.name()?)
             } else if self.is_next(".") {
-                tests.push(Test::Class(self.name()?.to_owned()));
+                attribute_selector("class", "~=", self.name()?)
             } else if self.is_next("[") {
-                tests.push(self.attribute()?);
+                self.attribute()?
             } else if self.is_next(":") {
-                tests.push(self.pseudo(depth)?);
-            } else if tests.is_empty() && !is_any {
+                self.pseudo(depth)?
+            } else if css.is_empty() {
                 return Err(self.unexpected());
             } else {
-                return Ok(Compound(tests));
-            }
+                return Ok(css);
+            };
         }
     }
 
@@ -341,28 +163,17 @@ impl<'t> Parser<'t> {
         Ok(name)
     }
 
-    fn attribute(&mut self) -> Result<Test, String> {
+    fn attribute(&mut self) -> Result<String, String> {
         self.skip_blanks();
         let name = self.name()?.to_ascii_lowercase();
         self.skip_blanks();
         if self.is_next("]") {
-            return Ok(Test::HasAttribute(name));
+            return Ok(format!("[*|{}]", escape(&name)));
         }
-        let operators = [
-            ("~=", Operator::Word),
-            ("|=", Operator::Dash),
-            ("^=", Operator::Begins),
-            ("$=", Operator::Ends),
-            ("*=", Operator::Contains),
-            ("=", Operator::Equals),
-        ];
-        let found = operators
-            .iter()
-            .find(|(text, _)| self.rest.starts_with(text));
-        let Some((text, operator)) = found else {
+        let mut operators = ["~=", "|=", "^=", "$=", "*=", "="].into_iter();
+        let Some(operator) = operators.find(|operator| self.is_next(operator)) else {
             return Err(self.unexpected());
         };
-        self.rest = &self.rest[text.len()..];
         self.skip_blanks();
         let value = match self.rest.chars().next() {
             Some(quote @ ('"' | '\'')) => {
@@ -374,40 +185,22 @@ impl<'t> Parser<'t> {
         };
         self.skip_blanks();
         self.expect(']')?;
-        Ok(Test::Attribute(name, *operator, value.to_owned()))
+        Ok(attribute_selector(&name, operator, value))
     }
 
-    fn pseudo(&mut self, depth: usize) -> Result<Test, String> {
+    fn pseudo(&mut self, depth: usize) -> Result<String, String> {
         let name = self.name()?.to_ascii_lowercase();
-        let nth = |offset, from_last, of_type| {
-            Ok(Test::Nth {
-                step: 0,
-                offset,
-                from_last,
-                of_type,
-            })
-        };
+        self.of_type_count += usize::from(name.ends_with("-of-type"));
         match name.as_str() {
-            "root" => Ok(Test::Root),
-            "empty" => Ok(Test::Empty),
-            "first-child" => nth(1, false, false),
-            "last-child" => nth(1, true, false),
-            "first-of-type" => nth(1, false, true),
-            "last-of-type" => nth(1, true, true),
-            "only-child" => Ok(Test::Only { of_type: false }),
-            "only-of-type" => Ok(Test::Only { of_type: true }),
+            "root" | "empty" | "first-child" | "last-child" | "only-child" | "first-of-type"
+            | "last-of-type" | "only-of-type" => Ok(format!(":{name}")),
             "nth-child" | "nth-last-child" | "nth-of-type" | "nth-last-of-type" => {
                 self.expect('(')?;
                 let (argument, rest) = self.rest.split_once(')').ok_or("an open parenthesis")?;
                 self.rest = rest;
                 let (step, offset) =
                     formula(argument).ok_or_else(|| format!("{argument:?} instead of an+b"))?;
-                Ok(Test::Nth {
-                    step,
-                    offset,
-                    from_last: name.contains("last"),
-                    of_type: name.contains("of-type"),
-                })
+                Ok(format!(":{name}({step}n{offset:+})"))
             }
             "not" if depth < DEPTH_MAX => {
                 self.expect('(')?;
@@ -415,11 +208,22 @@ impl<'t> Parser<'t> {
                 let compound = self.compound(depth + 1)?;
                 self.skip_blanks();
                 self.expect(')')?;
-                Ok(Test::Not(compound))
+                Ok(format!(":not({compound})"))
             }
             _ => Err(format!("the pseudo-class :{name}")),
         }
     }
+}
+
+/// Matches an attribute in any namespace (`*|`), with a case-sensitive value (`s`).
+fn attribute_selector(name: &str, operator: &str, value: &str) -> String {
+    format!("[*|{}{operator}'{}' s]", escape(name), escape(value))
+}
+
+/// Writes every character as a CSS escape, which is valid in identifiers and in strings.
+fn escape(text: &str) -> String {
+    let escapes = text.chars().map(|c| format!("\\{:06x}", u32::from(c)));
+    escapes.collect::<Vec<_>>().concat()
 }
 
 /// Reads `odd`, `even`, `b`, `an` and `an+b`.

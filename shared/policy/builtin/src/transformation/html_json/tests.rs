@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Phase};
 
-use super::BLOCKS;
+use super::text::BLOCKS;
 use crate::testing::{compile, example, exchange, failure, run};
 
 const NAME: &str = "html-json";
@@ -78,6 +78,58 @@ fn selectors_find_elements_in_the_order_of_the_document() {
 }
 
 #[test]
+fn selectors_outside_strict_css_match() {
+    let html = r"<p id=1a class='2 -' 3d=x>1</p><p title='a\b' lang=EN data-n=100>2</p>
+        <svg><clipPath>3</clipPath><a xlink:href=x>4</a></svg><template><p>5</p></template>";
+    for (selector, expected) in [
+        ("#1a", json!(["1"])),
+        (".2.-", json!(["1"])),
+        ("[3d]", json!(["1"])),
+        ("[DATA-N=100]", json!(["2"])),
+        (r"[title='a\b']", json!(["2"])),
+        ("[lang=EN]", json!(["2"])),
+        ("[lang=en]", json!([])),
+        ("p:nth-child(2 n)", json!(["2"])),
+        ("p:NTH-CHILD(-n + 1)", json!(["1"])),
+        ("p:nth-child(-2147483648n-2147483648)", json!([])),
+        ("clippath", json!(["3"])),
+        ("clipPath", json!(["3"])),
+        ("[href=x]", json!(["4"])),
+        ("p", json!(["1", "2"])),
+        ("template:empty", json!([""])),
+    ] {
+        assert_eq!(found(selector, html), expected, "{selector}");
+    }
+}
+
+#[test]
+fn sibling_combinators_take_linear_time() {
+    // A backward search from every element would take five billion steps.
+    assert_eq!(found("i ~ br", &"<br>".repeat(100_000)), json!([]));
+}
+
+#[test]
+fn counting_by_type_among_thousands_of_types_is_rejected() {
+    let html = (0..10_000)
+        .map(|n| format!("<x{n}></x{n}>"))
+        .collect::<Vec<_>>()
+        .concat();
+    let html = super::tree::parse(&html).unwrap();
+    let find = |text| super::Document::new(&html).find(&super::Selector::parse(text).unwrap());
+    assert_eq!(find("x1 + x2").unwrap().len(), 1);
+    assert!(find(":last-of-type").is_err());
+}
+
+#[test]
+fn depth_and_size_are_limited() {
+    let parse = |html: String| super::tree::parse(&html).map(drop);
+    // `html` and `body` are the first two levels.
+    assert_eq!(parse("<span>".repeat(510)), Ok(()));
+    assert!(parse("<span>".repeat(511)).unwrap_err().contains("512"));
+    assert!(parse("<!>".repeat(500_000)).unwrap_err().contains("500000"));
+}
+
+#[test]
 fn texts_have_one_blank_between_blocks_and_none_between_words() {
     for (html, expected) in [
         ("<p>a<b>b</b>\n c</p>", "ab c"),
@@ -108,7 +160,7 @@ fn one_text_joins_all_and_what_is_not_found_is_empty() {
 #[test]
 fn odd_documents_are_read_and_deep_ones_refused() {
     let odd = "<b><table><i><p></b>".repeat(100);
-    assert!(super::Tree::parse(&odd).is_ok());
+    assert!(super::tree::parse(&odd).is_ok());
     let deep = "<div>".repeat(400) + "x";
     let configuration = json!({"selectors": [{"jsonName": "x", "selector": "div > div > i, b"}]});
     assert_eq!(transformed(&configuration, &deep).0, json!({"x": ""}));
@@ -128,6 +180,7 @@ fn wrong_selectors_are_refused_with_what_is_wrong() {
         ("p >", "the end"),
         ("p,,q", "','"),
         ("p:hover", ":hover"),
+        ("p:has(b)", ":has"),
         ("p::before", "':'"),
         ("p:contains(x)", ":contains"),
         ("[a", "the end"),
