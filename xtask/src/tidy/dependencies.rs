@@ -36,7 +36,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         name: "tidegate-expression",
-        workspace: &["tidegate-model", "tidegate-pattern", "tidegate-xslt"],
+        workspace: &["tidegate-model", "tidegate-pattern", "tidegate-xpath"],
         never: PURE,
     },
     Rule {
@@ -49,6 +49,7 @@ const RULES: &[Rule] = &[
         workspace: &[
             "tidegate-model",
             "tidegate-expression",
+            "tidegate-freemarker",
             "tidegate-jolt",
             "tidegate-keystore",
             "tidegate-pattern",
@@ -91,8 +92,18 @@ const RULES: &[Rule] = &[
         never: PURE,
     },
     Rule {
-        name: "tidegate-xslt",
+        name: "tidegate-freemarker",
+        workspace: &["tidegate-expression", "tidegate-pattern"],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-xpath",
         workspace: &[],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-xslt",
+        workspace: &["tidegate-xpath"],
         never: PURE,
     },
     Rule {

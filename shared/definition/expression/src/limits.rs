@@ -25,7 +25,7 @@ pub(crate) const COMPARISONS_MAX: usize = 1_000_000;
 pub(crate) const READS_MAX: usize = 5_000_000;
 
 /// Bounds of `#xpath`.
-pub(crate) const XPATH: tidegate_xslt::Limits = tidegate_xslt::Limits {
+pub(crate) const XPATH: tidegate_xpath::Limits = tidegate_xpath::Limits {
     steps: 1_000_000,
     depth: 0,
     bytes: TEXT_BYTES_MAX,

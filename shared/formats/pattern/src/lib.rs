@@ -13,6 +13,7 @@
 mod backtracking;
 mod found;
 mod java;
+mod replace;
 #[cfg(test)]
 mod tests;
 
@@ -24,6 +25,7 @@ use regex::RegexBuilder;
 use backtracking::{Backtracking, Search};
 
 pub use found::Found;
+pub use replace::{ReplaceError, replace};
 
 /// Longest expression, in bytes.
 pub const SOURCE_BYTES_MAX: usize = 4096;

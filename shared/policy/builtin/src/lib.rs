@@ -9,7 +9,6 @@
 pub mod access;
 mod compile;
 mod configuration;
-mod freemarker;
 pub mod integration;
 pub mod kafka;
 pub mod limits;

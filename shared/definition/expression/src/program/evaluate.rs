@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tidegate_xslt::{Selected, TransformError, XPath};
+use tidegate_xpath::{Selected, TransformError, XPath};
 
 use super::access::{element, property};
 use super::compiled::Program;

@@ -1,6 +1,6 @@
 //! The nodes of a program: methods, functions, regular expressions and paths are resolved.
 
-use tidegate_xslt::XPath;
+use tidegate_xpath::XPath;
 
 use crate::json_path::JsonPath;
 use crate::methods::{Function, Method};

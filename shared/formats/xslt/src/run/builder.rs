@@ -1,7 +1,7 @@
 //! Building a result: a document that grows at its end.
 
-use crate::error::TransformError;
-use crate::tree::{Declaration, Document, Kind, Name, Str};
+use tidegate_xpath::TransformError;
+use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
 
 #[derive(Debug)]
 pub(super) struct Builder {

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
+use tidegate_xpath::tree::{Declaration, Document, Kind, Name, NodeRef, Str};
+use tidegate_xpath::{Context, Machine, TransformError, Value};
+
 use super::builder::Builder;
 use super::{Outcome, Runner};
-use crate::error::TransformError;
 use crate::stylesheet::{Binding, Instruction, Part, Template, ValueTemplate};
-use crate::tree::{Declaration, Document, Kind, Name, NodeRef, Str};
-use crate::xpath::{self, Context, Machine, Value};
 
 /// What a node costs beside its text, in bytes.
 const NODE_BYTES: usize = 64;
@@ -350,7 +350,7 @@ impl Runner<'_> {
         if let Some(namespace) = namespace {
             let uri = self.template_text(namespace, context)?;
             let (prefix, local) = written.split_once(':').unwrap_or(("", written));
-            let local = xpath::qualified(local, &[])
+            let local = tidegate_xpath::qualified(local, &[])
                 .map_err(TransformError::Dynamic)?
                 .local;
             let prefix = if uri.is_empty() { "" } else { prefix };
@@ -360,7 +360,8 @@ impl Runner<'_> {
                 local,
             });
         }
-        let mut name = xpath::qualified(written, scope).map_err(TransformError::Dynamic)?;
+        let mut name =
+            tidegate_xpath::qualified(written, scope).map_err(TransformError::Dynamic)?;
         if is_element && name.prefix.is_empty() {
             let default = scope.iter().rev().find(|(prefix, _)| prefix.is_empty());
             name.uri = default.map_or_else(|| Str::from(""), |(_, uri)| Str::clone(uri));
@@ -472,7 +473,7 @@ impl Runner<'_> {
 }
 
 fn processing_instruction(name: &str, content: &str) -> Outcome<Kind> {
-    let target = xpath::qualified(name, &[]).map_err(TransformError::Dynamic)?;
+    let target = tidegate_xpath::qualified(name, &[]).map_err(TransformError::Dynamic)?;
     if target.local.eq_ignore_ascii_case("xml") {
         let reason = "a processing instruction cannot be called xml".to_owned();
         return Err(TransformError::Dynamic(reason));

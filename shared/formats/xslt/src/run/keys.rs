@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
+use tidegate_xpath::tree::NodeRef;
+use tidegate_xpath::{Context, Machine as _, TransformError, Value};
+
 use super::{Outcome, Runner};
-use crate::error::TransformError;
-use crate::tree::NodeRef;
-use crate::xpath::{Context, Machine as _, Value};
 
 /// Nodes by name of the key and value.
 #[derive(Debug, Default)]

@@ -4,51 +4,24 @@ mod builder;
 mod execute;
 mod keys;
 mod number;
+mod numbering;
 mod output;
 mod sort;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
-use std::time::{Duration, Instant};
+
+use tidegate_xpath::number::Signs;
+use tidegate_xpath::tree::{self, Document, Name, NodeRef};
+use tidegate_xpath::{Context, Limits, Machine, TransformError, Value, Work};
 
 use self::builder::Builder;
 use self::keys::KeyIndex;
-use crate::error::TransformError;
-use crate::number::Signs;
 use crate::stylesheet::{Binding, Content, Stylesheet};
-use crate::tree::{self, Document, Name, NodeRef};
-use crate::xpath::{Context, Machine, Value};
 
 /// Templates within templates need stack; it is reserved, not used up.
 const STACK_BYTES: usize = 64 * 1024 * 1024;
-/// The clock is read once for so many steps.
-const STEPS_PER_LOOK: u64 = 4096;
-
-/// Bounds of a transformation.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    /// Parts of the source read, nodes looked at, values made and instructions run, about.
-    pub steps: u64,
-    /// Templates within templates.
-    pub depth: usize,
-    /// Bytes of the result, and of all values with content together.
-    pub bytes: usize,
-    /// Time for all of it.
-    pub time: Duration,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self {
-            steps: 20_000_000,
-            depth: 1_000,
-            bytes: 16 * 1024 * 1024,
-            time: Duration::from_millis(1_000),
-        }
-    }
-}
-
 /// What a transformation made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
@@ -59,40 +32,6 @@ pub struct Output {
 }
 
 type Outcome<T> = Result<T, TransformError>;
-
-/// The work done so far.
-pub(crate) struct Work {
-    steps_max: u64,
-    time_max: Duration,
-    started: Instant,
-    steps: Cell<u64>,
-}
-
-impl Work {
-    pub(crate) fn new(limits: &Limits) -> Self {
-        Self {
-            steps_max: limits.steps,
-            time_max: limits.time,
-            started: Instant::now(),
-            steps: Cell::new(0),
-        }
-    }
-
-    /// Counts steps.
-    pub(crate) fn charge(&self, steps: u64) -> Outcome<()> {
-        let before = self.steps.get();
-        let after = before.saturating_add(steps);
-        self.steps.set(after);
-        if after > self.steps_max {
-            return Err(TransformError::Limit("work"));
-        }
-        let is_time_to_look = before / STEPS_PER_LOOK != after / STEPS_PER_LOOK;
-        if is_time_to_look && self.started.elapsed() > self.time_max {
-            return Err(TransformError::Limit("time"));
-        }
-        Ok(())
-    }
-}
 
 /// Transforms on a thread with enough stack.
 pub(crate) fn transform(

@@ -1,10 +1,11 @@
 //! `xsl:number` (XSLT 1.0 §7.7).
 
+use tidegate_xpath::tree::{Document, Kind, NodeRef};
+use tidegate_xpath::{Context, Machine as _};
+
+use super::numbering::numbering;
 use super::{Outcome, Runner};
-use crate::number::numbering;
 use crate::stylesheet::{Level, Numbering};
-use crate::tree::{Document, Kind, NodeRef};
-use crate::xpath::{Context, Machine as _};
 
 impl Runner<'_> {
     pub(super) fn numbered(&self, rules: &Numbering, context: &Context) -> Outcome<String> {
@@ -12,7 +13,7 @@ impl Runner<'_> {
         if let Some(value) = &rules.value {
             let number = value.number(context, self)?.round();
             if !(0.0..1e15).contains(&number) {
-                return Ok(crate::number::plain(number));
+                return Ok(tidegate_xpath::number::plain(number));
             }
             #[expect(
                 clippy::cast_possible_truncation,

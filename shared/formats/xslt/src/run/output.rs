@@ -1,9 +1,10 @@
 //! Writing a result as XML, HTML or text (XSLT 1.0 §16).
 
+use tidegate_xpath::TransformError;
+use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
+
 use super::{Outcome, Output};
-use crate::error::TransformError;
 use crate::stylesheet::{Method, OutputRules};
-use crate::tree::{Declaration, Document, Kind, Name, Str};
 
 /// Elements of HTML without content.
 const VOID: &[&str] = &[

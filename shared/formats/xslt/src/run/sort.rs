@@ -3,10 +3,11 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
+use tidegate_xpath::tree::NodeRef;
+use tidegate_xpath::{Context, Machine as _, Value};
+
 use super::{Outcome, Runner};
 use crate::stylesheet::{Sort, ValueTemplate};
-use crate::tree::NodeRef;
-use crate::xpath::{Context, Machine as _, Value};
 
 enum SortKey {
     Text(Rc<str>),

@@ -2,38 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
+use tidegate_xpath::{CompileError, Expr};
+
 use super::{Part, Pattern, ValueTemplate};
-use crate::error::CompileError;
-use crate::tree::{Declaration, Document, Kind, Name, Str};
-use crate::xpath::{self, Expr};
 
 /// The namespace of XSLT.
 pub(super) const XSLT: &str = "http://www.w3.org/1999/XSL/Transform";
-
-/// The instructions that are supported.
-const INSTRUCTIONS: &[&str] = &[
-    "apply-templates",
-    "attribute",
-    "call-template",
-    "choose",
-    "comment",
-    "copy",
-    "copy-of",
-    "element",
-    "for-each",
-    "if",
-    "message",
-    "number",
-    "processing-instruction",
-    "text",
-    "value-of",
-    "variable",
-];
-
-/// Whether an element of XSLT is an instruction that is supported.
-pub(crate) fn is_instruction(local: &str) -> bool {
-    INSTRUCTIONS.contains(&local)
-}
 
 /// Compiles a stylesheet.
 pub(super) struct Compiler {
@@ -133,7 +108,7 @@ impl Compiler {
     /// The expression in an attribute that must be there.
     pub(super) fn expression(&self, element: u32, name: &str) -> Result<Expr, CompileError> {
         let source = self.required(element, name)?;
-        xpath::compile(source, &self.scope(element))
+        tidegate_xpath::compile(source, &self.scope(element))
             .map_err(|reason| self.attribute_error(element, name, reason))
     }
 
@@ -154,7 +129,7 @@ impl Compiler {
 
     pub(super) fn qualified(&self, element: u32, name: &str) -> Result<Name, CompileError> {
         let written = self.required(element, name)?;
-        xpath::qualified(written.trim(), &self.scope(element))
+        tidegate_xpath::qualified(written.trim(), &self.scope(element))
             .map_err(|reason| self.attribute_error(element, name, reason))
     }
 
@@ -196,7 +171,8 @@ impl Compiler {
             let end = end_of_expression(behind);
             let end = end.ok_or_else(|| wrong("a brace is not closed".to_owned()))?;
             let (expression, behind) = behind.split_at(end);
-            let expression = xpath::compile(expression, &self.scope(element)).map_err(wrong)?;
+            let expression =
+                tidegate_xpath::compile(expression, &self.scope(element)).map_err(wrong)?;
             if !text.is_empty() {
                 parts.push(Part::Text(Str::from(std::mem::take(&mut text))));
             }

@@ -1,10 +1,10 @@
 //! The bodies of templates.
 
-use super::compile::{Compiler, XSLT, is_instruction};
+use tidegate_xpath::tree::{Declaration, Kind, Name, Str};
+use tidegate_xpath::{CompileError, is_instruction};
+
+use super::compile::{Compiler, XSLT};
 use super::{Binding, Body, Content, Instruction, Level, Numbering, Part, Sort, ValueTemplate};
-use crate::error::CompileError;
-use crate::tree::{Declaration, Kind, Name, Str};
-use crate::xpath;
 
 /// Deepest nesting of attribute sets in each other.
 const SETS_DEPTH_MAX: usize = 20;
@@ -343,7 +343,7 @@ impl Compiler {
             node,
             &["select", "data-type", "order", "lang", "case-order"],
         )?;
-        let own = || xpath::compile(".", &[]);
+        let own = || tidegate_xpath::compile(".", &[]);
         let select = match self.optional_expression(node, "select")? {
             Some(select) => select,
             None => own().map_err(|reason| self.error(node, reason))?,

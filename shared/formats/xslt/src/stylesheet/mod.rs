@@ -7,13 +7,12 @@ mod top;
 
 use std::collections::BTreeMap;
 
-use crate::error::{CompileError, TransformError};
-use crate::number::Signs;
-use crate::run::{self, Limits, Output};
-use crate::tree::{Declaration, Name, Str};
-use crate::xpath::Expr;
+use tidegate_xpath::number::Signs;
+use tidegate_xpath::tree::{Declaration, Name, Str};
+use tidegate_xpath::{CompileError, Expr, Limits, TransformError};
 
-pub(crate) use compile::is_instruction;
+use crate::run::{self, Output};
+
 pub(crate) use pattern::Pattern;
 
 /// A compiled stylesheet.

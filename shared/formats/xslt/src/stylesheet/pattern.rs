@@ -1,10 +1,9 @@
 //! Patterns (XSLT 1.0 §5.2): a path read from its end.
 
-use crate::error::TransformError;
-use crate::tree::NodeRef;
-use crate::xpath::{
-    Axis, Context, Machine, Namespaces, Path, Step, Test, axis_nodes, compile_path_pattern,
-    test_matches,
+use tidegate_xpath::tree::NodeRef;
+use tidegate_xpath::{
+    Axis, Context, Machine, Namespaces, Path, Step, Test, TransformError, axis_nodes,
+    compile_path_pattern, test_matches,
 };
 
 /// One alternative of a pattern.
@@ -151,7 +150,7 @@ fn fits(step: &Step, node: NodeRef, machine: &dyn Machine) -> Result<bool, Trans
             };
             let holds = match predicate.evaluate(&context, machine)? {
                 #[expect(clippy::cast_precision_loss, reason = "positions are small")]
-                crate::xpath::Value::Number(number) => number == (index + 1) as f64,
+                tidegate_xpath::Value::Number(number) => number == (index + 1) as f64,
                 other => other.to_boolean(),
             };
             if holds {

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use tidegate_xpath::number::Signs;
+use tidegate_xpath::tree::{self, Kind, Name, Str};
+use tidegate_xpath::{CompileError, Limits, TransformError, Work};
+
 use super::compile::{Compiler, XSLT};
 use super::instructions::expanded;
 use super::{Body, Global, Key, Method, OutputRules, Rule, SpaceRule, Stylesheet, Template};
-use crate::error::{CompileError, TransformError};
-use crate::number::Signs;
-use crate::run::{Limits, Work};
-use crate::tree::{self, Kind, Name, Str};
-use crate::xpath;
 
 /// Longest text of a stylesheet, in bytes.
 const SOURCE_BYTES_MAX: usize = 1024 * 1024;
@@ -280,7 +279,7 @@ impl Compiler {
             .unwrap_or_default()
             .split_whitespace()
         {
-            let mut name = xpath::qualified(written, &scope)
+            let mut name = tidegate_xpath::qualified(written, &scope)
                 .map_err(|reason| self.attribute_error(node, "cdata-section-elements", reason))?;
             // Unlike elsewhere, names here are in the default namespace.
             if name.prefix.is_empty()
@@ -299,7 +298,7 @@ impl Compiler {
         let names = self.required(node, "elements")?.to_string();
         for written in names.split_whitespace() {
             let name = |written: &str| -> Compiled<Name> {
-                xpath::qualified(written, &scope)
+                tidegate_xpath::qualified(written, &scope)
                     .map_err(|reason| self.attribute_error(node, "elements", reason))
             };
             let (uri, local) = if written == "*" {

@@ -2,13 +2,13 @@
 
 pub(crate) mod avro;
 pub(crate) mod failures;
+pub(crate) mod freemarker;
 pub(crate) mod half;
 pub(crate) mod header;
 pub(crate) mod json;
 pub(crate) mod number;
 pub(crate) mod outbound;
 pub(crate) mod pattern;
-pub(crate) mod regex_replace;
 pub(crate) mod schema_registry;
 pub(crate) mod status;
 pub(crate) mod url_component;

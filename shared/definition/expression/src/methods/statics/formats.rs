@@ -20,7 +20,7 @@ pub(super) const STATICS: &[Static] = &[
     }),
     pure("DecimalFormat", "new", 1..=1, |args| {
         let pattern = text(args, 0)?;
-        tidegate_xslt::format_number(0.0, &pattern).map_err(EvalErrorKind::Method)?;
+        tidegate_xpath::format_number(0.0, &pattern).map_err(EvalErrorKind::Method)?;
         Ok(object(DecimalFormat(pattern)))
     }),
 ];
@@ -48,7 +48,7 @@ impl Object for DecimalFormat {
             _ => None,
         };
         Some(match number {
-            Some(number) => tidegate_xslt::format_number(number, &self.0).map(Value::from),
+            Some(number) => tidegate_xpath::format_number(number, &self.0).map(Value::from),
             None => Err("format takes a number".to_owned()),
         })
     }
@@ -81,7 +81,7 @@ fn message(source: &str, arguments: &[Value]) -> Outcome {
                 match arguments.get(index) {
                     Some(value @ (Value::Integer(_) | Value::Float(_))) => {
                         let number = value.to_f64().unwrap_or_default();
-                        let text = tidegate_xslt::format_number(number, NUMBER_PATTERN);
+                        let text = tidegate_xpath::format_number(number, NUMBER_PATTERN);
                         out.push_str(&text.map_err(EvalErrorKind::Method)?);
                     }
                     Some(value) => out.push_str(&or_null(value)),

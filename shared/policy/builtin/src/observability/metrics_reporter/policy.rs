@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use tidegate_freemarker::Template;
 use tidegate_policy::{
     CallOptions, CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, OutboundCall,
     Outcome, Phase, PolicyKind, Reporter, Services,
@@ -11,7 +12,7 @@ use tidegate_policy::{
 
 use super::account::Snapshot;
 use super::config::MetricsReporterConfig;
-use crate::freemarker::{SyntaxError, Template};
+use crate::support::freemarker::body_error;
 use crate::support::outbound::{CallConfig, CompiledCall};
 
 /// The kind of policy.
@@ -37,7 +38,7 @@ impl PolicyKind for MetricsReporter {
                 ..CallOptions::default()
             },
         })?;
-        let body = Template::compile(&config.body).map_err(SyntaxError::in_body)?;
+        let body = Template::compile(&config.body).map_err(body_error)?;
         // Bodies are no part of the account, whatever the template names.
         let step = Step {
             call,
@@ -47,7 +48,7 @@ impl PolicyKind for MetricsReporter {
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        Template::undeployable(&config.body).map(SyntaxError::in_body)
+        Template::undeployable(&config.body).map(body_error)
     }
 }
 

@@ -13,9 +13,8 @@ use rquickjs::{
     CatchResultExt, CaughtError, Context, Ctx, Exception, Function, Object, Runtime, Value,
 };
 use tidegate_expression::Ambient;
-use tidegate_pattern::Pattern;
-
-use crate::support::regex_replace::{self, ReplaceError};
+use tidegate_expression::limits::TEXT_BYTES_MAX;
+use tidegate_pattern::{Pattern, ReplaceError};
 
 /// Most memory of a script in bytes, its data included.
 const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -122,7 +121,8 @@ fn host<'js>(
         let Ok(pattern) = Pattern::compile(&pattern) else {
             return Ok(None);
         };
-        match regex_replace::replace(&subject, &pattern, &by, if all { usize::MAX } else { 1 }) {
+        let count = if all { usize::MAX } else { 1 };
+        match tidegate_pattern::replace(&subject, &pattern, &by, count, TEXT_BYTES_MAX) {
             Ok(replaced) => Ok(Some(replaced)),
             Err(ReplaceError::Replacement) => Ok(None),
             Err(error) => Err(throw(&ctx, text(error))),

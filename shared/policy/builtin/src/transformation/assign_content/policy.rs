@@ -2,13 +2,14 @@
 
 use bytes::Bytes;
 use http::StatusCode;
+use tidegate_freemarker::Template;
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
 };
 
 use super::config::AssignContentConfig;
-use crate::freemarker::{SyntaxError, Template};
+use crate::support::freemarker::body_error;
 use crate::support::half::Half;
 
 /// The kind of policy.
@@ -21,13 +22,13 @@ impl PolicyKind for AssignContent {
     type Config = AssignContentConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let template = Template::compile(&config.body).map_err(SyntaxError::in_body)?;
+        let template = Template::compile(&config.body).map_err(body_error)?;
         let needs = template.needs();
         Ok(Compiled::inline(Step(template), needs))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        Template::undeployable(&config.body).map(SyntaxError::in_body)
+        Template::undeployable(&config.body).map(body_error)
     }
 }
 

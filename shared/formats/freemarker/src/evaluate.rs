@@ -1,0 +1,449 @@
+//! Evaluating expressions: members of the exchange, variables of the template, operators.
+
+use std::cmp::Ordering;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use tidegate_expression::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
+use tidegate_expression::{Key, Lookup, Scope, Segment, Text, Value, ValueMap};
+
+use crate::RenderError;
+use crate::date::{Date, DateKind};
+use crate::formats::Formats;
+use crate::limits::STEPS_MAX;
+use crate::number::{arithmetic, decimal, integer};
+use crate::objects::{Special, downcast, items, object, scalar};
+use crate::sequences::{extent, slice};
+use crate::tree::{Expression, Operator, RangeEnd};
+
+/// Deepest nesting of a value that a template builds; dropping it recurses as deep.
+const NESTING_MAX: usize = 256;
+
+/// What a template works with while it is rendered.
+pub(crate) struct Machine<'s> {
+    scope: &'s dyn Scope,
+    steps: u32,
+    variables: Vec<(Text, Value)>,
+    pub(crate) loops: Vec<Loop>,
+    /// The values of the enclosing lists that have `<#items>`.
+    pub(crate) listed: Vec<Value>,
+    pub(crate) formats: Formats,
+    /// Depths of nested values by address. Each value is kept so that its address is not used again.
+    depths: HashMap<usize, (usize, Value)>,
+}
+
+/// A list being walked, by the name of its element.
+pub(crate) struct Loop {
+    pub(crate) item: (Text, Value),
+    pub(crate) value: Option<(Text, Value)>,
+    pub(crate) index: usize,
+    pub(crate) has_next: bool,
+}
+
+impl<'s> Machine<'s> {
+    pub(crate) fn new(scope: &'s dyn Scope) -> Self {
+        Self {
+            scope,
+            steps: STEPS_MAX,
+            variables: Vec::new(),
+            loops: Vec::new(),
+            listed: Vec::new(),
+            formats: Formats::default(),
+            depths: HashMap::new(),
+        }
+    }
+
+    /// Takes the work of a step that handles `bytes`.
+    pub(crate) fn step(&mut self, bytes: usize) -> Result<(), RenderError> {
+        if bytes > TEXT_BYTES_MAX {
+            return Err(RenderError::Limit);
+        }
+        let work = u32::try_from(1 + bytes / 256).unwrap_or(u32::MAX);
+        self.steps = self.steps.checked_sub(work).ok_or(RenderError::Limit)?;
+        Ok(())
+    }
+
+    /// Rejects a new list or map that is nested too deeply, as a loop around `<#assign a = [a]>` would make it.
+    pub(crate) fn check_nesting(&mut self, value: &Value) -> Result<usize, RenderError> {
+        let children: Vec<&Value> = match value {
+            Value::List(items) => items.iter().collect(),
+            Value::Map(map) => map.iter().map(|(_, value)| value).collect(),
+            _ => Vec::new(),
+        };
+        let mut deepest = 0;
+        for child in children {
+            let address = match child {
+                Value::List(items) => Arc::as_ptr(items).addr(),
+                Value::Map(map) => Arc::as_ptr(map).addr(),
+                _ => continue,
+            };
+            let depth = match self.depths.get(&address) {
+                Some((depth, _)) => *depth,
+                None => self.check_nesting(child)?,
+            };
+            self.depths.insert(address, (depth, child.clone()));
+            deepest = deepest.max(depth);
+        }
+        if deepest < NESTING_MAX {
+            Ok(deepest + 1)
+        } else {
+            Err(RenderError::Limit)
+        }
+    }
+
+    pub(crate) fn assign(&mut self, name: &Text, value: Value) {
+        match self.variables.iter_mut().find(|(known, _)| known == name) {
+            Some((_, known)) => *known = value,
+            None => self.variables.push((name.clone(), value)),
+        }
+    }
+
+    /// Evaluates an expression that must have a value.
+    pub(crate) fn value(&mut self, expression: &Expression) -> Result<Value, RenderError> {
+        self.optional(expression)?
+            .ok_or_else(|| RenderError::Missing(spelled(expression)))
+    }
+
+    /// Evaluates an expression whose last step may be missing; in parentheses every step may.
+    fn optional(&mut self, expression: &Expression) -> Result<Option<Value>, RenderError> {
+        self.step(0)?;
+        match expression {
+            Expression::Index(base, index) if is_slice(index) => self.sliced(base, index).map(Some),
+            Expression::Variable(_) | Expression::Member(..) | Expression::Index(..) => {
+                self.path(expression)
+            }
+            Expression::Group(inner) | Expression::Unsupported(inner, _) => self.optional(inner),
+            Expression::Default(inner, default) => match (self.tolerant(inner)?, default) {
+                (Some(value), _) => Ok(Some(value)),
+                (None, Some(default)) => self.optional(default),
+                (None, None) => Ok(Some(object(Special::Empty))),
+            },
+            Expression::Exists(inner) => Ok(Some(self.tolerant(inner)?.is_some().into())),
+            Expression::Builtin(base, builtin, arguments) => {
+                self.builtin(base, *builtin, arguments)
+            }
+            other => self.computed(other).map(Some),
+        }
+    }
+
+    /// Evaluates what a default or a question is about.
+    pub(crate) fn tolerant(
+        &mut self,
+        expression: &Expression,
+    ) -> Result<Option<Value>, RenderError> {
+        match (self.optional(expression), expression) {
+            (Err(RenderError::Missing(_)), Expression::Group(_)) => Ok(None),
+            (result, _) => result,
+        }
+    }
+
+    fn computed(&mut self, expression: &Expression) -> Result<Value, RenderError> {
+        Ok(match expression {
+            Expression::Text(text) => Value::Text(text.clone()),
+            Expression::Integer(number) => Value::Integer(*number),
+            Expression::Constant(value) => value.clone(),
+            Expression::Now => object(Date {
+                kind: DateKind::DateTime,
+                epoch_ms: i64::try_from(self.scope.ambient().now_ms()).unwrap_or_default(),
+            }),
+            Expression::Lambda(..) => {
+                return Err(RenderError::Type("a lambda is no value".to_owned()));
+            }
+            Expression::Bool(flag) => Value::Bool(*flag),
+            Expression::Pieces(parts) => {
+                let mut out = String::new();
+                for part in parts {
+                    let value = self.value(part)?;
+                    out.push_str(&self.formats.print(&value)?);
+                    self.step(out.len())?;
+                }
+                out.into()
+            }
+            Expression::Sequence(items) => {
+                let items = items.iter().map(|item| self.value(item));
+                let list = Value::from(items.collect::<Result<Vec<_>, _>>()?);
+                self.check_nesting(&list)?;
+                list
+            }
+            Expression::Hash(members) => {
+                let mut map = ValueMap::new();
+                for (key, value) in members {
+                    let key = self.value(key)?;
+                    map.insert(self.formats.print(&key)?, self.value(value)?);
+                }
+                let map = Value::from(map);
+                self.check_nesting(&map)?;
+                map
+            }
+            Expression::Range(first, last, end) => self.range(first, last, *end)?,
+            Expression::Not(inner) => (!self.condition(inner)?).into(),
+            Expression::Negative(inner) => {
+                arithmetic(Operator::Minus, &0.into(), &self.value(inner)?)?
+            }
+            Expression::Binary(operator, left, right) => self.binary(*operator, left, right)?,
+            // The rest may be missing and is evaluated where that counts.
+            other => return self.value(other),
+        })
+    }
+
+    /// Evaluates a condition, which must be a boolean.
+    pub(crate) fn condition(&mut self, expression: &Expression) -> Result<bool, RenderError> {
+        match scalar(&self.value(expression)?) {
+            Value::Bool(flag) => Ok(flag),
+            other => Err(type_error("a condition", &other)),
+        }
+    }
+
+    fn local(&self, name: &str) -> Option<Value> {
+        for state in self.loops.iter().rev() {
+            if state.item.0.as_str() == name {
+                return Some(state.item.1.clone());
+            }
+            if let Some((known, value)) = &state.value
+                && known.as_str() == name
+            {
+                return Some(value.clone());
+            }
+            // The names that old templates use.
+            match name.strip_prefix(state.item.0.as_str()) {
+                Some("_index") => return Some(state.index.into()),
+                Some("_has_next") => return Some(state.has_next.into()),
+                _ => {}
+            }
+        }
+        let found = self
+            .variables
+            .iter()
+            .find(|(known, _)| known.as_str() == name);
+        found.map(|(_, value)| value.clone())
+    }
+
+    /// Follows a variable with members and indexes; every step but the last must be there.
+    fn path(&mut self, expression: &Expression) -> Result<Option<Value>, RenderError> {
+        let mut steps = Vec::new();
+        let mut base = expression;
+        loop {
+            base = match base {
+                Expression::Member(inner, name) => {
+                    steps.push(Segment::Key(Key::new(name.clone())));
+                    inner
+                }
+                Expression::Index(inner, index) if !is_slice(index) => {
+                    let index = self.value(index)?;
+                    steps.push(match integer(&index) {
+                        Some(index) => Segment::Index(index),
+                        None => Segment::Key(Key::new(self.formats.print(&index)?)),
+                    });
+                    inner
+                }
+                _ => break,
+            };
+        }
+        steps.reverse();
+        let start = match base {
+            Expression::Variable(name) => self
+                .local(name)
+                .unwrap_or_else(|| object(Special::Root(name.clone()))),
+            other => self.value(other)?,
+        };
+        let (mut value, used) = match downcast(&start) {
+            Some(Special::Root(name)) => match self.scope.lookup(name, &steps) {
+                Lookup::Found { value, used } => (value, used.min(steps.len())),
+                Lookup::Undefined => (Value::Null, 0),
+                Lookup::NoProperty(_) if steps.is_empty() => (start.clone(), 0),
+                Lookup::NoProperty(at) => (Value::Null, (at + 1).min(steps.len())),
+            },
+            _ => (start.clone(), 0),
+        };
+        for step in &steps[used..] {
+            self.step(0)?;
+            value = match value {
+                Value::Null => return Err(RenderError::Missing(spelled(expression))),
+                value => member(&value, step)?,
+            };
+        }
+        Ok(Some(value).filter(|value| !value.is_null()))
+    }
+
+    fn bound(&mut self, expression: &Expression) -> Result<i64, RenderError> {
+        let value = self.value(expression)?;
+        integer(&value).ok_or_else(|| type_error("a range", &value))
+    }
+
+    fn range(
+        &mut self,
+        first: &Expression,
+        last: &Expression,
+        end: RangeEnd,
+    ) -> Result<Value, RenderError> {
+        let (first, count, is_descending) = extent(self.bound(first)?, end, self.bound(last)?);
+        let count = usize::try_from(count)
+            .ok()
+            .filter(|count| *count <= ITEMS_MAX);
+        let count = count.ok_or(RenderError::Limit)?;
+        self.step(count * size_of::<Value>())?;
+        let step = if is_descending { -1 } else { 1 };
+        let numbers = std::iter::successors(Some(first), |number| number.checked_add(step));
+        Ok(Value::list(numbers.take(count).map(Value::from)))
+    }
+
+    fn sliced(&mut self, base: &Expression, range: &Expression) -> Result<Value, RenderError> {
+        let value = self.value(base)?;
+        let Expression::Range(first, last, end) = range else {
+            return Err(type_error("a slice", &value));
+        };
+        self.step(size(&value))?;
+        slice(&value, self.bound(first)?, *end, self.bound(last)?)
+    }
+
+    fn binary(
+        &mut self,
+        operator: Operator,
+        left: &Expression,
+        right: &Expression,
+    ) -> Result<Value, RenderError> {
+        match operator {
+            Operator::And => return Ok((self.condition(left)? && self.condition(right)?).into()),
+            Operator::Or => return Ok((self.condition(left)? || self.condition(right)?).into()),
+            _ => {}
+        }
+        let (left, right) = (self.value(left)?, self.value(right)?);
+        let compared = |wanted: fn(Ordering) -> bool| {
+            let order = order(&left, &right)?;
+            Ok(Value::from(wanted(order)))
+        };
+        match operator {
+            Operator::Equal => equal(&left, &right).map(Value::from),
+            Operator::NotEqual => equal(&left, &right).map(|equal| (!equal).into()),
+            Operator::Less => compared(Ordering::is_lt),
+            Operator::LessOrEqual => compared(Ordering::is_le),
+            Operator::Greater => compared(Ordering::is_gt),
+            Operator::GreaterOrEqual => compared(Ordering::is_ge),
+            Operator::Plus => self.plus(&left, &right),
+            Operator::Divide => {
+                // A decimal division takes as long as about sixteen other steps.
+                self.step(16 * 256)?;
+                arithmetic(operator, &left, &right)
+            }
+            operator => arithmetic(operator, &left, &right),
+        }
+    }
+
+    /// Adds numbers, and puts texts, lists and maps together.
+    fn plus(&mut self, left: &Value, right: &Value) -> Result<Value, RenderError> {
+        self.step(size(left).saturating_add(size(right)))?;
+        let is_empty = |value| matches!(downcast(value), Some(Special::Empty));
+        match (left, right) {
+            _ if decimal(left).is_some() && decimal(right).is_some() => {
+                arithmetic(Operator::Plus, left, right)
+            }
+            (whole @ (Value::List(_) | Value::Map(_)), empty)
+            | (empty, whole @ (Value::List(_) | Value::Map(_)))
+                if is_empty(empty) =>
+            {
+                Ok(whole.clone())
+            }
+            (Value::List(left), Value::List(right)) => {
+                if left.len() + right.len() > ITEMS_MAX {
+                    return Err(RenderError::Limit);
+                }
+                Ok(Value::list(left.iter().chain(right.iter()).cloned()))
+            }
+            (Value::Map(left), Value::Map(right)) => {
+                let members = left.iter().chain(right.iter());
+                let map: ValueMap = members
+                    .map(|(key, value)| (key.clone(), value.clone()))
+                    .collect();
+                Ok(map.into())
+            }
+            (left, right) => Ok(format!(
+                "{}{}",
+                self.formats.print(left)?,
+                self.formats.print(right)?
+            )
+            .into()),
+        }
+    }
+}
+
+fn is_slice(index: &Expression) -> bool {
+    matches!(index, Expression::Range(..))
+}
+
+fn member(value: &Value, step: &Segment) -> Result<Value, RenderError> {
+    let value = items(value).map_or_else(|| scalar(value), Value::List);
+    match (&value, step) {
+        // `missing!` is an empty hash too.
+        (Value::List(items), Segment::Key(_)) if items.is_empty() => Ok(Value::Null),
+        (Value::Map(map), Segment::Key(key)) => Ok(map.get(key.as_str()).cloned().into()),
+        (Value::List(items), Segment::Index(index)) => {
+            let index = usize::try_from(*index).ok();
+            Ok(index.and_then(|index| items.get(index)).cloned().into())
+        }
+        (Value::Text(text), Segment::Index(index)) => {
+            let index = usize::try_from(*index).ok();
+            let char = index.and_then(|index| text.chars().nth(index));
+            Ok(char.map(|char| char.to_string()).into())
+        }
+        (Value::Object(object), Segment::Key(key)) => Ok(object.property(key.as_str()).into()),
+        (value, _) => Err(type_error("a member", value)),
+    }
+}
+
+pub(crate) fn equal(left: &Value, right: &Value) -> Result<bool, RenderError> {
+    match (scalar(left), scalar(right)) {
+        (Value::Text(left), Value::Text(right)) => Ok(left == right),
+        (Value::Bool(left), Value::Bool(right)) => Ok(left == right),
+        _ => order(left, right).map(Ordering::is_eq),
+    }
+}
+
+/// Compares two numbers or two dates.
+fn order(left: &Value, right: &Value) -> Result<Ordering, RenderError> {
+    let instant = |value| downcast::<Date>(value).map(|date| date.epoch_ms);
+    match (
+        decimal(left).zip(decimal(right)),
+        instant(left).zip(instant(right)),
+    ) {
+        (Some((left, right)), _) => Ok(left.cmp(&right)),
+        (_, Some((left, right))) => Ok(left.cmp(&right)),
+        _ => Err(RenderError::Type(format!(
+            "cannot compare {} with {}",
+            left.type_name(),
+            right.type_name()
+        ))),
+    }
+}
+
+pub(crate) fn type_error(operation: impl std::fmt::Display, found: &Value) -> RenderError {
+    RenderError::Type(format!(
+        "{operation} cannot be had of a {}",
+        found.type_name()
+    ))
+}
+
+/// Returns about how many bytes a value takes, without looking deep into it.
+pub(crate) fn size(value: &Value) -> usize {
+    match items(value).map_or_else(|| scalar(value), Value::List) {
+        Value::Text(text) => text.len(),
+        Value::List(items) => items.len().saturating_mul(16),
+        Value::Map(map) => map.len().saturating_mul(32),
+        _ => 0,
+    }
+}
+
+/// Spells a path for an error.
+fn spelled(expression: &Expression) -> String {
+    match expression {
+        Expression::Variable(name) => name.to_string(),
+        Expression::Member(base, name) => format!("{}.{name}", spelled(base)),
+        Expression::Index(base, index) => match &**index {
+            Expression::Text(text) => format!("{}['{text}']", spelled(base)),
+            Expression::Integer(number) => format!("{}[{number}]", spelled(base)),
+            _ => format!("{}[…]", spelled(base)),
+        },
+        Expression::Group(inner) => format!("({})", spelled(inner)),
+        Expression::Builtin(base, builtin, _) => format!("{}?{}", spelled(base), builtin.name),
+        _ => "a value".to_owned(),
+    }
+}

@@ -1,0 +1,64 @@
+//! Which bodies an expression reads, and how long its evaluation may take.
+
+use tidegate_expression::{Evaluation, Needs};
+
+use crate::signatures;
+use crate::tree::Expression;
+
+/// Finds a body in `request.content` or `response['jsonContent']`; a computed name could be one.
+pub(crate) fn needs_of(expression: &Expression) -> Needs {
+    let mut needs = Needs::NONE;
+    let names = |part: &Expression, wanted: &str| matches!(part, Expression::Variable(name) if name.as_str() == wanted);
+    // Uses of `request` and `response` other than for a member: through another name, any member may be read.
+    let mut aliases = [("request", 0_i32), ("response", 0)];
+    expression.each(&mut |part| {
+        for (name, count) in &mut aliases {
+            *count += match part {
+                Expression::Member(base, _)
+                | Expression::Index(base, _)
+                | Expression::Exists(base) => -i32::from(names(base, name)),
+                other => i32::from(names(other, name)),
+            };
+        }
+        if let Expression::Builtin(_, builtin, arguments) = part
+            && signatures::may_backtrack(builtin.name, arguments)
+        {
+            needs.evaluation = Evaluation::Searching;
+        }
+        let (Expression::Member(base, _) | Expression::Index(base, _)) = part else {
+            return;
+        };
+        let Expression::Variable(name) = &**base else {
+            return;
+        };
+        let is_content = match part {
+            Expression::Member(_, member) => is_content(member),
+            Expression::Index(_, index) => match &**index {
+                Expression::Text(text) => is_content(text),
+                _ => true,
+            },
+            _ => false,
+        };
+        needs |= Needs {
+            request_content: is_content && name.as_str() == "request",
+            response_content: is_content && name.as_str() == "response",
+            evaluation: match is_content {
+                true => Evaluation::Linear,
+                false => Evaluation::Instant,
+            },
+        };
+    });
+    let [request_content, response_content] = aliases.map(|(_, count)| count > 0);
+    if request_content || response_content {
+        needs |= Needs {
+            request_content,
+            response_content,
+            evaluation: Evaluation::Linear,
+        };
+    }
+    needs
+}
+
+fn is_content(name: &str) -> bool {
+    matches!(name, "content" | "jsonContent" | "xmlContent")
+}

@@ -1,0 +1,56 @@
+//! The compiled template, the entry point of the crate.
+
+use tidegate_expression::{Needs, Scope};
+
+use crate::error::{RenderError, SyntaxError};
+use crate::needs::needs_of;
+use crate::tree::{self, Expression, Node};
+use crate::{parser, render};
+
+/// A compiled template.
+#[derive(Debug)]
+pub struct Template {
+    nodes: Vec<Node>,
+    needs: Needs,
+}
+
+impl Template {
+    /// Compiles a template.
+    ///
+    /// # Errors
+    /// The template has a syntax error or uses an unsupported feature.
+    pub fn compile(source: &str) -> Result<Self, SyntaxError> {
+        let nodes = parser::parse(source)?;
+        let mut needs = Needs::NONE;
+        tree::each_expression(&nodes, &mut |expression| needs |= needs_of(expression));
+        Ok(Self { nodes, needs })
+    }
+
+    /// Returns why a template must not be deployed although it compiles: a literal format that would be ignored.
+    #[must_use]
+    pub fn undeployable(source: &str) -> Option<SyntaxError> {
+        let mut first = None;
+        tree::each_expression(&parser::parse(source).ok()?, &mut |expression| {
+            expression.each(&mut |part| {
+                if let Expression::Unsupported(_, error) = part {
+                    first.get_or_insert_with(|| (**error).clone());
+                }
+            });
+        });
+        first
+    }
+
+    /// Returns the bodies that the template reads.
+    #[must_use]
+    pub fn needs(&self) -> Needs {
+        self.needs
+    }
+
+    /// Renders the template.
+    ///
+    /// # Errors
+    /// A value is missing or has the wrong type, a limit is exceeded, or the template stops.
+    pub fn render(&self, scope: &dyn Scope) -> Result<String, RenderError> {
+        render::render(&self.nodes, scope)
+    }
+}
