@@ -39,10 +39,8 @@ list:
     b:
       - true
       - null
-  -
-    - 1
-    -
-      - 2
+  - - 1
+    - - 2
 text: |
   one
   two
@@ -54,5 +52,48 @@ url: http://x:80/
 el: \"{#a}\"
 ";
         assert_eq!(to_yaml(&value), expected);
+    }
+
+    #[test]
+    fn strings_that_yaml_1_1_reads_as_other_types_are_quoted_as_keys_and_values() {
+        for text in [
+            "yes",
+            "No",
+            "ON",
+            "off",
+            "y",
+            "~",
+            "null",
+            "",
+            "1e3",
+            "0123",
+            "0x1F",
+            "0b1",
+            "1_000",
+            "1:30",
+            ".inf",
+            "2024-02-29",
+            "2024-02-29 12:00:00",
+            "<<",
+            "=",
+        ] {
+            assert_eq!(
+                to_yaml(&json!({text: text})),
+                format!("\"{text}\": \"{text}\"\n")
+            );
+        }
+    }
+
+    #[test]
+    fn floats_control_characters_and_long_lines_suit_yaml_1_1() {
+        let long = "word ".repeat(40) + "end";
+        for (value, expected) in [
+            (json!(1e30), "1.0e+30"),
+            (json!("a\0\u{85}\u{2028}"), r#""a\0\N\L""#),
+            (json!("a\r\nb"), r#""a\r\nb""#),
+            (json!(long), &long),
+        ] {
+            assert_eq!(to_yaml(&json!({"k": value})), format!("k: {expected}\n"));
+        }
     }
 }
