@@ -27,9 +27,9 @@ impl SigningKey {
         if config.content.trim().is_empty() {
             return Err(wrong("nothing", signature));
         }
-        if let Some(algorithm) = signature.secret_algorithm() {
+        if signature.secret_algorithm().is_some() {
             let secret = secret(config)?;
-            let signer = Signer::from_secret(&secret, algorithm);
+            let signer = Signer::from_secret(&secret, signature);
             let signer = signer.map_err(|error| wrong(error.to_string(), signature))?;
             return Ok(Some(Self {
                 signer,

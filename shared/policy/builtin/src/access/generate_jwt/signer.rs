@@ -2,14 +2,15 @@
 
 use std::fmt;
 
-use aws_lc_rs::hmac;
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{
     ECDSA_P256_SHA256_FIXED_SIGNING, ECDSA_P384_SHA384_FIXED_SIGNING,
-    ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, EcdsaSigningAlgorithm, Ed25519KeyPair,
-    RSA_PKCS1_SHA256, RSA_PKCS1_SHA384, RSA_PKCS1_SHA512, RSA_PSS_SHA256, RSA_PSS_SHA384,
-    RSA_PSS_SHA512, RsaEncoding, RsaKeyPair,
+    ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, EcdsaSigningAlgorithm, RSA_PKCS1_SHA256,
+    RSA_PKCS1_SHA384, RSA_PKCS1_SHA512, RSA_PSS_SHA256, RSA_PSS_SHA384, RSA_PSS_SHA512,
+    RsaEncoding, RsaKeyPair,
 };
+use jsonwebtoken::crypto::aws_lc::DEFAULT_PROVIDER;
+use jsonwebtoken::{Algorithm, EncodingKey};
 use thiserror::Error;
 
 use crate::access::jwt::Signature;
@@ -27,23 +28,31 @@ pub(super) enum SignerError {
 
 /// A key for one algorithm.
 pub(super) enum Signer {
-    Secret(Box<hmac::Key>),
+    Jsonwebtoken(Algorithm, EncodingKey),
+    /// `jsonwebtoken` would parse and validate the key again for every token, on the thread of a worker.
     Rsa(Box<RsaKeyPair>, &'static dyn RsaEncoding),
+    /// ES512, which `jsonwebtoken` lacks.
     Curve(Box<EcdsaKeyPair>),
-    Ed25519(Box<Ed25519KeyPair>),
 }
 
 impl Signer {
     /// A key from a secret, which must be as long as the hash (RFC 7518 §3.2).
-    pub(super) fn from_secret(
-        secret: &[u8],
-        algorithm: hmac::Algorithm,
-    ) -> Result<Self, SignerError> {
+    pub(super) fn from_secret(secret: &[u8], signature: Signature) -> Result<Self, SignerError> {
+        let algorithm = signature.secret_algorithm().ok_or(SignerError::Unfit)?;
         let bytes_min = algorithm.digest_algorithm().output_len();
         if secret.len() < bytes_min {
             return Err(SignerError::TooShort(bytes_min));
         }
-        Ok(Self::Secret(Box::new(hmac::Key::new(algorithm, secret))))
+        let key = EncodingKey::from_secret(secret).map_err(|_empty| SignerError::Unfit)?;
+        Self::from_encoding_key(key, signature)
+    }
+
+    fn from_encoding_key(key: EncodingKey, signature: Signature) -> Result<Self, SignerError> {
+        let algorithm = signature.to_jsonwebtoken().ok_or(SignerError::Unfit)?;
+        // An `EncodingKey` is unchecked bytes; creating a signer parses them.
+        (DEFAULT_PROVIDER.signer_factory)(&algorithm, &key)
+            .map_err(|_rejected| SignerError::Unfit)?;
+        Ok(Self::Jsonwebtoken(algorithm, key))
     }
 
     /// A key from DER: PKCS#8, for RSA also PKCS#1, for curves also SEC1.
@@ -57,8 +66,12 @@ impl Signer {
         let curve = |algorithm: &'static EcdsaSigningAlgorithm| {
             EcdsaKeyPair::from_pkcs8(algorithm, key)
                 .or_else(|_| EcdsaKeyPair::from_private_key_der(algorithm, key))
-                .map(|pair| Self::Curve(Box::new(pair)))
                 .map_err(|_rejected| SignerError::Unfit)
+        };
+        // `jsonwebtoken` reads no SEC1.
+        let as_pkcs8 = |pair: EcdsaKeyPair| {
+            let der = pair.to_pkcs8v1().map_err(|_failed| SignerError::Unfit)?;
+            Self::from_encoding_key(EncodingKey::from_ec_der(der.as_ref()), signature)
         };
         match signature {
             Signature::Rs256 => rsa(&RSA_PKCS1_SHA256),
@@ -67,12 +80,12 @@ impl Signer {
             Signature::Ps256 => rsa(&RSA_PSS_SHA256),
             Signature::Ps384 => rsa(&RSA_PSS_SHA384),
             Signature::Ps512 => rsa(&RSA_PSS_SHA512),
-            Signature::Es256 => curve(&ECDSA_P256_SHA256_FIXED_SIGNING),
-            Signature::Es384 => curve(&ECDSA_P384_SHA384_FIXED_SIGNING),
-            Signature::Es512 => curve(&ECDSA_P521_SHA512_FIXED_SIGNING),
-            Signature::EdDsa => Ed25519KeyPair::from_pkcs8_maybe_unchecked(key)
-                .map(|pair| Self::Ed25519(Box::new(pair)))
-                .map_err(|_rejected| SignerError::Unfit),
+            Signature::Es256 => as_pkcs8(curve(&ECDSA_P256_SHA256_FIXED_SIGNING)?),
+            Signature::Es384 => as_pkcs8(curve(&ECDSA_P384_SHA384_FIXED_SIGNING)?),
+            Signature::Es512 => Ok(Self::Curve(Box::new(curve(
+                &ECDSA_P521_SHA512_FIXED_SIGNING,
+            )?))),
+            Signature::EdDsa => Self::from_encoding_key(EncodingKey::from_ed_der(key), signature),
             Signature::Hs256 | Signature::Hs384 | Signature::Hs512 => Err(SignerError::Unfit),
         }
     }
@@ -81,7 +94,10 @@ impl Signer {
     pub(super) fn sign(&self, text: &[u8]) -> Result<Vec<u8>, SignerError> {
         let random = SystemRandom::new();
         match self {
-            Self::Secret(key) => Ok(hmac::sign(key, text).as_ref().to_vec()),
+            Self::Jsonwebtoken(algorithm, key) => (DEFAULT_PROVIDER.signer_factory)(algorithm, key)
+                .ok()
+                .and_then(|signer| signer.try_sign(text).ok())
+                .ok_or(SignerError::Unfit),
             Self::Rsa(pair, encoding) => {
                 let mut signature = vec![0; pair.public_modulus_len()];
                 pair.sign(*encoding, &random, text, &mut signature)
@@ -92,7 +108,6 @@ impl Signer {
                 .sign(&random, text)
                 .map(|signature| signature.as_ref().to_vec())
                 .map_err(|_failed| SignerError::Unfit),
-            Self::Ed25519(pair) => Ok(pair.sign(text).as_ref().to_vec()),
         }
     }
 }

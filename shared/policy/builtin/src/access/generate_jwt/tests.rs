@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use aws_lc_rs::encoding::{AsDer, Pkcs8V1Der};
+use aws_lc_rs::encoding::{AsDer, EcPrivateKeyRfc5915Der, Pkcs8V1Der};
 use aws_lc_rs::rsa::KeySize;
-use aws_lc_rs::signature::{KeyPair as _, RsaKeyPair};
+use aws_lc_rs::signature::{
+    ECDSA_P256_SHA256_FIXED_SIGNING, ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _,
+    RsaKeyPair,
+};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use futures::executor::block_on;
@@ -15,7 +18,8 @@ use tidegate_policy::{
     Chain, CompileContext, CompiledStep, ConfigError, Exchange, Files, Phase, PolicyKind as _,
 };
 
-use super::{GENERATED, GenerateJwt, uuid};
+use super::claims::uuid;
+use super::{GENERATED, GenerateJwt};
 use crate::testing::{example, exchange, failure, refusal, run, services};
 
 const NAME: &str = "policy-generate-jwt";
@@ -171,6 +175,21 @@ fn curves_sign_as_well() {
             is_accepted(&token, signature, &pair.public_key_pem()),
             "{signature}"
         );
+    }
+}
+
+#[test]
+fn curve_keys_may_be_in_sec1_form() {
+    for (algorithm, signature) in [
+        (&ECDSA_P256_SHA256_FIXED_SIGNING, "ECDSA_ES256"),
+        (&ECDSA_P521_SHA512_FIXED_SIGNING, "ECDSA_ES512"),
+    ] {
+        let pair = EcdsaKeyPair::generate(algorithm).unwrap();
+        let private: EcPrivateKeyRfc5915Der<'_> = pair.private_key().as_der().unwrap();
+        let content = pem("EC PRIVATE KEY", private.as_ref());
+        let token = generated(&json!({"signature": signature, "content": content}));
+        let public = pem("PUBLIC KEY", pair.public_key().as_der().unwrap().as_ref());
+        assert!(is_accepted(&token, signature, &public), "{signature}");
     }
 }
 

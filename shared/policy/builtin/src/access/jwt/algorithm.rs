@@ -7,6 +7,7 @@ use aws_lc_rs::signature::{
     RSA_PSS_2048_8192_SHA256, RSA_PSS_2048_8192_SHA384, RSA_PSS_2048_8192_SHA512,
     VerificationAlgorithm,
 };
+use jsonwebtoken::Algorithm;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -88,6 +89,28 @@ impl Signature {
             Self::Es384 => "ES384",
             Self::Es512 => "ES512",
             Self::EdDsa => "EdDSA",
+        }
+    }
+
+    /// Returns the algorithm of `jsonwebtoken`; `None` where aws-lc-rs is called directly.
+    ///
+    /// `jsonwebtoken` has no ES512. It also parses the key again for every token, which for RSA adds about half to the
+    /// time of verifying and multiplies that of signing.
+    pub(crate) fn to_jsonwebtoken(self) -> Option<Algorithm> {
+        match self {
+            Self::Hs256 => Some(Algorithm::HS256),
+            Self::Hs384 => Some(Algorithm::HS384),
+            Self::Hs512 => Some(Algorithm::HS512),
+            Self::Es256 => Some(Algorithm::ES256),
+            Self::Es384 => Some(Algorithm::ES384),
+            Self::EdDsa => Some(Algorithm::EdDSA),
+            Self::Es512
+            | Self::Rs256
+            | Self::Rs384
+            | Self::Rs512
+            | Self::Ps256
+            | Self::Ps384
+            | Self::Ps512 => None,
         }
     }
 

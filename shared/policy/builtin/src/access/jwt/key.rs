@@ -2,10 +2,11 @@
 
 use std::fmt;
 
-use aws_lc_rs::hmac;
 use aws_lc_rs::signature::ParsedPublicKey;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use jsonwebtoken::crypto::aws_lc::DEFAULT_PROVIDER;
+use jsonwebtoken::{Algorithm, DecodingKey};
 use serde::Deserialize;
 use thiserror::Error;
 
@@ -34,9 +35,10 @@ pub(crate) enum KeyError {
 
 /// A key for one algorithm, ready to check signatures.
 pub(crate) enum VerificationKey {
-    Public(ParsedPublicKey),
-    /// Readings of the configured text: as it stands, and as Base64.
-    Secrets(Vec<hmac::Key>),
+    /// Verified by `jsonwebtoken`. A secret may give two keys: the configured text, and its Base64 decoding.
+    Jsonwebtoken(Algorithm, Vec<DecodingKey>),
+    /// Verified by aws-lc-rs directly; see [`Signature::to_jsonwebtoken`].
+    Parsed(ParsedPublicKey),
 }
 
 /// The members of a JSON web key that matter here (RFC 7517 §4, RFC 7518 §6).
@@ -64,7 +66,7 @@ impl VerificationKey {
             return Self::from_jwk(&jwk, signature);
         }
         match signature.check() {
-            Check::Secret(algorithm) => secrets(text, algorithm),
+            Check::Secret(_) => secrets(text, signature),
             Check::Public(_) => Self::public(&public_der(text)?, signature),
         }
     }
@@ -90,16 +92,7 @@ impl VerificationKey {
                 point
             }
             (KeyType::Ed25519, "OKP", Some("Ed25519")) => member(&jwk.x)?,
-            (KeyType::Secret, "oct", _) => {
-                let secret = member(&jwk.k)?;
-                let Check::Secret(algorithm) = signature.check() else {
-                    return Err(KeyError::Unfit);
-                };
-                if secret.len() < SECRET_BYTES_MIN {
-                    return Err(KeyError::TooShort);
-                }
-                return Ok(Self::Secrets(vec![hmac::Key::new(algorithm, &secret)]));
-            }
+            (KeyType::Secret, "oct", _) => return Self::from_secrets([member(&jwk.k)?], signature),
             _ => return Err(KeyError::Unfit),
         };
         Self::public(&bytes, signature)
@@ -110,29 +103,52 @@ impl VerificationKey {
         let Check::Public(algorithm) = signature.check() else {
             return Err(KeyError::Unfit);
         };
-        ParsedPublicKey::new(algorithm, bytes)
-            .map(Self::Public)
-            .map_err(|_rejected| KeyError::Unfit)
+        // `jsonwebtoken` takes any bytes as a key, and would fail only when a token arrives.
+        let parsed = ParsedPublicKey::new(algorithm, bytes).map_err(|_rejected| KeyError::Unfit)?;
+        let Some(algorithm) = signature.to_jsonwebtoken() else {
+            return Ok(Self::Parsed(parsed));
+        };
+        let key = match signature.key_type() {
+            KeyType::Curve(..) => DecodingKey::from_ec_der(bytes),
+            KeyType::Ed25519 => DecodingKey::from_ed_der(bytes),
+            KeyType::Rsa | KeyType::Secret => return Err(KeyError::Unfit),
+        };
+        Ok(Self::Jsonwebtoken(algorithm, vec![key]))
+    }
+
+    /// Keeps the candidates that are long enough; `jsonwebtoken` rejects only an empty secret.
+    fn from_secrets(
+        candidates: impl IntoIterator<Item = Vec<u8>>,
+        signature: Signature,
+    ) -> Result<Self, KeyError> {
+        let algorithm = signature.to_jsonwebtoken().ok_or(KeyError::Unfit)?;
+        let keys: Vec<DecodingKey> = candidates
+            .into_iter()
+            .filter(|secret| secret.len() >= SECRET_BYTES_MIN)
+            .filter_map(|secret| DecodingKey::from_secret(&secret).ok())
+            .collect();
+        if keys.is_empty() {
+            return Err(KeyError::TooShort);
+        }
+        Ok(Self::Jsonwebtoken(algorithm, keys))
     }
 
     /// Tells whether `signature` over `signed` was made with this key.
     pub(crate) fn verifies(&self, signed: &[u8], signature: &[u8]) -> bool {
         match self {
-            Self::Public(key) => key.verify_sig(signed, signature).is_ok(),
-            // Compares in constant time.
-            Self::Secrets(keys) => keys
-                .iter()
-                .any(|key| hmac::verify(key, signed, signature).is_ok()),
+            // The provider is named, since the process-wide default panics if a dependency enables a second one.
+            Self::Jsonwebtoken(algorithm, keys) => keys.iter().any(|key| {
+                (DEFAULT_PROVIDER.verifier_factory)(algorithm, key)
+                    .is_ok_and(|verifier| verifier.verify(signed, &signature.to_vec()).is_ok())
+            }),
+            Self::Parsed(key) => key.verify_sig(signed, signature).is_ok(),
         }
     }
 }
 
 impl fmt::Debug for VerificationKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Public(_) => "Public(..)",
-            Self::Secrets(_) => "Secrets(..)",
-        })
+        f.write_str("VerificationKey(redacted)")
     }
 }
 
@@ -145,21 +161,12 @@ fn member(text: &Option<String>) -> Result<Vec<u8>, KeyError> {
 }
 
 /// A configured secret may be the secret itself or its Base64; which one, the text does not tell.
-fn secrets(text: &str, algorithm: hmac::Algorithm) -> Result<VerificationKey, KeyError> {
+fn secrets(text: &str, signature: Signature) -> Result<VerificationKey, KeyError> {
     let decoded = STANDARD
         .decode(text)
         .or_else(|_| member(&Some(text.to_owned())));
     let readings = [Some(text.as_bytes().to_vec()), decoded.ok()];
-    let keys: Vec<hmac::Key> = readings
-        .into_iter()
-        .flatten()
-        .filter(|secret| secret.len() >= SECRET_BYTES_MIN)
-        .map(|secret| hmac::Key::new(algorithm, &secret))
-        .collect();
-    if keys.is_empty() {
-        return Err(KeyError::TooShort);
-    }
-    Ok(VerificationKey::Secrets(keys))
+    VerificationKey::from_secrets(readings.into_iter().flatten(), signature)
 }
 
 /// The DER of a public key: `SubjectPublicKeyInfo`, or `RSAPublicKey` of PKCS #1.

@@ -616,3 +616,69 @@ fn revoked_tokens_are_refused_and_all_while_there_was_no_list() {
         assert_eq!(&refusal(json!(id)), expected, "{id} by the last list");
     }
 }
+
+/// `jsonwebtoken::decode` gives the opposite verdict on each of these, which is why tokens are parsed here.
+#[test]
+fn headers_and_claims_are_not_judged_by_jsonwebtoken() {
+    let (rig, step) = (Rig::new(), hs256_step(&json!({})));
+    let is_accepted = |token: &str| rig.run(&step, &mut request(token)).is_none();
+    for (header, is_good) in [
+        (json!({"alg": "HS256", "x5c": "text"}), true),
+        (json!({"alg": "HS256", "nonce": 1}), true),
+        (json!({"alg": "HS256", "cty": []}), true),
+        (json!({"alg": "HS256", "b64": false}), true),
+        (json!({"alg": "HS256", "b64": true, "crit": ["b64"]}), false),
+    ] {
+        assert_eq!(
+            is_accepted(&hs256(&header, &json!({}))),
+            is_good,
+            "{header}"
+        );
+    }
+    let with_bom = format!(
+        "{}.{}",
+        URL_SAFE_NO_PAD.encode(r#"{"alg":"HS256"}"#),
+        URL_SAFE_NO_PAD.encode("\u{feff}{}")
+    );
+    let key = hmac::Key::new(hmac::HMAC_SHA256, SECRET.as_bytes());
+    let signature = URL_SAFE_NO_PAD.encode(hmac::sign(&key, with_bom.as_bytes()));
+    assert!(is_accepted(&format!("{with_bom}.{signature}")));
+}
+
+#[test]
+fn a_token_of_an_unknown_algorithm_still_has_claims_for_plan_selection() {
+    let token = hs256(&json!({"alg": "ES256K"}), &json!({"sub": "ann"}));
+    let token = super::Token::parse(token.into()).unwrap();
+    assert_eq!(token.text_claim("sub").as_deref(), Some("ann"));
+}
+
+#[test]
+fn an_rsa_key_below_2048_bits_deploys_and_verifies_nothing() {
+    let key = "MIGJAoGBANX4LkFoMGrx+4OE0WtV6Cf/3F0hkb9j9McCva8ZBtfocpr3N0DUOiYvVNmFoEx7JbFU9SpOYHLOSFfC\
+        xOkIbwF2tHw+4cEnytxEXUKnMxLrTnkrKghx7GiCsQcRQ5uPmxb9mWbO1LQPc2Q320Gd1P2f6Jdnf+CMGmTCBCbD\
+        q5QbAgMBAAE=";
+    let token = "eyJhbGciOiJSUzI1NiJ9.e30.WhZ0aRctWYp-FCIeq-2T7UWljcjPoNKtS5_0s_IOJ9_U5CDGoRSA87EF7Doeynp\
+        U9RrVQ1gbsK0onblZTnIWIgxt3xPyy6nqiW5PnI4pcubB8RmY7uMVBnjNxRQ7tWO4TiBxqGfwFYBMttuBmXp904p\
+        50JQNxbtREMekV58JEUQ";
+    let step = step(json!({"resolverParameter": key}));
+    let found = Rig::new().run(&step, &mut request(token));
+    assert_eq!(found.as_deref(), Some(INVALID_TOKEN));
+}
+
+/// `jsonwebtoken` itself takes any non-empty bytes as a key.
+#[test]
+fn keys_are_checked_before_the_first_token() {
+    use super::Signature::{EdDsa, Es256, Es384, Hs512, Rs256};
+    let p256 = rcgen::KeyPair::generate().unwrap().public_key_pem();
+    for (key, signature, is_usable) in [
+        (&*p256, Es256, true),
+        (&p256, Es384, false),
+        (&p256, Rs256, false),
+        (&p256, EdDsa, false),
+        (&"*".repeat(32), Hs512, true),
+        (&"*".repeat(31), Hs512, false),
+    ] {
+        let parsed = super::VerificationKey::parse(key, signature);
+        assert_eq!(parsed.is_ok(), is_usable, "{signature:?}");
+    }
+}

@@ -1,0 +1,112 @@
+//! The `policy-generate-jwt` policy: assembles and signs a token.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use http::StatusCode;
+use serde_json::{Map, Value as Json, json};
+use tidegate_expression::{Ambient, Needs, Text, Value};
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
+    PolicyKind, Progress, Services,
+};
+
+use super::claims::Claims;
+use super::config::{CertificateChain, GenerateJwtConfig};
+use super::key::SigningKey;
+use super::signer::Signer;
+
+/// Attribute that gets the token.
+pub const GENERATED: Text = Text::constant("jwt.generated");
+
+/// Longest token in bytes: it is meant for a header.
+const TOKEN_BYTES_MAX: usize = 32 * 1024;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct GenerateJwt;
+
+impl PolicyKind for GenerateJwt {
+    const NAME: &'static str = "policy-generate-jwt";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = GenerateJwtConfig;
+
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let key = SigningKey::load(&config, ctx.files)?;
+        let wants_chain = config.x509_certificate_chain == CertificateChain::X5c;
+        let chain: &[Vec<u8>] = match &key {
+            Some(key) if wants_chain => &key.chain,
+            _ => &[],
+        };
+        let header = header(&config, chain);
+        let mut needs = Needs::NONE;
+        let claims = Claims::compile(&config, &mut needs)?;
+        let policy = Generation {
+            header,
+            signer: key.map(|key| key.signer),
+            claims,
+        };
+        Ok(Compiled::asynchronous(policy, needs))
+    }
+}
+
+/// The first part of every token, encoded.
+fn header(config: &GenerateJwtConfig, chain: &[Vec<u8>]) -> String {
+    let mut header = Map::new();
+    if let Some(kid) = config.kid.as_deref().filter(|kid| !kid.is_empty()) {
+        header.insert("kid".to_owned(), json!(kid));
+    }
+    header.insert("alg".to_owned(), json!(config.signature.name()));
+    if !chain.is_empty() {
+        let chain: Json = chain.iter().map(|der| STANDARD.encode(der)).collect();
+        header.insert("x5c".to_owned(), chain);
+    }
+    URL_SAFE_NO_PAD.encode(Json::Object(header).to_string())
+}
+
+#[derive(Debug)]
+struct Generation {
+    header: String,
+    /// `None` where the configuration was only checked.
+    signer: Option<Signer>,
+    claims: Claims,
+}
+
+impl Generation {
+    fn token(&self, exchange: &Exchange, ambient: &dyn Ambient) -> Result<String, String> {
+        let signer = self.signer.as_ref().ok_or("the key was not read")?;
+        let claims = self.claims.evaluate(exchange, ambient)?.to_string();
+        let mut token = format!("{}.{}", self.header, URL_SAFE_NO_PAD.encode(claims));
+        let signature = signer
+            .sign(token.as_bytes())
+            .map_err(|error| error.to_string())?;
+        token.push('.');
+        URL_SAFE_NO_PAD.encode_string(signature, &mut token);
+        if token.len() > TOKEN_BYTES_MAX {
+            return Err(format!("the token is longer than {TOKEN_BYTES_MAX} bytes"));
+        }
+        Ok(token)
+    }
+}
+
+impl AsyncPolicy for Generation {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let result = self.token(exchange, &*services.ambient).and_then(|token| {
+            let is_kept = exchange.attributes.set(&GENERATED, Value::from(token));
+            is_kept
+                .then_some(())
+                .ok_or_else(|| "too many attributes".to_owned())
+        });
+        match result {
+            Ok(()) => Progress::Done(Outcome::Continue),
+            Err(cause) => Progress::fail(
+                Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                    .with_message("Unable to generate JWT token")
+                    .with_cause(cause),
+            ),
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! The `jws` policy: replaces a verified message by its payload.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::header::CONTENT_TYPE;
+use http::{HeaderValue, StatusCode};
+use tidegate_policy::{
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Needs, Outcome,
+    Phase, PolicyKind, Progress, Services,
+};
+
+use super::config::JwsConfig;
+use super::revocation::Revocations;
+use super::verify::Check;
+use crate::support::failures::internal_error;
+use crate::support::half::Half;
+
+/// The kind of policy.
+#[derive(Debug)]
+pub struct Jws;
+
+impl PolicyKind for Jws {
+    const NAME: &'static str = "jws";
+    const PHASES: &'static [Phase] = &[Phase::Request];
+    type Config = JwsConfig;
+
+    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let check = Check {
+            wants_validity: config.check_certificate_validity == Some(true),
+            keys: Default::default(),
+        };
+        let policy = Step {
+            check: Arc::new(check),
+            revocations: (config.check_certificate_revocation == Some(true)).then(Revocations::new),
+        };
+        let needs = Needs {
+            request_content: true,
+            ..Needs::NONE
+        };
+        Ok(Compiled::asynchronous(policy, needs))
+    }
+}
+
+struct Step {
+    check: Arc<Check>,
+    /// Present if revoked certificates are refused.
+    revocations: Option<Revocations>,
+}
+
+impl AsyncPolicy for Step {
+    fn on_request<'a>(
+        &'a self,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        let Some(body) = Half::Request.body(exchange).cloned() else {
+            return Progress::Done(unauthorized("no body".to_owned()));
+        };
+        let (settings, now_ms) = (Arc::clone(&services.settings), services.ambient.now_ms());
+        Progress::waiting(async move {
+            let checking = services.work(Effort::on(body.len()), &self.check, move |check| {
+                check.signed(&body, &settings, now_ms)
+            });
+            let signed = match checking.await {
+                Ok(Ok(signed)) => signed,
+                Ok(Err(cause)) => return unauthorized(cause),
+                Err(unfinished) => return internal_error(unfinished),
+            };
+            if let Some(revocations) = &self.revocations
+                && let Err(cause) = revocations.check(&signed.certificate, services).await
+            {
+                return unauthorized(cause);
+            }
+            accept(exchange, signed.payload)
+        })
+    }
+}
+
+fn accept(exchange: &mut Exchange, payload: Vec<u8>) -> Outcome {
+    Half::Request.replace_body(exchange, Bytes::from(payload));
+    let value = HeaderValue::from_static("application/json");
+    exchange.request.headers.set(CONTENT_TYPE, value);
+    Outcome::Continue
+}
+
+fn unauthorized(cause: String) -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::UNAUTHORIZED)
+            .with_message("Unauthorized")
+            .with_cause(cause),
+    )
+}
