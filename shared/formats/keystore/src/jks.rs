@@ -11,7 +11,10 @@ use aws_lc_rs::{
 };
 use rustls_pki_types::CertificateDer;
 
-use super::{Content, Entry, Key, StoreError};
+use super::{
+    StoreError,
+    store::{Content, Entry, Key},
+};
 
 const MAGIC: u32 = 0xFEED_FEED;
 const VERSION: u32 = 2;

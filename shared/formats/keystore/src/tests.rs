@@ -1,8 +1,15 @@
+use base64::{Engine as _, prelude::BASE64_STANDARD};
 use p12_keystore::{Certificate, KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
 use rcgen::{CertificateParams, KeyPair};
 use rustls_pki_types::PrivateKeyDer;
 
-use super::*;
+use crate::{
+    error::StoreError,
+    jks,
+    pem::{pem_certificates, pem_identity},
+    source::decode_content,
+    store::{Access, identity, trusted},
+};
 
 /// A self-signed certificate and its PKCS#8 key.
 struct Made {

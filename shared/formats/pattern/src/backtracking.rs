@@ -5,10 +5,10 @@ use std::time::Instant;
 use fancy_regex::{Regex, RegexBuilder, RegexInput};
 
 use super::java::Reach;
-use super::{
-    BACKTRACKING_TEXT_BYTES_MAX, BACKTRACKS_MAX, FAR_BACKTRACKS_MAX, Found, PROGRAM_BYTES_MAX,
-    REPEATED_TEXT_BYTES_MAX, SOURCE_BYTES_MAX, TIME_MAX, TooMuchWork,
+use super::limits::{
+    BACKTRACKS_MAX, FAR_BACKTRACKS_MAX, PROGRAM_BYTES_MAX, REPEATED_TEXT_BYTES_MAX, TIME_MAX,
 };
+use super::{BACKTRACKING_TEXT_BYTES_MAX, Found, SOURCE_BYTES_MAX, TooMuchWork};
 
 /// A compiled expression.
 #[derive(Clone)]

@@ -2,15 +2,16 @@
 
 use std::collections::HashSet;
 
+use crate::Invalid;
 use crate::events::{Events, Item, Start};
 use crate::keys::Keys;
+use crate::limits::{DEPTH_MAX, MARKS_MAX};
 use crate::name::{Name, XSI};
 use crate::program::{Leaf, Ways};
 use crate::schema::{
     Complex, Constraint, Content, ElementId, Process, Schema, Type, TypeId, Wildcard,
 };
 use crate::simple::{Mark, normalized};
-use crate::{DEPTH_MAX, Invalid, MARKS_MAX};
 
 /// Checks a document.
 pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), Invalid> {
@@ -186,7 +187,9 @@ impl<'s> Checker<'s> {
             kind = named;
         }
         let is_nil = match instance_attribute(start, "nil").map(str::trim) {
-            None | Some("false" | "0") => false,
+            None => false,
+            // An element that is not nillable must not have the attribute at all (Part 1 §3.3.4, clause 3.1).
+            Some("false" | "0") if element.is_nillable => false,
             Some("true" | "1") if element.is_nillable => true,
             Some(_) => return Err(format!("{}: xsi:nil", start.name)),
         };

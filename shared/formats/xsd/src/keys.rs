@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::mem::{Discriminant, discriminant};
 
-use crate::MARKS_MAX;
 use crate::builtin::{Builtin, Ordered};
 use crate::decimal::Decimal;
 use crate::events::Start;
 use crate::identity::{Identity, Path, Rule};
 use crate::instant::Instant;
+use crate::limits::MARKS_MAX;
 use crate::name::Name;
 use crate::schema::{Element, Schema, TypeId};
 use crate::simple::{Variety, normalized};

@@ -339,6 +339,18 @@ fn documents_may_choose_derived_types_and_nothing_else() {
 }
 
 #[test]
+fn only_a_nillable_element_may_have_xsi_nil() {
+    check(
+        "<xs:element name='r' type='xs:int'/>",
+        &[(" xsi:nil='false'>1", false)],
+    );
+    check(
+        "<xs:element name='r' type='xs:int' nillable='true'/>",
+        &[(" xsi:nil='false'>1", true)],
+    );
+}
+
+#[test]
 fn members_of_a_substitution_group_stand_for_its_head() {
     check(
         "<xs:element name='r'><xs:complexType><xs:sequence><xs:element ref='h' maxOccurs='3'/></xs:sequence></xs:complexType></xs:element>

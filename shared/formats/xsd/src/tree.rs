@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use crate::SchemaError;
 use crate::events::{Events, Item, Start};
 use crate::identity::Path;
+use crate::limits::{NODES_MAX, SCHEMA_DEPTH_MAX};
 use crate::name::{Name, Namespace, XSD};
-use crate::{NODES_MAX, SCHEMA_DEPTH_MAX, SchemaError};
 
 /// An element of a schema document.
 #[derive(Debug)]

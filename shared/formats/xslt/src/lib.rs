@@ -6,18 +6,11 @@
 
 #![warn(missing_docs)]
 
-mod error;
-mod number;
-mod path;
 mod run;
 mod stylesheet;
 #[cfg(test)]
 mod tests;
-mod tree;
-mod xpath;
 
-pub use error::{CompileError, TransformError};
-pub use number::format_number;
-pub use path::{Selected, XPath};
-pub use run::{Limits, Output};
+pub use run::Output;
 pub use stylesheet::Stylesheet;
+pub use tidegate_xpath::{CompileError, Limits, TransformError};

@@ -1,7 +1,7 @@
 //! Attributes of complex types.
 
+use super::compiler::{ANY_SIMPLE_TYPE, Compiler};
 use super::elements::constraint;
-use super::{ANY_SIMPLE_TYPE, Compiler};
 use crate::SchemaError;
 use crate::name::Name;
 use crate::schema::{Attribute, AttributeUse, Namespaces, Process, Wildcard};

@@ -1,7 +1,7 @@
 //! Complex types.
 
-use super::Compiler;
 use super::attributes::Declared;
+use super::compiler::Compiler;
 use crate::SchemaError;
 use crate::program::{Occurs, Particle, Term};
 use crate::schema::{AttributeUse, Complex, Content, Type, TypeId};

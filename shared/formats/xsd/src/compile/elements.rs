@@ -1,6 +1,6 @@
 //! Elements and their order.
 
-use super::Compiler;
+use super::compiler::Compiler;
 use super::identities::is_identity;
 use crate::SchemaError;
 use crate::name::Name;

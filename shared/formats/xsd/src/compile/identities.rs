@@ -1,6 +1,6 @@
 //! `unique`, `key` and `keyref`.
 
-use super::Compiler;
+use super::compiler::Compiler;
 use crate::SchemaError;
 use crate::identity::{Identity, Path, Rule};
 use crate::name::Name;

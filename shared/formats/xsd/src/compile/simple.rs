@@ -1,12 +1,11 @@
 //! Simple types.
 
-use super::{ANY_SIMPLE_TYPE, Compiler};
-use crate::SchemaError;
+use super::compiler::{ANY_SIMPLE_TYPE, Compiler};
 use crate::builtin::WhiteSpace;
-use crate::pattern;
 use crate::schema::{Content, Type, TypeId};
 use crate::simple::{Bound, Facets, Simple, Variety};
 use crate::tree::Node;
+use crate::{SchemaError, pattern};
 
 impl<'n> Compiler<'n> {
     /// Compiles a `simpleType`.

@@ -6,7 +6,7 @@ use tidegate_xpath::tree::{Declaration, Document, Kind, Name, NodeRef, Str};
 use tidegate_xpath::{Context, Machine, TransformError, Value};
 
 use super::builder::Builder;
-use super::{Outcome, Runner};
+use super::runner::{Outcome, Runner};
 use crate::stylesheet::{Binding, Instruction, Part, Template, ValueTemplate};
 
 /// What a node costs beside its text, in bytes.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use tidegate_xpath::tree::NodeRef;
 use tidegate_xpath::{Context, Machine as _, TransformError, Value};
 
-use super::{Outcome, Runner};
+use super::runner::{Outcome, Runner};
 
 /// Nodes by name of the key and value.
 #[derive(Debug, Default)]

@@ -4,7 +4,7 @@ use tidegate_xpath::tree::{Document, Kind, NodeRef};
 use tidegate_xpath::{Context, Machine as _};
 
 use super::numbering::numbering;
-use super::{Outcome, Runner};
+use super::runner::{Outcome, Runner};
 use crate::stylesheet::{Level, Numbering};
 
 impl Runner<'_> {

@@ -3,7 +3,8 @@
 use tidegate_xpath::TransformError;
 use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
 
-use super::{Outcome, Output};
+use super::Output;
+use super::runner::Outcome;
 use crate::stylesheet::{Method, OutputRules};
 
 /// Elements of HTML without content.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use tidegate_xpath::tree::NodeRef;
 use tidegate_xpath::{Context, Machine as _, Value};
 
-use super::{Outcome, Runner};
+use super::runner::{Outcome, Runner};
 use crate::stylesheet::{Sort, ValueTemplate};
 
 enum SortKey {

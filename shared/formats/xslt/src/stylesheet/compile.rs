@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
 use tidegate_xpath::{CompileError, Expr};
 
-use super::{Part, Pattern, ValueTemplate};
+use super::Pattern;
+use super::body::{Part, ValueTemplate};
 
 /// The namespace of XSLT.
 pub(super) const XSLT: &str = "http://www.w3.org/1999/XSL/Transform";

@@ -3,8 +3,10 @@
 use tidegate_xpath::tree::{Declaration, Kind, Name, Str};
 use tidegate_xpath::{CompileError, is_instruction};
 
+use super::body::{
+    Binding, Body, Content, Instruction, Level, Numbering, Part, Sort, ValueTemplate,
+};
 use super::compile::{Compiler, XSLT};
-use super::{Binding, Body, Content, Instruction, Level, Numbering, Part, Sort, ValueTemplate};
 
 /// Deepest nesting of attribute sets in each other.
 const SETS_DEPTH_MAX: usize = 20;

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tidegate_xpath::number::Signs;
-use tidegate_xpath::tree::{self, Kind, Name, Str};
-use tidegate_xpath::{CompileError, Limits, TransformError, Work};
+use tidegate_xpath::tree::{Kind, Name, Str};
+use tidegate_xpath::{CompileError, Limits, TransformError, Work, tree};
 
+use super::Stylesheet;
+use super::body::Body;
 use super::compile::{Compiler, XSLT};
+use super::compiled::{Global, Key, Method, OutputRules, Rule, SpaceRule, Template};
 use super::instructions::expanded;
-use super::{Body, Global, Key, Method, OutputRules, Rule, SpaceRule, Stylesheet, Template};
 
 /// Longest text of a stylesheet, in bytes.
 const SOURCE_BYTES_MAX: usize = 1024 * 1024;

@@ -2,109 +2,12 @@
 
 mod config;
 mod document;
+mod policy;
 mod selector;
 #[cfg(test)]
 mod tests;
 mod text;
 mod tree;
 
-use std::sync::Arc;
-
-use bytes::Bytes;
-use http::HeaderValue;
-use http::header::CONTENT_TYPE;
-use serde_json::{Map, Value};
-use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
-    PolicyKind, Progress, Services,
-};
-
 pub use config::{HtmlJsonConfig, HtmlMember};
-
-use crate::support::failures::internal_error;
-use crate::support::half::Half;
-use document::Document;
-use selector::Selector;
-use text::{WORK_MAX, text_of};
-
-/// The kind of policy.
-#[derive(Debug)]
-pub struct HtmlJson;
-
-impl PolicyKind for HtmlJson {
-    const NAME: &'static str = "html-json";
-    const PHASES: &'static [Phase] = &[Phase::Response];
-    type Config = HtmlJsonConfig;
-
-    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let members = config.selectors.iter().enumerate().map(|(index, member)| {
-            let path = format!("selectors[{index}].selector");
-            let selector = Selector::parse(&member.selector)
-                .map_err(|found| ConfigError::new(path, found, "a CSS selector of level 3"))?;
-            Ok(Member {
-                name: member.json_name.clone(),
-                selector,
-                is_list: member.array == Some(true),
-            })
-        });
-        let policy = Extraction(members.collect::<Result<_, ConfigError>>()?);
-        Ok(Compiled::asynchronous(policy, Half::needs_in(ctx.phase)))
-    }
-}
-
-#[derive(Debug)]
-struct Extraction(Arc<[Member]>);
-
-#[derive(Debug)]
-struct Member {
-    name: String,
-    selector: Selector,
-    is_list: bool,
-}
-
-/// Makes JSON of what the members of the result are in a document.
-fn extracted(members: &[Member], text: &str) -> Result<String, String> {
-    let tree = tree::parse(text)?;
-    let document = Document::new(&tree);
-    let mut work_left = WORK_MAX;
-    let mut json = Map::new();
-    for member in members {
-        let mut texts = Vec::new();
-        for element in document.find(&member.selector)? {
-            texts.push(text_of(element, &mut work_left)?);
-        }
-        let value = if member.is_list {
-            texts.into()
-        } else {
-            texts.join(" ").into()
-        };
-        json.insert(member.name.clone(), value);
-    }
-    Ok(Value::Object(json).to_string())
-}
-
-impl AsyncPolicy for Extraction {
-    fn on_response<'a>(
-        &'a self,
-        exchange: &'a mut Exchange,
-        services: &'a Services,
-    ) -> Progress<'a> {
-        let half = Half::Response;
-        let body = half.body(exchange).cloned().unwrap_or_default();
-        Progress::waiting(async move {
-            let extracting = services.work(Effort::on(body.len()), &self.0, move |members| {
-                extracted(members, &String::from_utf8_lossy(&body))
-            });
-            match extracting.await {
-                Ok(Ok(json)) => {
-                    half.replace_body(exchange, Bytes::from(json));
-                    let value = HeaderValue::from_static("application/json; charset=UTF-8");
-                    exchange.response.headers.set(CONTENT_TYPE, value);
-                    Outcome::Continue
-                }
-                Ok(Err(cause)) => internal_error(cause),
-                Err(unfinished) => internal_error(unfinished),
-            }
-        })
-    }
-}
+pub use policy::HtmlJson;

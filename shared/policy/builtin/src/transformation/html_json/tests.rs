@@ -115,7 +115,9 @@ fn counting_by_type_among_thousands_of_types_is_rejected() {
         .collect::<Vec<_>>()
         .concat();
     let html = super::tree::parse(&html).unwrap();
-    let find = |text| super::Document::new(&html).find(&super::Selector::parse(text).unwrap());
+    let find = |text| {
+        super::document::Document::new(&html).find(&super::selector::Selector::parse(text).unwrap())
+    };
     assert_eq!(find("x1 + x2").unwrap().len(), 1);
     assert!(find(":last-of-type").is_err());
 }

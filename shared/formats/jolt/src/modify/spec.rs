@@ -1,0 +1,163 @@
+//! Compiles the specification of a `modify` operation.
+
+use std::borrow::Cow;
+
+use serde_json::Value;
+
+use super::apply::Walk;
+use super::argument::Expression;
+use crate::error::{CompileError, TransformError};
+use crate::key::{Key, alternatives};
+use crate::limits::{Budget, INDEX_MAX};
+use crate::path::Step;
+use crate::transformation::kind;
+use crate::walk::{Level, Matched};
+
+/// Which values are computed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// All.
+    Overwrite,
+    /// Those that are missing or null.
+    Default,
+    /// Those that are missing.
+    Define,
+}
+
+/// A compiled `modify`.
+#[derive(Debug)]
+pub(crate) struct Modify(Children);
+
+#[derive(Debug)]
+pub(super) struct Children {
+    pub(super) container: ContainerKind,
+    pub(super) literal: Vec<(Step, Node)>,
+    pub(super) patterns: Vec<(Key, Node)>,
+}
+
+/// What a missing value becomes that has children.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ContainerKind {
+    Object,
+    Array,
+    /// Only stars: what is missing stays missing.
+    Any,
+}
+
+#[derive(Debug)]
+pub(super) struct Node {
+    pub(super) mode: Mode,
+    /// Whether a missing value stays missing (`?` before the key).
+    pub(super) only_existing: bool,
+    pub(super) body: Body,
+}
+
+#[derive(Debug)]
+pub(super) enum Body {
+    /// The first one that gives a value counts.
+    Expressions(Vec<Expression>),
+    Children(Children),
+}
+
+impl Modify {
+    pub(crate) fn compile(spec: &Value, mode: Mode, path: &str) -> Result<Self, CompileError> {
+        compile_children(spec, mode, path).map(Self)
+    }
+
+    pub(crate) fn apply(
+        &self,
+        document: Value,
+        budget: &mut Budget,
+    ) -> Result<Value, TransformError> {
+        let root = || Level::new(Matched::new(Cow::Borrowed("root")));
+        let mut walk = Walk {
+            document,
+            steps: Vec::new(),
+            levels: vec![(0, root()), (0, root())],
+            budget,
+        };
+        walk.children(&self.0)?;
+        Ok(walk.document)
+    }
+}
+
+fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, CompileError> {
+    let Value::Object(members) = spec else {
+        return Err(CompileError::new(path, kind(spec), "an object"));
+    };
+    let mut children = Children {
+        container: ContainerKind::Any,
+        literal: Vec::new(),
+        patterns: Vec::new(),
+    };
+    for (text, value) in members {
+        let path = format!("{path}.{text}");
+        let (text, mode, only_existing) = directives(text, mode);
+        for text in alternatives(text) {
+            let body = match value {
+                Value::Object(_) => Body::Children(compile_children(value, mode, &path)?),
+                value => Body::Expressions(compile_expressions(value, &path)?),
+            };
+            let node = Node {
+                mode,
+                only_existing,
+                body,
+            };
+            let refused = |expected: &str| CompileError::new(&path, format!("{text:?}"), expected);
+            if let Some(position) = text
+                .strip_prefix('[')
+                .and_then(|text| text.strip_suffix(']'))
+            {
+                children.container = ContainerKind::Array;
+                if position == "*" {
+                    let key = Key::parse("*").map_err(|error| refused(&error))?;
+                    children.patterns.push((key, node));
+                    continue;
+                }
+                let index = position.parse().ok().filter(|index| *index <= INDEX_MAX);
+                let index = index.ok_or_else(|| refused("a position in brackets"))?;
+                children.literal.push((Step::Index(index), node));
+                continue;
+            }
+            match Key::parse(text).map_err(|error| refused(&error))? {
+                Key::Literal(name) => {
+                    if children.container == ContainerKind::Any {
+                        children.container = ContainerKind::Object;
+                    }
+                    children.literal.push((Step::Key(name), node));
+                }
+                key @ (Key::Stars(_) | Key::Computed(_)) => children.patterns.push((key, node)),
+                _ => return Err(refused("a name, with stars or not, or a position")),
+            }
+        }
+    }
+    children.patterns.sort_by_key(|(key, _)| key.rank());
+    Ok(children)
+}
+
+/// Takes the marks before a key: its own mode (`+`, `~`, `_`), and `?` for existing values alone.
+fn directives(mut text: &str, mut mode: Mode) -> (&str, Mode, bool) {
+    let mut only_existing = false;
+    while text.len() > 1 {
+        match text.as_bytes()[0] {
+            b'+' => mode = Mode::Overwrite,
+            b'~' => mode = Mode::Default,
+            b'_' => mode = Mode::Define,
+            b'?' => only_existing = true,
+            _ => break,
+        }
+        text = &text[1..];
+    }
+    (text, mode, only_existing)
+}
+
+fn compile_expressions(value: &Value, path: &str) -> Result<Vec<Expression>, CompileError> {
+    let parse = |value: &Value| {
+        Expression::parse(value)
+            .map_err(|expected| CompileError::new(path, value.to_string(), expected))
+    };
+    match value {
+        Value::Array(values) => values.iter().map(parse).collect(),
+        value => Ok(vec![parse(value)?]),
+    }
+}

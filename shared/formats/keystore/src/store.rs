@@ -1,0 +1,148 @@
+//! Reads certificates and identities from a PKCS#12 or Java key store.
+
+use p12_keystore::{KeyStore as Pkcs12, KeyStoreEntry, Pkcs12ImportPolicy};
+use rustls_pki_types::CertificateDer;
+
+use crate::error::StoreError;
+use crate::identity::Identity;
+use crate::jks;
+
+/// Keys with their chains, and certificates marked as trusted.
+const LINKED: Pkcs12ImportPolicy = Pkcs12ImportPolicy::Relaxed;
+
+/// An entry of an opened store.
+pub(crate) struct Entry {
+    pub(crate) alias: String,
+    pub(crate) content: Content,
+}
+
+pub(crate) enum Content {
+    Certificate(CertificateDer<'static>),
+    Key {
+        /// Leaf first.
+        chain: Vec<CertificateDer<'static>>,
+        key: Key,
+    },
+}
+
+/// A private key as the store holds it.
+pub(crate) enum Key {
+    /// PKCS#8.
+    Plain(Vec<u8>),
+    /// With a password of its own.
+    Sealed(Vec<u8>),
+}
+
+/// What opens a store, and what is taken from it.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Access<'a> {
+    /// Opens the store.
+    pub password: Option<&'a str>,
+    /// Opens the key; the store's password if absent.
+    pub key_password: Option<&'a str>,
+    /// The entry; `None` takes all certificates, or the first key.
+    pub alias: Option<&'a str>,
+}
+
+/// The certificates to trust in a PKCS#12 or Java store: its certificate entries, and the first
+/// certificate of key entries, as in Java.
+///
+/// # Errors
+/// [`StoreError`] if the store does not open or has no certificate.
+pub fn trusted(
+    store: &[u8],
+    access: Access<'_>,
+) -> Result<Vec<CertificateDer<'static>>, StoreError> {
+    let mut certificates = certificates(open(store, access.password, LINKED)?, access.alias);
+    if certificates.is_empty() && !jks::is_jks(store) {
+        // OpenSSL does not mark certificates as trusted; those of no key are left out above.
+        let unlinked = open(store, access.password, Pkcs12ImportPolicy::Raw)?;
+        certificates = self::certificates(unlinked, access.alias);
+    }
+    if certificates.is_empty() {
+        return Err(missing("certificate", access.alias));
+    }
+    Ok(certificates)
+}
+
+fn certificates(entries: Vec<Entry>, alias: Option<&str>) -> Vec<CertificateDer<'static>> {
+    let wanted = entries.into_iter().filter(|entry| is_wanted(entry, alias));
+    wanted
+        .filter_map(|entry| match entry.content {
+            Content::Certificate(certificate) => Some(certificate),
+            Content::Key { chain, .. } => chain.into_iter().next(),
+        })
+        .collect()
+}
+
+/// The key of a PKCS#12 or Java store with its certificate chain.
+///
+/// # Errors
+/// [`StoreError`] if the store or the key does not open, or there is no key.
+pub fn identity(store: &[u8], access: Access<'_>) -> Result<Identity, StoreError> {
+    for entry in open(store, access.password, LINKED)? {
+        if !is_wanted(&entry, access.alias) {
+            continue;
+        }
+        if let Content::Key { chain, key } = entry.content {
+            let password = access.key_password.or(access.password).unwrap_or_default();
+            let key = match key {
+                Key::Plain(key) => key,
+                Key::Sealed(sealed) => jks::unseal(&sealed, password)?,
+            };
+            return Ok(Identity { chain, key });
+        }
+    }
+    Err(missing("private key", access.alias))
+}
+
+fn open(
+    store: &[u8],
+    password: Option<&str>,
+    policy: Pkcs12ImportPolicy,
+) -> Result<Vec<Entry>, StoreError> {
+    if jks::is_jks(store) {
+        jks::open(store, password)
+    } else {
+        open_pkcs12(store, password.unwrap_or_default(), policy)
+    }
+}
+
+fn open_pkcs12(
+    store: &[u8],
+    password: &str,
+    policy: Pkcs12ImportPolicy,
+) -> Result<Vec<Entry>, StoreError> {
+    let opened = Pkcs12::from_pkcs12(store, password, policy)
+        .map_err(|error| StoreError::Pkcs12(error.to_string()))?;
+    let der = |certificate: &p12_keystore::Certificate| {
+        CertificateDer::from(certificate.as_der().to_vec())
+    };
+    let entries = opened.entries().filter_map(|(alias, entry)| {
+        let content = match entry {
+            KeyStoreEntry::Certificate(certificate) => Content::Certificate(der(certificate)),
+            KeyStoreEntry::PrivateKeyChain(key) => Content::Key {
+                chain: key.certs().iter().map(der).collect(),
+                key: Key::Plain(key.key().as_der().to_vec()),
+            },
+            KeyStoreEntry::Secret(_) => return None,
+        };
+        Some(Entry {
+            alias: alias.clone(),
+            content,
+        })
+    });
+    Ok(entries.collect())
+}
+
+/// Java does not tell aliases apart by case.
+fn is_wanted(entry: &Entry, alias: Option<&str>) -> bool {
+    alias.is_none_or(|alias| alias.is_empty() || entry.alias.eq_ignore_ascii_case(alias))
+}
+
+pub(crate) fn missing(what: &'static str, alias: Option<&str>) -> StoreError {
+    StoreError::Missing {
+        what,
+        alias: alias.map(str::to_owned),
+    }
+}

@@ -1,0 +1,77 @@
+//! Runs a transformation on a thread with a large stack.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use tidegate_xpath::tree::{Name, NodeRef};
+use tidegate_xpath::{Limits, TransformError, Work, tree};
+
+use super::builder::Builder;
+use super::output;
+use super::runner::{Outcome, Runner};
+use crate::stylesheet::Stylesheet;
+
+/// Templates within templates need stack; it is reserved, not used up.
+const STACK_BYTES: usize = 64 * 1024 * 1024;
+/// What a transformation made.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Output {
+    /// The text, in UTF-8.
+    pub text: String,
+    /// Its media type, by the stylesheet or its method of output.
+    pub media_type: String,
+}
+
+/// Transforms on a thread with enough stack.
+pub(crate) fn transform(
+    stylesheet: &Stylesheet,
+    document: &str,
+    parameters: &[(String, String)],
+    limits: &Limits,
+) -> Outcome<Output> {
+    std::thread::scope(|scope| {
+        let work = || run(stylesheet, document, parameters, limits);
+        let thread = std::thread::Builder::new()
+            .name("xslt".to_owned())
+            .stack_size(STACK_BYTES)
+            .spawn_scoped(scope, work);
+        match thread.map(std::thread::ScopedJoinHandle::join) {
+            Ok(Ok(outcome)) => outcome,
+            Ok(Err(_panic)) => Err(TransformError::Dynamic(
+                "the transformation failed".to_owned(),
+            )),
+            Err(_no_thread) => Err(TransformError::Limit("threads")),
+        }
+    })
+}
+
+fn run(
+    stylesheet: &Stylesheet,
+    document: &str,
+    parameters: &[(String, String)],
+    limits: &Limits,
+) -> Outcome<Output> {
+    let strips = |parent: &Name| !stylesheet.strips_space(parent);
+    let work = Work::new(limits);
+    let source = tree::parse(document, &strips, &work)?;
+    let runner = Runner {
+        stylesheet,
+        limits: *limits,
+        parameters,
+        work,
+        bytes: Cell::new(0),
+        documents: RefCell::new(vec![Rc::new(source)]),
+        variables: RefCell::default(),
+        frame: Cell::new(0),
+        globals: RefCell::default(),
+        keys: RefCell::default(),
+    };
+    let mut out = Builder::default();
+    let root = NodeRef {
+        document: 0,
+        index: 0,
+    };
+    runner.apply(&[root], "", &[], &mut out, 0)?;
+    let result = out.finish();
+    output::write(&result, &stylesheet.output, limits.bytes)
+}
