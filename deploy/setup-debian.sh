@@ -12,6 +12,8 @@ if [ "$purpose" != build ]; then
 fi
 if [ "$purpose" = all ]; then
     needed="$needed redis-server:redis-server slapd:slapd jq:jq"
+    # XSLT and XML Schema are compared with these.
+    needed="$needed xsltproc:xsltproc xmllint:libxml2-utils"
     # Networks that chaos tests make and break.
     needed="$needed ip:iproute2 nft:nftables"
     # Kafka and clients of it.

@@ -256,6 +256,7 @@ impl Builtin {
                 truth(one) == truth(other)
             }
             Self::HexBinary => one.eq_ignore_ascii_case(other),
+            Self::Base64Binary => one.replace(' ', "") == other.replace(' ', ""),
             ordered if ordered.has_order() => {
                 let (one, other) = (self.ordered(one), self.ordered(other));
                 one.is_some() && one == other
@@ -309,5 +310,11 @@ fn base64_bytes(text: &str) -> Option<usize> {
         && letters
             .iter()
             .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/'));
-    is_well_formed.then(|| digits.len() / 4 * 3 - padding)
+    // The bits that padding leaves unused must be zero (Part 2 §3.2.16).
+    let ends_well = letters.last().is_none_or(|last| match padding {
+        1 => b"AEIMQUYcgkosw048".contains(last),
+        2 => b"AQgw".contains(last),
+        _ => true,
+    });
+    (is_well_formed && ends_well).then(|| digits.len() / 4 * 3 - padding)
 }

@@ -17,6 +17,8 @@ mod builtin;
 mod check;
 mod compile;
 mod decimal;
+#[cfg(test)]
+mod differential;
 mod error;
 mod events;
 mod identity;

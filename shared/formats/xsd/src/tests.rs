@@ -351,6 +351,23 @@ fn only_a_nillable_element_may_have_xsi_nil() {
 }
 
 #[test]
+fn base64_has_no_stray_bits_and_its_spaces_do_not_count() {
+    check(
+        "<xs:element name='r' type='xs:base64Binary'/>",
+        &[
+            (">YQ==", true),
+            (">YR==", false),
+            (">YWI=", true),
+            (">YW3=", false),
+        ],
+    );
+    check(
+        "<xs:element name='r' type='xs:base64Binary' fixed='YWJj'/>",
+        &[(">YW Jj", true)],
+    );
+}
+
+#[test]
 fn members_of_a_substitution_group_stand_for_its_head() {
     check(
         "<xs:element name='r'><xs:complexType><xs:sequence><xs:element ref='h' maxOccurs='3'/></xs:sequence></xs:complexType></xs:element>

@@ -6,6 +6,8 @@
 
 #![warn(missing_docs)]
 
+#[cfg(test)]
+mod differential;
 mod run;
 mod stylesheet;
 #[cfg(test)]
