@@ -464,6 +464,11 @@ fn compare(
             };
             Ok((flag == other.to_boolean()) == (operator == Operator::Equal))
         }
+        // Against a boolean, a node-set is converted as a whole and not node by node (§3.4).
+        (Value::Nodes(_), Value::Boolean(_)) | (Value::Boolean(_), Value::Nodes(_)) => {
+            let [left, right] = [left, right].map(|value| Value::Boolean(value.to_boolean()));
+            compare(operator, &left, &right, machine)
+        }
         (Value::Nodes(nodes), other) | (other, Value::Nodes(nodes)) => {
             let is_left = matches!(left, Value::Nodes(_));
             for node in nodes.iter() {

@@ -210,6 +210,13 @@ mod tests {
     }
 
     #[test]
+    fn a_node_set_is_ordered_against_a_boolean_as_a_boolean() {
+        check("//@price > true()", &Selected::Boolean(false));
+        check("//item >= true()", &Selected::Boolean(true));
+        check("true() > //none", &Selected::Boolean(true));
+    }
+
+    #[test]
     fn results_convert_as_xpath_says() {
         let nodes = Selected::Nodes(vec!["35".to_owned(), "36".to_owned()]);
         assert_eq!(
