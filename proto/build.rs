@@ -31,7 +31,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::write(out_dir.join("tidegate.bin"), descriptors.encode_to_vec())?;
     tonic_prost_build::configure()
         .bytes(".")
-        // By far the largest of their kind: others need not have their room.
+        // Boxed because they are by far the largest variants.
         .boxed(".tidegate.sync.v1.DebugResult.kind.trace")
         .boxed(".tidegate.sync.v1.RelayedEdge.kind.hello")
         .build_transport(false)

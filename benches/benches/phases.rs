@@ -1,9 +1,9 @@
-//! What the phases of a request cost in time and allocations, without sockets, and what it costs to have many APIs.
-//! Writes its sections of `benches/results.md`; run it with `make phases`.
+//! Measures the time and allocations of request phases, without sockets, and the cost of serving
+//! many APIs. Writes its sections of `benches/results.md`; run it with `make phases`.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
-    reason = "a benchmark that cannot run ends"
+    reason = "a benchmark panics if it cannot run"
 )]
 
 use std::{
@@ -25,10 +25,10 @@ use serde_json::{Value, json};
 use tidegate_benches::section;
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
 };
 use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig,
     compile::{CompiledSnapshot, compile},
     metrics::Metrics,
 };
@@ -39,81 +39,81 @@ use tidegate_edge_transport::{
     body::Body,
     h1::{HeadLimits, parse_request},
     message::Request,
-    server::{ConnectionFacts, Handler as _, Reply},
+    server::{ConnectionInfo, Handler as _, Reply},
 };
 use tidegate_expression::Condition;
 use tidegate_model::{ApiObject, ConfigSnapshot, TagSelector};
-use tidegate_policy::{Exchange, NodeFacts as PolicyNode, RequestFacts, Services};
+use tidegate_policy::{Exchange, ExchangeRequest, NodeInfo as PolicyNode, Services};
 
-/// APIs of an edge that has many.
-const MANY: usize = 10_000;
-/// Time of one round of measuring, and how many there are; the median counts.
+/// Number of APIs in the large configuration.
+const MANY_APIS: usize = 10_000;
+/// Duration of one measurement round. The median of all rounds is reported.
 const ROUND: Duration = Duration::from_millis(20);
 const ROUNDS: usize = 9;
 /// Runs whose allocations are counted.
-const COUNTED: u64 = 100;
+const COUNTED_RUNS: u64 = 100;
 
 const HEAD: &str = "GET /bench/items?page=2 HTTP/1.1\r\nhost: api.example.com\r\n\
     user-agent: Mozilla/5.0 (X11; Linux x86_64)\r\naccept: application/json\r\n\
     accept-encoding: gzip, deflate, br\r\nx-tenant: acme\r\nx-gravitee-api-key: a-key\r\n\r\n";
 
-/// One row of the page.
+/// One row of the results table.
 struct Row {
-    what: String,
+    label: String,
     nanos: f64,
     allocations: f64,
     bytes: f64,
 }
 
-/// Measures something that can be done again and again.
-fn measure<T>(what: &str, mut work: impl FnMut() -> T) -> Row {
+/// Measures a fast, repeatable operation.
+fn measure<T>(label: &str, mut work: impl FnMut() -> T) -> Row {
     black_box(work());
     let counted = allocation_counter::measure(|| {
-        for _ in 0..COUNTED {
+        for _ in 0..COUNTED_RUNS {
             black_box(work());
         }
     });
     let mut times: Vec<f64> = (0..ROUNDS).map(|_| round(&mut work)).collect();
     times.sort_by(f64::total_cmp);
-    row(what, times[ROUNDS / 2], &counted, COUNTED)
+    row(label, times[ROUNDS / 2], &counted, COUNTED_RUNS)
 }
 
-/// Nanoseconds of one run, as the mean of a round.
+/// Returns the mean nanoseconds per run over one round.
 fn round<T>(work: &mut impl FnMut() -> T) -> f64 {
-    let (begun, mut runs) = (Instant::now(), 0_u32);
-    while begun.elapsed() < ROUND {
-        // The clock is asked seldom: it costs as much as a short phase.
+    let (started, mut runs) = (Instant::now(), 0_u32);
+    while started.elapsed() < ROUND {
+        // Read the clock rarely: it costs as much as a short phase.
         for _ in 0..100 {
             black_box(work());
         }
         runs += 100;
     }
-    nanos(begun.elapsed()) / f64::from(runs)
+    nanos(started.elapsed()) / f64::from(runs)
 }
 
-/// Measures something that takes long and is done a few times.
-fn measure_long<T>(what: &str, mut work: impl FnMut() -> T) -> Row {
+/// Measures a slow operation with one run per round.
+fn measure_slow<T>(label: &str, mut work: impl FnMut() -> T) -> Row {
     let counted = allocation_counter::measure(|| drop(black_box(work())));
     let mut times: Vec<f64> = (0..ROUNDS)
         .map(|_| {
-            let begun = Instant::now();
-            let made = black_box(work());
-            let taken = nanos(begun.elapsed());
-            drop(made);
-            taken
+            let started = Instant::now();
+            let output = black_box(work());
+            let elapsed = nanos(started.elapsed());
+            drop(output);
+            elapsed
         })
         .collect();
     times.sort_by(f64::total_cmp);
-    row(what, times[ROUNDS / 2], &counted, 1)
+    row(label, times[ROUNDS / 2], &counted, 1)
 }
 
 #[expect(
     clippy::cast_precision_loss,
     reason = "none of these numbers has 53 bits"
 )]
-fn row(what: &str, nanos: f64, counted: &allocation_counter::AllocationInfo, runs: u64) -> Row {
+fn row(label: &str, nanos: f64, counted: &allocation_counter::AllocationInfo, runs: u64) -> Row {
     Row {
-        what: what.to_owned(),
+        label: label.to_owned(),
         nanos,
         allocations: counted.count_total as f64 / runs as f64,
         bytes: counted.bytes_total as f64 / runs as f64,
@@ -140,12 +140,12 @@ fn main() {
     });
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("results.md");
     let mut results = fs::read_to_string(&file).unwrap();
-    let occasion = occasion();
-    let mut said = std::io::stdout();
+    let run_description = run_description();
+    let mut stdout = std::io::stdout();
     for (title, tables) in sections {
-        let body = format!("{occasion}\n\n{tables}");
+        let body = format!("{run_description}\n\n{tables}");
         results = section::with_section(&results, title, &body);
-        writeln!(said, "## {title}\n\n{body}").unwrap();
+        writeln!(stdout, "## {title}\n\n{body}").unwrap();
     }
     fs::write(file, results).unwrap();
 }
@@ -180,7 +180,7 @@ fn phases() -> Vec<Row> {
     ]
 }
 
-/// Whole requests from head to answer, which a `mock` policy gives instead of an endpoint.
+/// Whole requests from head to response, with a `mock` policy in place of an endpoint.
 fn requests() -> Vec<Row> {
     let mock = json!({"policy": "mock", "configuration": {"status": "200", "content": "hello"}});
     let limit = json!({"policy": "rate-limit", "configuration": {
@@ -199,17 +199,19 @@ fn requests() -> Vec<Row> {
         ("API key, `mock`", key_plan("plan"), vec![]),
         ("the same with `rate-limit`", key_plan("plan"), vec![limit]),
     ];
-    let cases = cases.into_iter().map(|(what, plan, mut steps)| {
+    let cases = cases.into_iter().map(|(label, plan, mut steps)| {
         steps.push(mock.clone());
         let mut definition = api("bench", "/bench", &["http://127.0.0.1:1"]);
         definition["plans"] = json!([plan]);
         definition["flows"] = json!([flow("/", "STARTS_WITH", &steps.into(), &json!([]))]);
-        let known = subscription("subscription", "bench", "plan", "a-key");
-        let gateway = gateway(&snapshot(1, vec![object(definition)], vec![known]));
+        let subscribed = subscription("subscription", "bench", "plan", "a-key");
+        let gateway = gateway(&snapshot(1, vec![object(definition)], vec![subscribed]));
         let connection = connection();
-        measure(what, || {
-            let answering = gateway.handle(request(), &connection);
-            let reply = answering.now_or_never().expect("a mock answers at once");
+        measure(label, || {
+            let handling = gateway.handle(request(), &connection);
+            let reply = handling
+                .now_or_never()
+                .expect("a mock responds immediately");
             assert!(matches!(&reply, Reply::Response(response) if response.status == 200));
             reply
         })
@@ -217,19 +219,22 @@ fn requests() -> Vec<Row> {
     cases.collect()
 }
 
-/// Finding an API among many, and following changes of one of them.
+/// Routing among many APIs, and recompiling after one of them changes.
 fn many_apis() -> Vec<Row> {
-    let before = configuration(MANY);
+    let before = configuration(MANY_APIS);
     let (one, active) = (compiled(&configuration(1)), compiled(&before));
     let find = |snapshot: &CompiledSnapshot, path: &str| {
-        let found = snapshot.routers().of("http").find(Some("a.test"), path);
+        let found = snapshot
+            .routers()
+            .for_server("http")
+            .find(Some("a.test"), path);
         found.expect("the path is served").target
     };
     let changed = |change: &dyn Fn(&mut Value)| {
-        let mut definition = before.apis[MANY / 2].definition.parse();
+        let mut definition = before.apis[MANY_APIS / 2].definition.parse();
         change(&mut definition);
         let mut apis: Vec<Arc<ApiObject>> = before.apis.clone();
-        apis[MANY / 2] = object(definition);
+        apis[MANY_APIS / 2] = object(definition);
         snapshot(2, apis, vec![])
     };
     let steps = json!([add_header("X-New", "1")]);
@@ -246,11 +251,11 @@ fn many_apis() -> Vec<Row> {
         measure("find the API of a request", || {
             find(&active, "/api-7777/items")
         }),
-        measure_long("compile all of them", || compiled(&before)),
-        measure_long("compile a changed flow of one", || {
+        measure_slow("compile all of them", || compiled(&before)),
+        measure_slow("compile a changed flow of one", || {
             compile(&new_step, Some(&active), &node())
         }),
-        measure_long("compile a changed path of one", || {
+        measure_slow("compile a changed path of one", || {
             compile(&new_path, Some(&active), &node())
         }),
     ]
@@ -266,12 +271,12 @@ fn configuration(apis: usize) -> ConfigSnapshot {
 
 fn compiled(configuration: &ConfigSnapshot) -> CompiledSnapshot {
     let compilation = compile(configuration, None, &node());
-    assert_eq!(compilation.refused, []);
+    assert_eq!(compilation.rejected, []);
     compilation.snapshot
 }
 
-fn node() -> NodeFacts {
-    NodeFacts {
+fn node() -> NodeInfo {
+    NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: None,
@@ -284,7 +289,7 @@ fn node() -> NodeFacts {
 }
 
 fn gateway(configuration: &ConfigSnapshot) -> Gateway {
-    let live = Arc::new(Live::new());
+    let live = Arc::new(LiveConfig::new());
     live.store(Arc::new(compiled(configuration)));
     Gateway::new(GatewayParts {
         live,
@@ -296,8 +301,8 @@ fn gateway(configuration: &ConfigSnapshot) -> Gateway {
     })
 }
 
-fn connection() -> Rc<ConnectionFacts> {
-    Rc::new(ConnectionFacts {
+fn connection() -> Rc<ConnectionInfo> {
+    Rc::new(ConnectionInfo {
         remote: SocketAddr::from(([192, 0, 2, 1], 50_000)),
         local: SocketAddr::from(([192, 0, 2, 2], 80)),
         tls: None,
@@ -316,9 +321,9 @@ fn request() -> Request {
 
 fn exchange() -> Exchange {
     let target = PathAndQuery::from_static("/flows/items/9");
-    let mut facts = RequestFacts::new(Method::GET, target, Arc::from("/flows/"));
+    let mut info = ExchangeRequest::new(Method::GET, target, Arc::from("/flows/"));
     let Request { parts, .. } = request();
-    facts.headers = parts.headers;
+    info.headers = parts.headers;
     let served = compiled(&configuration(1));
     let node = PolicyNode {
         id: "edge".into(),
@@ -328,12 +333,12 @@ fn exchange() -> Exchange {
         zone: None,
     };
     let services = Services::isolated(Arc::new(SystemAmbient));
-    let api = Arc::clone(&served.apis()[0].facts);
-    Exchange::new(facts, api, Arc::new(node), &services)
+    let api = Arc::clone(&served.apis()[0].info);
+    Exchange::new(info, api, Arc::new(node), &services)
 }
 
-/// When and where this is measured.
-fn occasion() -> String {
+/// Returns the date and hardware of this run.
+fn run_description() -> String {
     let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = cpu
         .lines()
@@ -354,8 +359,12 @@ fn table(title: &str, rows: &[Row]) -> String {
             nanos if nanos < 1e6 => format!("{:.2} µs", nanos / 1e3),
             nanos => format!("{:.1} ms", nanos / 1e6),
         };
-        let (what, allocations, bytes) = (&row.what, row.allocations, row.bytes);
-        writeln!(table, "| {what} | {time} | {allocations:.0} | {bytes:.0} |").unwrap();
+        let (label, allocations, bytes) = (&row.label, row.allocations, row.bytes);
+        writeln!(
+            table,
+            "| {label} | {time} | {allocations:.0} | {bytes:.0} |"
+        )
+        .unwrap();
     }
     table
 }

@@ -1,7 +1,7 @@
-//! Measures Tidegate beside its peers on this machine, and writes `benches/results.md`.
+//! Benchmarks Tidegate against its peers on this machine and writes `benches/results.md`.
 //!
-//! Two systems are compared in rounds of A B B A, so that a machine that drifts drifts for both. A twin of the peer shows
-//! how much of a difference is noise.
+//! Two systems are compared in rounds of A B B A, so that machine drift affects both equally.
+//! Comparing the peer with a second instance of itself shows the noise.
 
 mod control;
 mod http;
@@ -13,7 +13,7 @@ mod rounds;
 
 use clap::Parser as _;
 
-/// Measures Tidegate beside its peers on this machine, and writes `benches/results.md`.
+/// Benchmarks Tidegate against its peers on this machine and writes `benches/results.md`.
 #[derive(Debug, clap::Parser)]
 #[command(name = "tidegate-benches")]
 struct Arguments {
@@ -23,19 +23,19 @@ struct Arguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum Subject {
-    /// The HTTP gateway, beside nginx, HAProxy, Envoy and Pingora
+    /// HTTP gateway against nginx, HAProxy, Envoy and Pingora
     Http {
         #[command(subcommand)]
         task: Option<http::Task>,
     },
-    /// The Kafka gateway, beside the cluster without it and Kroxylicious
+    /// Kafka gateway against direct broker access and Kroxylicious
     Kafka,
-    /// The control plane: beside etcd, with many edges, and with much to hold
+    /// Control plane: against etcd, with many edges, and with a large data set
     Control {
-        /// Parts to measure; all if none is named.
+        /// Parts to measure (default: all).
         parts: Vec<control::Part>,
         #[command(flatten)]
-        extent: control::Extent,
+        extent: control::Scale,
     },
 }
 

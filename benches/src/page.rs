@@ -8,7 +8,8 @@ use std::{
 
 use tidegate_benches::section::with_section;
 
-/// Prints a section, and puts it where the one with its title was, or at the end.
+/// Prints a section and writes it to `results.md`, replacing the one with the same title or
+/// appending it.
 pub(crate) fn publish(title: &str, body: &str) -> anyhow::Result<()> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("results.md");
     let page = fs::read_to_string(&file)?;
@@ -17,8 +18,8 @@ pub(crate) fn publish(title: &str, body: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// When and where something is measured.
-pub(crate) fn occasion() -> anyhow::Result<String> {
+/// Returns the date and a description of the machine.
+pub(crate) fn run_info() -> anyhow::Result<String> {
     let cpu = fs::read_to_string("/proc/cpuinfo")?;
     let model = cpu
         .lines()
@@ -34,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_section_replaces_its_predecessor_and_no_other() {
+    fn replaces_only_section_with_same_title() {
         let page = "# Results\n\nIntroduction.\n";
         let page = with_section(page, "One", "1\n");
         let page = with_section(&page, "Two", "2");

@@ -1,4 +1,4 @@
-//! A proxy that Tidegate is compared with, as a process that ends when it is dropped.
+//! A proxy that Tidegate is compared with. Its process is stopped on drop.
 
 use std::{
     fs,
@@ -11,15 +11,15 @@ use anyhow::Context as _;
 use tempfile::TempDir;
 use tidegate_testkit::{eventually, kafka::own_address};
 
-/// Time for a peer to listen.
+/// Timeout for a peer to start listening.
 const START_DEADLINE: Duration = Duration::from_secs(20);
 
 /// Which process of a peer does the work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Work {
-    /// The one that was started.
+pub(crate) enum WorkerProcess {
+    /// The spawned process.
     Itself,
-    /// Its only child; the one that was started waits.
+    /// Its only child; the parent is a supervisor.
     Child,
 }
 
@@ -27,7 +27,7 @@ pub(crate) enum Work {
 #[derive(Debug)]
 pub(crate) struct Peer {
     address: SocketAddr,
-    work: Work,
+    work: WorkerProcess,
     child: Child,
     _folder: TempDir,
 }
@@ -36,7 +36,7 @@ impl Peer {
     /// Writes `configure(address, folder)` to a file `name`, starts `command(file)` and waits until it listens.
     pub(crate) fn start(
         name: &str,
-        work: Work,
+        work: WorkerProcess,
         configure: impl FnOnce(SocketAddr, &str) -> String,
         command: impl FnOnce(&str) -> Command,
     ) -> anyhow::Result<Self> {
@@ -60,7 +60,7 @@ impl Peer {
         };
         eventually("the peer to listen", START_DEADLINE, || {
             if let Some(status) = started.child.try_wait()? {
-                anyhow::bail!("{} ended with {status}", program.display());
+                anyhow::bail!("{} exited with {status}", program.display());
             }
             Ok(TcpStream::connect(address).is_ok())
         })?;
@@ -71,29 +71,32 @@ impl Peer {
         self.address
     }
 
-    /// The process that does the work.
+    /// Returns the PID of the worker process.
     pub(crate) fn pid(&self) -> anyhow::Result<u32> {
         let started = self.child.id();
-        if self.work == Work::Itself {
+        if self.work == WorkerProcess::Itself {
             return Ok(started);
         }
         let children = fs::read_to_string(format!("/proc/{started}/task/{started}/children"))?;
         let first = children.split_whitespace().next();
-        first.context("it has a worker")?.parse().context("a pid")
+        first
+            .context("peer has no worker process")?
+            .parse()
+            .context("a pid")
     }
 }
 
 impl Drop for Peer {
     fn drop(&mut self) {
         match (self.work, i32::try_from(self.child.id())) {
-            // SIGTERM lets a master take its worker along.
-            (Work::Child, Ok(pid)) => {
+            // On SIGTERM a master process also stops its worker.
+            (WorkerProcess::Child, Ok(pid)) => {
                 let _ = nix::sys::signal::kill(
                     nix::unistd::Pid::from_raw(pid),
                     nix::sys::signal::Signal::SIGTERM,
                 );
             }
-            // Some wait for minutes when they are asked.
+            // Some peers take minutes to shut down gracefully.
             _ => {
                 let _ = self.child.kill();
             }

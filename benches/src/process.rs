@@ -1,4 +1,4 @@
-//! What the system knows of running processes (proc(5)).
+//! Process statistics from proc(5).
 
 use std::{fs, process::Command};
 
@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail};
 /// User and system time of a process so far, in microseconds.
 pub(crate) fn cpu_us(pid: u32) -> anyhow::Result<f64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
-    // The name may contain blanks; fields are counted after its closing parenthesis.
+    // The name may contain spaces, so fields are counted after its closing parenthesis.
     let fields = stat.rsplit_once(") ").context("stat has a name")?.1;
     let fields: Vec<&str> = fields.split(' ').collect();
     let (Some(user), Some(system)) = (fields.get(11), fields.get(12)) else {
@@ -25,7 +25,7 @@ fn ticks_per_second() -> anyhow::Result<f64> {
         .context("CLK_TCK is a number")
 }
 
-/// Memory that a process has in use, in MiB.
+/// Resident memory of a process, in MiB.
 pub(crate) fn resident_mib(pid: u32) -> anyhow::Result<f64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));

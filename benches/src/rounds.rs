@@ -1,17 +1,17 @@
-//! Two systems against each other, in alternating order.
+//! Compares two systems in alternating order.
 
-/// Something that load can be put on.
-pub(crate) trait Side {
-    /// What the results call it.
+/// A system under test.
+pub(crate) trait Benchmark {
+    /// Its name in the results.
     fn name(&self) -> &str;
 
-    /// Puts load on it once.
-    fn measure(&self) -> anyhow::Result<Measured>;
+    /// Runs the load once.
+    fn measure(&self) -> anyhow::Result<Measurement>;
 }
 
-/// What one run showed.
+/// Result of one run.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Measured {
+pub(crate) struct Measurement {
     /// CPU time of the system per request, in microseconds.
     pub cpu_us: f64,
     /// Requests per second.
@@ -22,7 +22,7 @@ pub(crate) struct Measured {
     pub p99_ms: f64,
 }
 
-/// Everything measured about two sides.
+/// All measurements of two systems.
 #[derive(Debug)]
 pub(crate) struct Comparison {
     pub ours: String,
@@ -30,16 +30,20 @@ pub(crate) struct Comparison {
     pub rounds: Vec<Round>,
 }
 
-/// One round: each side ran twice, the mean counts.
+/// One round: the mean of two runs of each system.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Round {
-    pub ours: Measured,
-    pub peer: Measured,
+    pub ours: Measurement,
+    pub peer: Measurement,
 }
 
 impl Comparison {
-    pub(crate) fn run(ours: &dyn Side, peer: &dyn Side, rounds: usize) -> anyhow::Result<Self> {
-        // Connections, caches and clocks settle before anything counts.
+    pub(crate) fn run(
+        ours: &dyn Benchmark,
+        peer: &dyn Benchmark,
+        rounds: usize,
+    ) -> anyhow::Result<Self> {
+        // Warm up connections, caches and CPU clocks.
         ours.measure()?;
         peer.measure()?;
         let mut measured = Vec::new();
@@ -59,12 +63,12 @@ impl Comparison {
     }
 
     /// Ratios ours : peer of one figure, sorted.
-    pub(crate) fn ratios(&self, figure: impl Fn(&Measured) -> f64) -> Vec<f64> {
+    pub(crate) fn ratios(&self, figure: impl Fn(&Measurement) -> f64) -> Vec<f64> {
         self.sorted(|round| figure(&round.ours) / figure(&round.peer))
     }
 
-    /// The middle value of one figure on our side, and on the peer's.
-    pub(crate) fn medians(&self, figure: impl Fn(&Measured) -> f64) -> (f64, f64) {
+    /// Returns the medians of one figure for Tidegate and for the peer.
+    pub(crate) fn medians(&self, figure: impl Fn(&Measurement) -> f64) -> (f64, f64) {
         let ours = self.sorted(|round| figure(&round.ours));
         let peer = self.sorted(|round| figure(&round.peer));
         (median(&ours), median(&peer))
@@ -77,20 +81,20 @@ impl Comparison {
     }
 }
 
-/// The middle of sorted values; 0 for none.
+/// Returns the median of sorted values, or 0 if empty.
 pub(crate) fn median(sorted: &[f64]) -> f64 {
     percentile(sorted, 50)
 }
 
-/// The value that so many percent of sorted values do not exceed; 0 for none.
+/// Returns a percentile of sorted values, or 0 if empty.
 pub(crate) fn percentile(sorted: &[f64], percent: usize) -> f64 {
     let last = sorted.len().saturating_sub(1);
     let index = (sorted.len() * percent / 100).min(last);
     sorted.get(index).copied().unwrap_or_default()
 }
 
-fn mean(first: Measured, second: Measured) -> Measured {
-    Measured {
+fn mean(first: Measurement, second: Measurement) -> Measurement {
+    Measurement {
         cpu_us: f64::midpoint(first.cpu_us, second.cpu_us),
         per_second: f64::midpoint(first.per_second, second.per_second),
         p50_ms: f64::midpoint(first.p50_ms, second.p50_ms),

@@ -2,16 +2,16 @@
 
 const HEADING: &str = "\n## ";
 
-/// The page with a section in the place of the one that has its title, or at the end.
+/// Replaces the section with this title, or appends it.
 #[must_use]
 pub fn with_section(page: &str, title: &str, body: &str) -> String {
     let new = format!("{title}\n\n{}\n", body.trim_end());
     let mut parts: Vec<&str> = page.split(HEADING).collect();
-    let known = parts
+    let existing = parts
         .iter()
         .skip(1)
         .position(|part| part.lines().next() == Some(title));
-    match known {
+    match existing {
         Some(position) => parts[position + 1] = &new,
         None => parts.push(&new),
     }

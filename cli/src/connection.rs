@@ -1,5 +1,5 @@
-//! How to reach the cluster: addresses, trusted CA and token, from flags, environment, a running
-//! system's `endpoints.json`, a remembered login, or the default `tidegate dev` directory.
+//! Resolves the cluster's addresses, CA and token from flags, the environment, a running system's
+//! `endpoints.json`, a saved login, or the default `tidegate dev` directory.
 
 use std::{
     fs, io,
@@ -28,10 +28,10 @@ pub(crate) type Cluster = InterceptedService<Channel, Bearer>;
 const ENDPOINTS_VARIABLE: &str = "TIDEGATE_ENDPOINTS";
 /// The default gRPC port of nodes.
 const PORT: u16 = 7400;
-/// The time given to one address before the next is tried.
+/// Connect timeout per address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The time a node gets to say whether it can answer, where there are others.
+/// Health check timeout, used when there are several nodes to choose from.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Adds the bearer token and the deadline to every call.
@@ -53,7 +53,7 @@ impl Interceptor for Bearer {
     }
 }
 
-/// What is remembered by `tidegate login`.
+/// Credentials saved by `tidegate login`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Login {
     pub servers: Vec<String>,
@@ -77,12 +77,12 @@ struct ControlEndpoint {
     grpc: String,
 }
 
-/// Connects to the first node that can answer; every call then ends within the given timeout.
+/// Connects to the first serving node. Every call gets the global timeout.
 pub(crate) async fn connect(global: &Global) -> Result<Cluster, Failure> {
     open(global, Some(global.timeout)).await
 }
 
-/// Connects for calls that last until the user has seen enough.
+/// Connects without a call timeout, for long-running streams.
 pub(crate) async fn connect_unbounded(global: &Global) -> Result<Cluster, Failure> {
     open(global, None).await
 }
@@ -91,29 +91,30 @@ async fn open(global: &Global, timeout: Option<Duration>) -> Result<Cluster, Fai
     connect_as(&resolve(global)?, timeout).await
 }
 
-/// Connects with a login; without a timeout calls last until the user has seen enough.
+/// Connects with a login and an optional call timeout.
 pub(crate) async fn connect_as(
     login: &Login,
     timeout: Option<Duration>,
 ) -> Result<Cluster, Failure> {
     let mut token: MetadataValue<Ascii> = format!("Bearer {}", login.token)
         .parse()
-        .map_err(|_invalid| Failure::usage("the token contains characters no token has"))?;
+        .map_err(|_invalid| Failure::usage("the token contains invalid characters"))?;
     token.set_sensitive(true);
     let cluster = |channel| Ok(InterceptedService::new(channel, Bearer { token, timeout }));
     let has_choice = login.servers.len() > 1;
-    let (mut reasons, mut idle) = (Vec::new(), None);
+    let (mut reasons, mut not_serving) = (Vec::new(), None);
     for server in &login.servers {
         match dial(server, &login.ca_pem).await {
             Ok(channel) if !has_choice || is_serving(channel.clone()).await => {
                 return cluster(channel);
             }
-            Ok(channel) => idle = idle.or(Some(channel)),
+            Ok(channel) => not_serving = not_serving.or(Some(channel)),
             Err(reason) => reasons.push(format!("{server}: {reason}")),
         }
     }
-    // It knows what is the matter, and `tidegate cluster doctor` asks it.
-    if let Some(channel) = idle {
+    // Fall back to a node that is not serving: it can report why, which `tidegate cluster doctor`
+    // needs.
+    if let Some(channel) = not_serving {
         return cluster(channel);
     }
     let reasons = reasons.join("\n  ");
@@ -128,27 +129,28 @@ async fn dial(server: &str, ca_pem: &str) -> Result<Channel, String> {
     let endpoint = Endpoint::from_shared(server.to_owned())
         .map_err(|error| format!("not an address: {error}"))?
         .tls_config(tls)
-        .map_err(|error| format!("unusable CA certificate: {}", chain(&error)))?
+        .map_err(|error| format!("unusable CA certificate: {}", error_chain(&error)))?
         .tcp_nodelay(true)
         .http2_keep_alive_interval(Duration::from_secs(10))
         .keep_alive_timeout(Duration::from_secs(5))
         .keep_alive_while_idle(true);
-    // The endpoint's own timeout ends with TCP, which the kernel of a node that hangs still answers.
+    // The endpoint's own timeout covers only the TCP handshake, which a hung node's kernel still
+    // completes.
     let connected = tokio::time::timeout(CONNECT_TIMEOUT, endpoint.connect()).await;
-    let connected = connected.map_err(|_elapsed| "it does not answer".to_owned())?;
-    connected.map_err(|error| explain(&error))
+    let connected = connected.map_err(|_elapsed| "connection timed out".to_owned())?;
+    connected.map_err(|error| describe_connect_error(&error))
 }
 
-/// Whether a node can answer now: one that is cut off from the others takes calls and lets them wait.
+/// Returns whether a node is serving. A partitioned node accepts calls but leaves them waiting.
 async fn is_serving(channel: Channel) -> bool {
     let mut health = HealthClient::new(channel);
-    let asked = health.check(HealthCheckRequest::default());
-    let answer = tokio::time::timeout(HEALTH_TIMEOUT, asked).await;
-    matches!(answer, Ok(Ok(answer)) if answer.get_ref().status() == ServingStatus::Serving)
+    let check = health.check(HealthCheckRequest::default());
+    let response = tokio::time::timeout(HEALTH_TIMEOUT, check).await;
+    matches!(response, Ok(Ok(response)) if response.get_ref().status() == ServingStatus::Serving)
 }
 
-/// The causes of an error, each once: wrappers like to repeat what they wrap.
-fn chain(error: &dyn std::error::Error) -> String {
+/// Formats an error with its sources, skipping those that a wrapper already repeats.
+fn error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(error) = source {
@@ -161,33 +163,33 @@ fn chain(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// What a failure to connect means to people, where they can tell it apart.
-fn explain(error: &tonic::transport::Error) -> String {
-    let text = chain(error);
+/// Translates common connection errors into readable messages.
+fn describe_connect_error(error: &tonic::transport::Error) -> String {
+    let text = error_chain(error);
     let text = text.trim_start_matches("transport error: ");
     if text.contains("UnknownIssuer") || text.contains("BadSignature") {
-        return "its certificate is not of the given CA".to_owned();
+        return "its certificate is not signed by the given CA".to_owned();
     }
     if text.contains("InvalidContentType") {
-        return "it does not speak TLS: not the gRPC port of a control-plane node".to_owned();
+        return "TLS handshake failed: not the gRPC port of a control-plane node".to_owned();
     }
     text.to_owned()
 }
 
-/// Finds out how to reach the cluster, most explicit source first.
+/// Resolves the login to use, most explicit source first.
 pub(crate) fn resolve(global: &Global) -> Result<Login, Failure> {
     let names_nodes = !servers(global).is_empty() || global.endpoints.is_some();
     match named_context(global) {
-        // One of them may come from a variable that was forgotten: no command goes to the wrong cluster.
+        // Either may come from a forgotten variable, so fail rather than pick the wrong cluster.
         Some(name) if names_nodes => Err(Failure::usage(format!(
-            "which cluster? --context {name} names one, --server or --endpoints another"
+            "ambiguous cluster: --context {name} conflicts with --server or --endpoints"
         ))),
-        _ => to_remember(global),
+        _ => resolve_for_login(global),
     }
 }
 
-/// As [`resolve`] for `login`, where the context is the name of what is given.
-pub(crate) fn to_remember(global: &Global) -> Result<Login, Failure> {
+/// Like [`resolve`], but for `login`, where the context is the name to save under.
+pub(crate) fn resolve_for_login(global: &Global) -> Result<Login, Failure> {
     if let Some(path) = &global.endpoints {
         return from_endpoints(path);
     }
@@ -196,13 +198,13 @@ pub(crate) fn to_remember(global: &Global) -> Result<Login, Failure> {
     let token = token.map(|token| token.trim().to_owned());
     let servers = servers(global);
     if ca_pem.is_some() && token.is_none() {
-        // A remembered token is shown to nobody but the cluster it is for.
+        // Never send a saved token to a cluster with a different CA.
         return Err(Failure::usage("--ca also needs --token-file"));
     }
     let is_complete = ca_pem.is_some() && !servers.is_empty();
     let mut login = match is_complete {
         true => Login::default(),
-        false => known(global)?.unwrap_or_default(),
+        false => default_login(global)?.unwrap_or_default(),
     };
     if !servers.is_empty() {
         login.servers = servers;
@@ -212,8 +214,8 @@ pub(crate) fn to_remember(global: &Global) -> Result<Login, Failure> {
     login.token = token.unwrap_or(login.token);
     if login.servers.is_empty() {
         return Err(Failure::usage(
-            "which cluster? Start one with `tidegate dev`, or give --server, --ca and --token-file \
-             (once, with `tidegate login`)",
+            "no cluster configured: start one with `tidegate dev`, or pass --server, --ca and \
+             --token-file (`tidegate login` saves them)",
         ));
     }
     if login.ca_pem.is_empty() {
@@ -222,7 +224,7 @@ pub(crate) fn to_remember(global: &Global) -> Result<Login, Failure> {
     Ok(login)
 }
 
-/// The nodes that flags or variables name.
+/// Returns the node URLs from flags or variables.
 fn servers(global: &Global) -> Vec<String> {
     let given = global.server.iter().filter(|server| !server.is_empty());
     given.map(|server| url(server)).collect()
@@ -232,13 +234,13 @@ fn named_context(global: &Global) -> Option<&str> {
     global.context.as_deref().filter(|name| !name.is_empty())
 }
 
-/// The cluster that commands without flags go to.
-fn known(global: &Global) -> Result<Option<Login>, Failure> {
+/// Returns the login that commands use without connection flags.
+fn default_login(global: &Global) -> Result<Option<Login>, Failure> {
     if let Some(name) = named_context(global) {
-        let login = remembered(&login_file(Some(name))?)?;
+        let login = load_login(&login_file(Some(name))?)?;
         let missing = || {
             Failure::usage(format!(
-                "no login is remembered as {name:?}: tidegate login --context {name} --server …"
+                "no saved login named {name:?}: tidegate login --context {name} --server …"
             ))
         };
         return login.ok_or_else(missing).map(Some);
@@ -246,7 +248,7 @@ fn known(global: &Global) -> Result<Option<Login>, Failure> {
     if let Some(path) = std::env::var_os(ENDPOINTS_VARIABLE).filter(|path| !path.is_empty()) {
         return from_endpoints(Path::new(&path)).map(Some);
     }
-    if let Some(login) = remembered(&login_file(None)?)? {
+    if let Some(login) = load_login(&login_file(None)?)? {
         return Ok(Some(login));
     }
     let running = default_data_dir()?.join("endpoints.json");
@@ -256,17 +258,17 @@ fn known(global: &Global) -> Result<Option<Login>, Failure> {
         .transpose()
 }
 
-fn remembered(path: &Path) -> Result<Option<Login>, Failure> {
+fn load_login(path: &Path) -> Result<Option<Login>, Failure> {
     if !path.exists() {
         return Ok(None);
     }
     let login: Login = serde_json::from_str(&read(path)?)
-        .map_err(|error| Failure::refused(format!("{} is damaged: {error}", path.display())))?;
+        .map_err(|error| Failure::failed(format!("{} is corrupt: {error}", path.display())))?;
     let origin = path.display().to_string();
     Ok(Some(Login { origin, ..login }))
 }
 
-/// Whether commands without flags go to the system that `tidegate dev` runs in its usual directory.
+/// Returns whether commands without flags use the `tidegate dev` system in the default directory.
 pub(crate) fn is_dev_the_default() -> bool {
     let variables = [ENDPOINTS_VARIABLE, "TIDEGATE_SERVER", "TIDEGATE_CONTEXT"];
     let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
@@ -275,13 +277,13 @@ pub(crate) fn is_dev_the_default() -> bool {
 
 fn from_endpoints(path: &Path) -> Result<Login, Failure> {
     if !path.exists() {
-        return Err(Failure::refused(format!(
+        return Err(Failure::failed(format!(
             "{} does not exist: `tidegate dev` writes it when all is ready, and removes it when it stops",
             path.display()
         )));
     }
     let endpoints: Endpoints = serde_json::from_str(&read(path)?)
-        .map_err(|error| Failure::refused(format!("{} is damaged: {error}", path.display())))?;
+        .map_err(|error| Failure::failed(format!("{} is corrupt: {error}", path.display())))?;
     Ok(Login {
         servers: endpoints
             .control
@@ -294,7 +296,7 @@ fn from_endpoints(path: &Path) -> Result<Login, Failure> {
     })
 }
 
-/// The URL of a node, of which scheme and port may be left out.
+/// Returns the URL of a node, adding the default scheme and port if missing.
 fn url(server: &str) -> String {
     let parsed = server.parse::<Uri>();
     if server.contains("://") {
@@ -306,29 +308,29 @@ fn url(server: &str) -> String {
     }
 }
 
-/// Writes the login where only its owner can read it.
-pub(crate) fn remember(global: &Global, login: &Login) -> Result<PathBuf, Failure> {
+/// Saves the login in a file that only the user can read.
+pub(crate) fn save_login(global: &Global, login: &Login) -> Result<PathBuf, Failure> {
     let path = login_file(named_context(global))?;
     let text = serde_json::to_string_pretty(login)
-        .map_err(|error| Failure::refused(format!("cannot write the login: {error}")))?;
+        .map_err(|error| Failure::failed(format!("cannot write the login: {error}")))?;
     private_file::write(&path, text.as_bytes())?;
     Ok(path)
 }
 
-/// Removes a remembered login; `None` if there is none.
-pub(crate) fn forget(global: &Global) -> Result<Option<PathBuf>, Failure> {
+/// Removes a saved login. Returns `None` if there is none.
+pub(crate) fn remove_login(global: &Global) -> Result<Option<PathBuf>, Failure> {
     let path = login_file(named_context(global))?;
     match fs::remove_file(&path) {
         Ok(()) => Ok(Some(path)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(Failure::refused(format!(
+        Err(error) => Err(Failure::failed(format!(
             "cannot remove {}: {error}",
             path.display()
         ))),
     }
 }
 
-/// Where a login is remembered: one without a name, and any number with one.
+/// Returns the path of the default login or of a named context.
 fn login_file(context: Option<&str>) -> Result<PathBuf, Failure> {
     let base = match std::env::var_os("XDG_CONFIG_HOME") {
         Some(folder) => PathBuf::from(folder),
@@ -355,7 +357,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_may_be_given_by_its_name_alone() {
+    fn url_adds_default_scheme_and_port() {
         for (given, expected) in [
             ("10.0.0.1", "https://10.0.0.1:7400"),
             ("node-1.example.com", "https://node-1.example.com:7400"),

@@ -1,11 +1,11 @@
-//! What can go wrong in a command, how it is said and which exit code it has.
+//! Command errors, their messages and exit codes.
 
 use std::{fmt, process::ExitCode};
 
 use tidegate_wire::status::{conflict_of, field_violations, key_of};
 use tonic::{Code, Status};
 
-/// A command that did not do what was asked.
+/// Error of a command.
 #[derive(Debug)]
 pub(crate) struct Failure {
     kind: Kind,
@@ -14,22 +14,22 @@ pub(crate) struct Failure {
 
 #[derive(Debug, Clone, Copy)]
 enum Kind {
-    Refused,
+    Failed,
     Usage,
     Unreachable,
     Differs,
 }
 
 impl Failure {
-    /// The other side, or the input, said no (exit code 1).
-    pub(crate) fn refused(message: impl Into<String>) -> Self {
+    /// The operation failed or was rejected (exit code 1).
+    pub(crate) fn failed(message: impl Into<String>) -> Self {
         Self {
-            kind: Kind::Refused,
+            kind: Kind::Failed,
             message: message.into(),
         }
     }
 
-    /// The command line makes no sense (exit code 2).
+    /// Invalid command line (exit code 2).
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self {
             kind: Kind::Usage,
@@ -38,9 +38,9 @@ impl Failure {
     }
 
     /// Changes the message.
-    pub(crate) fn reworded(self, reword: impl FnOnce(String) -> String) -> Self {
+    pub(crate) fn map_message(self, map: impl FnOnce(String) -> String) -> Self {
         Self {
-            message: reword(self.message),
+            message: map(self.message),
             ..self
         }
     }
@@ -58,7 +58,7 @@ impl Failure {
         }
     }
 
-    /// What was compared is not equal (exit code 4).
+    /// Differences were found (exit code 4).
     pub(crate) fn differs(message: impl Into<String>) -> Self {
         Self {
             kind: Kind::Differs,
@@ -68,7 +68,7 @@ impl Failure {
 
     pub(crate) fn exit_code(&self) -> ExitCode {
         ExitCode::from(match self.kind {
-            Kind::Refused => 1,
+            Kind::Failed => 1,
             Kind::Usage => 2,
             Kind::Unreachable => 3,
             Kind::Differs => 4,
@@ -84,30 +84,30 @@ impl fmt::Display for Failure {
 
 impl From<tidegate_input::ReadError> for Failure {
     fn from(error: tidegate_input::ReadError) -> Self {
-        Self::refused(error.to_string())
+        Self::failed(error.to_string())
     }
 }
 
 impl From<Status> for Failure {
     fn from(status: Status) -> Self {
-        // Nodes answer before the time is up; only one that hangs, or the way to it, lets tonic end a call.
-        let is_silent = status.message() == "Timeout expired";
-        let kind = if is_silent || status.code() == Code::Unavailable {
+        // Nodes respond before the deadline, so tonic's own timeout means a hung node or network.
+        let timed_out = status.message() == "Timeout expired";
+        let kind = if timed_out || status.code() == Code::Unavailable {
             Kind::Unreachable
         } else {
-            Kind::Refused
+            Kind::Failed
         };
         let mut message = match status.message() {
-            // What tonic says when something answers that is no gRPC server.
+            // tonic reports this when the peer is not a gRPC server.
             text if text.contains("invalid compression flag") => {
-                "the address answers, but is no control-plane node".to_owned()
+                "the server at this address is not a control-plane node".to_owned()
             }
-            _ if is_silent => "the control-plane node does not answer in time".to_owned(),
+            _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
             text => text.to_owned(),
         };
         let violations = field_violations(&status);
         match violations.as_slice() {
-            // The message says it.
+            // The status message already describes a single violation.
             [only] => {
                 if let Some(flag) = flag_of(&only.field) {
                     message = format!("{flag}: {}", only.description);
@@ -132,7 +132,7 @@ impl From<Status> for Failure {
                 message.push_str(&format!("\n  {line}"));
             }
         }
-        if let Some(hint) = key_of(&status).as_deref().and_then(next_step) {
+        if let Some(hint) = key_of(&status).as_deref().and_then(hint_for) {
             message.push_str(&format!("\n{hint}"));
         }
         Self { kind, message }
@@ -160,15 +160,17 @@ fn flag_of(field: &str) -> Option<&'static str> {
     })
 }
 
-/// What to do about an error, by its stable key; only where the message cannot know it.
-fn next_step(key: &str) -> Option<&'static str> {
+/// Returns a hint for an error key, where the server's message cannot name a CLI command.
+fn hint_for(key: &str) -> Option<&'static str> {
     Some(match key {
         "API_STARTED" | "PLAN_OPEN" => "`tidegate delete --close-plans` does both at once",
         "API_SUBSCRIBED" => {
             "close the subscriptions, or delete such an API by its name: tidegate delete api NAME --close-plans"
         }
-        "PRUNE_CHANGED" => "others have changed what there is; do it again to see what would go",
-        "NO_LEADER" => "`tidegate cluster doctor` says which nodes are missing",
+        "PRUNE_CHANGED" => {
+            "resources changed concurrently; run the command again to see what would be deleted"
+        }
+        "NO_LEADER" => "`tidegate cluster doctor` shows which nodes are missing",
         "ETAG_CONFLICT" => "export it again, repeat your change on that, and apply it",
         "TOKEN_MISSING" | "TOKEN_INVALID" | "TOKEN_EXPIRED" => {
             "log in with a token that is valid: tidegate login --token-file FILE"
@@ -179,6 +181,6 @@ fn next_step(key: &str) -> Option<&'static str> {
 
 impl From<std::io::Error> for Failure {
     fn from(error: std::io::Error) -> Self {
-        Self::refused(error.to_string())
+        Self::failed(error.to_string())
     }
 }

@@ -1,5 +1,5 @@
-//! The `tidegate` command: everything people do with a cluster, over the operator API only, and
-//! `tidegate dev`, which runs a whole local system.
+//! The `tidegate` command: a client of the operator API, plus `tidegate dev`, which runs a complete
+//! local system.
 
 mod args;
 mod commands;
@@ -24,12 +24,12 @@ use crate::{args::Cli, failure::Failure};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    commands::completion::answer();
+    commands::completion::complete_if_requested();
     let cli = Cli::parse();
     match run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            output::complain(&failure);
+            output::print_error(&failure);
             failure.exit_code()
         }
     }
@@ -39,15 +39,15 @@ fn run(cli: Cli) -> Result<(), Failure> {
     runtime()?.block_on(commands::run(cli))
 }
 
-/// What commands run on. There is one in a process.
+/// Builds the runtime for commands. Call it only once per process.
 fn runtime() -> Result<Runtime, Failure> {
     rustls::crypto::aws_lc_rs::default_provider()
         .install_default()
-        .map_err(|_provider| Failure::refused("a TLS provider is installed already"))?;
+        .map_err(|_provider| Failure::failed("a TLS provider is installed already"))?;
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| Failure::refused(format!("cannot start the runtime: {error}")))
+        .map_err(|error| Failure::failed(format!("cannot start the runtime: {error}")))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! How results reach the terminal: tables for people, JSON and YAML for programs; and the one question that is asked there.
+//! Terminal output: tables, JSON and YAML, and confirmation prompts.
 
 use std::io::{self, IsTerminal as _, Write as _};
 
@@ -10,19 +10,19 @@ use crate::{
     failure::Failure,
 };
 
-/// A column of a table: its heading, the member it shows, and whether only `-o wide` shows it.
+/// A table column: its heading, the JSON field it shows, and whether only `-o wide` shows it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Column {
     pub heading: &'static str,
-    pub member: &'static str,
+    pub field: &'static str,
     pub wide: bool,
 }
 
 impl Column {
-    /// What a row shows; people need no fractions of seconds.
+    /// Formats a cell. Timestamps are truncated to seconds.
     fn cell(&self, value: &Value) -> String {
         match value {
-            Value::String(time) if self.member.ends_with("At") => {
+            Value::String(time) if self.field.ends_with("At") => {
                 let seconds = time
                     .split_once('.')
                     .map(|(seconds, _)| format!("{seconds}Z"));
@@ -34,28 +34,28 @@ impl Column {
 }
 
 /// A column that is always shown.
-pub(crate) const fn column(heading: &'static str, member: &'static str) -> Column {
+pub(crate) const fn column(heading: &'static str, field: &'static str) -> Column {
     Column {
         heading,
-        member,
+        field,
         wide: false,
     }
 }
 
 /// A column shown by `-o wide` only.
-pub(crate) const fn wide(heading: &'static str, member: &'static str) -> Column {
+pub(crate) const fn wide(heading: &'static str, field: &'static str) -> Column {
     Column {
         heading,
-        member,
+        field,
         wide: true,
     }
 }
 
-/// Prints many things of one kind.
+/// Prints a list of resources.
 pub(crate) fn list(format: Format, columns: &[Column], rows: Vec<Value>) -> Result<(), Failure> {
     match format {
         Format::Table | Format::Wide if rows.is_empty() => {
-            remark("none found");
+            note("none found");
             Ok(())
         }
         Format::Table => line(&table(columns, &rows, false)),
@@ -64,7 +64,7 @@ pub(crate) fn list(format: Format, columns: &[Column], rows: Vec<Value>) -> Resu
     }
 }
 
-/// Prints one thing with all its members.
+/// Prints one value with all its fields.
 pub(crate) fn one(format: Format, value: &Value) -> Result<(), Failure> {
     match format {
         Format::Json => line(&pretty(value)),
@@ -73,17 +73,17 @@ pub(crate) fn one(format: Format, value: &Value) -> Result<(), Failure> {
             let yaml = tidegate_model::document::to_yaml(value);
             line(yaml.strip_suffix('\n').unwrap_or(&yaml))
         }
-        Format::Table | Format::Wide => line(&members(value)),
+        Format::Table | Format::Wide => line(&fields(value)),
     }
 }
 
-/// Prints what became of something that is no more.
+/// Prints the outcome of an action on a resource, such as `deleted`.
 pub(crate) fn done(format: Format, kind: &str, name: &str, what: &str) -> Result<(), Failure> {
     let value = json!({"kind": kind, "name": name, "outcome": what});
     outcome(format, &format!("{kind} {name} {what}"), &value)
 }
 
-/// Prints a sentence for people, and what it says as a value for programs.
+/// Prints `sentence` in table formats, and `value` in JSON and YAML.
 pub(crate) fn outcome(format: Format, sentence: &str, value: &Value) -> Result<(), Failure> {
     match format {
         Format::Table | Format::Wide => line(sentence),
@@ -91,39 +91,41 @@ pub(crate) fn outcome(format: Format, sentence: &str, value: &Value) -> Result<(
     }
 }
 
-/// Asks a person before what cannot be undone, such as `delete api "Orders"`. A script has decided already.
+/// Prompts before an irreversible action, such as `delete api "Orders"`. Non-interactive runs
+/// proceed.
 pub(crate) fn confirm(global: &Global, what: &str) -> Result<(), Failure> {
-    if global.yes || !can_ask() {
+    if global.yes || !is_interactive() {
         return Ok(());
     }
-    ask(what)
+    prompt(what)
 }
 
-/// As [`confirm`], for what the command does not name: a script decides that with `--yes`.
-pub(crate) fn approve(global: &Global, what: &str) -> Result<(), Failure> {
+/// Like [`confirm`], but non-interactive runs need `--yes`. For effects that the command line does
+/// not name.
+pub(crate) fn require_confirmation(global: &Global, what: &str) -> Result<(), Failure> {
     if global.yes {
         return Ok(());
     }
-    if !can_ask() {
-        let message = format!("this would {what}: with --yes it does");
-        return Err(Failure::refused(message));
+    if !is_interactive() {
+        let message = format!("this would {what}: pass --yes to confirm");
+        return Err(Failure::failed(message));
     }
-    ask(what)
+    prompt(what)
 }
 
-/// True when there is a person to ask.
-fn can_ask() -> bool {
-    io::stdin().is_terminal() && is_watched()
+/// Returns whether the user can be prompted.
+fn is_interactive() -> bool {
+    io::stdin().is_terminal() && is_stderr_terminal()
 }
 
-fn ask(what: &str) -> Result<(), Failure> {
+fn prompt(what: &str) -> Result<(), Failure> {
     let question = format!("{what}? This cannot be undone. [y/N] ");
     io::stderr().lock().write_all(question.as_bytes())?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
-    match answer.trim().to_lowercase().as_str() {
+    let mut response = String::new();
+    io::stdin().read_line(&mut response)?;
+    match response.trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
-        _ => Err(Failure::refused("nothing was changed")),
+        _ => Err(Failure::failed("nothing was changed")),
     }
 }
 
@@ -132,7 +134,7 @@ pub(crate) fn line(text: &str) -> Result<(), Failure> {
     event(text).map(|_is_read| ())
 }
 
-/// Prints one line; false when nobody reads any more.
+/// Prints one line. Returns `false` if the reader has closed standard output.
 pub(crate) fn event(text: &str) -> Result<bool, Failure> {
     write(format!("{text}\n").as_bytes())
 }
@@ -146,27 +148,25 @@ fn write(bytes: &[u8]) -> Result<bool, Failure> {
     let mut out = io::stdout().lock();
     match out.write_all(bytes).and_then(|()| out.flush()) {
         Ok(()) => Ok(true),
-        // A reader such as `head` that has seen enough is not a failure.
+        // A reader such as `head` closing the pipe is not an error.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
-        Err(error) => Err(Failure::refused(format!(
-            "cannot print the result: {error}"
-        ))),
+        Err(error) => Err(Failure::failed(format!("cannot print the result: {error}"))),
     }
 }
 
-/// Prints a remark for people, which programs reading standard output do not see.
-pub(crate) fn remark(text: &str) {
+/// Prints a message to standard error.
+pub(crate) fn note(text: &str) {
     // Nothing sensible can be done when standard error is gone.
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
 /// Prints why a command failed.
-pub(crate) fn complain(failure: &Failure) {
-    remark(&format!("error: {failure}"));
+pub(crate) fn print_error(failure: &Failure) {
+    note(&format!("error: {failure}"));
 }
 
-/// True when a person watches standard error, so that progress makes sense.
-pub(crate) fn is_watched() -> bool {
+/// Returns whether standard error is a terminal, so that progress is worth showing.
+pub(crate) fn is_stderr_terminal() -> bool {
     io::stderr().is_terminal()
 }
 
@@ -186,7 +186,7 @@ fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
         .set_content_arrangement(ContentArrangement::Disabled);
     table.set_header(shown.iter().map(|column| column.heading));
     for row in rows {
-        table.add_row(shown.iter().map(|column| column.cell(&row[column.member])));
+        table.add_row(shown.iter().map(|column| column.cell(&row[column.field])));
     }
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
@@ -199,12 +199,12 @@ fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
         .join("\n")
 }
 
-fn members(value: &Value) -> String {
-    let Some(members) = value.as_object() else {
+fn fields(value: &Value) -> String {
+    let Some(fields) = value.as_object() else {
         return cell(value);
     };
-    let width = members.keys().map(String::len).max().unwrap_or(0);
-    let lines = members.iter().map(|(name, value)| {
+    let width = fields.keys().map(String::len).max().unwrap_or(0);
+    let lines = fields.iter().map(|(name, value)| {
         if is_nested(value) {
             let block = tidegate_model::document::to_yaml(value);
             let lines: Vec<_> = block.lines().map(|line| format!("  {line}")).collect();
@@ -220,23 +220,23 @@ fn members(value: &Value) -> String {
 fn is_nested(value: &Value) -> bool {
     match value {
         Value::Array(items) => items.iter().any(|item| item.is_object() || item.is_array()),
-        Value::Object(members) => !members.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
     }
 }
 
 fn flat(value: &Value) -> String {
-    let Some(members) = value.as_object() else {
+    let Some(fields) = value.as_object() else {
         return cell(value);
     };
-    let shown = members.iter().filter(|(_, value)| !value.is_null());
+    let shown = fields.iter().filter(|(_, value)| !value.is_null());
     shown
         .map(|(name, value)| format!("{name}={}", cell(value)))
         .collect::<Vec<_>>()
         .join(" ")
 }
 
-/// A value in one line; a dash for nothing.
+/// Formats a value on one line, or a dash if it is empty.
 pub(crate) fn cell(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
@@ -244,7 +244,7 @@ pub(crate) fn cell(value: &Value) -> String {
         Value::String(text) => text.clone(),
         Value::Array(items) if items.is_empty() => "-".to_owned(),
         Value::Array(items) => items.iter().map(cell).collect::<Vec<_>>().join(","),
-        Value::Object(members) if members.is_empty() => "-".to_owned(),
+        Value::Object(fields) if fields.is_empty() => "-".to_owned(),
         Value::Object(_) => flat(value),
         Value::Bool(_) | Value::Number(_) => value.to_string(),
     }
@@ -257,14 +257,14 @@ mod tests {
     const COLUMNS: &[Column] = &[column("NAME", "name"), wide("TAGS", "tags")];
 
     #[test]
-    fn wide_columns_show_only_when_asked_for() {
+    fn wide_columns_are_opt_in() {
         let rows = [json!({"name": "echo", "tags": ["eu", "us"]})];
         assert!(!table(COLUMNS, &rows, false).contains("TAGS"));
         assert!(table(COLUMNS, &rows, true).contains("eu,us"));
     }
 
     #[test]
-    fn tables_begin_at_the_margin_and_times_end_at_the_second() {
+    fn tables_are_unindented_and_truncate_times() {
         const TIMES: &[Column] = &[column("CREATED", "createdAt"), column("NAME", "name")];
         let rows = [json!({"createdAt": "2027-01-31T12:00:00.123Z", "name": "a.b"})];
         let text = table(TIMES, &rows, false);
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_members_show_as_a_dash() {
+    fn missing_fields_show_as_dash() {
         let text = table(COLUMNS, &[json!({})], true);
         assert_eq!(
             text.lines()
@@ -289,7 +289,7 @@ mod tests {
 
     #[test]
     fn nested_objects_are_blocks_of_yaml() {
-        let text = members(&json!({"id": "a", "plans": [{"name": "free"}, {"name": "gold"}]}));
+        let text = fields(&json!({"id": "a", "plans": [{"name": "free"}, {"name": "gold"}]}));
         assert_eq!(text, "id:    a\nplans:\n  - name: free\n  - name: gold");
     }
 }

@@ -1,4 +1,4 @@
-//! Files that only the user may read, written whole or not at all.
+//! Atomic writes of files that only the user can read.
 
 use std::{
     fs::{self, File},
@@ -11,10 +11,10 @@ use tempfile::NamedTempFile;
 
 use crate::failure::Failure;
 
-/// Writes a file with mode 0600; replaces an older one in one step. Folders that are missing are made, for the user only.
+/// Atomically writes a file with mode 0600. Missing directories are created with mode 0700.
 pub(crate) fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
     replace(path, content)
-        .map_err(|error| Failure::refused(format!("cannot write {}: {error}", path.display())))
+        .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))
 }
 
 fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
@@ -22,17 +22,17 @@ fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
         .parent()
         .filter(|folder| !folder.as_os_str().is_empty());
     let folder = folder.unwrap_or(Path::new("."));
-    make_folder(folder)?;
-    // Such a file is made with mode 0600, and renamed with it.
-    let mut draft = NamedTempFile::new_in(folder)?;
-    draft.write_all(content)?;
-    draft.as_file().sync_all()?;
-    draft.persist(path)?;
+    create_dir(folder)?;
+    // Temporary files are created with mode 0600, which the rename preserves.
+    let mut temp = NamedTempFile::new_in(folder)?;
+    temp.write_all(content)?;
+    temp.as_file().sync_all()?;
+    temp.persist(path)?;
     File::open(folder)?.sync_all()
 }
 
-/// Makes a folder that only the user may enter. One that is there stays as it is: others may need it.
-pub(crate) fn make_folder(path: &Path) -> io::Result<()> {
+/// Creates a directory with mode 0700. An existing one keeps its mode, since others may need it.
+pub(crate) fn create_dir(path: &Path) -> io::Result<()> {
     fs::DirBuilder::new()
         .recursive(true)
         .mode(0o700)
@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_user_reads_it_whatever_was_there() {
+    fn replaced_file_is_private() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("token");
         fs::write(&path, "old").unwrap();

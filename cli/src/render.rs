@@ -182,7 +182,7 @@ pub(crate) fn quota(quota: &pb::Quota) -> Value {
     })
 }
 
-/// A counter with what each edge has of it.
+/// A counter with each edge's share.
 pub(crate) fn described_quota(found: &pb::Quota) -> Value {
     let mut value = quota(found);
     value["used"] = json!(found.used);
@@ -209,7 +209,7 @@ pub(crate) fn asset_kind(kind: pb::AssetKind) -> &'static str {
     }
 }
 
-/// The kind of asset that a manifest is of.
+/// Returns the asset kind for a manifest's `kind`.
 pub(crate) fn kind_of_manifest(kind: &str) -> Option<pb::AssetKind> {
     match kind {
         "SharedPolicyGroup" => Some(pb::AssetKind::SharedPolicyGroup),
@@ -239,7 +239,7 @@ pub(crate) fn asset(asset: &pb::Asset) -> Value {
         "updatedAt": timestamp::to_text(asset.updated_ms),
     });
     if let Some(feed) = &asset.feed {
-        feed_into(feed, &mut value);
+        add_feed(feed, &mut value);
     }
     if !asset.document.is_empty() {
         value["document"] = serde_json::from_slice(&asset.document).unwrap_or_default();
@@ -247,8 +247,8 @@ pub(crate) fn asset(asset: &pb::Asset) -> Value {
     value
 }
 
-/// What was fetched, and why it was not lately.
-fn feed_into(feed: &pb::Feed, value: &mut Value) {
+/// Adds the fetched entries and the last fetch error to `value`.
+fn add_feed(feed: &pb::Feed, value: &mut Value) {
     let time = |ms: u64| (ms > 0).then(|| timestamp::to_text(ms));
     value["fetchedAt"] = json!(time(feed.fetched_ms));
     value["error"] = json!(feed.error);
@@ -265,8 +265,8 @@ pub(crate) fn api(api: &pb::Api) -> Value {
         "name": api.name,
         "version": api.version,
         "type": api.r#type,
-        "state": short(api.state().as_str_name(), "API_STATE_"),
-        "deploymentState": short(api.deployment_state().as_str_name(), "DEPLOYMENT_STATE_"),
+        "state": strip_enum_prefix(api.state().as_str_name(), "API_STATE_"),
+        "deploymentState": strip_enum_prefix(api.deployment_state().as_str_name(), "DEPLOYMENT_STATE_"),
         "deploymentNumber": api.deployment_number,
         "tags": api.tags,
         "entrypoints": api.entrypoints,
@@ -277,7 +277,7 @@ pub(crate) fn api(api: &pb::Api) -> Value {
     });
     if let Some(feed) = &api.feed {
         let mut fetched = json!({});
-        feed_into(feed, &mut fetched);
+        add_feed(feed, &mut fetched);
         value["dynamicProperties"] = fetched;
     }
     value
@@ -304,7 +304,7 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
         "rollbackOf": (deployment.rollback_of != 0).then_some(deployment.rollback_of),
         "current": deployment.current,
         "refusedBy": deployment.refusals.iter().map(|refusal| &refusal.edge_id).collect::<Vec<_>>(),
-        "refusals": deployment.refusals.iter().map(refusal).collect::<Vec<_>>(),
+        "refusals": deployment.refusals.iter().map(rejection).collect::<Vec<_>>(),
     });
     if !deployment.notices.is_empty() {
         value["notices"] = deployment.notices.iter().map(notice).collect();
@@ -312,13 +312,13 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
     value
 }
 
-pub(crate) fn refusal(refusal: &pb::EdgeRefusal) -> Value {
+pub(crate) fn rejection(rejection: &pb::EdgeRefusal) -> Value {
     json!({
-        "edge": refusal.edge_id,
-        "code": refusal.code,
-        "path": refusal.path,
-        "message": refusal.message,
-        "time": timestamp::to_text(refusal.time_ms),
+        "edge": rejection.edge_id,
+        "code": rejection.code,
+        "path": rejection.path,
+        "message": rejection.message,
+        "time": timestamp::to_text(rejection.time_ms),
     })
 }
 
@@ -338,7 +338,7 @@ pub(crate) fn application(application: &pb::Application) -> Value {
 pub(crate) fn subscription(subscription: &pb::Subscription) -> Value {
     json!({
         "id": subscription.id,
-        "status": short(subscription.status().as_str_name(), "SUBSCRIPTION_STATUS_"),
+        "status": strip_enum_prefix(subscription.status().as_str_name(), "SUBSCRIPTION_STATUS_"),
         "api": subscription.api_id,
         "plan": subscription.plan_id,
         "application": subscription.application_id,
@@ -354,7 +354,7 @@ pub(crate) fn subscription(subscription: &pb::Subscription) -> Value {
     })
 }
 
-/// A subscription with the key that was just made for it, if one was.
+/// A subscription with its newly created key, if any.
 pub(crate) fn created_subscription(created: &pb::CreateSubscriptionResponse) -> Value {
     let mut value = created
         .subscription
@@ -385,7 +385,7 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
         "id": edge.id,
         "connected": edge.connected,
         // Nodes of older releases report none.
-        "state": (edge.state != 0).then(|| short(edge.state().as_str_name(), "EDGE_STATE_")),
+        "state": (edge.state != 0).then(|| strip_enum_prefix(edge.state().as_str_name(), "EDGE_STATE_")),
         "environment": edge.environment,
         "region": edge.region,
         "tags": edge.tags,
@@ -401,11 +401,11 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
         "lastSeenAt": timestamp::to_text(edge.last_seen_ms),
         "addresses": sorted(&edge.addresses, |value| json!(value)),
         "alarms": sorted(&edge.alarms, |value| json!(value)),
-        "refusals": edge.refusals.iter().map(object_refusal).collect::<Vec<_>>(),
+        "refusals": edge.refusals.iter().map(object_rejection).collect::<Vec<_>>(),
     })
 }
 
-/// An edge with what it says about the endpoints it watches; null where it did not answer.
+/// An edge with the health of its endpoints, which is null if the edge did not respond.
 pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
     let mut value = self::edge(edge);
     let watched = edge.watched.as_ref();
@@ -453,14 +453,14 @@ fn discovered_group(group: &report::DiscoveredGroup) -> Value {
     })
 }
 
-fn object_refusal(refusal: &pb::ObjectRefusal) -> Value {
+fn object_rejection(rejection: &pb::ObjectRefusal) -> Value {
     json!({
-        "kind": refusal.kind,
-        "id": refusal.id,
-        "name": text(&refusal.name),
-        "code": refusal.code,
-        "path": refusal.path,
-        "message": refusal.message,
+        "kind": rejection.kind,
+        "id": rejection.id,
+        "name": text(&rejection.name),
+        "code": rejection.code,
+        "path": rejection.path,
+        "message": rejection.message,
     })
 }
 
@@ -468,7 +468,7 @@ pub(crate) fn token(token: &pb::Token) -> Value {
     json!({
         "id": token.id,
         "name": token.name,
-        "role": short(token.role().as_str_name(), "ROLE_").to_lowercase(),
+        "role": strip_enum_prefix(token.role().as_str_name(), "ROLE_").to_lowercase(),
         "tags": token.tags,
         "createdAt": timestamp::to_text(token.created_ms),
         "expiresAt": timestamp::to_text(token.expires_ms),
@@ -480,7 +480,7 @@ pub(crate) fn identity(identity: &pb::Identity) -> Value {
     json!({
         "id": identity.token_id,
         "name": identity.name,
-        "role": short(identity.role().as_str_name(), "ROLE_").to_lowercase(),
+        "role": strip_enum_prefix(identity.role().as_str_name(), "ROLE_").to_lowercase(),
         "expiresAt": timestamp::to_text(identity.expires_ms),
     })
 }
@@ -495,7 +495,7 @@ pub(crate) fn apply_result(result: &pb::ApplyResult) -> Value {
         "kind": result.kind,
         "id": result.id,
         "name": result.name,
-        "outcome": short(result.outcome().as_str_name(), "OUTCOME_").to_lowercase(),
+        "outcome": strip_enum_prefix(result.outcome().as_str_name(), "OUTCOME_").to_lowercase(),
         "etag": result.etag,
         "notices": result.notices.iter().map(notice).collect::<Vec<_>>(),
         "deployment": result.deployment.as_ref().map(deployment),
@@ -521,7 +521,7 @@ pub(crate) fn difference(difference: &pb::Difference) -> Value {
 
 pub(crate) fn watch_event(event: &pb::WatchEvent) -> Value {
     json!({
-        "operation": short(event.operation().as_str_name(), "OPERATION_"),
+        "operation": strip_enum_prefix(event.operation().as_str_name(), "OPERATION_"),
         "kind": event.kind,
         "id": event.id,
         "name": event.name,
@@ -535,11 +535,11 @@ fn text(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
-fn short<'a>(name: &'a str, prefix: &str) -> &'a str {
+fn strip_enum_prefix<'a>(name: &'a str, prefix: &str) -> &'a str {
     name.strip_prefix(prefix).unwrap_or(name)
 }
 
-/// Maps of protobuf have no order; members of `-o json` do.
+/// Sorts a protobuf map by key, so that `-o json` is deterministic.
 fn sorted<T>(
     map: &std::collections::HashMap<String, T>,
     value: impl Fn(&T) -> Value,

@@ -1,13 +1,13 @@
-//! A request in a file, as people have it: the text of an HTTP/1.1 request, what `curl -v` shows of one, or the first
-//! request of an editor's `.http` file.
+//! Parses a request file: a raw HTTP/1.1 request, `curl -v` output, or the first request of an
+//! editor's `.http` file.
 
 use tidegate_model::text;
 use tidegate_proto::report::v1::{HeaderField, HttpRequest};
 
-/// Reads a request.
+/// Parses a request.
 ///
 /// # Errors
-/// Says in which line what is wrong.
+/// Returns a description of the error, with its line number.
 pub(crate) fn parse(content: &[u8]) -> Result<HttpRequest, String> {
     // The body may be binary, and keeps its line endings.
     let content = text::to_utf8(content).map_err(|error| error.to_string())?;
@@ -17,15 +17,15 @@ pub(crate) fn parse(content: &[u8]) -> Result<HttpRequest, String> {
         .lines()
         .enumerate()
         .map(|(index, line)| (index + 1, line));
-    // Programs that show a request put a mark in front of its lines.
-    let is_shown = lines.clone().any(|(_, line)| line.starts_with("> "));
+    // Tools such as `curl -v` prefix request lines with `>`.
+    let is_curl_output = lines.clone().any(|(_, line)| line.starts_with("> "));
     let mut lines = lines
         .filter_map(|(number, line)| match line.strip_prefix('>') {
-            Some(sent) if is_shown => Some((number, sent.trim_start())),
-            _ => (!is_shown).then_some((number, line)),
+            Some(sent) if is_curl_output => Some((number, sent.trim_start())),
+            _ => (!is_curl_output).then_some((number, line)),
         })
-        .skip_while(|(_, line)| is_remark(line));
-    let (number, line) = lines.next().ok_or("there is no request in it")?;
+        .skip_while(|(_, line)| is_blank_or_comment(line));
+    let (number, line) = lines.next().ok_or("the file has no request line")?;
     let (mut request, host) = request_line(line).map_err(|reason| at(number, &reason))?;
     for (number, line) in lines.take_while(|(_, line)| !line.trim().is_empty()) {
         let field = line.split_once(':');
@@ -42,7 +42,7 @@ pub(crate) fn parse(content: &[u8]) -> Result<HttpRequest, String> {
     if header(&request, "transfer-encoding").is_some() {
         return Err("write the body as it is, without Transfer-Encoding".to_owned());
     }
-    request.body = body_of(&request, if is_shown { b"" } else { body })?.into();
+    request.body = body_of(&request, if is_curl_output { b"" } else { body })?.into();
     Ok(request)
 }
 
@@ -53,20 +53,20 @@ fn at(line: usize, reason: &str) -> String {
 /// Splits at the first empty line after the request line.
 fn split(content: &[u8]) -> (&[u8], &[u8]) {
     let mut end = 0;
-    let mut has_begun = false;
+    let mut has_started = false;
     for line in content.split_inclusive(|byte| *byte == b'\n') {
         end += line.len();
         let text = line.trim_ascii();
-        if text.is_empty() && has_begun {
+        if text.is_empty() && has_started {
             return content.split_at(end);
         }
-        has_begun |= !std::str::from_utf8(text).is_ok_and(is_remark);
+        has_started |= !std::str::from_utf8(text).is_ok_and(is_blank_or_comment);
     }
     (content, b"")
 }
 
-/// What may stand in front of a request.
-fn is_remark(line: &str) -> bool {
+/// Returns whether a line is blank or a comment.
+fn is_blank_or_comment(line: &str) -> bool {
     let line = line.trim();
     line.is_empty() || line.starts_with('#') || line.starts_with("//")
 }
@@ -106,17 +106,17 @@ fn header<'r>(request: &'r HttpRequest, name: &str) -> Option<&'r str> {
     found.map(|field| field.value.as_str())
 }
 
-/// As long as `Content-Length` says. Without one it ends before the next request of the file, and the last line end
-/// belongs to the file.
+/// Returns `Content-Length` bytes. Without that header the body runs to the next request in the
+/// file, minus the final line ending.
 fn body_of(request: &HttpRequest, rest: &[u8]) -> Result<Vec<u8>, String> {
     let body = match header(request, "content-length") {
         Some(length) => {
             let length: usize = length
                 .parse()
-                .map_err(|_not_a_number| "Content-Length is no number".to_owned())?;
+                .map_err(|_not_a_number| "Content-Length is not a number".to_owned())?;
             let short = || {
-                let there = rest.len();
-                format!("Content-Length is {length}, but the body has {there} bytes")
+                let available = rest.len();
+                format!("Content-Length is {length}, but the body has {available} bytes")
             };
             rest.get(..length).ok_or_else(short)?
         }
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_is_read_as_it_is_sent_shown_or_edited() {
+    fn parses_raw_curl_and_editor_formats() {
         let host = || vec!["Host: a".to_owned()];
         for (text, line, headers, body) in [
             (
@@ -200,10 +200,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_request_is_refused_with_its_line() {
+    fn errors_include_line_number() {
         for (text, reason) in [
-            ("", "there is no request in it"),
-            ("# only a remark\n", "there is no request in it"),
+            ("", "the file has no request line"),
+            ("# only a remark\n", "the file has no request line"),
             ("hello", "line 1: expected METHOD PATH HTTP/1.1"),
             (
                 "\nGET /x HTTP/1.1\nnonsense\n",

@@ -1,4 +1,4 @@
-//! Times as people write them (RFC 3339) and as the operator API carries them (Unix milliseconds).
+//! Conversions between RFC 3339 and the operator API's Unix milliseconds.
 
 use time::{
     OffsetDateTime,
@@ -13,11 +13,11 @@ use time::{
 const FORMAT: &[BorrowedFormatItem<'_>] =
     format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
 
-/// The end of the year 9999, after which RFC 3339 has no times.
+/// The end of the year 9999, the latest time that RFC 3339 can represent.
 const LAST_MS: u64 = 253_402_300_799_999;
 
-/// Writes Unix milliseconds as RFC 3339 in UTC; `None` for 0, which means "unset". Times that it cannot write are
-/// shown as its last.
+/// Formats Unix milliseconds as RFC 3339 in UTC, clamped to the year 9999. Returns `None` for 0,
+/// which means unset.
 pub(crate) fn to_text(unix_ms: u64) -> Option<String> {
     if unix_ms == 0 {
         return None;
@@ -71,12 +71,12 @@ mod tests {
     }
 
     #[test]
-    fn a_time_after_the_year_9999_is_not_taken_for_unset() {
+    fn clamps_times_after_year_9999() {
         assert_eq!(to_text(u64::MAX).unwrap(), "9999-12-31T23:59:59.999Z");
     }
 
     #[test]
-    fn text_that_is_no_time_is_refused() {
+    fn rejects_invalid_time() {
         for wrong in [
             "tomorrow",
             "2027-01-31",

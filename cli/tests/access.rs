@@ -1,4 +1,4 @@
-//! Who may do what on the operator API.
+//! Access control on the operator API.
 
 use std::process::{Command, Output};
 
@@ -17,7 +17,7 @@ fn as_token(system: &System, token: &str, arguments: &[&str]) -> anyhow::Result<
 }
 
 #[test]
-fn viewers_read_and_strangers_do_not() -> anyhow::Result<()> {
+fn viewer_can_read_and_unknown_token_cannot() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let made = system.json(&[
         "token", "create", "reader", "--role", "viewer", "--ttl", "1h",
@@ -28,8 +28,8 @@ fn viewers_read_and_strangers_do_not() -> anyhow::Result<()> {
             .status
             .success()
     );
-    let refused = as_token(&system, secret, &["app", "create", "x"])?;
-    assert_eq!(refused.status.code(), Some(1), "{refused:?}");
+    let rejected = as_token(&system, secret, &["app", "create", "x"])?;
+    assert_eq!(rejected.status.code(), Some(1), "{rejected:?}");
     let identity = as_token(&system, secret, &["whoami", "-o", "json"])?;
     assert!(
         String::from_utf8_lossy(&identity.stdout).contains("viewer"),
@@ -73,7 +73,7 @@ fn a_secret_goes_into_a_file_instead_of_the_terminal() -> anyhow::Result<()> {
 }
 
 #[test]
-fn login_remembers_and_whoami_knows() -> anyhow::Result<()> {
+fn whoami_uses_saved_login() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let home = tempfile::tempdir()?;
     let run = |arguments: &[&str]| -> anyhow::Result<Output> {
@@ -121,7 +121,7 @@ fn several_clusters_are_remembered_and_never_mixed_up() -> anyhow::Result<()> {
         "{identity}"
     );
 
-    // Without its name it is not used, and no other is taken for it.
+    // A context must be selected by its name; there is no fallback to another.
     for arguments in [
         &["whoami"][..],
         &["--context", "us", "whoami"],
@@ -131,7 +131,7 @@ fn several_clusters_are_remembered_and_never_mixed_up() -> anyhow::Result<()> {
         assert_eq!(run(arguments)?.status.code(), Some(2), "{arguments:?}");
     }
 
-    // Another token for the same cluster; its authority is known.
+    // Another token for the same cluster, whose CA is already known.
     let made = system.json(&["token", "create", "reader", "--role", "viewer"])?;
     let token = system.write("reader.token", made["secret"].as_str().unwrap_or_default())?;
     let login = ["login", "--context", "eu", "--token-file", &token];

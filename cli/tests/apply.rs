@@ -1,4 +1,4 @@
-//! Definitions in every spelling: what is taken, what is refused and how it is said, what comes back.
+//! Applying and exporting definitions in every format, and the errors for invalid ones.
 
 use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use serde_json::{Value, json};
@@ -112,7 +112,7 @@ spec:
 }
 
 #[test]
-fn all_spellings_are_served_and_come_back_equal_in_meaning() -> anyhow::Result<()> {
+fn all_formats_are_served_and_round_trip() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("spelled")?;
     let address = upstream.address();
@@ -166,7 +166,7 @@ fn a_directory_of_the_kubernetes_operator_is_applied_as_it_is() -> anyhow::Resul
     };
     let folder = tempfile::tempdir()?;
     let write = |name: &str, content: &str| std::fs::write(folder.path().join(name), content);
-    // Files are read in the order of their names, so what a subscription needs comes later.
+    // Files are read in name order, so the subscription is read before its dependencies.
     write("access.json", &subscription("Partners"))?;
     let context = object(
         "ManagementContext",
@@ -187,10 +187,10 @@ fn a_directory_of_the_kubernetes_operator_is_applied_as_it_is() -> anyhow::Resul
         assert_eq!(applied[1]["notices"][0]["code"], "left-out", "{applied}");
     }
     write("access.json", &subscription("Gold"))?;
-    let said = system.refused(&["apply", "-f", &path])?;
+    let output_text = system.fails(&["apply", "-f", &path])?;
     assert!(
-        said.contains("spec.plan") && said.contains("Gold"),
-        "{said}"
+        output_text.contains("spec.plan") && output_text.contains("Gold"),
+        "{output_text}"
     );
     Ok(())
 }
@@ -203,10 +203,13 @@ fn an_openapi_document_becomes_an_api_once() -> anyhow::Result<()> {
         "paths": {"/pets/{id}": {"get": {"responses": {"200": {"description": "One"}}}}},
     });
     let file = system.write("pets.json", &document.to_string())?;
-    let said = system.refused(&["apply", "-f", &file])?;
-    assert!(said.contains("tidegate import"), "{said}");
-    let said = system.refused(&["import", &file])?;
-    assert!(said.contains("servers[0].url: \"/v2\""), "{said}");
+    let output_text = system.fails(&["apply", "-f", &file])?;
+    assert!(output_text.contains("tidegate import"), "{output_text}");
+    let output_text = system.fails(&["import", &file])?;
+    assert!(
+        output_text.contains("servers[0].url: \"/v2\""),
+        "{output_text}"
+    );
 
     let target = ["--target", "https://pets.example.com/v2"];
     let import = [&["import", &file, "--with-flows"][..], &target].concat();
@@ -220,13 +223,13 @@ fn an_openapi_document_becomes_an_api_once() -> anyhow::Result<()> {
     ] {
         assert!(definition.contains(part), "{part}: {definition}");
     }
-    let said = system.refused(&import)?;
-    assert!(said.contains("exists already"), "{said}");
+    let output_text = system.fails(&import)?;
+    assert!(output_text.contains("already exists"), "{output_text}");
     Ok(())
 }
 
 #[test]
-fn every_violation_is_reported_with_place_value_and_expectation() -> anyhow::Result<()> {
+fn violations_report_path_value_and_expectation() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let broken = "apiVersion: tidegate/v1
 kind: Api
@@ -269,7 +272,7 @@ spec:
         type: key-less
 ";
     let file = system.write("broken.yaml", broken)?;
-    let said = system.refused(&["apply", "-f", &file])?;
+    let output_text = system.fails(&["apply", "-f", &file])?;
     for place in [
         "listeners[0].paths",
         "listeners[1]",
@@ -279,14 +282,20 @@ spec:
         "plans[0].status",
         "flows[0].request[0].configuration",
     ] {
-        assert!(said.contains(place), "{place} is not in: {said}");
+        assert!(
+            output_text.contains(place),
+            "{place} is not in: {output_text}"
+        );
     }
-    assert!(said.contains("publishedd"), "the value is shown: {said}");
     assert!(
-        said.contains("staging"),
-        "what was expected is shown: {said}"
+        output_text.contains("publishedd"),
+        "the value is shown: {output_text}"
     );
-    system.refused(&["get", "api", "Broken"])?;
+    assert!(
+        output_text.contains("staging"),
+        "what was expected is shown: {output_text}"
+    );
+    system.fails(&["get", "api", "Broken"])?;
     Ok(())
 }
 
@@ -297,8 +306,8 @@ fn a_batch_is_stored_whole_or_not_at_all() -> anyhow::Result<()> {
     let good = keyless("Good", "/good", upstream.address());
     let bad = keyless("Bad", "/bad", upstream.address()).replace("type: proxy", "type: proxxy");
     let file = system.write("batch.yaml", &format!("{good}---\n{bad}"))?;
-    system.refused(&["apply", "-f", &file])?;
-    system.refused(&["get", "api", "Good"])?;
+    system.fails(&["apply", "-f", &file])?;
+    system.fails(&["get", "api", "Good"])?;
     let also_good = keyless("AlsoGood", "/also-good", upstream.address());
     let file = system.write("batch.yaml", &format!("{good}---\n{also_good}"))?;
     system.ok(&["apply", "-f", &file, "--deploy", "--wait"])?;
@@ -314,8 +323,11 @@ fn paths_are_unique_in_the_environment() -> anyhow::Result<()> {
     system.ok(&["apply", "-f", &file])?;
     for path in ["/a/b", "/a", "/a/b/c", "/"] {
         let file = system.write("two.yaml", &keyless("Two", path, upstream.address()))?;
-        let said = system.refused(&["apply", "-f", &file])?;
-        assert!(said.contains("listeners[0].paths[0]"), "{path}: {said}");
+        let output_text = system.fails(&["apply", "-f", &file])?;
+        assert!(
+            output_text.contains("listeners[0].paths[0]"),
+            "{path}: {output_text}"
+        );
     }
     let file = system.write("two.yaml", &keyless("Two", "/ab", upstream.address()))?;
     system.ok(&["apply", "-f", &file])?;
@@ -323,7 +335,7 @@ fn paths_are_unique_in_the_environment() -> anyhow::Result<()> {
 }
 
 #[test]
-fn hostile_documents_are_refused_with_a_reason() -> anyhow::Result<()> {
+fn rejects_hostile_documents() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let deep = format!("{}1{}", "[".repeat(5_000), "]".repeat(5_000));
     let laughs = (0..12).fold(String::from("a0: &a0 [lol, lol]\n"), |text, level| {
@@ -348,8 +360,11 @@ fn hostile_documents_are_refused_with_a_reason() -> anyhow::Result<()> {
     ] {
         let file = system.data_dir().join("hostile.json");
         std::fs::write(&file, &content)?;
-        let said = system.refused(&["apply", "-f", &file.display().to_string()])?;
-        assert!(said.len() > 10 && !said.contains("panic"), "{what}: {said}");
+        let output_text = system.fails(&["apply", "-f", &file.display().to_string()])?;
+        assert!(
+            output_text.len() > 10 && !output_text.contains("panic"),
+            "{what}: {output_text}"
+        );
     }
     assert_eq!(system.json(&["get", "apis"])?, json!([]));
     Ok(())
@@ -388,19 +403,19 @@ fn unknown_things_are_kept_reported_and_never_deployed_blindly() -> anyhow::Resu
         "{exported}"
     );
 
-    let said = system.refused(&["deploy", "Odd"])?;
-    assert!(said.contains("from-the-future"), "{said}");
-    assert!(said.contains("flows[0].request[0]"), "{said}");
+    let output_text = system.fails(&["deploy", "Odd"])?;
+    assert!(output_text.contains("from-the-future"), "{output_text}");
+    assert!(output_text.contains("flows[0].request[0]"), "{output_text}");
     assert_eq!(http::get(system.edge(0)?, "/odd")?.status, 404);
 
-    // A disabled step does nothing, whoever wrote the policy.
+    // A disabled step has no effect, whatever its policy.
     system.deploy("odd.yaml", &with("false"))?;
     assert_eq!(http::get(system.edge(0)?, "/odd")?.status, 200);
     Ok(())
 }
 
 #[test]
-fn the_history_names_the_edges_that_refused_a_deployment() -> anyhow::Result<()> {
+fn history_lists_rejecting_edges() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("proxied")?;
     // Only edges know whether they have a system proxy.
@@ -412,7 +427,7 @@ fn the_history_names_the_edges_that_refused_a_deployment() -> anyhow::Result<()>
     let definition = keyless("Proxied", "/proxied", upstream.address());
     let definition = definition.replace("          configuration:", proxied);
     let file = system.write("proxied.yaml", &definition)?;
-    system.refused(&["apply", "-f", &file, "--deploy", "--wait"])?;
+    system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
     let history = system.ok(&["history", "Proxied"])?;
     assert!(history.contains("REFUSED BY") && history.contains("edge-1"));
     Ok(())
@@ -432,10 +447,10 @@ fn the_second_of_two_editors_gets_a_conflict() -> anyhow::Result<()> {
     let first = system.write("first.yaml", &exported.replace("/edited", "/first"))?;
     let second = system.write("second.yaml", &exported.replace("/edited", "/second"))?;
     system.ok(&["apply", "-f", &first])?;
-    let said = system.refused(&["apply", "-f", &second])?;
+    let output_text = system.fails(&["apply", "-f", &second])?;
     assert!(
-        said.contains("stored etag") && said.contains("your etag"),
-        "{said}"
+        output_text.contains("stored etag") && output_text.contains("your etag"),
+        "{output_text}"
     );
     let now = system.ok(&["export", "Edited"])?;
     assert!(
@@ -459,29 +474,32 @@ fn a_definition_is_changed_in_an_editor_and_no_text_is_lost() -> anyhow::Result<
     assert!(edit("s,/edited,/changed,")?.status.success());
     assert!(system.ok(&["export", "Edited"])?.contains("/changed"));
     let output = edit("")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && said.contains("nothing was changed"));
+    let output_text = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && output_text.contains("nothing was changed"));
 
     let output = edit("s,type: proxy,type: proxxy,")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{said}");
-    let kept = said
+    let output_text = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{output_text}");
+    let kept = output_text
         .lines()
-        .find_map(|line| line.strip_prefix("your text is in "));
+        .find_map(|line| line.strip_prefix("your changes are saved in "));
     let kept = kept.unwrap_or_default();
-    assert!(std::fs::read_to_string(kept)?.contains("proxxy"), "{said}");
+    assert!(
+        std::fs::read_to_string(kept)?.contains("proxxy"),
+        "{output_text}"
+    );
     std::fs::remove_file(kept)?;
     Ok(())
 }
 
 #[test]
-fn a_dry_run_says_what_would_happen_and_stores_nothing() -> anyhow::Result<()> {
+fn dry_run_stores_nothing() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("dry")?;
     let file = system.write("dry.yaml", &keyless("Dry", "/dry", upstream.address()))?;
-    let said = system.ok(&["apply", "-f", &file, "--dry-run"])?;
-    assert!(said.contains("created"), "{said}");
-    system.refused(&["get", "api", "Dry"])?;
+    let output_text = system.ok(&["apply", "-f", &file, "--dry-run"])?;
+    assert!(output_text.contains("created"), "{output_text}");
+    system.fails(&["get", "api", "Dry"])?;
     system.ok(&["apply", "-f", &file])?;
     let again = system.json(&["apply", "-f", &file])?;
     assert_eq!(again[0]["outcome"], "unchanged", "{again}");
@@ -516,8 +534,11 @@ fn lint_needs_no_cluster() -> anyhow::Result<()> {
     )?;
     let output = lint("table")?;
     assert_eq!(output.status.code(), Some(1));
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(said.contains("plans[0].security.type"), "{said}");
+    let output_text = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        output_text.contains("plans[0].security.type"),
+        "{output_text}"
+    );
     let output = lint("json")?;
     assert_eq!(output.status.code(), Some(1));
     let report: Value = serde_json::from_slice(&output.stdout)?;
@@ -525,18 +546,18 @@ fn lint_needs_no_cluster() -> anyhow::Result<()> {
     assert_eq!(violation["path"], "plans[0].security.type", "{report}");
     assert_eq!(violation["source"], file.display().to_string(), "{report}");
 
-    // What can be stored and not be deployed is no violation, and is said once.
+    // A definition that can be stored but not deployed is not a violation, and is reported once.
     let step = "  flows:\n    - request:\n        - policy: from-the-future\n";
     std::fs::write(&file, keyless_with("Linted", "/linted", address, step))?;
     let output = lint("table")?;
     assert!(output.status.success());
-    let said = String::from_utf8_lossy(&output.stdout);
+    let output_text = String::from_utf8_lossy(&output.stdout);
     assert!(
-        said.contains("1 document, 1 of which cannot be deployed"),
-        "{said}"
+        output_text.contains("1 document, 1 of which cannot be deployed"),
+        "{output_text}"
     );
-    let remarks = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(remarks.matches("from-the-future").count(), 1, "{remarks}");
+    let notes = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(notes.matches("from-the-future").count(), 1, "{notes}");
     let report: Value = serde_json::from_slice(&lint("json")?.stdout)?;
     let reason = &report["undeployable"][0];
     assert_eq!(reason["path"], "flows[0].request[0].policy", "{report}");
@@ -555,7 +576,7 @@ fn the_definitions_shown_in_the_documentation_are_valid() -> anyhow::Result<()> 
         .split("```yaml\n")
         .skip(1)
         .filter_map(|rest| rest.split("```").next())
-        // Parts of documents say no version.
+        // Document fragments have no `apiVersion`.
         .filter(|example| example.contains("apiVersion"))
         .collect();
     assert!(!examples.is_empty(), "the page shows no definition");

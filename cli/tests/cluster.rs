@@ -1,4 +1,4 @@
-//! The control plane changes under traffic: nodes come and go, lose their disks, and a cluster begins anew.
+//! Membership changes, disk loss, restore and recovery under traffic.
 
 use std::{
     ffi::OsStr,
@@ -12,14 +12,14 @@ use std::{
 use crate::definitions::{TIDEGATE, keyless};
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, Ran, System, Upstream, eventually, http};
+use tidegate_testkit::{CommandOutput, System, TEST_TIMEOUT, Upstream, eventually, http};
 use tidegate_view::FileSigner;
 
 fn control() -> PathBuf {
     Path::new(TIDEGATE).with_file_name("tidegate-control")
 }
 
-/// A free port below the range that outgoing connections take theirs from: nobody has it when the node starts.
+/// Returns a free port below the ephemeral range, so that it is still free when the node starts.
 fn free_port() -> anyhow::Result<u16> {
     let port = || rand::random_range(20_000..32_000_u16);
     let free = (0..100)
@@ -28,16 +28,16 @@ fn free_port() -> anyhow::Result<u16> {
     free.context("no free port")
 }
 
-/// A node beside those that `tidegate dev` runs.
-struct Extra {
+/// A node in addition to those that `tidegate dev` runs.
+struct ExtraNode {
     child: Child,
-    place: PathBuf,
+    data_dir: PathBuf,
     grpc: String,
     raft: String,
 }
 
-impl Extra {
-    /// What every node of the system knows, and a number.
+impl ExtraNode {
+    /// Returns the settings shared by all nodes of the system, plus a node ID.
     fn settings(system: &System, id: u64) -> anyhow::Result<Vec<String>> {
         let plan: Value =
             serde_json::from_str(&fs::read_to_string(system.data_dir().join("dev.json"))?)?;
@@ -63,21 +63,21 @@ impl Extra {
             .collect())
     }
 
-    /// A node that knows everything without having joined.
+    /// Starts a fully configured node that has not joined.
     fn start_as(system: &System, id: u64, ports: (u16, u16)) -> anyhow::Result<Self> {
-        let place = system.data_dir().join(format!("extra-{id}"));
-        Self::spawn(place, ports.0, ports.1, &Self::settings(system, id)?)
+        let data_dir = system.data_dir().join(format!("extra-{id}"));
+        Self::spawn(data_dir, ports.0, ports.1, &Self::settings(system, id)?)
     }
 
-    /// A node that joins by a bundle; it is called by its region.
+    /// Starts a node that joins with a bundle; it is named after its region.
     fn join(system: &System, region: &str, bundle: &str) -> anyhow::Result<Self> {
-        let place = system.data_dir().join(region);
+        let data_dir = system.data_dir().join(region);
         let settings = ["--join", bundle, "--region", region];
-        Self::spawn(place, free_port()?, free_port()?, &settings)
+        Self::spawn(data_dir, free_port()?, free_port()?, &settings)
     }
 
     fn spawn(
-        place: PathBuf,
+        data_dir: PathBuf,
         grpc: u16,
         raft: u16,
         settings: &[impl AsRef<OsStr>],
@@ -85,45 +85,45 @@ impl Extra {
         let (grpc, raft) = (format!("127.0.0.1:{grpc}"), format!("127.0.0.1:{raft}"));
         let child = Command::new(control())
             .args(["--grpc", &grpc, "--raft", &raft, "--data-dir"])
-            .arg(&place)
+            .arg(&data_dir)
             .args(settings)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(fs::File::create(place.with_extension("stderr"))?)
+            .stderr(fs::File::create(data_dir.with_extension("stderr"))?)
             .spawn()?;
         Ok(Self {
             child,
-            place,
+            data_dir,
             grpc,
             raft,
         })
     }
 
-    /// Starts a node that has joined again, without its bundle.
+    /// Restarts a node that has joined, without its bundle.
     fn restart(&mut self) -> anyhow::Result<()> {
         self.child.kill()?;
         self.child.wait()?;
         let port =
             |address: &str| -> anyhow::Result<u16> { Ok(address.parse::<SocketAddr>()?.port()) };
         let (grpc, raft) = (port(&self.grpc)?, port(&self.raft)?);
-        let region = self.place.file_name().context("a place has a name")?;
+        let region = self.data_dir.file_name().context("a place has a name")?;
         let settings = [OsStr::new("--region"), region];
-        *self = Self::spawn(self.place.clone(), grpc, raft, &settings)?;
+        *self = Self::spawn(self.data_dir.clone(), grpc, raft, &settings)?;
         Ok(())
     }
 
-    /// The number that the cluster gave it.
+    /// Returns the node ID that the cluster assigned.
     fn id(&self) -> anyhow::Result<String> {
-        let node: Value = serde_json::from_slice(&fs::read(self.place.join("node.json"))?)?;
+        let node: Value = serde_json::from_slice(&fs::read(self.data_dir.join("node.json"))?)?;
         Ok(node["id"].to_string())
     }
 
-    fn said(&self) -> anyhow::Result<String> {
-        Ok(fs::read_to_string(self.place.with_extension("stderr"))?)
+    fn output_text(&self) -> anyhow::Result<String> {
+        Ok(fs::read_to_string(self.data_dir.with_extension("stderr"))?)
     }
 
     /// Runs a command against this node.
-    fn run(&self, system: &System, arguments: &[&str]) -> anyhow::Result<Ran> {
+    fn run(&self, system: &System, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         let output = Command::new(TIDEGATE)
             .args(["--server", &self.grpc, "--ca"])
             .arg(system.data_dir().join("pki/ca.pem"))
@@ -133,7 +133,7 @@ impl Extra {
             .stdin(Stdio::null())
             .output()?;
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        Ok(Ran {
+        Ok(CommandOutput {
             code: output.status.code().unwrap_or(-1),
             stdout: text(&output.stdout),
             stderr: text(&output.stderr),
@@ -144,7 +144,7 @@ impl Extra {
         let ran = self.run(system, arguments)?;
         ensure!(
             ran.code == 0,
-            "{arguments:?} ended with {}: {}",
+            "{arguments:?} exited with {}: {}",
             ran.code,
             ran.stderr
         );
@@ -158,16 +158,21 @@ impl Extra {
     }
 }
 
-impl Drop for Extra {
+impl Drop for ExtraNode {
     fn drop(&mut self) {
-        // Either may fail for a process that is gone, which is the goal.
+        // Either call may fail if the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
 /// Deploys through a node and waits until the edge serves it.
-fn deploys(system: &System, node: &Extra, name: &str, upstream: &Upstream) -> anyhow::Result<()> {
+fn deploys(
+    system: &System,
+    node: &ExtraNode,
+    name: &str,
+    upstream: &Upstream,
+) -> anyhow::Result<()> {
     let path = format!("/{name}");
     let file = system.write(
         &format!("{name}.yaml"),
@@ -177,22 +182,22 @@ fn deploys(system: &System, node: &Extra, name: &str, upstream: &Upstream) -> an
     serves(system, &path)
 }
 
-/// Waits until the edge serves something.
+/// Waits until the edge serves `path`.
 fn serves(system: &System, path: &str) -> anyhow::Result<()> {
     let edge = system.edge(0)?;
-    eventually("the edge to serve it", PATIENCE, || {
-        Ok(http::get(edge, path).is_ok_and(|answer| answer.status == 200))
+    eventually("the edge to serve it", TEST_TIMEOUT, || {
+        Ok(http::get(edge, path).is_ok_and(|response| response.status == 200))
     })
 }
 
-/// Makes a join bundle for nodes.
+/// Creates a join bundle for nodes.
 fn bundle(system: &System, uses: &str) -> anyhow::Result<String> {
     let create = ["token", "create", "--kind", "node", "--uses", uses];
     system.write(&format!("for-{uses}.join"), &system.ok(&create)?)
 }
 
-fn add(system: &System, node: &Extra) -> anyhow::Result<()> {
-    eventually("the node to be added", PATIENCE, || {
+fn add(system: &System, node: &ExtraNode) -> anyhow::Result<()> {
+    eventually("the node to be added", TEST_TIMEOUT, || {
         Ok(system.run(&["cluster", "add", &node.raft])?.code == 0)
     })
 }
@@ -206,12 +211,12 @@ fn a_cluster_grows_from_one_to_three_and_its_first_node_leaves() -> anyhow::Resu
         &keyless("First", "/first", upstream.address()),
     )?;
     let bundle = bundle(&system, "2")?;
-    let mut second = Extra::join(&system, "west", &bundle)?;
-    let third = Extra::join(&system, "east", &bundle)?;
+    let mut second = ExtraNode::join(&system, "west", &bundle)?;
+    let third = ExtraNode::join(&system, "east", &bundle)?;
     add(&system, &second)?;
     add(&system, &third)?;
     // A learner serves reads.
-    eventually("the learner to serve", PATIENCE, || {
+    eventually("the learner to serve", TEST_TIMEOUT, || {
         Ok(second
             .run(&system, &["get", "apis"])?
             .stdout
@@ -221,21 +226,22 @@ fn a_cluster_grows_from_one_to_three_and_its_first_node_leaves() -> anyhow::Resu
     system.ok(&["cluster", "promote", &third.id()?])?;
     // It needs no bundle again.
     second.restart()?;
-    eventually("all to be voters that answer", PATIENCE, || {
+    eventually("all nodes to be responsive voters", TEST_TIMEOUT, || {
         let status = system.json(&["cluster", "status"])?;
         let members = status["members"].as_array().context("members")?;
-        let is_well = |member: &Value| member["role"] == "voter" && member["reachable"] == true;
+        let is_healthy = |member: &Value| member["role"] == "voter" && member["reachable"] == true;
         let is_there = |region: &str| members.iter().any(|member| member["region"] == region);
-        Ok(members.iter().all(is_well) && is_there("west") && is_there("east"))
+        Ok(members.iter().all(is_healthy) && is_there("west") && is_there("east"))
     })?;
     let doctor = system.json(&["cluster", "doctor"])?;
     ensure!(!doctor.to_string().contains("\"error\""), "{doctor}");
 
-    eventually("the first node to leave", PATIENCE, || {
-        // By way of the node that leaves; refused while the leader has not heard of the one that was away.
+    eventually("the first node to leave", TEST_TIMEOUT, || {
+        // Sent through the leaving node; rejected until the leader has contact with the restarted
+        // one.
         Ok(system.run(&["cluster", "remove", "1"])?.code == 0)
     })?;
-    eventually("the removed node to stop", PATIENCE, || {
+    eventually("the removed node to stop", TEST_TIMEOUT, || {
         Ok(system.pid("control-1").is_err())
     })?;
     deploys(&system, &second, "second", &upstream)?;
@@ -243,24 +249,26 @@ fn a_cluster_grows_from_one_to_three_and_its_first_node_leaves() -> anyhow::Resu
     let voters = second.json(&system, &["cluster", "members"])?;
     ensure!(voters.as_array().map(Vec::len) == Some(2), "{voters}");
 
-    // Its id is spent, on its own disk and on any other.
-    let again = Extra::start_as(&system, 1, (free_port()?, free_port()?))?;
-    eventually("the spent id to be refused", PATIENCE, || {
-        let refused = second.run(&system, &["cluster", "add", &again.raft])?;
-        Ok(refused.code == 1 && refused.stderr.contains("never used again"))
+    // Its ID cannot be reused, on its own disk or any other.
+    let again = ExtraNode::start_as(&system, 1, (free_port()?, free_port()?))?;
+    eventually("the spent id to be refused", TEST_TIMEOUT, || {
+        let rejected = second.run(&system, &["cluster", "add", &again.raft])?;
+        Ok(rejected.code == 1 && rejected.stderr.contains("never reused"))
     })
 }
 
 #[test]
-fn nobody_becomes_a_node_without_a_token_for_it() -> anyhow::Result<()> {
+fn node_join_requires_node_token() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let bundle = bundle(&system, "1")?;
-    let first = Extra::join(&system, "first", &bundle)?;
-    eventually("it to join", PATIENCE, || {
-        Ok(first.id().is_ok() && !first.place.join("join.key").exists())
+    let first = ExtraNode::join(&system, "first", &bundle)?;
+    eventually("it to join", TEST_TIMEOUT, || {
+        Ok(first.id().is_ok() && !first.data_dir.join("join.key").exists())
     })?;
     for secret in ["cluster.key", "node.json"] {
-        let mode = fs::metadata(first.place.join(secret))?.permissions().mode();
+        let mode = fs::metadata(first.data_dir.join(secret))?
+            .permissions()
+            .mode();
         ensure!(
             mode & 0o077 == 0,
             "{secret} is for its owner only: {mode:o}"
@@ -273,13 +281,13 @@ fn nobody_becomes_a_node_without_a_token_for_it() -> anyhow::Result<()> {
         ("late", &bundle, "let in all it was made for"),
         ("edge", &edges, "of kind edge"),
     ] {
-        let mut refused = Extra::join(&system, name, bundle)?;
-        eventually("it to give up", PATIENCE, || {
-            Ok(refused.child.try_wait()?.is_some())
+        let mut rejected = ExtraNode::join(&system, name, bundle)?;
+        eventually("it to give up", TEST_TIMEOUT, || {
+            Ok(rejected.child.try_wait()?.is_some())
         })?;
-        let said = refused.said()?;
-        ensure!(said.contains(expected), "{said}");
-        ensure!(!refused.place.join("cluster.key").exists());
+        let output_text = rejected.output_text()?;
+        ensure!(output_text.contains(expected), "{output_text}");
+        ensure!(!rejected.data_dir.join("cluster.key").exists());
     }
     Ok(())
 }
@@ -289,21 +297,21 @@ fn a_voter_with_an_empty_disk_stops_and_is_replaced() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--no-sample"])?;
     let killed = system.kill("control-3")?;
     fs::remove_dir_all(system.data_dir().join("control-3"))?;
-    system.revive(&killed)?;
+    system.restart(&killed)?;
     let log = system.data_dir().join("logs/control-3.log");
-    eventually("the wiped voter to stop", PATIENCE, || {
+    eventually("the wiped voter to stop", TEST_TIMEOUT, || {
         let text = fs::read_to_string(&log)?;
         Ok(text.contains("tidegate cluster replace 3") && system.pid("control-3").is_err())
     })?;
     let doctor = system.json(&["cluster", "doctor"])?;
     ensure!(doctor.to_string().contains("QUORUM_AT_RISK"), "{doctor}");
 
-    // At the same address, where the others still send messages for the lost node.
+    // Reuse the address to which the other nodes still send messages for the lost node.
     let port = |name| anyhow::Ok(system.address("control", 2, name)?.port());
     let ports = (port("grpc")?, port("raft")?);
     let bundle = bundle(&system, "1")?;
     let settings = ["--join", bundle.as_str()];
-    let fourth = Extra::spawn(system.data_dir().join("new"), ports.0, ports.1, &settings)?;
+    let fourth = ExtraNode::spawn(system.data_dir().join("new"), ports.0, ports.1, &settings)?;
     add(&system, &fourth)?;
     let id = fourth.id()?;
     system.ok(&["cluster", "replace", "3", "--with", &id])?;
@@ -319,7 +327,7 @@ fn a_voter_with_an_empty_disk_stops_and_is_replaced() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a restore leaves that was killed in the middle.
+/// Creates the files that an interrupted restore leaves.
 fn half_restored(data_dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(data_dir.join("state/0000000001"))?;
     fs::create_dir(data_dir.join("log"))?;
@@ -342,7 +350,7 @@ fn restore(
         .arg(system.data_dir().join("extra-7"))
         .args(["--grpc", &format!("127.0.0.1:{}", ports.0)])
         .args(["--raft", &format!("127.0.0.1:{}", ports.1)])
-        .args(Extra::settings(system, 7)?)
+        .args(ExtraNode::settings(system, 7)?)
         // Left over in the settings of a node that joined a cluster.
         .env("TIDEGATE_JOIN", "used-up.join")
         .output()?;
@@ -358,11 +366,11 @@ fn a_backup_becomes_a_cluster_with_the_same_content() -> anyhow::Result<()> {
         let file = system.write(&format!("{name}.yaml"), &definition)?;
         system.ok(&["apply", "-f", &file, "--deploy"])?;
     }
-    let place = |name: &str| system.data_dir().join(name).display().to_string();
-    let (full, later) = (place("full.backup"), place("later.backup"));
-    // The same command works on the first day and later.
+    let data_dir = |name: &str| system.data_dir().join(name).display().to_string();
+    let (full, later) = (data_dir("full.backup"), data_dir("later.backup"));
+    // The same command works on the first run and on later ones.
     for _day in 0..2 {
-        system.ok(&["cluster", "backup", "--to", &place("daily/")])?;
+        system.ok(&["cluster", "backup", "--to", &data_dir("daily/")])?;
     }
     let made = system.json(&["cluster", "backup", "--to", &full])?;
     system.ok(&["app", "create", "late"])?;
@@ -371,41 +379,41 @@ fn a_backup_becomes_a_cluster_with_the_same_content() -> anyhow::Result<()> {
     let verify = ["cluster", "backup", "verify"];
     let verified = system.json(&[&verify[..], &[&full]].concat())?;
     ensure!(verified["digest"] == made["digest"], "{verified}");
-    let alone = system.refused(&[&verify[..], &[&later]].concat());
-    // A small state may be one chunk, which is new as a whole.
-    if let Ok(refusal) = alone {
-        ensure!(refusal.contains("incremental"), "{refusal}");
+    let alone = system.fails(&[&verify[..], &[&later]].concat());
+    // A small state may fit in one chunk, which then changes as a whole.
+    if let Ok(rejection) = alone {
+        ensure!(rejection.contains("incremental"), "{rejection}");
     }
     let apis = system.json(&["get", "apis"])?;
 
     let ports = (free_port()?, free_port()?);
-    let root_key = place("control-1/root.key");
+    let root_key = data_dir("control-1/root.key");
     let restore = |root_key: &str| restore(&system, &[&later, &full], root_key, ports);
-    // The key of another cluster changes nothing.
-    fs::write(place("stranger.key"), FileSigner::generate()?)?;
-    let refused = restore(&place("stranger.key"))?;
-    let said = String::from_utf8_lossy(&refused.stderr);
+    // A restore with another cluster's key changes nothing.
+    fs::write(data_dir("stranger.key"), FileSigner::generate()?)?;
+    let rejected = restore(&data_dir("stranger.key"))?;
+    let output_text = String::from_utf8_lossy(&rejected.stderr);
     ensure!(
-        !refused.status.success() && said.contains("root keys"),
-        "{said}"
+        !rejected.status.success() && output_text.contains("root keys"),
+        "{output_text}"
     );
-    ensure!(!Path::new(&place("extra-7")).exists());
-    // Neither does one that was cut off stand in the way.
-    half_restored(Path::new(&place("extra-7")))?;
-    let refused = Extra::start_as(&system, 7, ports)?;
-    eventually("the node not to start", PATIENCE, || {
-        Ok(refused.said()?.contains("Run the command again"))
+    ensure!(!Path::new(&data_dir("extra-7")).exists());
+    // An interrupted restore does not block the next one either.
+    half_restored(Path::new(&data_dir("extra-7")))?;
+    let rejected = ExtraNode::start_as(&system, 7, ports)?;
+    eventually("the node not to start", TEST_TIMEOUT, || {
+        Ok(rejected.output_text()?.contains("Run the command again"))
     })?;
-    drop(refused);
+    drop(rejected);
     let restored = restore(&root_key)?;
-    let said = String::from_utf8_lossy(&restored.stdout);
+    let output_text = String::from_utf8_lossy(&restored.stdout);
     let errors = String::from_utf8_lossy(&restored.stderr);
     ensure!(
-        restored.status.success() && said.contains("epoch 2"),
-        "{said}{errors}"
+        restored.status.success() && output_text.contains("epoch 2"),
+        "{output_text}{errors}"
     );
-    let node = Extra::start_as(&system, 7, ports)?;
-    eventually("the restored node to serve", PATIENCE, || {
+    let node = ExtraNode::start_as(&system, 7, ports)?;
+    eventually("the restored node to serve", TEST_TIMEOUT, || {
         Ok(node.run(&system, &["get", "apis"])?.code == 0)
     })?;
     ensure!(node.json(&system, &["get", "apis"])? == apis);
@@ -425,36 +433,36 @@ fn an_edge_follows_a_restored_cluster_that_knows_nothing_of_newer_keys() -> anyh
         serves(&system, &path)
     };
     deploy("kept")?;
-    let place = |name: &str| system.data_dir().join(name).display().to_string();
-    let (backup, root_key) = (place("full.backup"), place("control-1/root.key"));
+    let data_dir = |name: &str| system.data_dir().join(name).display().to_string();
+    let (backup, root_key) = (data_dir("full.backup"), data_dir("control-1/root.key"));
     system.ok(&["cluster", "backup", "--to", &backup])?;
     system.ok(&["cluster", "rotate", "ca"])?;
     system.ok(&["cluster", "rotate", "signing-key", "--root-key", &root_key])?;
-    // The edge has learnt the new key: it believes what that has signed.
+    // The edge has the new key and trusts its signatures.
     deploy("lost")?;
 
-    // The new cluster is where the edge looks for the old one.
+    // The new cluster listens on the old cluster's address, which the edge still uses.
     let ports = (system.address("control", 0, "grpc")?.port(), free_port()?);
     system.kill("control-1")?;
     let restored = restore(&system, &[&backup], &root_key, ports)?;
     let errors = String::from_utf8_lossy(&restored.stderr);
     ensure!(restored.status.success(), "{errors}");
-    let node = Extra::start_as(&system, 7, ports)?;
-    eventually("the restored node to serve", PATIENCE, || {
+    let node = ExtraNode::start_as(&system, 7, ports)?;
+    eventually("the restored node to serve", TEST_TIMEOUT, || {
         Ok(node.run(&system, &["get", "apis"])?.code == 0)
     })?;
     deploys(&system, &node, "new", &upstream)?;
     let edge = system.edge(0)?;
     ensure!(http::get(edge, "/kept")?.status == 200);
     ensure!(http::get(edge, "/lost")?.status == 404);
-    // The second one is in the file of the nodes alone, and all nodes go on from there.
+    // The second CA is stored only in the node file, and all nodes continue from it.
     let rotated = node.ok(&system, &["cluster", "rotate", "ca"])?;
     ensure!(rotated.contains("authority 3 "), "{rotated}");
     Ok(())
 }
 
 #[test]
-fn one_survivor_goes_on_and_the_edge_follows_it() -> anyhow::Result<()> {
+fn edge_follows_recovered_survivor() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--no-sample"])?;
     let upstream = Upstream::start("left")?;
     system.deploy(
@@ -476,16 +484,16 @@ fn one_survivor_goes_on_and_the_edge_follows_it() -> anyhow::Result<()> {
         .arg(system.data_dir().join("control-1/root.key"))
         .args(settings)
         .output()?;
-    let said = String::from_utf8_lossy(&recovered.stdout);
+    let output_text = String::from_utf8_lossy(&recovered.stdout);
     let errors = String::from_utf8_lossy(&recovered.stderr);
-    ensure!(recovered.status.success(), "{said}{errors}");
+    ensure!(recovered.status.success(), "{output_text}{errors}");
     ensure!(
-        said.contains("epoch 2") && said.contains("node 1, node 3 left behind"),
-        "{said}"
+        output_text.contains("epoch 2") && output_text.contains("node 1, node 3 left behind"),
+        "{output_text}"
     );
 
-    system.revive(&nodes[1])?;
-    eventually("the survivor to serve", PATIENCE, || {
+    system.restart(&nodes[1])?;
+    eventually("the survivor to serve", TEST_TIMEOUT, || {
         Ok(system.run(&["get", "apis"])?.code == 0)
     })?;
     let after = system.write(
@@ -494,15 +502,15 @@ fn one_survivor_goes_on_and_the_edge_follows_it() -> anyhow::Result<()> {
     )?;
     system.ok(&["apply", "-f", &after, "--deploy"])?;
     let edge = system.edge(0)?;
-    eventually("the edge to follow the new epoch", PATIENCE, || {
-        Ok(http::get(edge, "/after").is_ok_and(|answer| answer.status == 200))
+    eventually("the edge to follow the new epoch", TEST_TIMEOUT, || {
+        Ok(http::get(edge, "/after").is_ok_and(|response| response.status == 200))
     })?;
     ensure!(http::get(edge, "/before")?.status == 200);
 
-    // Who was left behind learns it, and stays away.
-    system.revive(&nodes[0])?;
+    // The node that was left behind detects this and does not rejoin.
+    system.restart(&nodes[0])?;
     let log = system.data_dir().join("logs/control-1.log");
-    eventually("the old node to stop", PATIENCE, || {
+    eventually("the old node to stop", TEST_TIMEOUT, || {
         let text = fs::read_to_string(&log)?;
         Ok(text.contains("recovered without this node") && system.pid("control-1").is_err())
     })?;
@@ -512,10 +520,10 @@ fn one_survivor_goes_on_and_the_edge_follows_it() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_restored_node_starts_without_being_told_its_cluster_key_again() -> anyhow::Result<()> {
+fn restored_node_keeps_cluster_key() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
-    let place = |name: &str| system.data_dir().join(name);
-    let text = |name: &str| place(name).display().to_string();
+    let data_dir = |name: &str| system.data_dir().join(name);
+    let text = |name: &str| data_dir(name).display().to_string();
     system.ok(&["cluster", "backup", "--to", &text("full.backup")])?;
     let ports = (free_port()?, free_port()?);
     let restored = restore(
@@ -525,37 +533,37 @@ fn a_restored_node_starts_without_being_told_its_cluster_key_again() -> anyhow::
         ports,
     )?;
     ensure!(restored.status.success(), "{restored:?}");
-    let key = place("extra-7/cluster.key");
+    let key = data_dir("extra-7/cluster.key");
     ensure!(fs::metadata(&key)?.permissions().mode() & 0o777 == 0o600);
 
     let start = || {
-        Extra::spawn(
-            place("extra-7"),
+        ExtraNode::spawn(
+            data_dir("extra-7"),
             ports.0,
             ports.1,
             &["--region", "restored"],
         )
     };
     let node = start()?;
-    eventually("the restored node to serve", PATIENCE, || {
+    eventually("the restored node to serve", TEST_TIMEOUT, || {
         Ok(node.run(&system, &["get", "apis"])?.code == 0)
     })?;
     drop(node);
     fs::remove_file(key)?;
     let node = start()?;
-    eventually("the node to name the flag", PATIENCE, || {
-        Ok(node.said()?.contains("--cluster-key"))
+    eventually("the node to name the flag", TEST_TIMEOUT, || {
+        Ok(node.output_text()?.contains("--cluster-key"))
     })?;
-    ensure!(!node.said()?.contains("--bootstrap"));
+    ensure!(!node.output_text()?.contains("--bootstrap"));
     Ok(())
 }
 
 #[test]
-fn without_a_majority_nobody_leads_and_the_remedy_is_recover() -> anyhow::Result<()> {
-    // A follower remembers the dead leader, and a leader takes itself for one.
+fn quorum_loss_reports_no_leader_and_suggests_recover() -> anyhow::Result<()> {
+    // A follower still reports the dead leader, and a leader still reports itself.
     for survivor_leads in [false, true] {
         let system = System::start(TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
-        let leader = tidegate_testkit::wait_for("a leader", PATIENCE, || {
+        let leader = tidegate_testkit::wait_for("a leader", TEST_TIMEOUT, || {
             Ok(system.json(&["cluster", "status"])?["leaderId"].as_u64())
         })?;
         let other = leader % 3 + 1;
@@ -577,10 +585,12 @@ fn without_a_majority_nobody_leads_and_the_remedy_is_recover() -> anyhow::Result
         let status = system.json(&["cluster", "status"])?;
         let mut members = status["members"].as_array().into_iter().flatten();
         ensure!(members.all(|member| member["leader"] == false), "{status}");
-        let said = system.run(&["cluster", "doctor"])?.stdout;
+        let output_text = system.run(&["cluster", "doctor"])?.stdout;
         ensure!(
-            said.contains("NO_LEADER") && said.contains("recover") && !said.contains("replace"),
-            "{said}"
+            output_text.contains("NO_LEADER")
+                && output_text.contains("recover")
+                && !output_text.contains("replace"),
+            "{output_text}"
         );
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! Drafts are tried on edges of a real system: what is shown, and what is said when it cannot be done.
+//! `tidegate debug` on a real system: traces and errors.
 
 use std::net::{Ipv4Addr, TcpListener};
 
@@ -89,11 +89,11 @@ fn a_key_decides_the_plan_and_stays_hidden() -> anyhow::Result<()> {
         let request = system.write("request.http", &request)?;
         system.json(&["debug", "Keyed", "--request", &request])
     };
-    let refused = tried("not-this-one")?;
-    assert_eq!(refused["response"]["status"], 401);
-    assert_eq!(refused["failure"]["key"], "GATEWAY_PLAN_UNRESOLVABLE");
+    let rejected = tried("not-this-one")?;
+    assert_eq!(rejected["response"]["status"], 401);
+    assert_eq!(rejected["failure"]["key"], "GATEWAY_PLAN_UNRESOLVABLE");
     assert_eq!(
-        refused["plans"][0]["reason"],
+        rejected["plans"][0]["reason"],
         "the API key belongs to no subscription to it"
     );
     let accepted = tried(key)?;
@@ -103,7 +103,7 @@ fn a_key_decides_the_plan_and_stays_hidden() -> anyhow::Result<()> {
 }
 
 #[test]
-fn whoever_cannot_debug_is_told_why() -> anyhow::Result<()> {
+fn debug_errors_name_the_cause() -> anyhow::Result<()> {
     let system = System::start(
         TIDEGATE,
         &["--no-sample", "--edges", "2", "--edge-tags", "a;"],
@@ -120,27 +120,27 @@ fn whoever_cannot_debug_is_told_why() -> anyhow::Result<()> {
         arguments.extend(more);
         system.run(&arguments)
     };
-    for (more, code, said) in [
+    for (more, code, output_text) in [
         (
             &["--edge", "nobody"][..],
             1,
             "edge \"nobody\" does not exist",
         ),
-        // The API has no tags, edge 1 wants one.
-        (&["--edge", "edge-1"], 1, "would not get this API"),
-        (&["--timeout", "2s"], 1, "did not end in time"),
+        // The API has no tags, and edge 1 requires one.
+        (&["--edge", "edge-1"], 1, "is not entitled to this API"),
+        (&["--timeout", "2s"], 1, "timed out"),
     ] {
         let ran = debug(more)?;
         assert_eq!(ran.code, code, "{more:?}: {}", ran.stderr);
-        assert!(ran.stderr.contains(said), "{more:?}: {}", ran.stderr);
+        assert!(ran.stderr.contains(output_text), "{more:?}: {}", ran.stderr);
     }
     let elsewhere = system.write("elsewhere.http", "GET /other\n")?;
-    let missed = system.refused(&["debug", "Silent", "--request", &elsewhere])?;
+    let missed = system.fails(&["debug", "Silent", "--request", &elsewhere])?;
     assert!(missed.contains("none of the API's paths: /s/"), "{missed}");
     let nonsense = system.write("nonsense.http", "what is this about\n")?;
     let ran = system.run(&["debug", "Silent", "--request", &nonsense])?;
     assert_eq!(ran.code, 2, "{}", ran.stderr);
-    // Fine to the control plane, which does not see the files of edges.
+    // The control plane accepts this, because it cannot see the files on edges.
     let signed = "  flows:
     - request:
         - policy: policy-generate-jwt
@@ -155,10 +155,10 @@ fn whoever_cannot_debug_is_told_why() -> anyhow::Result<()> {
         "signed",
         &keyless_with("Signed", "/signed", address, signed),
     )?;
-    let refused = system.refused(&["debug", "Signed", "--request", &request])?;
+    let rejected = system.fails(&["debug", "Signed", "--request", &request])?;
     assert!(
-        refused.contains("\"edge-2\" refuses the draft: flows[0].request[0]"),
-        "{refused}"
+        rejected.contains("\"edge-2\" rejected the draft: flows[0].request[0]"),
+        "{rejected}"
     );
     system.kill("edge-2")?;
     let gone = debug(&["--edge", "edge-2"])?;

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-/// The `tidegate` program under test; the others lie beside it.
+/// The `tidegate` binary under test; the others are in the same directory.
 pub(crate) const TIDEGATE: &str = env!("CARGO_BIN_EXE_tidegate");
 
 /// A keyless API on a path, in native YAML.
@@ -55,7 +55,7 @@ metadata:
     )
 }
 
-/// An API that only takes API keys.
+/// An API that accepts only API keys.
 pub(crate) fn keyed(name: &str, path: &str, upstream: SocketAddr) -> String {
     keyless(name, path, upstream)
         .replace("key-less", "api-key")

@@ -1,18 +1,18 @@
-//! `tidegate dev`: starts everything, keeps everything, stops everything.
+//! `tidegate dev`: starts all processes, persists their state and stops them.
 
 use std::net::SocketAddr;
 
 use crate::definitions::{TIDEGATE, keyless};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 #[test]
 fn a_first_start_serves_the_sample_and_says_how_to_use_it() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
-    let answer = http::get(system.edge(0)?, "/echo/hello?a=1")?;
-    assert_eq!(answer.status, 200);
-    assert_eq!(answer.json()?["path"], "/hello");
-    assert_eq!(answer.json()?["query"], "a=1");
+    let response = http::get(system.edge(0)?, "/echo/hello?a=1")?;
+    assert_eq!(response.status, 200);
+    assert_eq!(response.json()?["path"], "/hello");
+    assert_eq!(response.json()?["query"], "a=1");
 
     let history = system.json(&["history", "Echo"])?;
     assert_eq!(history[0]["number"], 1);
@@ -30,7 +30,7 @@ fn a_first_start_serves_the_sample_and_says_how_to_use_it() -> anyhow::Result<()
 }
 
 #[test]
-fn the_addresses_file_has_the_promised_members() -> anyhow::Result<()> {
+fn endpoints_file_has_documented_fields() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let endpoints: Value = serde_json::from_slice(&std::fs::read(system.endpoints_file())?)?;
     for member in ["id", "grpc", "raft", "rest"] {
@@ -56,7 +56,7 @@ fn the_addresses_file_has_the_promised_members() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_second_start_finds_everything_again() -> anyhow::Result<()> {
+fn restart_keeps_state() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let upstream = Upstream::start("kept")?;
     let system = System::start_in(TIDEGATE, folder.path(), &[])?;
@@ -64,7 +64,8 @@ fn a_second_start_finds_everything_again() -> anyhow::Result<()> {
     let before = system.json(&["get", "apis"])?;
     let control = system.address("control", 0, "grpc")?;
     system.stop()?;
-    // Somebody else listens where the control plane was, who may have been faster: it moves, and its edges follow.
+    // Another process takes the control plane's port: the control plane moves, and its edges
+    // follow.
     let _other = std::net::TcpListener::bind(control);
     assert!(
         !folder.path().join("endpoints.json").exists(),
@@ -75,12 +76,12 @@ fn a_second_start_finds_everything_again() -> anyhow::Result<()> {
         .arg(folder.path())
         .output()?;
     assert_eq!(output.status.code(), Some(2));
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("give --nodes 1,"), "{said}");
+    let output_text = String::from_utf8_lossy(&output.stderr);
+    assert!(output_text.contains("give --nodes 1,"), "{output_text}");
 
     let system = System::start_in(TIDEGATE, folder.path(), &[])?;
     assert_eq!(system.json(&["get", "apis"])?, before);
-    eventually("the API to be served again", PATIENCE, || {
+    eventually("the API to be served again", TEST_TIMEOUT, || {
         Ok(http::get(system.edge(0)?, "/kept")?.status == 200)
     })?;
     assert_eq!(http::get(system.edge(0)?, "/echo")?.status, 200);
@@ -95,8 +96,11 @@ fn a_sample_upstream_that_has_to_move_says_so() -> anyhow::Result<()> {
     let upstream = plan["upstream"].as_str().unwrap_or_default();
     let _other = std::net::TcpListener::bind(upstream)?;
     let system = System::start_in(TIDEGATE, folder.path(), &["--edges", "0", "--no-sample"])?;
-    let said = std::fs::read_to_string(system.data_dir().join("dev.log"))?;
-    assert!(said.contains(&format!("{upstream} is in use")), "{said}");
+    let output_text = std::fs::read_to_string(system.data_dir().join("dev.log"))?;
+    assert!(
+        output_text.contains(&format!("{upstream} is in use")),
+        "{output_text}"
+    );
     Ok(())
 }
 
@@ -115,7 +119,7 @@ fn three_nodes_and_two_edges_act_as_one_system() -> anyhow::Result<()> {
     );
 
     let upstream = Upstream::start("everywhere")?;
-    // Writes on any node reach the leader, and edges of any node get them.
+    // Writes to any node reach the leader, and the edges of every node receive them.
     for node in 0..3 {
         let server = format!("https://{}", system.address("control", node, "grpc")?);
         let name = format!("Via-{node}");
@@ -135,8 +139,8 @@ fn three_nodes_and_two_edges_act_as_one_system() -> anyhow::Result<()> {
             String::from_utf8_lossy(&output.stderr)
         );
         for edge in 0..2 {
-            let answer = http::get(system.edge(edge)?, &format!("/via-{node}/x"))?;
-            assert_eq!(answer.status, 200, "edge {edge}, node {node}");
+            let response = http::get(system.edge(edge)?, &format!("/via-{node}/x"))?;
+            assert_eq!(response.status, 200, "edge {edge}, node {node}");
         }
     }
     system.stop()
@@ -154,7 +158,7 @@ fn two_systems_run_side_by_side() -> anyhow::Result<()> {
 }
 
 #[test]
-fn edges_take_clients_from_elsewhere_when_they_are_to() -> anyhow::Result<()> {
+fn expose_accepts_remote_clients() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--expose"])?;
     let elsewhere = SocketAddr::from(([127, 0, 0, 2], system.edge(0)?.port()));
     assert_eq!(http::get(elsewhere, "/echo")?.status, 200);
@@ -170,13 +174,16 @@ fn one_directory_holds_one_system() -> anyhow::Result<()> {
         .arg(folder.path())
         .output()?;
     assert_eq!(output.status.code(), Some(1));
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("another `tidegate dev` runs in"), "{said}");
+    let output_text = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output_text.contains("another `tidegate dev` runs in"),
+        "{output_text}"
+    );
     Ok(())
 }
 
 #[test]
-fn exit_codes_tell_usage_refusal_and_silence_apart() -> anyhow::Result<()> {
+fn exit_codes_distinguish_usage_failure_and_unreachable() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     assert_eq!(system.run(&["get", "apis"])?.code, 0);
     assert_eq!(system.run(&["get", "api", "Nobody"])?.code, 1);

@@ -1,4 +1,4 @@
-//! Processes die at the worst moment; nothing acknowledged is lost and traffic goes on.
+//! Processes crash at the worst moment; no acknowledged write is lost and traffic continues.
 
 use std::{
     sync::{
@@ -11,14 +11,14 @@ use std::{
 
 use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use nix::sys::signal::Signal;
-use tidegate_testkit::{PATIENCE, System, Traffic, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Traffic, Upstream, eventually, http};
 
-/// About a second on a machine with nothing else to do; whoever waits in vain is told so after 30.
-const WITHOUT_LEADER_MAX: Duration = Duration::from_secs(20);
+/// Failover takes about a second on an idle machine; commands time out after 30.
+const FAILOVER_MAX: Duration = Duration::from_secs(20);
 
 /// Waits until the control plane serves the edge again.
 fn await_edge(system: &System) -> anyhow::Result<()> {
-    eventually("the edge to be connected", PATIENCE, || {
+    eventually("the edge to be connected", TEST_TIMEOUT, || {
         let ran = system.run(&["edges", "-o", "json"])?;
         Ok(ran.code == 0 && ran.json()?[0]["connected"] == true)
     })
@@ -47,13 +47,13 @@ fn killing_the_leader_loses_no_acknowledged_write_and_no_request() -> anyhow::Re
         if number == 4 {
             killed = Some(system.kill(&format!("control-{}", leader(&system)?))?);
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         if system.run(&["app", "create", &name])?.code == 0 {
             acknowledged.push(name);
         }
-        // The one that met no leader goes on as soon as there is another.
-        let took = begun.elapsed();
-        assert!(took < WITHOUT_LEADER_MAX, "write {number} took {took:?}");
+        // The command that found no leader continues as soon as a new one is elected.
+        let took = started.elapsed();
+        assert!(took < FAILOVER_MAX, "write {number} took {took:?}");
     }
     assert!(
         acknowledged.len() >= 8,
@@ -73,14 +73,14 @@ fn killing_the_leader_loses_no_acknowledged_write_and_no_request() -> anyhow::Re
     )?;
     eventually(
         "the edge to serve what was deployed while it moved",
-        PATIENCE,
+        TEST_TIMEOUT,
         || Ok(http::get(system.edge(0)?, "/later")?.status == 200),
     )?;
 
     if let Some(killed) = killed {
-        system.revive(&killed)?;
+        system.restart(&killed)?;
     }
-    eventually("the old leader to follow", PATIENCE, || {
+    eventually("the old leader to follow", TEST_TIMEOUT, || {
         let members = system.json(&["cluster", "status"])?;
         Ok(members["leaderId"].as_u64().is_some())
     })?;
@@ -94,15 +94,15 @@ fn killing_the_leader_loses_no_acknowledged_write_and_no_request() -> anyhow::Re
 fn a_node_that_hangs_holds_up_neither_commands_nor_edges() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--edges", "2", "--no-sample"])?;
     let upstream = Upstream::start("steady")?;
-    // The first that commands ask. Its kernel goes on taking connections.
+    // The first node that commands try. Its kernel still accepts connections.
     system.signal("control-1", Signal::SIGSTOP)?;
     let definition = keyless("During", "/during", upstream.address());
     let file = system.write("during.yaml", &definition)?;
-    eventually("a deployment without the node", PATIENCE, || {
+    eventually("a deployment without the node", TEST_TIMEOUT, || {
         Ok(system.run(&["apply", "-f", &file, "--deploy"])?.code == 0)
     })?;
     for edge in 0..2 {
-        eventually("the edges to have it", PATIENCE, || {
+        eventually("the edges to have it", TEST_TIMEOUT, || {
             Ok(http::get(system.edge(edge)?, "/during")?.status == 200)
         })?;
     }
@@ -111,11 +111,11 @@ fn a_node_that_hangs_holds_up_neither_commands_nor_edges() -> anyhow::Result<()>
 }
 
 #[test]
-fn without_a_majority_commands_say_so_in_time() -> anyhow::Result<()> {
+fn commands_fail_promptly_without_quorum() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
     let leader = leader(&system)?;
     let follower = 1 + leader % 3;
-    // The one that is left has led, or not: it goes on believing in the leader it knew.
+    // The surviving node still reports the last leader it knew, which may be itself.
     for left in [leader, follower] {
         let others = (1..=3).filter(|node| *node != left);
         let killed: Vec<_> = others
@@ -127,9 +127,9 @@ fn without_a_majority_commands_say_so_in_time() -> anyhow::Result<()> {
         let doctor = system.run(&["cluster", "doctor", "-o", "json"])?;
         assert!(doctor.stdout.contains("NO_QUORUM"), "{doctor:?}");
         for node in &killed {
-            system.revive(node)?;
+            system.restart(node)?;
         }
-        eventually("the cluster to be back", PATIENCE, || {
+        eventually("the cluster to be back", TEST_TIMEOUT, || {
             Ok(system.run(&["get", "apis"])?.code == 0)
         })?;
     }
@@ -137,7 +137,7 @@ fn without_a_majority_commands_say_so_in_time() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_deployment_cut_off_by_a_kill_happened_or_did_not() -> anyhow::Result<()> {
+fn interrupted_deployment_is_atomic() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--no-sample"])?;
     let upstream = Upstream::start("cut")?;
     let version = |word: &str| {
@@ -164,8 +164,8 @@ fn a_deployment_cut_off_by_a_kill_happened_or_did_not() -> anyhow::Result<()> {
     let mixes = thread::spawn(move || -> anyhow::Result<u64> {
         let mut mixed = 0;
         while !ends.load(Ordering::Relaxed) {
-            let answer = http::get(edge, "/cut")?;
-            mixed += u64::from(answer.header("x-one") != answer.header("x-two"));
+            let response = http::get(edge, "/cut")?;
+            mixed += u64::from(response.header("x-one") != response.header("x-two"));
         }
         Ok(mixed)
     });
@@ -189,10 +189,10 @@ fn a_deployment_cut_off_by_a_kill_happened_or_did_not() -> anyhow::Result<()> {
     );
     // A retry is safe either way.
     system.ok(&["apply", "-f", &file, "--deploy", "--wait"])?;
-    eventually("the new version", PATIENCE, || {
+    eventually("the new version", TEST_TIMEOUT, || {
         Ok(http::get(edge, "/cut")?.header("x-one") == Some("new"))
     })?;
-    system.revive(&killed)?;
+    system.restart(&killed)?;
     stop.store(true, Ordering::Relaxed);
     let mixed = mixes
         .join()
@@ -207,7 +207,7 @@ fn killing_every_node_loses_nothing() -> anyhow::Result<()> {
     let upstream = Upstream::start("all")?;
     system.deploy("all.yaml", &keyless("All", "/all", upstream.address()))?;
     let before = system.json(&["get", "apis"])?;
-    // Writes go on until nobody is left to acknowledge them.
+    // Writes continue until all nodes are dead.
     let written = AtomicU64::new(0);
     let is_written = |name: &String| {
         let ran = system.run(&["--timeout", "5s", "app", "create", name]);
@@ -218,7 +218,7 @@ fn killing_every_node_loses_nothing() -> anyhow::Result<()> {
     let (killed, acknowledged) = thread::scope(|scope| -> anyhow::Result<_> {
         let names = (0..1000).map(|number| format!("app-{number}"));
         let writer = scope.spawn(|| names.take_while(is_written).collect::<Vec<_>>());
-        eventually("some writes", PATIENCE, || {
+        eventually("some writes", TEST_TIMEOUT, || {
             Ok(written.load(Ordering::Relaxed) >= 3)
         })?;
         let killed: Vec<_> = (1..=3)
@@ -235,9 +235,9 @@ fn killing_every_node_loses_nothing() -> anyhow::Result<()> {
         "traffic needs no control plane"
     );
     for node in &killed {
-        system.revive(node)?;
+        system.restart(node)?;
     }
-    eventually("the cluster to be back", PATIENCE, || {
+    eventually("the cluster to be back", TEST_TIMEOUT, || {
         Ok(system.run(&["get", "apis"])?.code == 0)
     })?;
     assert_eq!(system.json(&["get", "apis"])?, before);
@@ -264,14 +264,14 @@ fn an_edge_restarts_from_its_cache_without_a_control_plane() -> anyhow::Result<(
     )?;
     let node = system.kill("control-1")?;
     let edge = system.kill("edge-1")?;
-    system.revive(&edge)?;
-    eventually("the edge to serve from its cache", PATIENCE, || {
-        Ok(http::get(system.edge(0)?, "/cached").is_ok_and(|answer| answer.status == 200))
+    system.restart(&edge)?;
+    eventually("the edge to serve from its cache", TEST_TIMEOUT, || {
+        Ok(http::get(system.edge(0)?, "/cached").is_ok_and(|response| response.status == 200))
     })?;
     let technical = system.address("edges", 0, "technical")?;
     assert_eq!(http::get(technical, "/health/ready")?.status, 200);
 
-    system.revive(&node)?;
+    system.restart(&node)?;
     await_edge(&system)?;
     system.deploy(
         "fresh.yaml",
@@ -290,15 +290,15 @@ fn an_edge_killed_again_and_again_always_comes_back() -> anyhow::Result<()> {
         &keyless("Again", "/again", upstream.address()),
     )?;
     for round in 0..5 {
-        // Killed while a new view is on its way.
+        // Killed while a new view is in flight.
         let name = format!("Round{round}");
         let path = format!("/round-{round}");
         let file = system.write("round.yaml", &keyless(&name, &path, upstream.address()))?;
         system.ok(&["apply", "-f", &file, "--deploy"])?;
         let edge = system.kill("edge-1")?;
-        system.revive(&edge)?;
-        eventually("the edge to have it", PATIENCE, || {
-            Ok(http::get(system.edge(0)?, &path).is_ok_and(|answer| answer.status == 200))
+        system.restart(&edge)?;
+        eventually("the edge to have it", TEST_TIMEOUT, || {
+            Ok(http::get(system.edge(0)?, &path).is_ok_and(|response| response.status == 200))
         })?;
     }
     assert_eq!(http::get(system.edge(0)?, "/again")?.status, 200);

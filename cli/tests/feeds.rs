@@ -8,36 +8,36 @@ use std::{
 
 use crate::definitions::{TIDEGATE, keyless_with};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
-/// Answers every request with what the test says at the time.
+/// An HTTP provider whose response the test can change.
 struct Provider {
     address: SocketAddr,
-    answer: Arc<Mutex<(u16, String)>>,
+    response: Arc<Mutex<(u16, String)>>,
 }
 
 impl Provider {
     fn start(body: &str) -> anyhow::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
-        let answer = Arc::new(Mutex::new((200, body.to_owned())));
-        let answers = Arc::clone(&answer);
-        // Ends with the process: it only waits for connections.
+        let response = Arc::new(Mutex::new((200, body.to_owned())));
+        let shared_response = Arc::clone(&response);
+        // The thread only accepts connections, and exits with the process.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (status, body) = answers
+                let (status, body) = shared_response
                     .lock()
                     .unwrap_or_else(PoisonError::into_inner)
                     .clone();
-                // A caller that is gone needs no answer.
+                // The client may have disconnected.
                 let _ = serve(stream, status, &body);
             }
         });
-        Ok(Self { address, answer })
+        Ok(Self { address, response })
     }
 
-    fn says(&self, status: u16, body: &str) {
-        *self.answer.lock().unwrap_or_else(PoisonError::into_inner) = (status, body.to_owned());
+    fn set_response(&self, status: u16, body: &str) {
+        *self.response.lock().unwrap_or_else(PoisonError::into_inner) = (status, body.to_owned());
     }
 }
 
@@ -106,8 +106,8 @@ fn reader(upstream: SocketAddr, provider: SocketAddr) -> String {
 }
 
 fn shows(system: &System, edge: usize, name: &str, value: &str) -> anyhow::Result<bool> {
-    let answer = http::get(system.edge(edge)?, "/reader")?;
-    Ok(answer.header(name) == Some(value))
+    let response = http::get(system.edge(edge)?, "/reader")?;
+    Ok(response.header(name) == Some(value))
 }
 
 fn stored(system: &System) -> anyhow::Result<Value> {
@@ -130,15 +130,15 @@ fn fetched_entries_reach_every_edge_and_outlive_their_provider() -> anyhow::Resu
     )?;
     for edge in [0, 1] {
         for (name, value) in [("x-rate", "1.10"), ("x-limit", "5")] {
-            eventually(name, PATIENCE, || shows(&system, edge, name, value))?;
+            eventually(name, TEST_TIMEOUT, || shows(&system, edge, name, value))?;
         }
         assert!(shows(&system, edge, "x-owned", "by-the-definition")?);
     }
-    rates.says(200, r#"{"rates": {"EUR": "1.20"}}"#);
-    properties.says(200, r#"[{"key": "limit", "value": 6}]"#);
+    rates.set_response(200, r#"{"rates": {"EUR": "1.20"}}"#);
+    properties.set_response(200, r#"[{"key": "limit", "value": 6}]"#);
     for edge in [0, 1] {
         for (name, value) in [("x-rate", "1.20"), ("x-limit", "6")] {
-            eventually(name, PATIENCE, || shows(&system, edge, name, value))?;
+            eventually(name, TEST_TIMEOUT, || shows(&system, edge, name, value))?;
         }
     }
     let api = system.json(&["get", "api", "reader"])?;
@@ -149,9 +149,9 @@ fn fetched_entries_reach_every_edge_and_outlive_their_provider() -> anyhow::Resu
     assert_eq!(api["deploymentState"], "DEPLOYED");
     assert_eq!(api["dynamicProperties"]["entries"]["limit"], "6", "{api}");
 
-    // A failure keeps the last values and is shown; the next success ends it.
-    rates.says(503, "");
-    eventually("the failure is shown", PATIENCE, || {
+    // A failure keeps the last values and is reported; the next success clears it.
+    rates.set_response(503, "");
+    eventually("the failure is shown", TEST_TIMEOUT, || {
         Ok(stored(&system)?["error"]
             .as_str()
             .is_some_and(|error| error.contains("503")))
@@ -160,14 +160,14 @@ fn fetched_entries_reach_every_edge_and_outlive_their_provider() -> anyhow::Resu
     let failing = stored(&system)?;
     assert_eq!(failing["entries"]["EUR"], "1.20", "{failing}");
     assert!(failing["failingSince"].is_string(), "{failing}");
-    rates.says(200, r#"{"rates": [1]}"#);
-    eventually("what makes no sense is no success", PATIENCE, || {
+    rates.set_response(200, r#"{"rates": [1]}"#);
+    eventually("what makes no sense is no success", TEST_TIMEOUT, || {
         Ok(stored(&system)?["error"]
             .as_str()
             .is_some_and(|error| error.contains("entry 0")))
     })?;
-    rates.says(200, r#"{"rates": {"EUR": "1.30"}}"#);
-    eventually("it goes on", PATIENCE, || {
+    rates.set_response(200, r#"{"rates": {"EUR": "1.30"}}"#);
+    eventually("it goes on", TEST_TIMEOUT, || {
         shows(&system, 1, "x-rate", "1.30")
     })?;
     assert_eq!(stored(&system)?["error"], "");
@@ -175,39 +175,39 @@ fn fetched_entries_reach_every_edge_and_outlive_their_provider() -> anyhow::Resu
     // Values outlive the control plane and an edge's restart.
     let control = system.kill("control-1")?;
     let edge = system.kill("edge-1")?;
-    system.revive(&edge)?;
+    system.restart(&edge)?;
     for (name, value) in [("x-rate", "1.30"), ("x-limit", "6")] {
-        eventually("the edge serves from its cache", PATIENCE, || {
+        eventually("the edge serves from its cache", TEST_TIMEOUT, || {
             Ok(shows(&system, 0, name, value).unwrap_or(false))
         })?;
     }
-    system.revive(&control)?;
-    eventually("the control plane answers", PATIENCE, || {
+    system.restart(&control)?;
+    eventually("the control plane responds", TEST_TIMEOUT, || {
         Ok(system.run(&["get", "dictionaries"])?.code == 0)
     })?;
-    rates.says(200, r#"{"rates": {"EUR": "1.40"}}"#);
-    eventually("fetching goes on", PATIENCE, || {
+    rates.set_response(200, r#"{"rates": {"EUR": "1.40"}}"#);
+    eventually("fetching goes on", TEST_TIMEOUT, || {
         shows(&system, 0, "x-rate", "1.40")
     })?;
 
     system.ok(&["stop", "Rates", "--kind", "dictionary"])?;
-    eventually("a stopped dictionary is gone", PATIENCE, || {
+    eventually("a stopped dictionary is gone", TEST_TIMEOUT, || {
         shows(&system, 0, "x-rate", "none")
     })?;
-    rates.says(500, "");
+    rates.set_response(500, "");
     system.ok(&["start", "Rates", "--kind", "dictionary"])?;
-    eventually("it begins with what was fetched last", PATIENCE, || {
+    eventually("it begins with what was fetched last", TEST_TIMEOUT, || {
         shows(&system, 0, "x-rate", "1.40")
     })
 }
 
 #[test]
-fn providers_that_must_not_be_called_are_not() -> anyhow::Result<()> {
+fn forbidden_providers_are_not_called() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample", "--edges", "1"])?;
     let link_local = "169.254.169.254:80".parse()?;
     let file = system.write("rates.yaml", &dictionary(link_local))?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
-    eventually("the refusal is shown", PATIENCE, || {
+    eventually("the rejection is shown", TEST_TIMEOUT, || {
         Ok(stored(&system)?["error"]
             .as_str()
             .is_some_and(|error| error.contains("link-local")))
@@ -218,14 +218,14 @@ fn providers_that_must_not_be_called_are_not() -> anyhow::Result<()> {
     ] {
         let text = dictionary(link_local).replace(change.0, change.1);
         let file = system.write("bad.yaml", &text)?;
-        let said = system.refused(&["apply", "-f", &file, "--deploy"])?;
-        assert!(said.contains(expected), "{expected}: {said}");
+        let output_text = system.fails(&["apply", "-f", &file, "--deploy"])?;
+        assert!(output_text.contains(expected), "{expected}: {output_text}");
     }
     let proxied = ("      url:", "      useSystemProxy: true\n      url:");
     let text = dictionary(link_local).replace(proxied.0, proxied.1);
     let file = system.write("proxied.yaml", &text)?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
-    eventually("nodes without a proxy say so", PATIENCE, || {
+    eventually("nodes without a proxy say so", TEST_TIMEOUT, || {
         Ok(stored(&system)?["error"]
             .as_str()
             .is_some_and(|error| error.contains("--system-proxy")))

@@ -1,4 +1,4 @@
-//! Definitions that live in files: everything written out, taken back, and what the files no longer hold deleted.
+//! GitOps workflow: export everything, apply it again, and prune.
 
 use std::{
     collections::BTreeMap,
@@ -11,7 +11,7 @@ use std::{
 use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use tidegate_testkit::System;
 
-/// Nobody listens there; nothing is called.
+/// An unused address; the upstream is never called.
 const UPSTREAM: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 1);
 
 const SECRET: &str = "  properties:
@@ -54,7 +54,7 @@ fn start() -> anyhow::Result<System> {
     System::start(TIDEGATE, &["--edges", "0", "--no-sample"])
 }
 
-/// All files below a folder, by their place in it.
+/// Returns all files under a directory, by relative path.
 fn files(folder: &Path) -> anyhow::Result<BTreeMap<PathBuf, String>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(folder)? {
@@ -74,7 +74,7 @@ fn files(folder: &Path) -> anyhow::Result<BTreeMap<PathBuf, String>> {
 }
 
 #[test]
-fn everything_is_written_into_files_that_come_back_without_a_difference() -> anyhow::Result<()> {
+fn export_all_round_trips() -> anyhow::Result<()> {
     let system = start()?;
     let apis = [
         keyless_with("Vault", "/vault", UPSTREAM, SECRET),
@@ -88,8 +88,8 @@ fn everything_is_written_into_files_that_come_back_without_a_difference() -> any
 
     let folder = system.data_dir().join("definitions");
     let folder_name = folder.display().to_string();
-    let said = system.ok(&["export", "--all", &folder_name])?;
-    assert!(said.starts_with("7 files"), "{said}");
+    let output_text = system.ok(&["export", "--all", &folder_name])?;
+    assert!(output_text.starts_with("7 files"), "{output_text}");
     let mut written = files(&folder)?;
     assert!(written[Path::new("apis/stopped.yaml")].contains("state: stopped"));
     let text: String = written.values().map(String::as_str).collect();
@@ -99,16 +99,16 @@ fn everything_is_written_into_files_that_come_back_without_a_difference() -> any
     );
     let diff = system.run(&["diff", "-f", &folder_name, "--exit-code"])?;
     assert_eq!((diff.code, diff.stdout.as_str()), (0, "no differences\n"));
-    let said = system.refused(&["export", "--all", &folder_name])?;
-    assert!(said.contains("not empty"), "{said}");
+    let output_text = system.fails(&["export", "--all", &folder_name])?;
+    assert!(output_text.contains("not empty"), "{output_text}");
 
-    // Somebody starts it by hand: the files say otherwise.
+    // A manual start differs from the files.
     system.ok(&["start", "Stopped"])?;
     let diff = system.run(&["diff", "-f", &folder_name, "--exit-code"])?;
     assert_eq!(diff.code, 4, "{}", diff.stderr);
     assert!(diff.stdout.contains("-state: started\n+state: stopped"));
 
-    // Another cluster becomes the same, but for what only this one can decrypt.
+    // Another cluster reaches the same state, except for values that only this one can decrypt.
     let vault = Path::new("apis/vault.yaml");
     fs::remove_file(folder.join(vault))?;
     written.remove(vault);
@@ -121,7 +121,7 @@ fn everything_is_written_into_files_that_come_back_without_a_difference() -> any
 }
 
 #[test]
-fn what_the_files_no_longer_hold_is_deleted_when_somebody_says_so() -> anyhow::Result<()> {
+fn prune_deletes_only_after_confirmation() -> anyhow::Result<()> {
     let system = start()?;
     let folder = system.data_dir().join("shop");
     fs::create_dir(&folder)?;
@@ -146,32 +146,32 @@ fn what_the_files_no_longer_hold_is_deleted_when_somebody_says_so() -> anyhow::R
         diff.stdout
     );
     assert!(!diff.stdout.contains("Own"), "{}", diff.stdout);
-    let said = system.refused(&[&["apply"][..], &files].concat())?;
+    let output_text = system.fails(&[&["apply"][..], &files].concat())?;
     assert!(
-        said.contains("delete Api \"Stock\"") && said.contains("--yes"),
-        "{said}"
+        output_text.contains("delete Api \"Stock\"") && output_text.contains("--yes"),
+        "{output_text}"
     );
     system.ok(&["get", "api", "Stock"])?;
 
-    let said = system.ok(&[&["apply", "--yes"][..], &files].concat())?;
-    assert!(said.contains("Api Stock deleted"), "{said}");
-    system.refused(&["get", "api", "Stock"])?;
+    let output_text = system.ok(&[&["apply", "--yes"][..], &files].concat())?;
+    assert!(output_text.contains("Api Stock deleted"), "{output_text}");
+    system.fails(&["get", "api", "Stock"])?;
     let left = system.json(&["get", "apis"])?;
     assert_eq!(left.as_array().map(Vec::len), Some(2), "{left}");
-    // There is nothing left to ask for.
+    // Nothing is left to delete, so no confirmation is needed.
     system.ok(&[&["apply"][..], &files].concat())?;
     Ok(())
 }
 
 #[test]
-fn a_shell_completes_the_names_of_what_there_is() -> anyhow::Result<()> {
+fn completes_resource_names() -> anyhow::Result<()> {
     let system = start()?;
     let file = system.write("api.yaml", &keyless("Orders", "/orders", UPSTREAM))?;
     system.ok(&["apply", "-f", &file])?;
     system.ok(&["app", "create", "partner"])?;
     let programs = Path::new(TIDEGATE).parent().unwrap_or(Path::new("/"));
     let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
-    // What a shell does when a person presses the tab key behind a line.
+    // Simulates the shell's tab completion at the end of a line.
     let complete = |line: &str| -> anyhow::Result<String> {
         let script = format!(
             "source <(tidegate completion bash)

@@ -1,4 +1,4 @@
-//! A stand-in for Gravitee's management API: what version 4.6 answers about one API with a subscriber, and an older one.
+//! Fake Gravitee 4.6 management API, with one v4 API that has a subscriber, and one v2 API.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},
@@ -8,20 +8,20 @@ use std::{
 
 use serde_json::{Value, json};
 
-/// Where versions 1 and 2 of the management API lie. What they have here does not overlap.
+/// Base paths of versions 1 and 2 of the management API. The routes served here do not overlap.
 const BASES: [&str; 2] = [
     "/management/organizations/DEFAULT/environments/DEFAULT/",
     "/management/v2/environments/DEFAULT/",
 ];
 
-/// Starts it; it ends with the process. The API leads to `upstream`.
+/// Starts the server, which runs until the process exits. Its API proxies to `upstream`.
 pub(crate) fn start(upstream: &str) -> anyhow::Result<SocketAddr> {
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let address = listener.local_addr()?;
     let target = format!("http://{upstream}");
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            // A client that is gone needs no answer.
+            // The client may have disconnected.
             let _ = serve(stream, &target);
         }
     });
@@ -38,12 +38,12 @@ fn serve(mut stream: TcpStream, target: &str) -> std::io::Result<()> {
     let path = head.first().and_then(|line| line.split(' ').nth(1));
     let path = path.and_then(|path| path.split('?').next());
     let path = path.and_then(|path| BASES.iter().find_map(|base| path.strip_prefix(base)));
-    let is_known = head
+    let is_authenticated = head
         .iter()
         .any(|line| line.to_lowercase().starts_with("authorization: basic "));
     let (status, body) = match path {
-        _ if !is_known => (401, json!({"message": "Unauthorized"})),
-        Some(path) => answer(path, target).map_or((404, Value::Null), |body| (200, body)),
+        _ if !is_authenticated => (401, json!({"message": "Unauthorized"})),
+        Some(path) => response_for(path, target).map_or((404, Value::Null), |body| (200, body)),
         None => (404, Value::Null),
     };
     let body = body.to_string();
@@ -54,7 +54,7 @@ fn serve(mut stream: TcpStream, target: &str) -> std::io::Result<()> {
     )
 }
 
-fn answer(path: &str, target: &str) -> Option<Value> {
+fn response_for(path: &str, target: &str) -> Option<Value> {
     Some(match path {
         "apis" => json!({"data": [
             {"id": "orders", "name": "Orders", "definitionVersion": "V4", "type": "PROXY", "state": "STARTED"},

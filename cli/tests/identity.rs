@@ -1,4 +1,4 @@
-//! Certificates and keys of real edges and nodes: renewed, replaced and revoked while requests go on.
+//! Certificates and keys of real edges and nodes: renewed, replaced and revoked under traffic.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -9,17 +9,17 @@ use std::{
 use crate::definitions::{TIDEGATE, keyless};
 use anyhow::Context as _;
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, Traffic, Upstream, eventually, http, within};
+use tidegate_testkit::{System, TEST_TIMEOUT, Traffic, Upstream, eventually, http, within};
 
-/// Life of certificates where they are to end.
+/// Certificate lifetime in the expiry tests.
 const LIFE_SECONDS: u64 = 6;
 
-/// What an edge says of itself.
+/// Returns an edge's `/_node` status.
 fn node(system: &System, edge: usize) -> anyhow::Result<Value> {
     http::get(system.address("edges", edge, "technical")?, "/_node")?.json()
 }
 
-fn certificate_end(system: &System, edge: usize) -> anyhow::Result<i64> {
+fn certificate_expiry(system: &System, edge: usize) -> anyhow::Result<i64> {
     node(system, edge)?["certificateEnd"]
         .as_i64()
         .context("it has a certificate")
@@ -31,7 +31,7 @@ fn deploy(system: &System, name: &str, upstream: &Upstream, edges: &[usize]) -> 
     let file = system.write("api.yaml", &keyless(name, &path, upstream.address()))?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
     for edge in edges {
-        eventually(&format!("{name} on edge {edge}"), PATIENCE, || {
+        eventually(&format!("{name} on edge {edge}"), TEST_TIMEOUT, || {
             Ok(http::get(system.edge(*edge)?, &path)?.status == 200)
         })?;
     }
@@ -39,29 +39,29 @@ fn deploy(system: &System, name: &str, upstream: &Upstream, edges: &[usize]) -> 
 }
 
 #[test]
-fn certificates_of_edges_and_nodes_are_renewed_without_anybody_noticing() -> anyhow::Result<()> {
+fn certificates_renew_without_disruption() -> anyhow::Result<()> {
     let life = format!("{LIFE_SECONDS}s");
     let life = [("TIDEGATE_CERTIFICATE_LIFE", life.as_str())];
     let system = System::start_with(TIDEGATE, &["--nodes", "3", "--no-sample"], &life)?;
     let upstream = Upstream::start("steady")?;
     deploy(&system, "Steady", &upstream, &[0])?;
     let traffic = Traffic::start(system.edge(0)?, "/steady");
-    let first = certificate_end(&system, 0)?;
-    eventually("the third certificate", PATIENCE, || {
-        Ok(certificate_end(&system, 0)? >= first + 8)
+    let first = certificate_expiry(&system, 0)?;
+    eventually("the third certificate", TEST_TIMEOUT, || {
+        Ok(certificate_expiry(&system, 0)? >= first + 8)
     })?;
     deploy(&system, "Later", &upstream, &[0])?;
     assert_eq!(traffic.finish().1, 0, "no request failed");
 
-    // Nobody renews while it sleeps; its key brings it back.
-    let last = u64::try_from(certificate_end(&system, 0)?)?;
+    // The certificate expires while the edge is suspended; its key lets it renew.
+    let last = u64::try_from(certificate_expiry(&system, 0)?)?;
     let edge = system.kill("edge-1")?;
-    eventually("the certificate to end", PATIENCE, || {
+    eventually("the certificate to end", TEST_TIMEOUT, || {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
-        // It may have got another one in the last moment.
+        // The certificate may have been renewed at the last moment.
         Ok(now.as_secs() > last + LIFE_SECONDS)
     })?;
-    system.revive(&edge)?;
+    system.restart(&edge)?;
     deploy(&system, "Awake", &upstream, &[0])
 }
 
@@ -71,36 +71,42 @@ fn keys_are_replaced_under_traffic_and_no_edge_is_left_behind() -> anyhow::Resul
     let upstream = Upstream::start("steady")?;
     deploy(&system, "Steady", &upstream, &[0, 1])?;
     let traffic = Traffic::start(system.edge(0)?, "/steady");
-    // One edge misses everything.
+    // One edge is down during all rotations.
     let away = system.kill("edge-2")?;
 
     let root_key = system.data_dir().join("control-1/root.key");
     let root_key = root_key.display().to_string();
     for round in 2..4 {
-        let said = system.ok(&["cluster", "rotate", "ca"])?;
-        assert!(said.contains(&format!("authority {round} ")), "{said}");
+        let output_text = system.ok(&["cluster", "rotate", "ca"])?;
+        assert!(
+            output_text.contains(&format!("authority {round} ")),
+            "{output_text}"
+        );
         deploy(&system, &format!("Ca{round}"), &upstream, &[0])?;
         let rotate = ["cluster", "rotate", "signing-key", "--root-key", &root_key];
-        let said = system.ok(&rotate)?;
-        assert!(said.contains(&format!("keyset {round}")), "{said}");
+        let output_text = system.ok(&rotate)?;
+        assert!(
+            output_text.contains(&format!("keyset {round}")),
+            "{output_text}"
+        );
         deploy(&system, &format!("Key{round}"), &upstream, &[0])?;
     }
-    // Somebody else may have the key: everything is signed anew.
+    // The key may be compromised, so everything is signed again.
     let rotate = ["cluster", "rotate", "signing-key", "--root-key", &root_key];
-    let said = system.ok(&[&rotate[..], &["--compromised"]].concat())?;
-    assert!(said.contains("keyset 4"), "{said}");
+    let output_text = system.ok(&[&rotate[..], &["--compromised"]].concat())?;
+    assert!(output_text.contains("keyset 4"), "{output_text}");
     assert_eq!(system.json(&["cluster", "status"])?["epoch"], 2);
     deploy(&system, "Stolen", &upstream, &[0])?;
-    // A node that is off for years starts with what it has there.
-    eventually("the file of the nodes to follow", PATIENCE, || {
+    // A node that was down for years starts from the contents of that file.
+    eventually("the file of the nodes to follow", TEST_TIMEOUT, || {
         let file = std::fs::read(system.data_dir().join("pki/cluster.key"))?;
         let file: Value = serde_json::from_slice(&file)?;
         Ok(file["authorities"].as_array().map(Vec::len) == Some(3))
     })?;
-    // Connections between nodes and of edges are made anew under the new authority.
+    // Nodes and edges reconnect under the new CA.
     let node = system.kill("control-2")?;
-    system.revive(&node)?;
-    system.revive(&away)?;
+    system.restart(&node)?;
+    system.restart(&away)?;
     deploy(&system, "Last", &upstream, &[0, 1])?;
     for path in ["/ca3", "/key3", "/steady"] {
         assert_eq!(http::get(system.edge(1)?, path)?.status, 200, "{path}");
@@ -113,17 +119,17 @@ fn keys_are_replaced_under_traffic_and_no_edge_is_left_behind() -> anyhow::Resul
     assert!(sent > 0 && failed == 0, "{failed} of {sent} failed");
 
     let stranger = system.write("stranger.key", "nonsense")?;
-    let refused = ["cluster", "rotate", "signing-key", "--root-key", &stranger];
-    assert!(system.refused(&refused)?.contains("stranger.key"));
+    let rejected = ["cluster", "rotate", "signing-key", "--root-key", &stranger];
+    assert!(system.fails(&rejected)?.contains("stranger.key"));
 
-    // What edges keep is good without anybody, too.
+    // The edges' caches also verify without a control plane.
     for node in 1..4 {
         system.kill(&format!("control-{node}"))?;
     }
     let edge = system.kill("edge-1")?;
-    system.revive(&edge)?;
-    eventually("the edge to serve what it keeps", PATIENCE, || {
-        Ok(http::get(system.edge(0)?, "/last").is_ok_and(|answer| answer.status == 200))
+    system.restart(&edge)?;
+    eventually("the edge to serve what it keeps", TEST_TIMEOUT, || {
+        Ok(http::get(system.edge(0)?, "/last").is_ok_and(|response| response.status == 200))
     })
 }
 
@@ -150,19 +156,19 @@ fn a_revoked_edge_gets_nothing_new_and_serves_what_it_has() -> anyhow::Result<()
         .spawn()?;
     let changes = BufReader::new(watch.stdout.take().context("it is piped")?);
     let mut changes = changes.lines().map_while(Result::ok);
-    // It joined by a token, which an administrator did not use.
+    // Match on the actor, to skip the event of the edge's own join by token.
     let revoked = std::thread::spawn(move || {
         changes.any(|line| line.contains("edge-1") && line.ends_with("by admin"))
     });
-    let told = eventually("the change to be told", PATIENCE, || {
+    let notified = eventually("the change to be told", TEST_TIMEOUT, || {
         Ok(revoked.is_finished())
     });
     watch.kill()?;
     watch.wait()?;
-    told?;
+    notified?;
     assert!(revoked.join().is_ok_and(|is_told| is_told));
 
-    let said = system.refused(&["edges", "revoke", "nobody"])?;
-    assert!(said.contains("nobody"), "{said}");
+    let output_text = system.fails(&["edges", "revoke", "nobody"])?;
+    assert!(output_text.contains("nobody"), "{output_text}");
     Ok(())
 }

@@ -1,11 +1,11 @@
-//! Applications, subscriptions and API keys, as a consumer meets them on an edge.
+//! Applications, subscriptions and API keys, as seen by a consumer on an edge.
 
 use std::time::Duration;
 
 use crate::definitions::{TIDEGATE, keyed};
 use tidegate_testkit::{System, Upstream, http, within};
 
-/// Changes of keys must be effective within this time.
+/// Key changes must take effect within this time.
 const ONE_SECOND: Duration = Duration::from_secs(1);
 
 fn call(system: &System, key: &str) -> anyhow::Result<u16> {
@@ -37,17 +37,17 @@ fn subscribed() -> anyhow::Result<(System, Upstream, String, String)> {
 }
 
 #[test]
-fn a_key_opens_the_door_and_nothing_else_does() -> anyhow::Result<()> {
+fn only_valid_key_is_admitted() -> anyhow::Result<()> {
     let (system, upstream, _, key) = subscribed()?;
     let edge = system.edge(0)?;
     assert_eq!(
         http::get(edge, &format!("/paid?api-key={key}"))?.status,
         200
     );
-    let refused = http::get(edge, "/paid")?;
-    assert_eq!(refused.status, 401);
-    assert_eq!(refused.text(), "Unauthorized", "no Accept header: text");
-    let refused = http::get_with(
+    let rejected = http::get(edge, "/paid")?;
+    assert_eq!(rejected.status, 401);
+    assert_eq!(rejected.text(), "Unauthorized", "no Accept header: text");
+    let rejected = http::get_with(
         edge,
         "/paid",
         &[
@@ -55,9 +55,9 @@ fn a_key_opens_the_door_and_nothing_else_does() -> anyhow::Result<()> {
             ("Accept", "application/json"),
         ],
     )?;
-    assert_eq!(refused.status, 401);
+    assert_eq!(rejected.status, 401);
     assert_eq!(
-        refused.json()?,
+        rejected.json()?,
         serde_json::json!({"message": "Unauthorized", "http_status_code": 401})
     );
     let before = upstream.requests();
@@ -124,7 +124,7 @@ fn pausing_and_closing_a_subscription_stops_its_keys() -> anyhow::Result<()> {
         Ok(call(&system, &key)? == 401)
     })?;
     system.ok(&["subscription", "close", &subscription])?;
-    system.refused(&["subscription", "resume", &subscription])?;
+    system.fails(&["subscription", "resume", &subscription])?;
     Ok(())
 }
 

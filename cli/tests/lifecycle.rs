@@ -2,7 +2,7 @@
 
 use crate::definitions::{TIDEGATE, keyless, keyless_with};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 const GREETING: &str = "  flows:
     - name: greet
@@ -16,7 +16,7 @@ const GREETING: &str = "  flows:
                 value: WORD
 ";
 
-/// An API that greets with a word.
+/// An API that responds with a configurable greeting.
 struct Shop {
     system: System,
     upstream: Upstream,
@@ -38,10 +38,10 @@ impl Shop {
         Ok(())
     }
 
-    /// The word an edge greets with; none while the API is not served.
+    /// Returns the greeting that an edge serves; `None` while the API is not served.
     fn served(&self) -> anyhow::Result<Option<String>> {
-        let answer = http::get(self.system.edge(0)?, "/shop")?;
-        Ok(answer.header("x-greeting").map(str::to_owned))
+        let response = http::get(self.system.edge(0)?, "/shop")?;
+        Ok(response.header("x-greeting").map(str::to_owned))
     }
 
     fn deployment_state(&self) -> anyhow::Result<Value> {
@@ -127,11 +127,11 @@ fn stop_and_start_change_traffic_without_a_new_deployment_number() -> anyhow::Re
     let status = || -> anyhow::Result<u16> { Ok(http::get(system.edge(0)?, "/shop")?.status) };
     assert_eq!(status()?, 200);
     assert_eq!(system.json(&["stop", "Shop"])?["state"], "STOPPED");
-    eventually("the stop to reach the edge", PATIENCE, || {
+    eventually("the stop to reach the edge", TEST_TIMEOUT, || {
         Ok(status()? == 404)
     })?;
     assert_eq!(system.json(&["start", "Shop"])?["state"], "STARTED");
-    eventually("the start to reach the edge", PATIENCE, || {
+    eventually("the start to reach the edge", TEST_TIMEOUT, || {
         Ok(status()? == 200)
     })?;
     assert_eq!(system.json(&["get", "api", "Shop"])?["deploymentNumber"], 1);
@@ -139,15 +139,15 @@ fn stop_and_start_change_traffic_without_a_new_deployment_number() -> anyhow::Re
 }
 
 #[test]
-fn delete_needs_a_stopped_api_or_the_word_to_close_its_plans() -> anyhow::Result<()> {
+fn delete_requires_stopped_api_or_close_plans() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("hello")?;
     system.deploy("shop.yaml", &keyless("Shop", "/shop", upstream.address()))?;
-    system.refused(&["delete", "api", "Shop"])?;
+    system.fails(&["delete", "api", "Shop"])?;
     system.ok(&["stop", "Shop"])?;
     system.ok(&["delete", "api", "Shop", "--close-plans"])?;
-    system.refused(&["get", "api", "Shop"])?;
-    eventually("the edge to forget it", PATIENCE, || {
+    system.fails(&["get", "api", "Shop"])?;
+    eventually("the edge to forget it", TEST_TIMEOUT, || {
         Ok(http::get(system.edge(0)?, "/shop")?.status == 404)
     })?;
     // The path and the name are free again.

@@ -4,13 +4,13 @@ use std::{collections::BTreeSet, os::unix::net::UnixDatagram, path::Path, proces
 
 use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::{PATIENCE, System, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
-/// Metrics that are there only with what they are about: endpoints with health checks.
+/// Metrics that exist only when their feature is in use: endpoints with health checks.
 const RARE: &[&str] = &["tidegate_edge_endpoint_up"];
 
-/// The body of the first node's answer to a GET, whatever its status.
-fn of_a_node(system: &System, path: &str, options: &[&str]) -> anyhow::Result<String> {
+/// Returns the body of the first node's response to a GET, whatever its status.
+fn get_from_node(system: &System, path: &str, options: &[&str]) -> anyhow::Result<String> {
     let address = system.address("control", 0, "rest")?;
     let output = Command::new("curl")
         .args(["-sS", "--noproxy", "*", "--max-time", "20", "--cacert"])
@@ -22,7 +22,7 @@ fn of_a_node(system: &System, path: &str, options: &[&str]) -> anyhow::Result<St
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// The names of samples, by the types that are declared.
+/// Returns the sample names implied by the declared metric types.
 fn samples(metrics: &str) -> BTreeSet<String> {
     let types = metrics
         .lines()
@@ -41,22 +41,22 @@ fn samples(metrics: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn dashboards_and_alerts_ask_for_what_is_served() -> anyhow::Result<()> {
+fn dashboards_and_alerts_use_existing_metrics() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     assert_eq!(http::get(system.edge(0)?, "/echo/measured")?.status, 200);
     system.ok(&["token", "create", "--kind", "edge", "--ttl", "1year"])?;
     let technical = system.address("edges", 0, "technical")?;
     let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
-    let of_the_node = of_a_node(&system, "/metrics", &["--oauth2-bearer", token.trim()])?;
+    let of_the_node = get_from_node(&system, "/metrics", &["--oauth2-bearer", token.trim()])?;
     let served = http::get(technical, "/metrics")?.text() + &of_the_node;
     let served = samples(&served);
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     for file in ["grafana/tidegate.json", "prometheus/tidegate.yaml"] {
         let text = std::fs::read_to_string(deploy.join(file))?;
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
-        let asked: BTreeSet<&str> = words.filter(|word| word.starts_with("tidegate_")).collect();
-        assert!(asked.len() > 5, "{file} asks for nothing");
-        for metric in asked {
+        let queried: BTreeSet<&str> = words.filter(|word| word.starts_with("tidegate_")).collect();
+        assert!(queried.len() > 5, "{file} asks for nothing");
+        for metric in queried {
             let is_served = served.contains(metric) || RARE.contains(&metric);
             assert!(is_served, "{file}: {metric} is not among {served:?}");
         }
@@ -65,11 +65,11 @@ fn dashboards_and_alerts_ask_for_what_is_served() -> anyhow::Result<()> {
 }
 
 #[test]
-fn nodes_say_without_a_token_whether_they_can_answer() -> anyhow::Result<()> {
+fn node_health_needs_no_token() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
-    let health = |path| of_a_node(&system, path, &[]);
+    let health = |path| get_from_node(&system, path, &[]);
     let becomes = |expected: &str| {
-        eventually(expected, PATIENCE, || {
+        eventually(expected, TEST_TIMEOUT, || {
             Ok(health("/health/ready")?.contains(expected))
         })
     };
@@ -82,30 +82,30 @@ fn nodes_say_without_a_token_whether_they_can_answer() -> anyhow::Result<()> {
 }
 
 /// Waits until a service manager has received all of these texts.
-fn hear(manager: &UnixDatagram, expected: &[&str]) -> anyhow::Result<()> {
+fn await_notifications(manager: &UnixDatagram, expected: &[&str]) -> anyhow::Result<()> {
     let mut missing = expected.to_vec();
     let mut message = [0_u8; 512];
     while !missing.is_empty() {
-        let heard = manager.recv(&mut message);
-        let length = heard.with_context(|| format!("nobody says {missing:?}"))?;
-        let said = String::from_utf8_lossy(&message[..length]);
-        missing.retain(|text| !said.contains(*text));
+        let received = manager.recv(&mut message);
+        let length = received.with_context(|| format!("no notification contained {missing:?}"))?;
+        let output_text = String::from_utf8_lossy(&message[..length]);
+        missing.retain(|text| !output_text.contains(*text));
     }
     Ok(())
 }
 
 #[test]
-fn service_managers_hear_when_programs_are_ready_and_when_they_leave() -> anyhow::Result<()> {
+fn notifies_service_manager_of_ready_and_stopping() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let socket = folder.path().join("notify").display().to_string();
     let manager = UnixDatagram::bind(&socket)?;
-    manager.set_read_timeout(Some(PATIENCE))?;
+    manager.set_read_timeout(Some(TEST_TIMEOUT))?;
     let system = System::start_with(TIDEGATE, &[], &[("NOTIFY_SOCKET", socket.as_str())])?;
     let ready = [
         "READY=1\nSTATUS=serving edges",
         "READY=1\nSTATUS=serving clients",
     ];
-    hear(&manager, &ready)?;
+    await_notifications(&manager, &ready)?;
     system.stop()?;
-    hear(&manager, &["STOPPING=1"])
+    await_notifications(&manager, &["STOPPING=1"])
 }

@@ -6,15 +6,15 @@ use anyhow::{Context as _, anyhow, ensure};
 use serde_json::Value;
 use tidegate_model::document::parse_value;
 
-/// Variables of the command line in the container of a node.
-const OF_OPERATORS: &[&str] = &["TIDEGATE_SERVER", "TIDEGATE_CA", "TIDEGATE_TOKEN_FILE"];
+/// CLI environment variables in a node's container.
+const CLI_VARIABLES: &[&str] = &["TIDEGATE_SERVER", "TIDEGATE_CA", "TIDEGATE_TOKEN_FILE"];
 
 fn read(file: &str) -> anyhow::Result<String> {
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     fs::read_to_string(deploy.join(file)).with_context(|| file.to_owned())
 }
 
-/// The settings in effect with these variables and flags alone.
+/// Returns the effective settings with only these variables and flags.
 fn settings(
     program: &str,
     variables: &[(String, String)],
@@ -28,8 +28,11 @@ fn settings(
         .args(flags)
         .output()
         .with_context(|| program.display().to_string())?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{variables:?} {flags:?}: {said}");
+    let output_text = String::from_utf8_lossy(&output.stderr);
+    ensure!(
+        output.status.success(),
+        "{variables:?} {flags:?}: {output_text}"
+    );
     Ok(String::from_utf8(output.stdout)?)
 }
 
@@ -55,14 +58,14 @@ fn check(container: &Value) -> anyhow::Result<()> {
         let setting = format!("{} = ", setting.to_lowercase().replace('_', "-"));
         let is_known = settings.lines().any(|line| line.starts_with(&setting));
         ensure!(
-            is_known || OF_OPERATORS.contains(&variable.as_str()),
+            is_known || CLI_VARIABLES.contains(&variable.as_str()),
             "{variable}: {settings}"
         );
     }
     Ok(())
 }
 
-/// The YAML documents of a file.
+/// Parses the YAML documents of a file.
 fn documents(file: &str, text: &str) -> anyhow::Result<Vec<Value>> {
     let parse =
         |text: &str| parse_value(file, text.as_bytes()).map_err(|violation| anyhow!("{violation}"));
@@ -95,7 +98,7 @@ fn manifests_set_what_the_programs_know() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_pod_that_leaves_is_reached_and_runs_for_as_long_as_it_says() -> anyhow::Result<()> {
+fn grace_period_covers_drain() -> anyhow::Result<()> {
     let manifests = documents("edge.yaml", &read("kubernetes/edge.yaml")?)?;
     let pod = &manifests[0]["spec"]["template"]["spec"];
     let edge = &pod["containers"][0];
@@ -115,8 +118,7 @@ fn a_pod_that_leaves_is_reached_and_runs_for_as_long_as_it_says() -> anyhow::Res
 }
 
 #[test]
-fn packages_bring_settings_that_are_good_with_and_without_what_they_suggest() -> anyhow::Result<()>
-{
+fn packaged_settings_are_valid() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     for program in ["control", "edge"] {
         let given = read(&format!("debian/{program}.toml"))?;
@@ -148,8 +150,8 @@ fn a_package_has_programs_services_and_settings() -> anyhow::Result<()> {
     }
     let run = |command: &mut Command| -> anyhow::Result<String> {
         let output = command.output()?;
-        let said = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "{command:?}: {said}");
+        let output_text = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "{command:?}: {output_text}");
         Ok(String::from_utf8(output.stdout)?)
     };
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/package.sh");

@@ -1,4 +1,4 @@
-//! One limit on many edges, while the nodes that own its counter die, sleep and come back.
+//! One limit shared by many edges, while the nodes that own its counter crash, pause and recover.
 
 use std::{
     net::SocketAddr,
@@ -10,13 +10,13 @@ use std::{
 use crate::definitions::{TIDEGATE, keyless_with};
 use anyhow::Context as _;
 use nix::sys::signal::Signal;
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http, wait_for};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http, wait_for};
 
 const EDGES: usize = 4;
-/// Between two requests of a client: the limit must outlast the story.
+/// Pause between a client's requests, so that the quota outlasts the scenario.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// An API with one step that counts.
+/// An API with one rate-limit or quota step.
 fn limited(name: &str, upstream: &Upstream, policy: &str, configuration: &str) -> String {
     let path = format!("/{}", name.to_lowercase());
     let flow = format!(
@@ -30,14 +30,14 @@ fn limited(name: &str, upstream: &Upstream, policy: &str, configuration: &str) -
     keyless_with(name, &path, upstream.address(), &flow)
 }
 
-/// Clients of all edges at once, and what became of their requests.
+/// Concurrent clients of all edges, and the outcomes of their requests.
 #[derive(Debug, Default)]
 struct Load {
     stop: AtomicBool,
     passed: AtomicU64,
     /// Beyond the limit.
-    refused: AtomicU64,
-    /// While no owner was there to ask.
+    rejected: AtomicU64,
+    /// Failed because the owner was unreachable.
     undecided: AtomicU64,
 }
 
@@ -46,12 +46,12 @@ impl Load {
         self.passed.load(Ordering::SeqCst)
     }
 
-    /// Sends requests until told to stop.
+    /// Sends requests until stopped.
     fn run(&self, edge: SocketAddr, path: &str) -> anyhow::Result<()> {
         while !self.stop.load(Ordering::SeqCst) {
             let count = match http::get(edge, path)?.status {
                 200 => &self.passed,
-                429 => &self.refused,
+                429 => &self.rejected,
                 500 => &self.undecided,
                 status => anyhow::bail!("status {status}"),
             };
@@ -61,11 +61,11 @@ impl Load {
         Ok(())
     }
 
-    /// Runs `story` while clients ask every edge for `path`.
+    /// Runs `scenario` while clients request `path` from every edge.
     fn during(
         system: &System,
         path: &str,
-        story: impl FnOnce(&Self) -> anyhow::Result<()>,
+        scenario: impl FnOnce(&Self) -> anyhow::Result<()>,
     ) -> anyhow::Result<Self> {
         let load = Self::default();
         let edges: Vec<_> = (0..EDGES)
@@ -76,12 +76,12 @@ impl Load {
                 .iter()
                 .map(|edge| scope.spawn(|| load.run(*edge, path)));
             let clients: Vec<_> = clients.collect();
-            let told = story(&load);
+            let result = scenario(&load);
             load.stop.store(true, Ordering::SeqCst);
             for client in clients {
                 client.join().ok().context("a client panicked")??;
             }
-            told
+            result
         })?;
         Ok(load)
     }
@@ -89,7 +89,7 @@ impl Load {
 
 /// The node that owns the only counter with a limit.
 fn owner(system: &System, limit: u64) -> anyhow::Result<String> {
-    wait_for("the counter to be listed", PATIENCE, || {
+    wait_for("the counter to be listed", TEST_TIMEOUT, || {
         let listed = system.json(&["quota", "list"])?;
         let mut counters = listed.as_array().into_iter().flatten();
         let counter = counters.find(|counter| counter["limit"] == limit);
@@ -113,40 +113,40 @@ fn a_quota_holds_whatever_happens_to_its_owners() -> anyhow::Result<()> {
     system.deploy("counted.yaml", &definition)?;
 
     let load = Load::during(&system, "/counted", |load| {
-        let more = |wanted: u64| {
-            let wanted = (load.passed() + wanted).min(LIMIT / 3);
-            eventually("more requests to pass", PATIENCE, || {
-                Ok(load.passed() >= wanted)
+        let more = |expected: u64| {
+            let expected = (load.passed() + expected).min(LIMIT / 3);
+            eventually("more requests to pass", TEST_TIMEOUT, || {
+                Ok(load.passed() >= expected)
             })
         };
         more(200)?;
         let killed = system.kill(&owner(&system, LIMIT)?)?;
         more(200)?;
-        system.revive(&killed)?;
+        system.restart(&killed)?;
         more(100)?;
         let sleeping = owner(&system, LIMIT)?;
         system.signal(&sleeping, Signal::SIGSTOP)?;
         more(200)?;
         system.signal(&sleeping, Signal::SIGCONT)?;
         more(100)?;
-        // With nobody to ask, edges use what they have in hand.
+        // Without an owner, edges use their leased tokens.
         let all: Vec<_> = (1..=3)
             .map(|node| system.kill(&format!("control-{node}")))
             .collect::<anyhow::Result<_>>()?;
         let undecided = load.undecided.load(Ordering::SeqCst);
-        eventually("that to be used up", PATIENCE, || {
+        eventually("that to be used up", TEST_TIMEOUT, || {
             Ok(load.undecided.load(Ordering::SeqCst) >= undecided + 50)
         })?;
         for node in &all {
-            system.revive(node)?;
+            system.restart(node)?;
         }
-        // Each change of owner may have cost an eighth, and what edges had in hand.
-        eventually("most of the quota to be used", PATIENCE, || {
+        // Each owner change may lose an eighth, plus the edges' leased tokens.
+        eventually("most of the quota to be used", TEST_TIMEOUT, || {
             Ok(load.passed() >= LIMIT / 3)
         })?;
-        let refused = load.refused.load(Ordering::SeqCst);
-        eventually("the rest to be refused", PATIENCE, || {
-            Ok(load.refused.load(Ordering::SeqCst) >= refused + 50)
+        let rejected = load.rejected.load(Ordering::SeqCst);
+        eventually("the rest to be refused", TEST_TIMEOUT, || {
+            Ok(load.rejected.load(Ordering::SeqCst) >= rejected + 50)
         })
     })?;
     assert!(load.passed() <= LIMIT, "{load:?}");
@@ -170,26 +170,29 @@ fn a_rate_holds_in_every_window_while_its_owner_dies() -> anyhow::Result<()> {
     let definition = limited("Rated", &upstream, "rate-limit", &configuration);
     system.deploy("rated.yaml", &definition)?;
 
-    let begun = Instant::now();
+    let started = Instant::now();
     let load = Load::during(&system, "/rated", |load| {
         let windows = |count: u64| {
-            let wanted = load.passed() + count * LIMIT / 2;
-            eventually("some windows", PATIENCE, || Ok(load.passed() >= wanted))
+            let expected = load.passed() + count * LIMIT / 2;
+            eventually("some windows", TEST_TIMEOUT, || {
+                Ok(load.passed() >= expected)
+            })
         };
         windows(4)?;
         let killed = system.kill(&owner(&system, LIMIT)?)?;
         windows(4)?;
-        system.revive(&killed)?;
+        system.restart(&killed)?;
         windows(4)
     })?;
-    // No window opens before the one before it has ended.
-    let windows = begun.elapsed().as_millis() / WINDOW.as_millis() + 1;
-    let most = u64::try_from(windows)? * LIMIT;
-    assert!(load.passed() <= most, "{load:?}, at most {most}");
+    // Windows do not overlap.
+    let windows = started.elapsed().as_millis() / WINDOW.as_millis() + 1;
+    let max = u64::try_from(windows)? * LIMIT;
+    assert!(load.passed() <= max, "{load:?}, at most {max}");
     Ok(())
 }
 
-/// An API whose clients may make `limit` requests a day, and wait for the owner of the counter rather than pass.
+/// Deploys an API that allows `limit` requests a day. Requests wait for the counter's owner rather
+/// than fail open.
 fn daily(system: &System, upstream: &Upstream, limit: u64) -> anyhow::Result<()> {
     let configuration = format!(
         "{{onUnreachable: closed, quota: {{limit: {limit}, periodTime: 1, periodTimeUnit: DAYS}}}}"
@@ -200,17 +203,17 @@ fn daily(system: &System, upstream: &Upstream, limit: u64) -> anyhow::Result<()>
     )
 }
 
-/// Sends requests until `count` have passed. A 500 is repeated: the owner was slow, or is changing.
+/// Sends requests until `count` were allowed. A 500 is retried: the owner was slow, or is changing.
 fn pass(edge: SocketAddr, count: u64) -> anyhow::Result<()> {
     (0..count).try_for_each(|_| {
-        eventually("a request to pass", PATIENCE, || {
+        eventually("a request to pass", TEST_TIMEOUT, || {
             Ok(http::get(edge, "/daily")?.status == 200)
         })
     })
 }
 
 fn expect_exhausted(edge: SocketAddr) -> anyhow::Result<()> {
-    let status = wait_for("the owner's decision", PATIENCE, || {
+    let status = wait_for("the owner's decision", TEST_TIMEOUT, || {
         Ok(Some(http::get(edge, "/daily")?.status).filter(|status| *status != 500))
     })?;
     anyhow::ensure!(status == 429, "status {status}");
@@ -227,8 +230,8 @@ fn a_rolling_restart_admits_exactly_the_quota() -> anyhow::Result<()> {
     for node in 1..=3 {
         let stopped = system.signal(&format!("control-{node}"), Signal::SIGTERM)?;
         pass(edge, 3)?;
-        system.revive(&stopped)?;
-        eventually("the node to be back", PATIENCE, || {
+        system.restart(&stopped)?;
+        eventually("the node to be back", TEST_TIMEOUT, || {
             let members = system.json(&["cluster", "members"])?;
             Ok(members[node - 1]["lag"] == 0)
         })?;

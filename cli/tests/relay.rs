@@ -1,14 +1,14 @@
-//! Edges that follow the control plane through another edge, with real programs.
+//! Edges that sync from the control plane through a relay, using the real binaries.
 
 use std::time::Duration;
 
 use crate::definitions::{TIDEGATE, keyed, keyless};
 use serde_json::Value;
 use tidegate_testkit::{
-    EdgeAddresses, PATIENCE, System, Traffic, Upstream, eventually, http, within,
+    EdgeAddresses, System, TEST_TIMEOUT, Traffic, Upstream, eventually, http, within,
 };
 
-/// Makes a token for edges with further settings, and gives the file with its bundle.
+/// Creates an edge token with extra settings, and returns the path of its bundle.
 fn bundle(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<String> {
     let file = system.data_dir().join(name).display().to_string();
     let create = ["token", "create", "--kind", "edge", "--write", &file];
@@ -16,7 +16,7 @@ fn bundle(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<Stri
     Ok(file)
 }
 
-/// A system without edges of its own, a relay, and an edge that follows through it.
+/// Starts a system with no edges of its own, a relay, and an edge behind the relay.
 fn relayed() -> anyhow::Result<(System, EdgeAddresses, EdgeAddresses)> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let grant = bundle(&system, "relay.join", &["--relays"])?;
@@ -24,13 +24,13 @@ fn relayed() -> anyhow::Result<(System, EdgeAddresses, EdgeAddresses)> {
     let grant = bundle(&system, "leaf.join", &[])?;
     let via = format!("https://{}", relay.of("relay")?);
     let leaf = system.add_edge("leaf", &grant, &["--via", &via])?;
-    eventually("the edge to follow through the relay", PATIENCE, || {
+    eventually("the edge to follow through the relay", TEST_TIMEOUT, || {
         Ok(listed(&system, "leaf")?["relay"] == "relay")
     })?;
     Ok((system, relay, leaf))
 }
 
-/// What operators see of an edge; null before it has come.
+/// Returns an edge's entry in the edge list; null until it has connected.
 fn listed(system: &System, edge: &str) -> anyhow::Result<Value> {
     let edges = system.json(&["edges"])?;
     let mut edges = edges.as_array().into_iter().flatten();
@@ -38,7 +38,7 @@ fn listed(system: &System, edge: &str) -> anyhow::Result<Value> {
     Ok(found.cloned().unwrap_or_default())
 }
 
-/// What an edge says of itself.
+/// Returns the status that an edge reports about itself.
 fn node(edge: &EdgeAddresses) -> anyhow::Result<Value> {
     http::get(edge.of("technical")?, "/_node")?.json()
 }
@@ -47,11 +47,11 @@ fn node(edge: &EdgeAddresses) -> anyhow::Result<Value> {
 fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
     let (system, relay, leaf) = relayed()?;
     let upstream = Upstream::start("paid")?;
-    // Waits for all edges that have to serve it, those behind relays too.
+    // Waits for all edges that must serve the API, including those behind relays.
     system.deploy("paid.yaml", &keyed("Paid", "/paid", upstream.address()))?;
     assert_eq!(http::get(leaf.of("http")?, "/paid")?.status, 401);
 
-    // Keys are hashed with a secret that no relay hands on.
+    // Keys are hashed with a secret that relays do not forward.
     system.ok(&["app", "create", "shop"])?;
     let subscribe = [
         "subscription",
@@ -66,18 +66,18 @@ fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
     let made = system.json(&subscribe)?;
     let key = made["apiKey"].as_str().unwrap_or_default();
     let with_key = |edge: &EdgeAddresses| {
-        let answer = http::get_with(edge.of("http")?, "/paid", &[("X-Gravitee-Api-Key", key)]);
-        anyhow::Ok(answer?.status == 200)
+        let response = http::get_with(edge.of("http")?, "/paid", &[("X-Gravitee-Api-Key", key)]);
+        anyhow::Ok(response?.status == 200)
     };
-    eventually("the key to work", PATIENCE, || {
+    eventually("the key to work", TEST_TIMEOUT, || {
         Ok(with_key(&relay)? && with_key(&leaf)?)
     })?;
 
-    // Questions find their way.
+    // Queries are routed through the relay.
     let described = system.json(&["edges", "describe", "leaf"])?;
     assert!(described["endpoints"].is_array(), "{described}");
 
-    // What the edge cannot use is known to whoever deploys it.
+    // The edge's rejection is reported to the deploying operator.
     let proxied = "          sharedConfigurationOverride:
             proxy:
               enabled: true
@@ -86,8 +86,8 @@ fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
     let definition = keyless("Proxied", "/proxied", upstream.address());
     let definition = definition.replace("          configuration:", proxied);
     let file = system.write("proxied.yaml", &definition)?;
-    system.refused(&["apply", "-f", &file, "--deploy", "--wait"])?;
-    eventually("the refusal to be listed", PATIENCE, || {
+    system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
+    eventually("the rejection to be listed", TEST_TIMEOUT, || {
         Ok(listed(&system, "leaf")?["lastRefusal"].is_string())
     })?;
     Ok(())
@@ -110,29 +110,29 @@ fn edges_leave_a_relay_that_is_gone_and_lose_nothing() -> anyhow::Result<()> {
     system.deploy("a.yaml", &keyless("Steady", "/steady", upstream.address()))?;
     let traffic = Traffic::start(leaf.of("http")?, "/steady");
     let relay = system.kill("relay")?;
-    eventually("the edge to follow a node", PATIENCE, || {
+    eventually("the edge to follow a node", TEST_TIMEOUT, || {
         let leaf = listed(&system, "leaf")?;
         Ok(leaf["connected"] == true && leaf["relay"].is_null())
     })?;
     let file = system.write("b.yaml", &keyless("Later", "/later", upstream.address()))?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
-    eventually("the change to arrive", PATIENCE, || {
+    eventually("the change to arrive", TEST_TIMEOUT, || {
         Ok(http::get(leaf.of("http")?, "/later")?.status == 200)
     })?;
-    system.revive(&relay)?;
+    system.restart(&relay)?;
     let (sent, failed) = traffic.finish();
     assert!(sent > 0 && failed == 0, "{failed} of {sent} failed");
     Ok(())
 }
 
 #[test]
-fn nobody_follows_through_an_edge_whose_token_was_not_for_that() -> anyhow::Result<()> {
+fn relaying_requires_relay_token() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let grant = bundle(&system, "plain.join", &["--uses", "2"])?;
     let plain = system.add_edge("plain", &grant, &["--relay", "127.0.0.1:0"])?;
     let via = format!("https://{}", plain.of("relay")?);
     system.add_edge("leaf", &grant, &["--via", &via])?;
-    eventually("the edge to follow a node", PATIENCE, || {
+    eventually("the edge to follow a node", TEST_TIMEOUT, || {
         let leaf = listed(&system, "leaf")?;
         Ok(leaf["connected"] == true && leaf["relay"].is_null())
     })

@@ -1,11 +1,11 @@
-//! Encrypted properties: expressions read them, and nobody else does.
+//! Encrypted properties are readable only by expressions.
 
 use std::{fs, path::Path};
 
 use crate::definitions::{TIDEGATE, keyless_with};
 use tidegate_testkit::{System, Upstream, http};
 
-/// Random enough to be found nowhere by chance.
+/// Random enough not to occur by chance.
 const SECRET: &str = "hN7fQ2vXw9Lk3RzT";
 
 const PROPERTIES: &str = "  properties:
@@ -22,7 +22,7 @@ const PROPERTIES: &str = "  properties:
                 value: \"{#api.properties['token']} {#properties['token']}\"
 ";
 
-/// Files below `directory` that hold the secret in clear.
+/// Returns the files under `directory` that contain the secret in clear text.
 fn leaks(directory: &Path) -> anyhow::Result<Vec<String>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory)? {
@@ -41,15 +41,15 @@ fn leaks(directory: &Path) -> anyhow::Result<Vec<String>> {
 }
 
 #[test]
-fn an_encrypted_property_is_read_by_expressions_and_by_nobody_else() -> anyhow::Result<()> {
+fn only_expressions_read_encrypted_property() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("hello")?;
     let properties = PROPERTIES.replace("SECRET", SECRET);
     let definition = keyless_with("Vault", "/vault", upstream.address(), &properties);
     system.deploy("vault.yaml", &definition)?;
     let served = || -> anyhow::Result<Option<String>> {
-        let answer = http::get(system.edge(0)?, "/vault")?;
-        Ok(answer.header("x-token").map(str::to_owned))
+        let response = http::get(system.edge(0)?, "/vault")?;
+        Ok(response.header("x-token").map(str::to_owned))
     };
     let clear = format!("{SECRET} {SECRET}");
     assert_eq!(served()?.as_deref(), Some(&*clear));
@@ -103,8 +103,8 @@ fn an_encrypted_value_does_not_open_in_another_api() -> anyhow::Result<()> {
         .replace("encryptable", "encrypted");
     let copy = keyless_with("Copy", "/copy", upstream.address(), &stolen);
     let file = system.write("copy.yaml", &copy)?;
-    let said = system.refused(&["apply", "-f", &file])?;
-    assert!(said.contains("properties[0].value"), "{said}");
-    assert!(said.contains("encryptable: true"), "{said}");
+    let output_text = system.fails(&["apply", "-f", &file])?;
+    assert!(output_text.contains("properties[0].value"), "{output_text}");
+    assert!(output_text.contains("encryptable: true"), "{output_text}");
     Ok(())
 }

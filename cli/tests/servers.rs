@@ -1,4 +1,4 @@
-//! A Redis and an LDAP directory that policies ask, from the definition to the answers of two edges.
+//! Policies backed by Redis and LDAP, end to end on two edges.
 
 use crate::definitions::{TIDEGATE, keyless_with};
 use tidegate_testkit::{Server, System, Upstream, http};
@@ -41,7 +41,7 @@ fn edges_know_the_users_of_a_directory_and_share_a_cache() -> anyhow::Result<()>
     system.deploy("shop.yaml", &definition)?;
     let get = |edge: usize, credentials: &str| -> anyhow::Result<http::Response> {
         let authorization = format!("Basic {credentials}");
-        // Clients know the edges by one name.
+        // Clients use one host name for all edges.
         let headers = [
             ("Host", "shop.example"),
             ("Authorization", authorization.as_str()),
@@ -49,9 +49,9 @@ fn edges_know_the_users_of_a_directory_and_share_a_cache() -> anyhow::Result<()>
         http::get_with(system.edge(edge)?, "/shop/items", &headers)
     };
     // `ann` with the password `wrong`, then with `secret`.
-    let refused = get(0, "YW5uOndyb25n")?;
-    assert_eq!(refused.status, 401, "{}", refused.text());
-    let challenge = refused.header("www-authenticate");
+    let rejected = get(0, "YW5uOndyb25n")?;
+    assert_eq!(rejected.status, 401, "{}", rejected.text());
+    let challenge = rejected.header("www-authenticate");
     assert_eq!(challenge, Some("Basic realm=\"gravitee.io\""));
     let first = get(0, "YW5uOnNlY3JldA==")?;
     assert_eq!(first.status, 200, "{}", first.text());

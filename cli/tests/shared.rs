@@ -1,9 +1,9 @@
-//! What APIs share: policy groups, dictionaries, the organisation's flows.
+//! Shared assets: policy groups, dictionaries and the organisation's flows.
 
 use std::net::SocketAddr;
 
 use crate::definitions::{TIDEGATE, keyed, keyless_with};
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 /// A group that adds a header to requests; the upstream's echo shows it.
 fn group(value: &str) -> String {
@@ -28,7 +28,7 @@ spec:
     )
 }
 
-/// An API whose response steps name a group.
+/// An API whose response steps reference a group.
 fn user_of(name: &str, reference: &str, upstream: SocketAddr) -> String {
     let flows = format!(
         "  flows:
@@ -43,8 +43,8 @@ fn user_of(name: &str, reference: &str, upstream: SocketAddr) -> String {
 }
 
 fn header(system: &System, path: &str, name: &str) -> anyhow::Result<Option<String>> {
-    let answer = http::get(system.edge(0)?, path)?;
-    Ok(answer.header(name).map(str::to_owned))
+    let response = http::get(system.edge(0)?, path)?;
+    Ok(response.header(name).map(str::to_owned))
 }
 
 fn number_of(system: &System, api: &str) -> anyhow::Result<u64> {
@@ -56,7 +56,7 @@ fn number_of(system: &System, api: &str) -> anyhow::Result<u64> {
 fn a_shared_policy_group_runs_in_every_api_that_names_it() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("hello")?;
-    // The APIs come first in the file: what they share is stored before them all the same.
+    // The APIs come first in the file, but their shared assets are still stored before them.
     let both = format!(
         "{}---\n{}---\n{}",
         user_of("by-id", "stamp", upstream.address()),
@@ -131,16 +131,19 @@ fn a_group_is_neither_missing_nor_taken_away_silently() -> anyhow::Result<()> {
         "{}",
         applied.stderr
     );
-    let said = system.refused(&["deploy", "shop"])?;
+    let output_text = system.fails(&["deploy", "shop"])?;
     assert!(
-        said.contains("stamp-everywhere") && said.contains("exists"),
-        "{said}"
+        output_text.contains("stamp-everywhere") && output_text.contains("exists"),
+        "{output_text}"
     );
 
     let file = system.write("group.yaml", &group("one"))?;
     system.ok(&["apply", "-f", &file])?;
-    let said = system.refused(&["apply", "-f", &api, "--deploy"])?;
-    assert!(said.contains("deploy this one first"), "{said}");
+    let output_text = system.fails(&["apply", "-f", &api, "--deploy"])?;
+    assert!(
+        output_text.contains("deploy this one first"),
+        "{output_text}"
+    );
     system.ok(&["deploy", "Stamp", "--kind", "spg", "--wait"])?;
     system.ok(&["apply", "-f", &api, "--deploy", "--wait"])?;
     assert_eq!(header(&system, "/shop", "x-stamp")?.as_deref(), Some("one"));
@@ -149,10 +152,10 @@ fn a_group_is_neither_missing_nor_taken_away_silently() -> anyhow::Result<()> {
         &["delete", "shared-policy-group", "Stamp"][..],
         &["undeploy", "Stamp", "--kind", "spg"],
     ] {
-        let said = system.refused(command)?;
+        let output_text = system.fails(command)?;
         assert!(
-            said.contains("is deployed with it") || said.contains("in its draft"),
-            "{said}"
+            output_text.contains("is deployed with it") || output_text.contains("in its draft"),
+            "{output_text}"
         );
     }
     for (change, expected) in [
@@ -181,8 +184,8 @@ fn a_group_is_neither_missing_nor_taken_away_silently() -> anyhow::Result<()> {
     }
     let wrong_phase = user_of("shop", "stamp", upstream.address()).replace("response:", "request:");
     let wrong_phase = system.write("wrong.yaml", &wrong_phase)?;
-    let said = system.refused(&["apply", "-f", &wrong_phase, "--deploy"])?;
-    assert!(said.contains("phase"), "{said}");
+    let output_text = system.fails(&["apply", "-f", &wrong_phase, "--deploy"])?;
+    assert!(output_text.contains("phase"), "{output_text}");
 
     system.ok(&["stop", "shop"])?;
     system.ok(&["delete", "api", "shop", "--close-plans"])?;
@@ -208,7 +211,7 @@ spec:
     port: 8080
 ";
 
-/// An API that answers with an entry of a dictionary.
+/// An API that responds with a dictionary entry.
 fn reader(upstream: SocketAddr) -> String {
     let flows = "  flows:
     - name: read
@@ -242,19 +245,19 @@ fn entries_of_a_dictionary_change_without_a_deployment_of_the_apis() -> anyhow::
     assert_eq!(again[0]["deployment"]["number"], 2, "{again}");
     assert_eq!(number_of(&system, "reader")?, 1);
 
-    // What an edge holds outlives the control plane.
+    // An edge keeps its configuration while the control plane is down.
     let control = system.kill("control-1")?;
     let edge = system.kill("edge-1")?;
-    system.revive(&edge)?;
-    eventually("the edge serves from its cache", PATIENCE, || {
+    system.restart(&edge)?;
+    eventually("the edge serves from its cache", TEST_TIMEOUT, || {
         Ok(entry().ok().flatten().as_deref() == Some("eu-2"))
     })?;
-    system.revive(&control)?;
-    eventually("the control plane answers", PATIENCE, || {
+    system.restart(&control)?;
+    eventually("the control plane responds", TEST_TIMEOUT, || {
         Ok(system.run(&["get", "dictionaries"])?.code == 0)
     })?;
     system.ok(&["undeploy", "routing-table", "--kind", "dictionary"])?;
-    eventually("the dictionary is gone", PATIENCE, || {
+    eventually("the dictionary is gone", TEST_TIMEOUT, || {
         Ok(entry()?.as_deref() == Some("none"))
     })?;
     let exported = system.ok(&[
@@ -269,12 +272,12 @@ fn entries_of_a_dictionary_change_without_a_deployment_of_the_apis() -> anyhow::
     system.ok(&["delete", "dictionary", "Routing Table"])?;
     let bad = ROUTING.replace("DE: VALUE", "DE: [1]");
     let file = system.write("bad.yaml", &bad)?;
-    let said = system.refused(&["apply", "-f", &file])?;
-    assert!(said.contains("properties.DE"), "{said}");
+    let output_text = system.fails(&["apply", "-f", &file])?;
+    assert!(output_text.contains("properties.DE"), "{output_text}");
     Ok(())
 }
 
-/// As management exports it: flows of version 2, one of them for a sharding tag.
+/// In the export format of Gravitee's management API: v2 flows, one of them for a sharding tag.
 const PLATFORM: &str = r#"{
   "id": "DEFAULT", "name": "Acme", "flowMode": "DEFAULT", "flows": [
     {"name": "everywhere", "path-operator": {"path": "/", "operator": "STARTS_WITH"},
@@ -290,7 +293,7 @@ const PLATFORM: &str = r#"{
   ]}"#;
 
 #[test]
-fn flows_of_the_organisation_stand_around_those_of_every_api() -> anyhow::Result<()> {
+fn organisation_flows_wrap_api_flows() -> anyhow::Result<()> {
     let system = System::start(
         TIDEGATE,
         &[
@@ -323,26 +326,26 @@ fn flows_of_the_organisation_stand_around_those_of_every_api() -> anyhow::Result
     system.ok(&["apply", "-f", &file, "--deploy", "--wait"])?;
     let (internal, public) = (system.edge(0)?, system.edge(1)?);
     for (edge, is_internal) in [(internal, Some("yes")), (public, None)] {
-        // Before security: the platform puts the key where the plan looks for it.
-        let answer = http::get_with(edge, "/shop", &[("x-partner", "partner-key-1")])?;
-        assert_eq!(answer.status, 200, "{}", answer.text());
-        assert_eq!(answer.header("x-platform"), Some("200"));
-        assert_eq!(answer.header("x-internal"), is_internal);
+        // Platform flows run before security: this one moves the key to where the plan reads it.
+        let response = http::get_with(edge, "/shop", &[("x-partner", "partner-key-1")])?;
+        assert_eq!(response.status, 200, "{}", response.text());
+        assert_eq!(response.header("x-platform"), Some("200"));
+        assert_eq!(response.header("x-internal"), is_internal);
         // On errors too.
-        let answer = http::get(edge, "/shop")?;
-        assert_eq!(answer.status, 401);
-        assert_eq!(answer.header("x-platform"), Some("401"));
-        assert!(answer.header("x-gravitee-request-id").is_some());
+        let response = http::get(edge, "/shop")?;
+        assert_eq!(response.status, 401);
+        assert_eq!(response.header("x-platform"), Some("401"));
+        assert!(response.header("x-gravitee-request-id").is_some());
     }
     let stored = system.json(&["get", "organization", "DEFAULT"])?;
     assert_eq!(stored["deploymentState"], "DEPLOYED", "{stored}");
     system.ok(&["undeploy", "DEFAULT", "--kind", "organization"])?;
-    eventually("the flows are gone", PATIENCE, || {
+    eventually("the flows are gone", TEST_TIMEOUT, || {
         Ok(http::get(public, "/shop")?.header("x-platform").is_none())
     })?;
     let broken = PLATFORM.replace("transform-headers", "unheard-of");
     let file = system.write("broken.json", &broken)?;
-    let said = system.refused(&["apply", "-f", &file, "--deploy"])?;
-    assert!(said.contains("unheard-of"), "{said}");
+    let output_text = system.fails(&["apply", "-f", &file, "--deploy"])?;
+    assert!(output_text.contains("unheard-of"), "{output_text}");
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Sharding tags of edges, APIs and plans.
 
 use crate::definitions::{TIDEGATE, keyless_with, proxy};
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 #[test]
 fn an_edge_gets_what_its_tags_entitle_it_to() -> anyhow::Result<()> {
@@ -69,7 +69,7 @@ fn moving_an_api_to_another_tag_withdraws_it() -> anyhow::Result<()> {
     system.deploy("moving.yaml", &tagged("a"))?;
     assert_eq!(statuses()?, [200, 404]);
     system.deploy("moving.yaml", &tagged("b"))?;
-    eventually("the move", PATIENCE, || Ok(statuses()? == [404, 200]))
+    eventually("the move", TEST_TIMEOUT, || Ok(statuses()? == [404, 200]))
 }
 
 #[test]
@@ -94,31 +94,34 @@ fn plans_follow_their_own_tags() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whatever an edge is configured with, its token decides what it gets, and with that what everybody takes it for.
+/// An edge's token determines its effective tags, whatever the edge is configured with.
 #[test]
 fn an_edge_that_claims_no_tags_is_what_its_token_says() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
     let grant = system.data_dir().join("guest.join").display().to_string();
     let create = ["token", "create", "--kind", "edge", "--tags", "public"];
     system.ok(&[&create[..], &["--write", &grant]].concat())?;
-    let guest = system.add_edge("guest", &grant, &[])?;
+    let restricted_edge = system.add_edge("guest", &grant, &[])?;
     let upstream = Upstream::start("guarded")?;
     let address = upstream.address();
 
-    // Nobody waits for an edge that does not get the API, and it gets no draft of it either.
+    // An edge that does not receive the API is not waited for and gets no draft of it.
     let internal = keyless_with("Internal", "/internal", address, "  tags: [internal]\n");
     system.deploy("internal.yaml", &internal)?;
-    assert_eq!(http::get(guest.of("http")?, "/internal")?.status, 404);
+    assert_eq!(
+        http::get(restricted_edge.of("http")?, "/internal")?.status,
+        404
+    );
     let request = system.write("request.http", "GET /internal HTTP/1.1\nHost: a\n\n")?;
     let debug = ["debug", "Internal", "--request", &request];
-    system.refused(&debug)?;
-    system.refused(&[&debug[..], &["--edge", "guest"]].concat())?;
+    system.fails(&debug)?;
+    system.fails(&[&debug[..], &["--edge", "guest"]].concat())?;
     assert_eq!(
         system.json(&["edges"])?[0]["tags"],
         serde_json::json!(["public"])
     );
 
-    // Of an API that it gets it has only its own plans.
+    // An edge receives only those plans of an API that match its tags.
     let keyed = "    - name: Keyed
       security:
         type: api-key
@@ -129,6 +132,9 @@ fn an_edge_that_claims_no_tags_is_what_its_token_says() -> anyhow::Result<()> {
         "      status: published\n      tags: [internal]\n    - name: Keyed",
     );
     system.deploy("split.yaml", &split)?;
-    assert_eq!(http::get(guest.of("http")?, "/split")?.status, 401);
+    assert_eq!(
+        http::get(restricted_edge.of("http")?, "/split")?.status,
+        401
+    );
     Ok(())
 }

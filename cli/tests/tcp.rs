@@ -14,21 +14,21 @@ use rustls::{
     ClientConfig, ClientConnection, RootCertStore, StreamOwned,
     pki_types::{CertificateDer, pem::PemObject as _},
 };
-use tidegate_testkit::{PATIENCE, System, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
 
 /// The name in the certificates that `tidegate dev` makes.
 const HOST: &str = "localhost";
 
-/// Sends back what it gets, line by line, with its name in front.
+/// Starts a server that echoes each line, prefixed with its name.
 fn echo(name: &'static str) -> anyhow::Result<SocketAddr> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let address = listener.local_addr()?;
     thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             thread::spawn(move || {
-                let mut asked = [0; 1024];
-                while let Ok(length) = stream.read(&mut asked) {
-                    let text = String::from_utf8_lossy(&asked[..length]).into_owned();
+                let mut buffer = [0; 1024];
+                while let Ok(length) = stream.read(&mut buffer) {
+                    let text = String::from_utf8_lossy(&buffer[..length]).into_owned();
                     if length == 0
                         || stream
                             .write_all(format!("{name}: {text}").as_bytes())
@@ -95,16 +95,16 @@ impl Client {
     fn connect(&self) -> anyhow::Result<StreamOwned<ClientConnection, TcpStream>> {
         let connection = ClientConnection::new(Arc::clone(&self.config), HOST.try_into()?)?;
         let stream = TcpStream::connect(self.address)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TEST_TIMEOUT))?;
         Ok(StreamOwned::new(connection, stream))
     }
 
-    fn ask(&self, text: &str) -> anyhow::Result<String> {
+    fn round_trip(&self, text: &str) -> anyhow::Result<String> {
         let mut stream = self.connect()?;
         stream.write_all(text.as_bytes())?;
-        let mut answer = [0; 1024];
-        let length = stream.read(&mut answer)?;
-        Ok(String::from_utf8(answer[..length].to_vec())?)
+        let mut response = [0; 1024];
+        let length = stream.read(&mut response)?;
+        Ok(String::from_utf8(response[..length].to_vec())?)
     }
 }
 
@@ -130,31 +130,33 @@ fn a_tcp_api_is_deployed_changed_and_undeployed() -> anyhow::Result<()> {
     };
 
     system.deploy("echo.yaml", &definition(echo("one")?))?;
-    assert_eq!(client.ask("hello")?, "one: hello");
-    eventually("the endpoint is checked", PATIENCE, || {
+    assert_eq!(client.round_trip("hello")?, "one: hello");
+    eventually("the endpoint is checked", TEST_TIMEOUT, || {
         let edge = system.json(&["edges", "describe", "edge-1"])?;
         let echo = &edge["endpoints"][0];
         Ok(echo["endpoint"] == "echo" && echo["status"] == "UP" && echo["since"].is_string())
     })?;
     let mut open = client.connect()?;
     open.write_all(b"before")?;
-    let mut answer = [0; 1024];
-    let length = open.read(&mut answer)?;
-    assert_eq!(&answer[..length], b"one: before");
+    let mut response = [0; 1024];
+    let length = open.read(&mut response)?;
+    assert_eq!(&response[..length], b"one: before");
 
     system.deploy("echo.yaml", &definition(echo("two")?))?;
-    eventually("new connections reach the new endpoint", PATIENCE, || {
-        Ok(client.ask("hello")? == "two: hello")
-    })?;
+    eventually(
+        "new connections reach the new endpoint",
+        TEST_TIMEOUT,
+        || Ok(client.round_trip("hello")? == "two: hello"),
+    )?;
     open.write_all(b"after")?;
-    let length = open.read(&mut answer)?;
-    assert_eq!(&answer[..length], b"one: after", "an open one stays");
+    let length = open.read(&mut response)?;
+    assert_eq!(&response[..length], b"one: after", "an open one stays");
 
     system.ok(&["stop", "Echo"])?;
-    eventually("nobody is let in", PATIENCE, || {
-        Ok(client.ask("hello").is_err())
+    eventually("clients are rejected", TEST_TIMEOUT, || {
+        Ok(client.round_trip("hello").is_err())
     })?;
-    let ended = open.read(&mut answer);
+    let ended = open.read(&mut response);
     assert!(!matches!(ended, Ok(1..)), "the open one ends");
     Ok(())
 }

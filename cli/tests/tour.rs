@@ -15,71 +15,72 @@ struct Step {
 
 #[test]
 fn the_tour_works_as_written() -> anyhow::Result<()> {
-    follow("README.md", 10)
+    run_page("README.md", 10)
 }
 
 #[test]
 fn deployments_are_awaited_and_rolled_back_as_written() -> anyhow::Result<()> {
-    follow("docs/deployments.md", 4)
+    run_page("docs/deployments.md", 4)
 }
 
 #[test]
 fn a_draft_is_debugged_as_written() -> anyhow::Result<()> {
-    follow("docs/debug.md", 4)
+    run_page("docs/debug.md", 4)
 }
 
 #[test]
 fn endpoints_fail_over_and_are_checked_as_written() -> anyhow::Result<()> {
-    follow("docs/endpoints.md", 4)
+    run_page("docs/endpoints.md", 4)
 }
 
 #[test]
 fn expressions_are_evaluated_as_written() -> anyhow::Result<()> {
-    follow("docs/expressions.md", 2)
+    run_page("docs/expressions.md", 2)
 }
 
 #[test]
 fn limits_are_kept_and_shown_as_written() -> anyhow::Result<()> {
-    follow("docs/quotas.md", 4)
+    run_page("docs/quotas.md", 4)
 }
 
 #[test]
-fn errors_and_preflights_are_answered_as_written() -> anyhow::Result<()> {
-    follow("docs/requests.md", 4)
+fn error_and_preflight_responses_match_docs() -> anyhow::Result<()> {
+    run_page("docs/requests.md", 4)
 }
 
 #[test]
 fn the_rest_api_is_called_as_written() -> anyhow::Result<()> {
-    follow("docs/rest.md", 10)
+    run_page("docs/rest.md", 10)
 }
 
 #[test]
 fn a_cluster_is_operated_as_written() -> anyhow::Result<()> {
-    follow("docs/operations.md", 7)
+    run_page("docs/operations.md", 7)
 }
 
 #[test]
 fn the_command_line_is_used_as_written() -> anyhow::Result<()> {
-    follow("docs/command-line.md", 7)
+    run_page("docs/command-line.md", 7)
 }
 
 #[test]
 fn definitions_and_callers_of_gravitee_move_as_written() -> anyhow::Result<()> {
-    follow("docs/migration.md", 14)
+    run_page("docs/migration.md", 14)
 }
 
 #[test]
 fn edges_join_and_keys_are_replaced_as_written() -> anyhow::Result<()> {
-    follow("docs/identity.md", 6)
+    run_page("docs/identity.md", 6)
 }
 
 #[test]
 #[ignore = "needs grpcurl, which `make peers` installs"]
 fn the_grpc_api_is_called_as_written() -> anyhow::Result<()> {
-    follow("docs/control-plane.md", 8)
+    run_page("docs/control-plane.md", 8)
 }
 
-/// Ends what a page has started in the background and left in `NAME.pid`, should it not have come so far.
+/// Stops the background processes that a page recorded in `NAME.pid`, in case it failed before
+/// stopping them.
 struct Background<'a>(&'a Path);
 
 impl Drop for Background<'_> {
@@ -88,18 +89,22 @@ impl Drop for Background<'_> {
         let files = files.filter(|file| file.path().extension().is_some_and(|end| end == "pid"));
         for file in files {
             let pid = std::fs::read_to_string(file.path()).unwrap_or_default();
-            // Fails for one that is gone, as it should be.
+            // Fails if the process has already exited, as expected.
             let _ = Command::new("kill").arg(pid.trim()).output();
         }
     }
 }
 
-/// Runs the commands of a page, which has more than `least` of them.
-fn follow(page: &str, least: usize) -> anyhow::Result<()> {
+/// Runs the commands of a page, which must have more than `min_steps`.
+fn run_page(page: &str, min_steps: usize) -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page);
     let steps = steps(&std::fs::read_to_string(page)?);
-    ensure!(steps.len() > least, "only {} commands found", steps.len());
+    ensure!(
+        steps.len() > min_steps,
+        "only {} commands found",
+        steps.len()
+    );
     let programs = Path::new(TIDEGATE)
         .parent()
         .context("the program lies somewhere")?;
@@ -131,16 +136,18 @@ fn follow(page: &str, least: usize) -> anyhow::Result<()> {
             .env("PATH", &path)
             .env("TIDEGATE_ENDPOINTS", system.endpoints_file())
             .output()?;
-        let said = String::from_utf8_lossy(&output.stdout);
+        let output_text = String::from_utf8_lossy(&output.stdout);
         ensure!(
             output.status.success(),
-            "{command} ended with {}: {said}",
+            "{command} exited with {}: {output_text}",
             output.status
         );
         let shown = with_addresses(&step.expected.join("\n"));
-        if !matches(&lines(&said), &lines(&shown)) {
+        if !matches(&lines(&output_text), &lines(&shown)) {
             let command = step.command.lines().next().unwrap_or_default();
-            differences.push(format!("$ {command}\n{said}\nthe page shows:\n{shown}\n"));
+            differences.push(format!(
+                "$ {command}\n{output_text}\nthe page shows:\n{shown}\n"
+            ));
         }
     }
     ensure!(differences.is_empty(), "{}", differences.join("\n"));
@@ -188,7 +195,7 @@ fn a_fragment_is_not_the_output() {
 fn steps(readme: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     let mut inside = false;
-    // The word that ends the here-document we are in.
+    // The delimiter of the current here-document.
     let mut ends_with = None;
     for line in readme.lines() {
         match line {

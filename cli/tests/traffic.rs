@@ -1,4 +1,4 @@
-//! What clients meet on an edge of a real system.
+//! Client-visible behaviour of an edge in a real system.
 
 use std::{
     io::{Read as _, Write as _},
@@ -7,7 +7,7 @@ use std::{
 };
 
 use crate::definitions::{TIDEGATE, keyless, keyless_with, proxy};
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 #[test]
 fn requests_find_their_api_by_host_and_longest_path() -> anyhow::Result<()> {
@@ -129,7 +129,7 @@ fn policies_run_in_flows_and_only_where_they_match() -> anyhow::Result<()> {
     let mocked = http::get(edge, "/flows/mocked?name=Ada")?;
     assert_eq!((mocked.status, mocked.text().as_str()), (418, "hello Ada"));
     assert_eq!(mocked.header("x-mock"), Some("yes"));
-    assert_eq!(upstream.requests(), 0, "a mock calls nobody");
+    assert_eq!(upstream.requests(), 0, "a mock does not call the upstream");
     let seen = http::get(edge, "/flows/tagged-and-more")?
         .text()
         .to_lowercase();
@@ -146,11 +146,11 @@ fn policies_run_in_flows_and_only_where_they_match() -> anyhow::Result<()> {
 }
 
 #[test]
-fn errors_speak_the_language_of_the_client() -> anyhow::Result<()> {
+fn error_format_follows_client() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
-    let nobody = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
+    let unused_address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
     let silent = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    system.deploy("dead.yaml", &keyless("Dead", "/dead", nobody))?;
+    system.deploy("dead.yaml", &keyless("Dead", "/dead", unused_address))?;
     let slow = keyless("Slow", "/slow", silent.local_addr()?).replace(
         "      endpoints:\n",
         "      sharedConfiguration:\n        http:\n          readTimeout: 300\n      endpoints:\n",
@@ -170,7 +170,7 @@ fn errors_speak_the_language_of_the_client() -> anyhow::Result<()> {
 }
 
 #[test]
-fn smuggled_and_malformed_requests_are_refused() -> anyhow::Result<()> {
+fn rejects_smuggled_and_malformed_requests() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("strict")?;
     system.deploy("strict.yaml", &keyless("Strict", "/s", upstream.address()))?;
@@ -207,7 +207,7 @@ fn bodies_stream_both_ways_before_they_end() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let address = listener.local_addr()?;
-    // Answers each piece at once: a proxy that buffers would wait for ever.
+    // Responds to each chunk immediately: a buffering proxy would hang.
     std::thread::spawn(move || -> anyhow::Result<()> {
         let (mut stream, _) = listener.accept()?;
         let mut buffer = [0; 4096];
@@ -311,9 +311,9 @@ fn curl_speaks_every_version_in_clear_text_and_tls() -> anyhow::Result<()> {
             ])
             .args(["-o", "/dev/null", "-w", "%{http_code} %{http_version}", url])
             .output()?;
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
+        let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
         assert_eq!(
-            said,
+            output_text,
             format!("200 {expected}"),
             "{}",
             String::from_utf8_lossy(&output.stderr)
@@ -341,7 +341,7 @@ fn metrics_health_and_access_log_show_what_happened() -> anyhow::Result<()> {
         metrics.contains("tidegate_edge_snapshot_revision"),
         "{metrics}"
     );
-    eventually("the access log", PATIENCE, || {
+    eventually("the access log", TEST_TIMEOUT, || {
         let text = std::fs::read_to_string(&log)?;
         let Some(line) = text.lines().find(|line| line.contains("/echo/logged")) else {
             return Ok(false);

@@ -1,4 +1,5 @@
-//! What people read: one cause said once, with the next step, and nothing when nobody listens.
+//! CLI messages: each error names its cause once and suggests a next step, and a closed pipe is
+//! silent.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},
@@ -18,18 +19,22 @@ fn errors_say_what_is_wrong_once_and_what_to_do_next() -> anyhow::Result<()> {
     system.ok(&["apply", "-f", &file, "--deploy"])?;
 
     let wrong = system.write("wrong.yaml", "a: [1, 2\n")?;
-    let said = system.refused(&["apply", "-f", &wrong])?;
-    assert!(said.starts_with("error: ") && said.contains("wrong.yaml:2:1"));
-    assert_eq!(said.lines().count(), 1, "{said}");
+    let output_text = system.fails(&["apply", "-f", &wrong])?;
+    assert!(output_text.starts_with("error: ") && output_text.contains("wrong.yaml:2:1"));
+    assert_eq!(output_text.lines().count(), 1, "{output_text}");
 
     let step = "  flows:\n    - request:\n        - policy: mok\n";
     let misspelt = keyless_with("Words", "/words", upstream.address(), step);
     let misspelt = system.write("misspelt.yaml", &misspelt)?;
     let ran = system.run(&["apply", "-f", &misspelt])?;
     assert!(ran.stderr.contains("did you mean mock?"), "{}", ran.stderr);
-    let said = system.refused(&["deploy", "Words"])?;
-    assert!(said.contains("such as mock"), "{said}");
-    assert_eq!(said.matches("flows[0].request[0]").count(), 1, "{said}");
+    let output_text = system.fails(&["deploy", "Words"])?;
+    assert!(output_text.contains("such as mock"), "{output_text}");
+    assert_eq!(
+        output_text.matches("flows[0].request[0]").count(),
+        1,
+        "{output_text}"
+    );
 
     let ran = system.run(&["get", "dictionaries"])?;
     assert_eq!(
@@ -38,40 +43,46 @@ fn errors_say_what_is_wrong_once_and_what_to_do_next() -> anyhow::Result<()> {
     );
     let ran = system.run(&["subscription", "update", "id"])?;
     assert!(ran.stderr.contains("--ending-at"), "{}", ran.stderr);
-    let said = system.refused(&["delete", "api", "Words"])?;
-    assert!(said.contains("--close-plans"), "{said}");
-    let said = system.refused(&["deploy", "Words", "--label", &"x".repeat(40)])?;
-    assert!(said.starts_with("error: --label: "), "{said}");
-    let said = system.refused(&["get", "apis", "-e", "NOWHERE"])?;
-    assert!(said.contains("\"NOWHERE\" does not exist"), "{said}");
-    let said = system.refused(&["key", "revoke", "a-secret-key"])?;
-    assert!(!said.contains("a-secret-key"), "{said}");
+    let output_text = system.fails(&["delete", "api", "Words"])?;
+    assert!(output_text.contains("--close-plans"), "{output_text}");
+    let output_text = system.fails(&["deploy", "Words", "--label", &"x".repeat(40)])?;
+    assert!(output_text.starts_with("error: --label: "), "{output_text}");
+    let output_text = system.fails(&["get", "apis", "-e", "NOWHERE"])?;
+    assert!(
+        output_text.contains("\"NOWHERE\" does not exist"),
+        "{output_text}"
+    );
+    let output_text = system.fails(&["key", "revoke", "a-secret-key"])?;
+    assert!(!output_text.contains("a-secret-key"), "{output_text}");
     Ok(())
 }
 
 #[test]
-fn an_address_that_does_not_answer_is_named_with_its_origin() -> anyhow::Result<()> {
+fn unreachable_address_is_named_with_origin() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let ca = system.data_dir().join("pki/ca.pem");
     let token = system.write("token", "tdg_nobody.nothing")?;
     let edge = system.edge(0)?.to_string();
-    for (server, cause) in [("127.0.0.1:1", "refused"), (&edge, "does not speak TLS")] {
+    for (server, cause) in [("127.0.0.1:1", "refused"), (&edge, "TLS handshake failed")] {
         let output = Command::new(TIDEGATE)
             .args(["--server", server, "--token-file", &token, "--ca"])
             .arg(&ca)
             .arg("whoami")
-            // A flag wins over the environment.
+            // A flag overrides the environment.
             .env("TIDEGATE_ENDPOINTS", system.endpoints_file())
             .output()?;
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(3), "{said}");
-        assert!(said.contains(cause) && said.contains("--server"), "{said}");
+        let output_text = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{output_text}");
+        assert!(
+            output_text.contains(cause) && output_text.contains("--server"),
+            "{output_text}"
+        );
     }
     Ok(())
 }
 
 #[test]
-fn a_reader_that_has_seen_enough_is_no_failure() -> anyhow::Result<()> {
+fn closed_pipe_is_not_an_error() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     for arguments in [&["export", "Echo"][..], &["completion", "bash"]] {
         let mut child = system
@@ -84,7 +95,7 @@ fn a_reader_that_has_seen_enough_is_no_failure() -> anyhow::Result<()> {
         assert!(output.status.success(), "{arguments:?}: {output:?}");
         assert!(output.stderr.is_empty(), "{arguments:?}: {output:?}");
     }
-    // A watch ends with the first event that nobody reads.
+    // A watch exits at the first event after its output is closed.
     let mut watch = system
         .command(&["watch", "--after", "1"])
         .stdout(Stdio::piped())
@@ -109,13 +120,13 @@ fn callers_get_an_openapi_document() -> anyhow::Result<()> {
 }
 
 #[test]
-fn people_are_asked_before_what_cannot_be_undone() -> anyhow::Result<()> {
+fn prompts_before_irreversible_actions() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
     system.ok(&["app", "create", "kept"])?;
     let endpoints = system.endpoints_file();
     let endpoints = endpoints.display();
-    let delete = |flag: &str, answer: &str| -> anyhow::Result<Output> {
-        // `script` gives it a terminal, as people have one.
+    let delete = |flag: &str, response: &str| -> anyhow::Result<Output> {
+        // `script` runs the command in a terminal.
         let command = format!("{TIDEGATE} --endpoints {endpoints} app delete kept {flag}");
         let mut child = Command::new("script")
             .args(["--quiet", "--return", "--command", &command, "/dev/null"])
@@ -123,29 +134,29 @@ fn people_are_asked_before_what_cannot_be_undone() -> anyhow::Result<()> {
             .stdout(Stdio::piped())
             .spawn()?;
         let mut keyboard = child.stdin.take().context("standard input is piped")?;
-        keyboard.write_all(answer.as_bytes())?;
+        keyboard.write_all(response.as_bytes())?;
         drop(keyboard);
         Ok(child.wait_with_output()?)
     };
     let kept = delete("", "\n")?;
-    let said = String::from_utf8_lossy(&kept.stdout);
-    assert_eq!(kept.status.code(), Some(1), "{said}");
+    let output_text = String::from_utf8_lossy(&kept.stdout);
+    assert_eq!(kept.status.code(), Some(1), "{output_text}");
     assert!(
-        said.contains("[y/N]") && said.contains("nothing was changed"),
-        "{said}"
+        output_text.contains("[y/N]") && output_text.contains("nothing was changed"),
+        "{output_text}"
     );
     system.ok(&["get", "app", "kept"])?;
 
     let deleted = delete("", "y\n")?;
     assert!(deleted.status.success(), "{deleted:?}");
-    system.refused(&["get", "app", "kept"])?;
+    system.fails(&["get", "app", "kept"])?;
 
     system.ok(&["app", "create", "kept"])?;
     let deleted = delete("--yes", "")?;
-    let said = String::from_utf8_lossy(&deleted.stdout);
+    let output_text = String::from_utf8_lossy(&deleted.stdout);
     assert!(
-        deleted.status.success() && !said.contains("[y/N]"),
-        "{said}"
+        deleted.status.success() && !output_text.contains("[y/N]"),
+        "{output_text}"
     );
     Ok(())
 }

@@ -24,7 +24,7 @@ impl Ambient for Fixed {
     }
 }
 
-/// Answers one path at once, one in halves, and leaves the rest undefined.
+/// Resolves one path fully and one partly, and leaves the rest undefined.
 struct Sample;
 
 impl Scope for Sample {

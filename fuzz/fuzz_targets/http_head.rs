@@ -1,4 +1,5 @@
-//! Heads and chunked bodies: no input panics, and what a decoder gives does not depend on how its input is split.
+//! Heads and chunked bodies: no input panics, and a decoder's output does not depend on how its
+//! input is split.
 
 #![no_main]
 
@@ -29,7 +30,7 @@ fuzz_target!(|data: &[u8]| {
         return;
     };
     let cut = usize::from(*first).min(body.len());
-    // Of several faults, the one that is seen first may be another.
+    // With several errors, the split may change which is detected first.
     let (whole, split) = (decode(&[body]), decode(&[&body[..cut], &body[cut..]]));
     assert_eq!(whole.ok(), split.ok());
 });

@@ -1,5 +1,5 @@
-//! Any bytes as a request of a Kafka client, and as what its broker answers: nothing panics, what goes on can be read by whoever
-//! gets it, and a client hears only names of its own.
+//! Any bytes as a Kafka request and as its broker's response: nothing panics, forwarded frames are
+//! readable by their receiver, and a client sees only its own names.
 #![no_main]
 
 use std::{borrow::Cow, sync::Arc};
@@ -17,11 +17,11 @@ use tidegate_policy::{KafkaNames, KafkaResource};
 struct Tenant;
 
 impl KafkaNames for Tenant {
-    fn inward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_broker<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         Some(format!("x{name}").into())
     }
 
-    fn outward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_client<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         name.strip_prefix('x').map(Cow::Borrowed)
     }
 
@@ -42,7 +42,7 @@ impl Cluster for Known {
         (id[0] < 128).then(|| Text::from_static_str("xa"))
     }
 
-    fn learn(&self, _id: [u8; 16], _name: &Text) {}
+    fn learn_topic(&self, _id: [u8; 16], _name: &Text) {}
 
     fn learn_broker(&self, _node: i32, _host: &str, _port: u16) {}
 }
@@ -90,7 +90,7 @@ fuzz_target!(|data: &[u8]| {
     }
     if let Ok(Outward::Forward(hears)) = rewriter.response(&mut asked, says.clone()) {
         let hears = hears.content();
-        // What has nothing that matters here goes on unread, readable or not.
+        // Responses that need no rewriting are forwarded unparsed, valid or not.
         if hears != says {
             response_body(&hears, key, version).expect("the client gets a body");
         }

@@ -1,6 +1,7 @@
-//! Reads arbitrary bytes as the records of a partition, with good checksums, and makes every batch anew.
+//! Reads arbitrary bytes as the records of a partition, with valid checksums, and rebuilds every
+//! batch.
 //!
-//! Nothing may panic, nothing may become more than it may be, and what is made anew reads as the same records.
+//! Nothing may panic or exceed its size limit, and a rebuilt batch must decode to the same records.
 
 #![no_main]
 
@@ -24,13 +25,13 @@ fuzz_target!(|bytes: &[u8]| {
             continue;
         };
         let Some(Ok(Chunk::Batch(again))) = chunks(&again).next() else {
-            panic!("a batch that was made anew is none");
+            panic!("a rebuilt batch does not parse");
         };
         assert_eq!(read(&again).expect("it can be read").0, records);
     }
 });
 
-/// The records of a batch, and the batch made anew of them; `None` if it cannot be read.
+/// Returns the records of a batch, and the batch rebuilt from them; `None` if it cannot be read.
 fn read(batch: &Batch) -> Option<(Vec<Record>, Bytes)> {
     let mut records = batch.records(BYTES_MAX).ok()?;
     let (mut all, mut record) = (Vec::new(), Record::default());

@@ -1,4 +1,5 @@
-//! Whatever a peer sends instead of a manifest, a keyset, a tree node or an object: no panic, and no trust.
+//! Arbitrary bytes as a manifest, keyset, tree node or object: nothing panics, and nothing is
+//! trusted.
 
 #![no_main]
 
@@ -43,7 +44,7 @@ fuzz_target!(|data: &[u8]| {
         assert_eq!(Keyset::decode(&keyset.encode()).as_ref(), Ok(&keyset));
     }
     if let Ok(signed) = SignedKeyset::decode(data) {
-        // Nobody outside has the root key, so nothing can follow.
+        // The fuzzer does not have the root key, so the keyset cannot advance.
         let version = TRUSTED
             .advance(&[signed])
             .map_or(1, |keyset| keyset.version());
@@ -63,15 +64,15 @@ fuzz_target!(|data: &[u8]| {
     }
 });
 
-/// Answers every wish of a walk with the bytes at hand.
+/// Serves every request of a diff walk from the input bytes.
 fn walk(data: &[u8]) {
     let mut local = ViewTree::new();
     local.insert("api", "a", [1; 32], 1);
     let mut root = [1; 32];
     root.iter_mut().zip(data).for_each(|(to, from)| *to = *from);
     let mut walk = DiffWalk::new(local, root);
-    for answer in data.chunks(64) {
-        let children = std::array::from_fn(|step| match answer.get(step) {
+    for chunk in data.chunks(64) {
+        let children = std::array::from_fn(|step| match chunk.get(step) {
             None | Some(0) => Child::Empty,
             Some(1) => Child::Inner(root),
             Some(byte) => Child::Leaf(LeafRef {

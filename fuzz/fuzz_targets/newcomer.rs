@@ -1,4 +1,5 @@
-//! Whatever somebody shows who wants to join, or a backup to restore: no panic, and nothing changed is taken for good.
+//! Arbitrary bytes as join credentials or as a backup to restore: nothing panics, and nothing
+//! tampered with is accepted.
 
 #![no_main]
 

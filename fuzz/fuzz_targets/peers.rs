@@ -1,5 +1,5 @@
-//! Whatever a node of the control plane reads from another one: messages of consensus, chunks of Raft snapshots, forwarded
-//! writes. No panic, and what was read means the same when it is passed on.
+//! Arbitrary bytes from another control-plane node: consensus messages, Raft snapshot chunks and
+//! forwarded writes. Nothing panics, and decoded messages survive re-encoding.
 
 #![no_main]
 

@@ -1,6 +1,6 @@
-//! Gives arbitrary bytes to both sides of every SASL mechanism.
+//! Feeds arbitrary bytes to both sides of every SASL mechanism.
 //!
-//! Nothing may panic, and nobody gets in who has no account.
+//! Nothing may panic, and no client without an account may authenticate.
 
 #![no_main]
 

@@ -1,5 +1,5 @@
-//! Whatever comes over a stream between an edge and its node, in either direction: no panic, nothing unsigned is prepared,
-//! and nobody answers without end.
+//! Arbitrary messages on the stream between an edge and its node, in either direction: nothing
+//! panics, nothing unsigned is prepared, and responses are bounded.
 
 #![no_main]
 
@@ -25,7 +25,7 @@ fuzz_target!(|data: &[u8]| {
     edge.handle(edge::Input::Connected, 0);
     for message in messages::<NodeMessage>(data) {
         for effect in edge.handle(edge::Input::Node(message), 1) {
-            // Nobody here has a key to sign with.
+            // The fuzzer has no signing key.
             assert!(!matches!(
                 effect,
                 edge::Effect::Prepare(_) | edge::Effect::Activate(_)
@@ -59,7 +59,7 @@ fn edge() -> EdgeSession {
     EdgeSession::new(boot, 0)
 }
 
-/// A node with one object to give.
+/// A node with one object to serve.
 fn opening() -> Opening {
     let mut tree = ViewTree::new();
     tree.insert("api", "a", [1; 32], 1);

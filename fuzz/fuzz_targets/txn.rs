@@ -1,4 +1,5 @@
-//! Whatever stands in the log: decoding never panics, and what decodes applies alike on two replicas.
+//! Arbitrary bytes as a log entry: decoding never panics, and what decodes applies identically on
+//! two replicas.
 
 #![no_main]
 
@@ -48,7 +49,7 @@ fuzz_target!(|data: &[u8]| {
     };
     let again = Txn::decode(&txn.encode()).expect("what was encoded decodes");
     assert_eq!(again, txn);
-    // A newer level stops a replica; everything else has an answer.
+    // A newer level stops a replica; everything else gets a reply.
     let Ok(applied) = apply(&*STATE, 2, &txn) else {
         return;
     };

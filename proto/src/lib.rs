@@ -16,7 +16,7 @@ pub mod join {
     }
 }
 
-/// How edges keep limits together.
+/// Distributed rate limits and quotas.
 pub mod quota {
     /// Version 1 of the contract between edges and owners of counters.
     pub mod v1 {
@@ -32,7 +32,7 @@ pub mod raft {
     }
 }
 
-/// What edges tell operators, carried by the contracts around it.
+/// Edge reports for operators, embedded in the other contracts.
 pub mod report {
     /// Version 1 of the reports.
     pub mod v1 {

@@ -1,5 +1,5 @@
-//! What `cargo deny` says of third-party crates by `deny.toml`: their licences, sources and bans, and the known
-//! vulnerabilities where the database of advisories can be fetched.
+//! Runs `cargo deny` with `deny.toml`: licences, sources, bans, and advisories if their database
+//! can be fetched.
 
 use std::{
     io::{self, Write as _},
@@ -11,14 +11,14 @@ use anyhow::{Context as _, ensure};
 
 use crate::programs;
 
-/// Time for fetching the database; a network that lets nothing through may say nothing at all.
+/// Timeout for fetching the database, since a firewall may drop packets silently.
 const FETCH_SECONDS: &str = "60";
 
-/// Runs all checks that are possible here, and says which are not.
+/// Runs all checks that are possible here, and reports those that are skipped.
 pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
-    let found = programs::from(root, "setup-from-conda.sh", &["cargo-deny"])?;
+    let found = programs::locate(root, "setup-from-conda.sh", &["cargo-deny"])?;
     let Some(program) = found else {
-        return tell("skipped: there is no cargo-deny, and no micromamba to fetch it");
+        return note("skipped: there is no cargo-deny, and no micromamba to fetch it");
     };
     check(root, &program, &["bans", "licenses", "sources"])?;
     let fetched = Command::new("timeout")
@@ -31,9 +31,9 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
         .status()
         .context("cannot run timeout")?;
     if !fetched.success() {
-        return tell("advisories skipped: their database cannot be fetched");
+        return note("advisories skipped: their database cannot be fetched");
     }
-    // Nobody can mend at once that a crate has lost its maintainer: that is said, and stops nothing.
+    // An unmaintained crate cannot be replaced immediately, so it is only a warning.
     let advisories = ["--disable-fetch", "--warn", "unmaintained", "advisories"];
     check(root, &program, &advisories)
 }
@@ -53,6 +53,6 @@ fn check(root: &Path, program: &Path, what: &[&str]) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn tell(text: &str) -> anyhow::Result<()> {
+fn note(text: &str) -> anyhow::Result<()> {
     Ok(writeln!(io::stderr().lock(), "cargo deny: {text}")?)
 }

@@ -11,7 +11,7 @@ const INPUT_BYTES_MAX: u32 = 65_536;
 
 /// Runs each target of `fuzz/` for the given number of minutes; stops at the first finding.
 pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
-    let program = programs::from(root, "setup-fuzz.sh", &[])?.context("no cargo-fuzz")?;
+    let program = programs::locate(root, "setup-fuzz.sh", &[])?.context("no cargo-fuzz")?;
     let targets = root.join("fuzz").join("fuzz_targets");
     let mut names: Vec<String> = fs::read_dir(&targets)
         .with_context(|| format!("no targets in {}", targets.display()))?
@@ -27,7 +27,7 @@ pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
             // The instrumentation needs unstable flags of an otherwise stable compiler.
             .env("RUSTC_BOOTSTRAP", "1")
             .args(["fuzz", "run", &name])
-            // What is found goes to the first folder; the others are only read.
+            // New inputs are written to the first directory; the others are read-only.
             .arg(&corpus)
             .args(seeds.exists().then_some(&seeds))
             .arg("--")

@@ -46,10 +46,10 @@ pub(crate) fn write(root: &Path, directory: &Path) -> anyhow::Result<()> {
     fs::write(&target, format!("{HEAD}{text}")).with_context(|| target.display().to_string())
 }
 
-/// The text of one message, with its place in the file; empty for what no broker or client sends any more.
+/// Returns the sort key and text of one message. The text is empty for obsolete messages.
 fn message(path: &Path) -> anyhow::Result<((i64, String), String)> {
     let definition: Value = serde_json::from_str(&without_comments(&fs::read_to_string(path)?))?;
-    let text = |member: &str| definition[member].as_str().unwrap_or_default();
+    let text = |key_name: &str| definition[key_name].as_str().unwrap_or_default();
     let (kind, name, versions) = (text("type"), text("name"), text("validVersions"));
     let is_embedded = EMBEDDED.contains(&name);
     let key = definition["apiKey"].as_i64().unwrap_or(-1);
@@ -82,7 +82,7 @@ fn fields(
     out: &mut String,
 ) -> anyhow::Result<()> {
     for field in fields.as_array().into_iter().flatten() {
-        let text = |member: &str| field[member].as_str();
+        let text = |key_name: &str| field[key_name].as_str();
         let name = text("name").context("a field has a name")?;
         let written = text("type").with_context(|| format!("{name} has a type"))?;
         let (prefix, element) = match written.strip_prefix("[]") {
@@ -146,7 +146,8 @@ fn scalar(kind: &str) -> Option<&'static str> {
     })
 }
 
-/// What a field stands for, if a gateway cares. Kafka marks names and nodes; the rest follows from how its fields are called.
+/// Returns a field's role for the gateway. Kafka marks names and nodes with `entityType`; the rest
+/// is inferred from field names.
 fn meaning(
     name: &str,
     kind: &str,

@@ -1,5 +1,4 @@
-//! Tooling of the project: checks that no compiler makes, generated documentation, fuzzing,
-//! and programs for production.
+//! Project tooling: lints, generated documentation, fuzzing and release builds.
 
 mod deny;
 mod docs;

@@ -1,4 +1,4 @@
-//! Programs that checks run and few machines have: scripts in `deploy/` find or fetch them.
+//! Locates or installs external tools through the scripts in `deploy/`.
 
 use std::{
     path::{Path, PathBuf},
@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 
 /// The program that a script of `deploy/` prints; `None` where it can neither find nor fetch it.
-pub(crate) fn from(
+pub(crate) fn locate(
     root: &Path,
     script: &str,
     arguments: &[&str],

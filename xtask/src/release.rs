@@ -1,5 +1,5 @@
-//! Programs for production. The edge is compiled twice: the second time the compiler knows from real traffic which
-//! code is hot, and keeps it close together.
+//! Release build with profile-guided optimisation. The edge is compiled twice, the second time with
+//! a profile of real traffic.
 
 use std::{
     env, fs,
@@ -12,17 +12,17 @@ use anyhow::{Context as _, ensure};
 /// Programs that run beside the edge while it is trained.
 const COMPANIONS: [&str; 2] = ["tidegate", "tidegate-control"];
 
-/// Lets the linker put together what the compiler has marked as hot: it would lie anywhere in many megabytes.
-const HOT_TOGETHER: &str = "-Clink-arg=-Wl,-z,keep-text-section-prefix";
+/// Makes the linker group hot code, which would otherwise be scattered over many megabytes.
+const GROUP_HOT_CODE: &str = "-Clink-arg=-Wl,-z,keep-text-section-prefix";
 
 /// Builds every program into `release/` of the target folder.
 pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
     let release = target.join("release");
-    let compiler = Compiler::of_path()?;
+    let compiler = Compiler::detect()?;
     let profdata = compiler.profdata()?;
     let others = ["--workspace", "--bins", "--exclude", "tidegate-edge"];
-    succeed(cargo(root, &target).args(others))?;
+    run_checked(cargo(root, &target).args(others))?;
 
     let folder = target.join("profile");
     let raw = folder.join("raw");
@@ -35,29 +35,29 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     for program in COMPANIONS {
         fs::copy(release.join(program), beside.join(program))?;
     }
-    succeed(
+    run_checked(
         Command::new(release.join("tidegate-benches"))
             .args(["http", "train"])
             .arg(beside),
     )?;
 
     let profile = folder.join("edge.profdata");
-    succeed(
+    run_checked(
         Command::new(profdata)
             .arg("merge")
             .arg("--output")
             .arg(&profile)
             .arg(&raw),
     )?;
-    let follow = format!("-Cprofile-use={}", profile.display());
-    let optimised = compiler.edge(root, &folder, &[&follow, HOT_TOGETHER])?;
+    let use_profile = format!("-Cprofile-use={}", profile.display());
+    let optimised = compiler.edge(root, &folder, &[&use_profile, GROUP_HOT_CODE])?;
     fs::copy(optimised, release.join("tidegate-edge"))?;
     Ok(())
 }
 
 /// The compiler that cargo calls.
 struct Compiler {
-    /// The machine it compiles for.
+    /// Host target triple.
     host: String,
     /// Major version of its LLVM: profiles are read by the same version only.
     llvm: String,
@@ -65,15 +65,15 @@ struct Compiler {
 }
 
 impl Compiler {
-    fn of_path() -> anyhow::Result<Self> {
+    fn detect() -> anyhow::Result<Self> {
         let version = output(Command::new("rustc").arg("-vV"))?;
-        let fact = |name: &str| {
+        let field = |name: &str| {
             let line = version.lines().find_map(|line| line.strip_prefix(name));
-            line.with_context(|| format!("rustc -vV tells no {name:?}"))
+            line.with_context(|| format!("rustc -vV does not report {name:?}"))
         };
-        let llvm = fact("LLVM version: ")?;
+        let llvm = field("LLVM version: ")?;
         Ok(Self {
-            host: fact("host: ")?.to_owned(),
+            host: field("host: ")?.to_owned(),
             llvm: llvm.split('.').next().unwrap_or(llvm).to_owned(),
             sysroot: output(Command::new("rustc").args(["--print", "sysroot"]))?
                 .trim()
@@ -102,7 +102,8 @@ impl Compiler {
         Ok(system.into())
     }
 
-    /// Compiles the edge with more flags, and gives its program. Naming the machine keeps them away from build scripts.
+    /// Compiles the edge with extra flags and returns the binary's path. The explicit `--target`
+    /// keeps the flags away from build scripts.
     fn edge(&self, root: &Path, folder: &Path, flags: &[&str]) -> anyhow::Result<PathBuf> {
         let flags = format!("target.{}.rustflags={flags:?}", self.host);
         let mut build = cargo(root, folder);
@@ -113,7 +114,7 @@ impl Compiler {
             "--target",
             &self.host,
         ]);
-        succeed(build.args(["--config", &flags]))?;
+        run_checked(build.args(["--config", &flags]))?;
         Ok(folder.join(&self.host).join("release/tidegate-edge"))
     }
 }
@@ -127,7 +128,7 @@ fn cargo(root: &Path, target: &Path) -> Command {
     command
 }
 
-fn succeed(command: &mut Command) -> anyhow::Result<()> {
+fn run_checked(command: &mut Command) -> anyhow::Result<()> {
     let status = command
         .status()
         .with_context(|| format!("cannot run {command:?}"))?;

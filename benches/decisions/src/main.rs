@@ -1,11 +1,13 @@
-//! How long one decision takes, over a million keys and on two threads at once: the tokens of an edge, the limiter of
-//! a single node, and governor.
+//! Measures the latency of one rate-limit decision over a million keys on two threads, for an
+//! edge's leased tokens, the single-node limiter and governor.
 //!
-//! Each decision is timed alone, so the time of reading the clock twice is measured too and taken off. All three get the
-//! same keys as text, which are in the cache, as the key of a request is.
+//! Each decision is timed separately, so the cost of two clock reads is measured and subtracted.
+//! All three get the same keys as strings that are already in the CPU cache, like the key of a real
+//! request.
 //!
-//! Keys that are all alike are the worst case: nothing of a counter is in the cache. Clients are not like that, so the tokens
-//! are also measured with few keys that come often (Zipf's law), and with as many keys as an edge has room for.
+//! Uniformly distributed keys are the worst case, because no counter is cached. Real traffic is
+//! skewed, so leased tokens are also measured with Zipf-distributed keys, and with as many keys as
+//! an edge holds by default.
 
 #![allow(clippy::print_stdout, reason = "this is a report")]
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
@@ -36,18 +38,18 @@ const ROUNDS: usize = 5;
 const LIMIT: u64 = 1 << 30;
 const HOUR_MS: u64 = 3_600_000;
 
-/// Keys that one API may have on an edge by default.
-fn room() -> u64 {
+/// Default maximum number of keys per API on an edge.
+fn default_keys_max() -> u64 {
     Bounds::default().tenant_counters_max as u64
 }
 
-/// How often which key comes.
+/// Key distribution.
 #[derive(Clone, Copy)]
 enum Keys {
-    /// Each of so many as often as any other.
-    Even(u64),
-    /// The tenth most frequent a tenth as often as the first.
-    Skewed,
+    /// Uniform over this many keys.
+    Uniform(u64),
+    /// Zipf: the nth most frequent key occurs 1/n as often as the first.
+    Zipf,
 }
 
 impl Keys {
@@ -75,13 +77,13 @@ const TERMS: Terms = Terms {
 /// Rows of the report.
 const ROWS: usize = 9;
 
-/// Places for a million counters, as the table of an edge has them.
-const PLACES: usize = 1 << 21;
+/// Slots for a million counters, as in an edge's table.
+const SLOTS: usize = 1 << 21;
 
-/// One line of the processor's cache.
+/// One CPU cache line.
 #[derive(Default)]
 #[repr(align(64))]
-struct Line(AtomicU64);
+struct CacheLine(AtomicU64);
 
 /// A key as plans and subscriptions make it: two identifiers and the kind of the counter.
 struct Key(String);
@@ -100,14 +102,14 @@ impl Key {
     }
 }
 
-/// An edge that was given so many tokens of each of `keys` counters.
+/// Returns an edge's token store with `granted` tokens for each of `keys` counters.
 fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
     let tokens = Tokens::new(bounds);
     let mut key = Key::new();
     for number in 0..keys {
         key.set(number);
-        let answer = tokens.ask(names.of(&key.0), &TERMS, 1, Turn::First, 0);
-        assert!(matches!(answer, Answer::Wait { .. }), "{answer:?}");
+        let response = tokens.ask(names.of(&key.0), &TERMS, 1, Turn::First, 0);
+        assert!(matches!(response, Answer::Wait { .. }), "{response:?}");
     }
     for report in tokens.reports(0) {
         let grant = Grant {
@@ -122,7 +124,7 @@ fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
             retry_ms: 0,
             is_crowded: false,
         };
-        assert!(tokens.granted(&grant, 0));
+        assert!(tokens.apply_grant(&grant, 0));
     }
     tokens
 }
@@ -172,19 +174,19 @@ fn main() {
         let take = tokens.take(names.of(key), LIMIT, 1, 1);
         assert!(matches!(take, Take::Yes(_)));
     };
-    // The owner cannot be reached, and nothing is in hand.
+    // The owner is unreachable and no leased tokens are left.
     let lost = |key: &String| {
         let counter = names.of(key);
         assert_eq!(used_up.take(counter, LIMIT, 1, 1), Take::Ask);
-        let answer = used_up.ask(counter, &TERMS, 1, Turn::Only, 1);
-        assert_eq!(answer, Answer::Alone { is_allowed: false });
+        let response = used_up.ask(counter, &TERMS, 1, Turn::Only, 1);
+        assert_eq!(response, Answer::Alone { is_allowed: false });
     };
     let name = |key: &String| _ = black_box(names.of(key));
-    // What any decision takes that finds a counter of its own for each key: as much memory as the tokens have, and one line of
-    // it, which is read and then changed.
-    let lines: Vec<Line> = (0..PLACES).map(|_| Line::default()).collect();
+    // Lower bound for any design with a counter per key: read and update one cache line in a table
+    // of the same size.
+    let lines: Vec<Line> = (0..SLOTS).map(|_| CacheLine::default()).collect();
     let touch = |key: &String| {
-        let Line(count) = &lines[names.of(key).0 as usize & (PLACES - 1)];
+        let Line(count) = &lines[names.of(key).0 as usize & (SLOTS - 1)];
         let mut before = count.load(Ordering::Acquire);
         while let Err(newer) =
             count.compare_exchange_weak(before, before + 1, Ordering::AcqRel, Ordering::Acquire)
@@ -214,7 +216,7 @@ fn main() {
     }
 
     let even = Keys::Even(KEYS);
-    let mut found: [Vec<[u64; 3]>; ROWS] = Default::default();
+    let mut results: [Vec<[u64; 3]>; ROWS] = Default::default();
     for round in 0..ROUNDS as u64 {
         let mut run = |row: usize| {
             let times = match row {
@@ -229,25 +231,25 @@ fn main() {
                 _ => measure(&theirs, even, round),
             };
             let at = |per_mille: usize| times[times.len() * per_mille / 1000];
-            found[row].push([at(500), at(990), at(999)]);
+            results[row].push([at(500), at(990), at(999)]);
         };
-        // There and back, so that no one always runs first.
+        // Alternate the order, so that no case always runs first.
         match round % 2 {
             0 => (0..ROWS).for_each(&mut run),
             _ => (0..ROWS).rev().for_each(&mut run),
         }
     }
-    print(&found);
+    print(&results);
 }
 
-/// Prints the medians of all rounds: the first row is reading the clock alone.
-fn print(found: &[Vec<[u64; 3]>]) {
+/// Prints the medians of all rounds. The first row is the clock overhead.
+fn print(results: &[Vec<[u64; 3]>]) {
     println!(
         "{THREADS} threads, {KEYS} keys, ns per decision (the clock's own time taken off), median of {ROUNDS} rounds"
     );
     println!("{:26}{:>8}{:>8}{:>8}", "", "p50", "p99", "p99.9");
     let median = |row: usize, column: usize| {
-        let mut values: Vec<_> = found[row].iter().map(|values| values[column]).collect();
+        let mut values: Vec<_> = results[row].iter().map(|values| values[column]).collect();
         values.sort_unstable();
         values[ROUNDS / 2]
     };
@@ -264,7 +266,7 @@ fn print(found: &[Vec<[u64; 3]>]) {
         "  and one look into memory",
         "  few keys come often",
         "  131,072 keys, by default",
-        "refused without an owner",
+        "rejected without an owner",
         "limiter of one node",
         "governor",
     ];

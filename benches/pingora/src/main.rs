@@ -1,5 +1,5 @@
-//! Passes every request on to one upstream, with one thread. The only argument is a file with two addresses:
-//! where to listen, and the upstream.
+//! Single-threaded proxy to one upstream. The only argument is a file with the listen address and
+//! the upstream address.
 
 use std::net::SocketAddr;
 
@@ -11,7 +11,7 @@ use pingora_core::{
 };
 use pingora_proxy::{ProxyHttp, Session, http_proxy_service};
 
-struct Pass(SocketAddr);
+struct PassThrough(SocketAddr);
 
 #[async_trait]
 impl ProxyHttp for Pass {

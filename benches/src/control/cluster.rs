@@ -1,4 +1,4 @@
-//! A control plane of real processes, and calls to it as an operator makes them.
+//! A control plane of real processes, with an admin client.
 
 use std::{fs, net::SocketAddr, time::Duration};
 
@@ -15,12 +15,12 @@ use tonic::{
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint},
 };
 
-/// Largest answer about APIs.
+/// Maximum size of an API service message.
 const MESSAGE_BYTES_MAX: usize = 32 << 20;
-/// Time a call may take: what is measured is how long it does.
+/// Call timeout. It is generous because latency is what is measured.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// What `tidegate dev` runs.
+/// A cluster run by `tidegate dev`.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) system: System,
@@ -30,7 +30,8 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// Starts `nodes` voters, and what else the arguments of `tidegate dev` say, with the programs beside this one.
+    /// Starts `nodes` voters with extra `tidegate dev` arguments, using the binaries next to this
+    /// one.
     pub(crate) fn start(nodes: usize, arguments: &[&str]) -> anyhow::Result<Self> {
         let program = std::env::current_exe()?.with_file_name("tidegate");
         let program = program.to_str().context("the path is UTF-8")?;
@@ -59,13 +60,13 @@ impl Cluster {
         (1..=self.nodes).map(pid).collect()
     }
 
-    /// Address of a node for operators; nodes count from 1.
+    /// Returns a node's admin address. Nodes are numbered from 1.
     pub(crate) fn address(&self, node: usize) -> anyhow::Result<SocketAddr> {
         let index = node.checked_sub(1).context("nodes count from 1")?;
         self.system.address("control", index, "grpc")
     }
 
-    /// Addresses for operators, the leader's first.
+    /// Returns the admin addresses, leader first.
     pub(crate) async fn addresses(&self) -> anyhow::Result<Vec<SocketAddr>> {
         let leader = self.status(&self.connect(1).await?).await?.leader_id;
         let leader = usize::try_from(leader)?;
@@ -74,7 +75,7 @@ impl Cluster {
         nodes.map(|node| self.address(node)).collect()
     }
 
-    /// What one node knows of all.
+    /// Returns the cluster status as one node sees it.
     pub(crate) async fn status(&self, channel: &Channel) -> Result<ClusterStatus, Status> {
         let mut client = ClusterServiceClient::new(channel.clone());
         let status = client.get_status(self.authorised(GetStatusRequest {}));
@@ -113,18 +114,18 @@ impl Cluster {
         Ok(applied.into_inner().results)
     }
 
-    /// A call by the administrator.
+    /// Builds a request with the admin token.
     pub(crate) fn authorised<T>(&self, message: T) -> Request<T> {
         authorised(message, &self.token)
     }
 
-    /// What a call by the administrator carries.
+    /// Returns the admin token.
     pub(crate) fn token(&self) -> MetadataValue<Ascii> {
         self.token.clone()
     }
 }
 
-/// A call that carries a token.
+/// Builds a request with a token.
 pub(crate) fn authorised<T>(message: T, token: &MetadataValue<Ascii>) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(TIMEOUT);
@@ -133,7 +134,7 @@ pub(crate) fn authorised<T>(message: T, token: &MetadataValue<Ascii>) -> Request
     request
 }
 
-/// Connects by TLS to a server whose authority is known.
+/// Connects over TLS, trusting the given CAs.
 pub(crate) async fn connect(address: SocketAddr, authorities: &str) -> anyhow::Result<Channel> {
     let tls = ClientTlsConfig::new().ca_certificate(Certificate::from_pem(authorities));
     let endpoint = Endpoint::from_shared(format!("https://{address}"))?;

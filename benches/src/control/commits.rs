@@ -1,4 +1,5 @@
-//! Writes and linearizable reads beside etcd: three nodes each on the same disk, TLS everywhere, the same clients.
+//! Writes and linearizable reads against etcd: three nodes each on the same disk, TLS everywhere,
+//! the same clients.
 
 use std::{fmt::Write as _, sync::Arc};
 
@@ -27,7 +28,7 @@ use crate::{
 
 /// Numbers of clients; each has a record of its own.
 const CLIENTS: [usize; 3] = [1, 64, 1_000];
-/// Connections that they share. The first goes to the leader, the others to the nodes in turn.
+/// Connections shared by the clients, spread round-robin over the nodes, leader first.
 const CONNECTIONS: usize = 100;
 
 /// Compares both in rounds and publishes the results.
@@ -93,7 +94,7 @@ async fn fill<S: Store + Sync>(connections: &[S]) -> anyhow::Result<()> {
     Ok(done.try_collect().await?)
 }
 
-/// Numbers of all clients there ever are.
+/// Returns the indices of all clients.
 fn clients() -> std::ops::Range<usize> {
     0..CLIENTS.into_iter().max().unwrap_or_default()
 }
@@ -109,7 +110,7 @@ fn section(rows: &[(Operation, usize, Comparison)], rounds: usize) -> anyhow::Re
          | Clients | A against B | per second A | B | ratio A:B (range) | p50 ms A | B | p99 ms A | B | \
          CPU µs of all nodes per operation A | B |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
-        page::occasion()?
+        page::run_info()?
     );
     for (operation, clients, compared) in rows {
         let ratios = compared.ratios(|measured| measured.per_second);
@@ -149,7 +150,7 @@ struct Applications {
 }
 
 impl Applications {
-    /// Makes an application for every client, and opens connections to the nodes in turn, the leader first.
+    /// Creates an application per client and opens connections round-robin, leader first.
     async fn connect(cluster: &Cluster) -> anyhow::Result<Vec<Self>> {
         let addresses = cluster.addresses().await?;
         let leader = addresses.first().context("a cluster has nodes")?;

@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-/// An API with a plan for API keys. `version` makes it another one than before; edges without any of `tags` do not get it.
+/// Returns an API with an API key plan. `version` makes it differ from earlier ones; only edges
+/// with one of `tags` receive it.
 pub(crate) fn api(number: usize, version: &str, tags: &[&str]) -> Vec<u8> {
     json!({
         "id": format!("api-{number}"),

@@ -1,4 +1,4 @@
-//! How soon a change is active on many edges, what an edge costs its node, and how all come back at once.
+//! Measures propagation latency to many edges, the node's cost per edge, and mass reconnects.
 
 use std::{fmt::Write as _, time::Duration};
 
@@ -17,27 +17,27 @@ use crate::{
 
 /// APIs that every edge has.
 const APIS: usize = 100;
-/// Time in which nothing is to happen, before memory is looked at.
-const QUIET: Duration = Duration::from_secs(3);
-/// Time between a change that is active everywhere and the next one. Real edges take five versions a second: one that comes
-/// sooner waits for its turn, which says nothing about a change.
+/// Idle time before memory is sampled.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+/// Pause between a change becoming active everywhere and the next change. Real edges apply five
+/// versions per second, so a shorter pause would measure queueing.
 const PAUSE_MS: u64 = 250;
 
-/// What one number of edges showed.
+/// Results for one number of edges.
 #[derive(Debug)]
 struct Row {
     edges: usize,
-    /// From the call that deploys to each edge, over all changes.
+    /// Latency from the deploy call to each edge, over all changes.
     active_ms: Vec<f64>,
-    /// Of the messages one edge gets for one change.
+    /// Bytes that one edge receives per change.
     change_bytes: f64,
-    /// Of the node, for one change.
+    /// Node CPU time per change.
     change_cpu_ms: f64,
-    /// Of the node, for one edge.
+    /// Node memory per edge.
     edge_kib: f64,
-    /// Until the last edge has everything, after all came at once with nothing.
+    /// Time until the last edge is in sync, after all connect at once with empty caches.
     first_connect_s: f64,
-    /// The same with what they had before, one change behind.
+    /// The same with caches that are one change behind.
     reconnect_s: f64,
 }
 
@@ -59,32 +59,32 @@ async fn measure_with(edges: usize, changes: usize) -> anyhow::Result<Row> {
         revision = deploy(&cluster, &channel, number, 0).await?;
     }
     let mut fleet = Fleet::join(&cluster, edges).await?;
-    sleep(QUIET).await;
+    sleep(SETTLE_TIME).await;
     let before_mib = process::resident_mib(node)?;
-    let begun = Instant::now();
+    let started = Instant::now();
     fleet.connect();
-    let first_connect_ms = fleet.active(revision, begun).await?;
-    sleep(QUIET).await;
+    let first_connect_ms = fleet.active(revision, started).await?;
+    sleep(SETTLE_TIME).await;
     let edge_kib = (process::resident_mib(node)? - before_mib) * 1024.0 / edges as f64;
 
     let (before_bytes, before_us) = (fleet.received_bytes(), process::cpu_us(node)?);
     let mut active_ms = Vec::new();
     for change in 1..=changes {
         sleep(Duration::from_millis(PAUSE_MS)).await;
-        let begun = Instant::now();
+        let started = Instant::now();
         let revision = deploy(&cluster, &channel, change % APIS, change).await?;
-        active_ms.extend(fleet.active(revision, begun).await?);
+        active_ms.extend(fleet.active(revision, started).await?);
     }
     let bytes = fleet.received_bytes() - before_bytes;
     let cpu_us = process::cpu_us(node)? - before_us;
     active_ms.sort_by(f64::total_cmp);
 
     fleet.disconnect();
-    sleep(QUIET).await;
+    sleep(SETTLE_TIME).await;
     let revision = deploy(&cluster, &channel, 0, changes + 1).await?;
-    let begun = Instant::now();
+    let started = Instant::now();
     fleet.connect();
-    let reconnect_ms = fleet.active(revision, begun).await?;
+    let reconnect_ms = fleet.active(revision, started).await?;
     let last_s = |waits_ms: &[f64]| waits_ms.last().copied().unwrap_or_default() / 1_000.0;
     Ok(Row {
         edges,
@@ -97,7 +97,7 @@ async fn measure_with(edges: usize, changes: usize) -> anyhow::Result<Row> {
     })
 }
 
-/// Applies and deploys one API; gives the revision from which on views have it.
+/// Applies and deploys one API. Returns the first revision that contains it.
 async fn deploy(
     cluster: &Cluster,
     channel: &Channel,
@@ -120,7 +120,7 @@ fn section(rows: &[Row], changes: usize) -> anyhow::Result<String> {
          | Edges | change active: p50 ms | p99 ms | bytes per edge and change | node: CPU ms per change | \
          node: KiB per edge | all connect at once, with nothing: s to the last | with what they had: s |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- |\n",
-        page::occasion()?
+        page::run_info()?
     );
     for row in rows {
         writeln!(

@@ -1,4 +1,4 @@
-//! Three etcd nodes as a peer, and the few of its messages that clients need (`etcdserverpb/rpc.proto`).
+//! A three-node etcd cluster, and the subset of `etcdserverpb/rpc.proto` that the clients need.
 
 use std::{
     fs,
@@ -157,7 +157,7 @@ impl Node {
 impl Drop for Node {
     fn drop(&mut self) {
         if let Some(process) = &mut self.process {
-            // Either fails only for a process that is gone.
+            // Both fail only if the process has already exited.
             let _ = process.kill();
             let _ = process.wait();
         }
@@ -180,8 +180,8 @@ impl Client {
             .map_err(|error| Status::unavailable(error.to_string()))?;
         let method = PathAndQuery::from_static(method);
         let codec = ProstCodec::<Q, A>::default();
-        let answer = grpc.unary(Request::new(message), method, codec).await?;
-        Ok(answer.into_inner())
+        let response = grpc.unary(Request::new(message), method, codec).await?;
+        Ok(response.into_inner())
     }
 
     async fn status(&mut self) -> Result<StatusResponse, Status> {
@@ -214,7 +214,7 @@ fn key(client: usize) -> String {
     format!("bench/{client}")
 }
 
-/// A message whose content is of no interest.
+/// A message whose content is ignored.
 #[derive(Clone, PartialEq, Message)]
 struct Empty {}
 
@@ -226,7 +226,7 @@ struct PutRequest {
     value: String,
 }
 
-/// Linearizable unless it says otherwise.
+/// Linearizable by default.
 #[derive(Clone, PartialEq, Message)]
 struct RangeRequest {
     #[prost(string, tag = "1")]

@@ -1,4 +1,4 @@
-//! How long nobody can write after the leader was killed, and what clients of an edge notice of it.
+//! Measures write downtime after the leader is killed, and its effect on an edge's clients.
 
 use std::time::{Duration, Instant};
 
@@ -16,16 +16,16 @@ use crate::{
 
 /// Nodes of the cluster.
 const NODES: usize = 3;
-/// Time a node has to come back and catch up.
-const RETURN_DEADLINE: Duration = Duration::from_secs(60);
+/// Timeout for a node to restart and catch up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Kills the leader again and again and publishes how long writes were out.
+/// Kills the leader repeatedly and publishes the write downtime.
 pub(crate) fn measure(runtime: &Runtime, kills: usize) -> anyhow::Result<()> {
     let cluster = Cluster::start(NODES, &["--edges", "1"])?;
     let traffic = Traffic::start(cluster.system.edge(0)?, "/echo/");
     let mut gaps_ms = Vec::new();
     for kill in 0..kills {
-        gaps_ms.push(lose_leader(runtime, &cluster, kill)?);
+        gaps_ms.push(kill_leader(runtime, &cluster, kill)?);
     }
     gaps_ms.sort_by(f64::total_cmp);
     let (sent, failed) = traffic.finish();
@@ -35,7 +35,7 @@ pub(crate) fn measure(runtime: &Runtime, kills: usize) -> anyhow::Result<()> {
          | Writes resume after: p50 ms | p99 ms | longest ms | requests through an edge meanwhile | of them failed |\n\
          | --- | --- | --- | --- | --- |\n\
          | {:.0} | {:.0} | {:.0} | {sent} | {failed} |\n",
-        page::occasion()?,
+        page::run_info()?,
         median(&gaps_ms),
         percentile(&gaps_ms, 99),
         gaps_ms.last().copied().unwrap_or_default(),
@@ -43,8 +43,8 @@ pub(crate) fn measure(runtime: &Runtime, kills: usize) -> anyhow::Result<()> {
     page::publish("Control plane without its leader", &body)
 }
 
-/// Kills the leader, gives the milliseconds until a write is acknowledged, and lets the node come back.
-fn lose_leader(runtime: &Runtime, cluster: &Cluster, kill: usize) -> anyhow::Result<f64> {
+/// Kills the leader and restarts it. Returns the milliseconds until a write was acknowledged.
+fn kill_leader(runtime: &Runtime, cluster: &Cluster, kill: usize) -> anyhow::Result<f64> {
     let node = runtime.block_on(cluster.connect(1))?;
     let leader = runtime.block_on(cluster.status(&node))?.leader_id;
     let leader = usize::try_from(leader)?;
@@ -54,14 +54,14 @@ fn lose_leader(runtime: &Runtime, cluster: &Cluster, kill: usize) -> anyhow::Res
         ..CreateApplicationRequest::default()
     });
 
-    let begun = Instant::now();
+    let started = Instant::now();
     let stopped = cluster.system.kill(&format!("control-{leader}"))?;
     let mut client = ApplicationServiceClient::new(survivor.clone());
     runtime.block_on(client.create_application(request))?;
-    let gap = begun.elapsed();
+    let gap = started.elapsed();
 
-    cluster.system.revive(&stopped)?;
-    eventually("the node to catch up", RETURN_DEADLINE, || {
+    cluster.system.restart(&stopped)?;
+    eventually("the node to catch up", CATCH_UP_TIMEOUT, || {
         let status = runtime.block_on(cluster.status(&survivor))?;
         let mut members = status.members.iter();
         Ok(members.all(|member| member.reachable && member.lag == 0))

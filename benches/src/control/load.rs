@@ -1,4 +1,4 @@
-//! Clients that write or read a replicated store as fast as it answers them.
+//! Closed-loop clients that write to or read from a replicated store.
 
 use std::{
     fmt,
@@ -11,7 +11,7 @@ use tonic::Status;
 
 use crate::{
     process,
-    rounds::{Measured, Side, percentile},
+    rounds::{Benchmark, Measurement, percentile},
 };
 
 /// Length of one run.
@@ -30,7 +30,7 @@ pub(crate) trait Store: Clone + Send + 'static {
     fn read(&mut self, client: usize) -> impl Future<Output = Result<(), Status>> + Send;
 }
 
-/// What clients ask for.
+/// Operation under test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
     Write,
@@ -59,20 +59,20 @@ pub(crate) struct Load<S> {
     pub(crate) runtime: Handle,
 }
 
-impl<S: Store> Side for Load<S> {
+impl<S: Store> Benchmark for Load<S> {
     fn name(&self) -> &str {
         self.name
     }
 
-    fn measure(&self) -> anyhow::Result<Measured> {
+    fn measure(&self) -> anyhow::Result<Measurement> {
         let before = self.cpu_us()?;
-        let begun = Instant::now();
-        let mut latencies_ms = self.runtime.block_on(self.ask())?;
-        let elapsed = begun.elapsed();
+        let started = Instant::now();
+        let mut latencies_ms = self.runtime.block_on(self.run_clients())?;
+        let elapsed = started.elapsed();
         let cpu_us = self.cpu_us()? - before;
         latencies_ms.sort_by(f64::total_cmp);
         let count = f64::from(u32::try_from(latencies_ms.len())?);
-        Ok(Measured {
+        Ok(Measurement {
             cpu_us: cpu_us / count,
             per_second: count / elapsed.as_secs_f64(),
             p50_ms: percentile(&latencies_ms, 50),
@@ -87,22 +87,22 @@ impl<S: Store> Load<S> {
     }
 
     /// Latencies of all calls of all clients, in milliseconds.
-    async fn ask(&self) -> anyhow::Result<Vec<f64>> {
+    async fn run_clients(&self) -> anyhow::Result<Vec<f64>> {
         let end = Instant::now() + DURATION;
         let mut clients = JoinSet::new();
         for (client, store) in (0..self.clients).zip(self.connections.iter().cycle()) {
-            clients.spawn(ask_until(end, store.clone(), self.operation, client));
+            clients.spawn(run_client_until(end, store.clone(), self.operation, client));
         }
         let mut latencies = Vec::new();
         while let Some(client) = clients.join_next().await {
-            let asked = client?.with_context(|| format!("{} fails", self.name))?;
-            latencies.extend(asked);
+            let client_latencies = client?.with_context(|| format!("{} fails", self.name))?;
+            latencies.extend(client_latencies);
         }
         Ok(latencies)
     }
 }
 
-async fn ask_until(
+async fn run_client_until(
     end: Instant,
     mut store: impl Store,
     operation: Operation,
@@ -110,19 +110,19 @@ async fn ask_until(
 ) -> Result<Vec<f64>, Status> {
     let mut latencies_ms = Vec::new();
     loop {
-        let begun = Instant::now();
-        if begun >= end {
+        let started = Instant::now();
+        if started >= end {
             return Ok(latencies_ms);
         }
         match operation {
             Operation::Write => store.write(client, value()).await?,
             Operation::Read => store.read(client).await?,
         }
-        latencies_ms.push(begun.elapsed().as_secs_f64() * 1_000.0);
+        latencies_ms.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
 }
 
-/// 256 bytes that were never written before: a store need not write what it has.
+/// Returns a unique 256-byte value, so that a store cannot skip the write.
 pub(crate) fn value() -> String {
     let now = time::OffsetDateTime::now_utc().unix_timestamp_nanos();
     format!("{now:0>256}")

@@ -1,16 +1,17 @@
-//! Measures the control plane: beside etcd, with many edges, with much to hold, and without its leader.
+//! Control plane benchmarks: against etcd, with many edges, with a large data set, and leader
+//! failover.
 
+mod capacity;
 mod cluster;
 mod commits;
 mod definition;
 mod edges;
 mod etcd;
 mod failover;
-mod filling;
 mod fleet;
-mod holdings;
 mod load;
 mod phase;
+mod populate;
 mod run;
 
-pub(crate) use run::{Extent, Part, run};
+pub(crate) use run::{Part, Scale, run};

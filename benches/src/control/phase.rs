@@ -14,20 +14,20 @@ use tokio::time::{Instant, timeout_at};
 use crate::process;
 
 /// Time between two progress reports.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// What all phases have in common.
+/// Settings shared by all phases.
 #[derive(Debug)]
 pub(crate) struct Phases {
-    /// Time that one may take.
+    /// Timeout per phase.
     pub(crate) limit: Duration,
     /// Processes whose CPU time is reported, with their names.
     pub(crate) processes: Vec<(&'static str, u32)>,
 }
 
-/// What a phase took.
+/// Duration and cost of a phase.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Took {
+pub(crate) struct PhaseStats {
     pub(crate) seconds: f64,
     pub(crate) per_second: f64,
     /// CPU time of the first process per item, in microseconds.
@@ -41,31 +41,31 @@ impl Phases {
         name: &str,
         total: usize,
         done: impl Stream<Item = anyhow::Result<usize>>,
-    ) -> anyhow::Result<Took> {
-        let (begun, busy) = (Instant::now(), self.busy_us()?);
+    ) -> anyhow::Result<PhaseStats> {
+        let (started, busy) = (Instant::now(), self.busy_us()?);
         let mut done = pin!(done);
-        let (mut count, mut tell) = (0, begun + TELL_EVERY);
+        let (mut count, mut next_report) = (0, started + REPORT_INTERVAL);
         loop {
-            match timeout_at(tell, done.next()).await {
+            match timeout_at(next_report, done.next()).await {
                 Ok(Some(more)) => count += more?,
                 Ok(None) => break,
                 Err(_elapsed) => {
-                    tell += TELL_EVERY;
-                    let far = self.far(name, count, total, begun.elapsed(), &busy)?;
-                    writeln!(io::stderr().lock(), "{far}")?;
-                    ensure!(begun.elapsed() < self.limit, "given up: {far}");
+                    next_report += REPORT_INTERVAL;
+                    let progress = self.progress(name, count, total, started.elapsed(), &busy)?;
+                    writeln!(io::stderr().lock(), "{progress}")?;
+                    ensure!(started.elapsed() < self.limit, "given up: {progress}");
                 }
             }
         }
-        let elapsed = begun.elapsed();
-        let far = self.far(name, count, total, elapsed, &busy)?;
-        writeln!(io::stderr().lock(), "{far}")?;
+        let elapsed = started.elapsed();
+        let progress = self.progress(name, count, total, elapsed, &busy)?;
+        writeln!(io::stderr().lock(), "{progress}")?;
         let (before, after) = (busy.first(), self.busy_us()?);
         let cpu_us = after
             .first()
             .zip(before)
             .map(|(after, before)| after - before);
-        Ok(Took {
+        Ok(PhaseStats {
             seconds: elapsed.as_secs_f64(),
             per_second: count as f64 / elapsed.as_secs_f64(),
             cpu_us: cpu_us.unwrap_or_default() / count as f64,
@@ -73,7 +73,7 @@ impl Phases {
     }
 
     /// Describes the progress of a phase, with the number of cores that each process used.
-    fn far(
+    fn progress(
         &self,
         name: &str,
         count: usize,
@@ -82,13 +82,13 @@ impl Phases {
         before: &[f64],
     ) -> anyhow::Result<String> {
         let seconds = elapsed.as_secs_f64();
-        let mut far = format!("{name}: {count} of {total} after {seconds:.0} s; processors:");
+        let mut progress = format!("{name}: {count} of {total} after {seconds:.0} s; processors:");
         let busy = self.busy_us()?;
         for ((name, _), (after, before)) in self.processes.iter().zip(busy.iter().zip(before)) {
             let processors = (after - before) / 1_000_000.0 / seconds;
-            write!(far, " {name} {processors:.1}")?;
+            write!(progress, " {name} {processors:.1}")?;
         }
-        Ok(far)
+        Ok(progress)
     }
 
     /// CPU time of each process so far, in microseconds.
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_phase_that_stays_somewhere_says_where() {
+    async fn stalled_phase_reports_progress() {
         let phases = Phases {
             limit: Duration::from_secs(20),
             processes: vec![("test", std::process::id())],

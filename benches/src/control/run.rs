@@ -4,24 +4,24 @@ use std::time::Duration;
 
 use tokio::runtime::Runtime;
 
-use super::{commits, edges, failover, holdings};
+use super::{capacity, commits, edges, failover};
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Part {
-    /// Writes and linearizable reads beside etcd
+    /// Writes and linearizable reads against etcd
     Commits,
-    /// How soon a change is active on many edges, and what they cost
+    /// Propagation latency to many edges, and the cost per edge
     Edges,
-    /// How long writes are out after the leader was killed
+    /// Write downtime after the leader is killed
     Failover,
     /// Load time, memory and restarts with many APIs and subscriptions
     Holdings,
 }
 
-/// How much is measured.
+/// Size of the benchmarks.
 #[derive(Debug, Clone, clap::Args)]
-pub(crate) struct Extent {
+pub(crate) struct Scale {
     /// Rounds of each comparison
     #[arg(long, default_value_t = 7)]
     rounds: usize,
@@ -34,35 +34,35 @@ pub(crate) struct Extent {
     /// Times the leader is killed
     #[arg(long, default_value_t = 30)]
     kills: usize,
-    /// APIs to hold
+    /// Number of APIs to load
     #[arg(long, default_value_t = 100_000)]
     apis: usize,
-    /// Subscriptions to hold
+    /// Number of subscriptions to load
     #[arg(long, default_value_t = 1_000_000)]
     subscriptions: usize,
-    /// Minutes after which a phase of filling is given up
+    /// Timeout for each loading phase, in minutes
     #[arg(long, default_value_t = 5)]
     minutes: u64,
 }
 
-/// Measures some parts; all of them if none is named.
-pub(crate) fn run(parts: &[Part], extent: &Extent) -> anyhow::Result<()> {
-    let is_wanted = |part| parts.is_empty() || parts.contains(&part);
-    // Connections between the programs of one machine, by the one set of cryptography that is compiled in.
+/// Runs the given parts, or all if `parts` is empty.
+pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
+    let is_selected = |part| parts.is_empty() || parts.contains(&part);
+    // TLS connections use the only crypto provider that is compiled in.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let runtime = Runtime::new()?;
-    if is_wanted(Part::Commits) {
-        commits::compare(&runtime, extent.rounds)?;
+    if is_selected(Part::Commits) {
+        commits::compare(&runtime, scale.rounds)?;
     }
-    if is_wanted(Part::Edges) {
-        edges::measure(&runtime, &extent.edges, extent.changes)?;
+    if is_selected(Part::Edges) {
+        edges::measure(&runtime, &scale.edges, scale.changes)?;
     }
-    if is_wanted(Part::Failover) {
-        failover::measure(&runtime, extent.kills)?;
+    if is_selected(Part::Failover) {
+        failover::measure(&runtime, scale.kills)?;
     }
-    if is_wanted(Part::Holdings) {
-        let limit = Duration::from_secs(60 * extent.minutes);
-        holdings::measure(&runtime, extent.apis, extent.subscriptions, limit)?;
+    if is_selected(Part::Holdings) {
+        let limit = Duration::from_secs(60 * scale.minutes);
+        capacity::measure(&runtime, scale.apis, scale.subscriptions, limit)?;
     }
     Ok(())
 }

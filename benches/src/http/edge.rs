@@ -32,10 +32,10 @@ const POLICIES: &str = "  flows:
 /// The edge under measurement.
 #[derive(Debug)]
 pub(crate) struct Edge {
-    /// An API that only passes requests on.
+    /// A pass-through API.
     pub plain: Target,
     /// An API with an API key, a rate limit and a policy for headers.
-    pub governed: Target,
+    pub with_policies: Target,
     /// The same over TLS.
     pub encrypted: Target,
     /// Stopped when dropped.
@@ -71,8 +71,8 @@ impl Edge {
         let system = System::start_with(tidegate, &["--no-sample"], &environment)?;
         let plain = definition("Plain", "/plain", upstream, "key-less", "");
         system.deploy("plain.yaml", &plain)?;
-        let governed = definition("Governed", "/governed", upstream, "api-key", POLICIES);
-        system.deploy("governed.yaml", &governed)?;
+        let with_policies = definition("Governed", "/governed", upstream, "api-key", POLICIES);
+        system.deploy("governed.yaml", &with_policies)?;
         system.ok(&["app", "create", "bench"])?;
         let subscription = system.json(&[
             "subscription",
@@ -89,12 +89,12 @@ impl Edge {
         let address = system.edge(0)?;
         let pid = system.pid("edge-1")?;
         let target = |name: &str, path| Target::new(name, address, path, pid);
-        let governed = target("Tidegate, API key + rate limit + headers", "/governed/")
+        let with_policies = target("Tidegate, API key + rate limit + headers", "/governed/")
             .with_header("X-Gravitee-Api-Key", key);
         Ok(Self {
             plain: target("Tidegate, keyless pass-through", "/plain/"),
-            encrypted: governed.encrypted(system.address("edges", 0, "https")?),
-            governed,
+            encrypted: with_policies.encrypted(system.address("edges", 0, "https")?),
+            with_policies,
             _system: system,
         })
     }

@@ -2,15 +2,15 @@
 
 use std::{net::SocketAddr, path::PathBuf, process::Command};
 
-use crate::peer::{Peer, Work};
+use crate::peer::{Peer, WorkerProcess};
 
-/// Where `deploy/setup-debian.sh` puts what comes from Python.
+/// Where `deploy/setup-debian.sh` installs the binary from the wheel.
 const PROGRAM: &str = "target/peers/bin/envoy";
 
-/// Passes every request on, without access log, statistics of its own or retries.
-pub(crate) fn proxying(upstream: SocketAddr) -> anyhow::Result<Peer> {
+/// Starts a pass-through proxy without access log, dynamic statistics or retries.
+pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
     let configure = move |address: SocketAddr, _root: &str| configuration(address, upstream);
-    Peer::start("envoy.yaml", Work::Itself, configure, |file| {
+    Peer::start("envoy.yaml", WorkerProcess::Itself, configure, |file| {
         let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
         let program = std::env::var_os("ENVOY").map_or_else(|| root.join(PROGRAM), PathBuf::from);
         let mut command = Command::new(program);

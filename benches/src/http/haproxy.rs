@@ -2,10 +2,10 @@
 
 use std::{net::SocketAddr, process::Command};
 
-use crate::peer::{Peer, Work};
+use crate::peer::{Peer, WorkerProcess};
 
-/// Passes every request on over connections that all clients share.
-pub(crate) fn proxying(upstream: SocketAddr) -> anyhow::Result<Peer> {
+/// Starts a pass-through proxy with a shared upstream connection pool.
+pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
     let configure = |address: SocketAddr, _root: &str| {
         format!(
             "global
@@ -25,7 +25,7 @@ backend backend
 "
         )
     };
-    Peer::start("haproxy.cfg", Work::Itself, configure, |file| {
+    Peer::start("haproxy.cfg", WorkerProcess::Itself, configure, |file| {
         let mut command = Command::new("haproxy");
         command.args(["-db", "-f", file]);
         command

@@ -1,7 +1,7 @@
-//! How many instructions a request costs the edge: a number that noise on the machine does not change.
+//! Counts the instructions that the edge executes per request, which machine noise does not affect.
 //!
-//! callgrind counts two runs that differ only in their number of requests, so that what starting costs
-//! falls out of the difference. The edge runs without a control plane (`edge/http/examples/gateway.rs`).
+//! callgrind measures two runs that differ only in the number of requests, so start-up cost cancels
+//! out. The edge runs without a control plane (`edge/http/examples/gateway.rs`).
 
 use std::{
     fs,
@@ -25,7 +25,7 @@ use super::{nginx, run::BODY_BYTES};
 const FEW: u64 = 200;
 const MANY: u64 = 1_200;
 /// Time the edge gets to start; valgrind makes it fifty times slower.
-const START: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The key that clients of the guarded API show.
 const KEY: &str = "a-key-of-the-benchmark";
@@ -74,7 +74,7 @@ pub(crate) fn count() -> anyhow::Result<()> {
         "{} is missing: cargo build --release -p tidegate-edge-http --example gateway",
         gateway.display()
     );
-    let upstream = nginx::answering(BODY_BYTES)?;
+    let upstream = nginx::start_upstream(BODY_BYTES)?;
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("api.json");
     let mut out = std::io::stdout();
@@ -103,11 +103,11 @@ fn instructions(
 ) -> anyhow::Result<u64> {
     let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
     let profile = definition.with_file_name(format!("callgrind.{requests}"));
-    let mut edge = Counted::start(gateway, definition, key, address, &profile)?;
-    eventually("the edge to listen", START, || {
+    let mut edge = ProfiledEdge::start(gateway, definition, key, address, &profile)?;
+    eventually("the edge to listen", START_TIMEOUT, || {
         Ok(TcpStream::connect(address).is_ok())
     })?;
-    ask(address, key, requests)?;
+    send_requests(address, key, requests)?;
     edge.stop()?;
     let text = fs::read_to_string(&profile).context("callgrind wrote no profile")?;
     let totals = text.lines().find_map(|line| line.strip_prefix("totals: "));
@@ -116,9 +116,9 @@ fn instructions(
 }
 
 /// An edge under callgrind; killed when dropped.
-struct Counted(Child);
+struct ProfiledEdge(Child);
 
-impl Counted {
+impl ProfiledEdge {
     fn start(
         gateway: &Path,
         definition: &Path,
@@ -141,7 +141,7 @@ impl Counted {
         Ok(Self(child))
     }
 
-    /// Ends the edge; callgrind then writes what it counted.
+    /// Stops the edge, which makes callgrind write its profile.
     fn stop(&mut self) -> anyhow::Result<()> {
         let pid = i32::try_from(self.0.id()).context("a pid")?;
         kill(Pid::from_raw(pid), Signal::SIGTERM)?;
@@ -150,18 +150,18 @@ impl Counted {
     }
 }
 
-impl Drop for Counted {
+impl Drop for ProfiledEdge {
     fn drop(&mut self) {
-        // It has ended already unless something failed before.
+        // It has already exited unless an earlier step failed.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// Asks `requests` times over one connection, and checks every answer.
-fn ask(address: SocketAddr, key: Option<&str>, requests: u64) -> anyhow::Result<()> {
+/// Sends `requests` requests over one connection and checks every response.
+fn send_requests(address: SocketAddr, key: Option<&str>, requests: u64) -> anyhow::Result<()> {
     let stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(START))?;
+    stream.set_read_timeout(Some(START_TIMEOUT))?;
     stream.set_nodelay(true)?;
     let mut reader = BufReader::new(stream.try_clone()?);
     let mut writer = stream;

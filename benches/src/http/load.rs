@@ -10,7 +10,7 @@ use tidegate_testkit::http;
 
 use crate::{
     process,
-    rounds::{Measured, Side},
+    rounds::{Benchmark, Measurement},
 };
 
 /// Connections kept open by the load generator.
@@ -45,14 +45,14 @@ impl Target {
     }
 
     /// The same target under another name.
-    pub(crate) fn called(&self, name: &str) -> Self {
+    pub(crate) fn with_name(&self, name: &str) -> Self {
         Self {
             name: name.to_owned(),
             ..self.clone()
         }
     }
 
-    /// The same target at its port for TLS, whose certificate is taken as it is.
+    /// Returns the same target on its TLS port, without certificate verification.
     pub(crate) fn encrypted(&self, address: SocketAddr) -> Self {
         Self {
             name: format!("{}, TLS", self.name),
@@ -67,25 +67,25 @@ impl Target {
         self
     }
 
-    /// Makes sure that what is timed also works.
+    /// Checks that the target responds correctly.
     pub(crate) fn check(&self, body_bytes: usize) -> anyhow::Result<()> {
         let headers: Vec<(&str, &str)> = self
             .headers
             .iter()
             .map(|(name, value)| (name.as_str(), value.as_str()))
             .collect();
-        let answer = http::get_with(self.address, &self.path, &headers)?;
+        let response = http::get_with(self.address, &self.path, &headers)?;
         ensure!(
-            answer.status == 200,
-            "{} answers {}",
+            response.status == 200,
+            "{} responded with {}",
             self.name,
-            answer.status
+            response.status
         );
         ensure!(
-            answer.body.len() == body_bytes,
+            response.body.len() == body_bytes,
             "{}: {} bytes",
             self.name,
-            answer.body.len()
+            response.body.len()
         );
         Ok(())
     }
@@ -115,12 +115,12 @@ impl Target {
     }
 }
 
-impl Side for Target {
+impl Benchmark for Target {
     fn name(&self) -> &str {
         &self.name
     }
 
-    fn measure(&self) -> anyhow::Result<Measured> {
+    fn measure(&self) -> anyhow::Result<Measurement> {
         let before = process::cpu_us(self.pid)?;
         let mut command = Command::new("wrk");
         command.args(["-t1", "-c", CONNECTIONS, "-d", DURATION, "--latency"]);
@@ -140,7 +140,7 @@ impl Side for Target {
             self.name
         );
         let requests = number_before(&text, " requests in ")?;
-        Ok(Measured {
+        Ok(Measurement {
             cpu_us: cpu_us / requests,
             per_second: number_after(&text, "Requests/sec:")?,
             p50_ms: latency(&text, "50%")?,

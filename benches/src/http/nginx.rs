@@ -2,10 +2,10 @@
 
 use std::{net::SocketAddr, process::Command};
 
-use crate::peer::{Peer, Work};
+use crate::peer::{Peer, WorkerProcess};
 
-/// Answers every request with a body of `bytes` bytes.
-pub(crate) fn answering(bytes: usize) -> anyhow::Result<Peer> {
+/// Starts an upstream that responds with a body of `bytes` bytes.
+pub(crate) fn start_upstream(bytes: usize) -> anyhow::Result<Peer> {
     let body = "x".repeat(bytes);
     start(
         "",
@@ -13,8 +13,8 @@ pub(crate) fn answering(bytes: usize) -> anyhow::Result<Peer> {
     )
 }
 
-/// Passes every request on, the way its manual recommends for speed.
-pub(crate) fn proxying(upstream: SocketAddr) -> anyhow::Result<Peer> {
+/// Starts a pass-through proxy, tuned as the nginx manual recommends.
+pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
     start(
         &format!(
             "upstream backend {{ server {upstream}; keepalive 128; keepalive_requests 100000000; }}"
@@ -37,7 +37,7 @@ fn start(http: &str, location: &str) -> anyhow::Result<Peer> {
              }}"
         )
     };
-    Peer::start("nginx.conf", Work::Child, configure, |file| {
+    Peer::start("nginx.conf", WorkerProcess::Child, configure, |file| {
         let mut command = Command::new("nginx");
         command.args(["-c", file]);
         command

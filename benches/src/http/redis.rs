@@ -2,13 +2,13 @@
 
 use std::process::Command;
 
-use crate::peer::{Peer, Work};
+use crate::peer::{Peer, WorkerProcess};
 
 /// Starts a server that keeps nothing on disk.
-pub(crate) fn counting() -> anyhow::Result<Peer> {
+pub(crate) fn start() -> anyhow::Result<Peer> {
     Peer::start(
         "redis.conf",
-        Work::Itself,
+        WorkerProcess::Itself,
         |address, folder| {
             let (host, port) = (address.ip(), address.port());
             format!("bind {host}\nport {port}\ndir {folder}\nsave \"\"\nappendonly no\n")

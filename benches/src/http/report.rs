@@ -4,15 +4,15 @@ use std::fmt::Write as _;
 
 use crate::{
     page,
-    rounds::{Comparison, Measured, median},
+    rounds::{Comparison, Measurement, median},
 };
 
 /// Prints the results and writes them into `results.md`.
-pub(crate) fn publish(comparisons: &[Comparison], direct: &Measured) -> anyhow::Result<()> {
+pub(crate) fn publish(comparisons: &[Comparison], direct: &Measurement) -> anyhow::Result<()> {
     page::publish("HTTP gateway", &section(comparisons, direct)?)
 }
 
-fn section(comparisons: &[Comparison], direct: &Measured) -> anyhow::Result<String> {
+fn section(comparisons: &[Comparison], direct: &Measurement) -> anyhow::Result<String> {
     let mut page = format!(
         "`make bench SUBJECT=http` on {}, shared by load generator, upstream and proxy.\n\n\
          1 KiB body, keep-alive, 64 connections, one worker each, rounds of A B B A, 2 s a run.\n\
@@ -20,7 +20,7 @@ fn section(comparisons: &[Comparison], direct: &Measured) -> anyhow::Result<Stri
          | A against B | rounds | CPU µs per request A | B | CPU ratio A:B (range) | requests/s A | B | \
          throughput ratio | p99 ms A | B |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
-        page::occasion()?
+        page::run_info()?
     );
     for comparison in comparisons {
         let ratios = comparison.ratios(|measured| measured.cpu_us);

@@ -9,26 +9,27 @@ use super::{
 };
 use crate::{
     peer::Peer,
-    rounds::{Comparison, Side as _},
+    rounds::{Benchmark as _, Comparison},
 };
 
 /// Size of the response body, in bytes.
 pub(super) const BODY_BYTES: usize = 1024;
 /// Rounds of a comparison.
 const ROUNDS: usize = 7;
-/// Rounds of one with nginx, by which the goals are judged: after seven, nginx may still differ from itself by 5 %.
-const ROUNDS_OF_GOALS: usize = 21;
+/// Rounds against nginx, which the goals are defined by. After seven rounds nginx can still differ
+/// from itself by 5 %.
+const NGINX_ROUNDS: usize = 21;
 
-/// What is done instead of a comparison.
+/// Alternative to the comparison.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Task {
-    /// Only makes sure that every side answers as it should
+    /// Only check that every proxy responds correctly
     Check,
     /// Counts the instructions of a request
     Instructions,
-    /// Puts load on the programs in a folder, for the profile that a release is compiled with
+    /// Generate load on the binaries in a directory, for profile-guided optimisation
     Train {
-        /// Where the programs are.
+        /// Directory with the binaries.
         folder: PathBuf,
     },
 }
@@ -42,12 +43,12 @@ pub(crate) fn run(task: Option<Task>) -> anyhow::Result<()> {
     }
 }
 
-/// Puts load on the programs in `folder`; their edge writes its profile when it stops. What this leaves out, the compiler
-/// takes for rare and makes small rather than fast.
+/// Generates load on the binaries in `folder`; the edge writes its PGO profile on exit. The
+/// compiler treats code that this does not exercise as cold and optimises it for size.
 fn train(folder: &Path) -> anyhow::Result<()> {
-    let upstream = nginx::answering(BODY_BYTES)?;
+    let upstream = nginx::start_upstream(BODY_BYTES)?;
     let edge = Edge::start(path_text(&folder.join("tidegate"))?, upstream.address())?;
-    for target in [&edge.plain, &edge.governed] {
+    for target in [&edge.plain, &edge.with_policies] {
         target.check(BODY_BYTES)?;
         target.measure()?;
     }
@@ -59,25 +60,25 @@ fn path_text(path: &Path) -> anyhow::Result<&str> {
     path.to_str().context("the path is UTF-8")
 }
 
-/// Starts every side and makes sure that it works; compares them if `is_timed`.
+/// Starts and checks every proxy, then compares them if `is_timed`.
 fn compare(is_timed: bool) -> anyhow::Result<()> {
     let program = std::env::current_exe()?.with_file_name("tidegate");
-    let upstream = nginx::answering(BODY_BYTES)?;
-    let twin = nginx::proxying(upstream.address())?;
+    let upstream = nginx::start_upstream(BODY_BYTES)?;
+    let twin = nginx::start_proxy(upstream.address())?;
     let peers = [
-        ("nginx, proxy_pass", nginx::proxying(upstream.address())?),
-        ("HAProxy", haproxy::proxying(upstream.address())?),
-        ("Envoy", envoy::proxying(upstream.address())?),
-        ("Pingora", pingora::proxying(upstream.address())?),
+        ("nginx, proxy_pass", nginx::start_proxy(upstream.address())?),
+        ("HAProxy", haproxy::start_proxy(upstream.address())?),
+        ("Envoy", envoy::start_proxy(upstream.address())?),
+        ("Pingora", pingora::start_proxy(upstream.address())?),
     ];
 
     let program = path_text(&program)?;
     let edge = Edge::start(program, upstream.address())?;
-    let redis = redis::counting()?;
+    let redis = redis::start()?;
     let counted = Edge::start_with_redis(program, upstream.address(), redis.address())?;
     let counted = counted
-        .governed
-        .called("Tidegate, the same with the limit in Redis");
+        .with_policies
+        .with_name("Tidegate, the same with the limit in Redis");
     let target =
         |name: &str, peer: &Peer| anyhow::Ok(Target::new(name, peer.address(), "/", peer.pid()?));
     let twin = target("nginx, proxy_pass (twin)", &twin)?;
@@ -85,7 +86,7 @@ fn compare(is_timed: bool) -> anyhow::Result<()> {
     let peers = peers.iter().map(|(name, peer)| target(name, peer));
     let peers: Vec<Target> = peers.collect::<anyhow::Result<_>>()?;
 
-    for target in [&edge.plain, &edge.governed, &counted, &twin, &direct]
+    for target in [&edge.plain, &edge.with_policies, &counted, &twin, &direct]
         .into_iter()
         .chain(&peers)
     {
@@ -95,17 +96,17 @@ fn compare(is_timed: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut comparisons = measure(&edge, &twin, &peers)?;
-    comparisons.push(Comparison::run(&edge.governed, &counted, ROUNDS)?);
+    comparisons.push(Comparison::run(&edge.with_policies, &counted, ROUNDS)?);
     let floor = direct.measure()?;
     report::publish(&comparisons, &floor)
 }
 
-/// Tidegate against each peer, and what its policies and the machine's noise cost against the first.
+/// Compares Tidegate with each peer. Policy cost and noise are measured against the first peer.
 fn measure(edge: &Edge, twin: &Target, peers: &[Target]) -> anyhow::Result<Vec<Comparison>> {
     let (first, others) = peers.split_first().context("there is a first peer")?;
     let mut comparisons = Vec::new();
-    for side in [&edge.plain, &edge.governed, twin] {
-        comparisons.push(Comparison::run(side, first, ROUNDS_OF_GOALS)?);
+    for side in [&edge.plain, &edge.with_policies, twin] {
+        comparisons.push(Comparison::run(side, first, NGINX_ROUNDS)?);
     }
     for peer in others {
         comparisons.push(Comparison::run(&edge.plain, peer, ROUNDS)?);

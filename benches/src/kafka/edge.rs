@@ -12,10 +12,11 @@ use super::load::Target;
 /// The edge under measurement.
 #[derive(Debug)]
 pub(crate) struct Edge {
-    /// An API that only passes on.
+    /// A pass-through API.
     pub(crate) plain: Target,
-    /// An API with API keys, another login at the cluster, other names, an access list and a quota that is never reached.
-    pub(crate) governed: Target,
+    /// An API with API keys, separate broker credentials, topic mapping, an ACL and a quota that is
+    /// never reached.
+    pub(crate) with_policies: Target,
     /// Stopped when dropped.
     _system: System,
 }
@@ -33,7 +34,7 @@ impl Edge {
         let system = System::start_with(program, &["--no-sample"], &environment)?;
         let open = NativeApi::open("open", kafka.bootstrap(Listener::Plaintext));
         system.deploy("open.json", &open.definition())?;
-        system.deploy("governed.json", &governed(kafka).definition())?;
+        system.deploy("governed.json", &with_policies(kafka).definition())?;
         system.ok(&["app", "create", "bench"])?;
         let subscribe = [
             "subscription",
@@ -55,7 +56,7 @@ impl Edge {
                 pid,
                 ..Target::new("Tidegate, pass-through", plain)
             },
-            governed: Target {
+            with_policies: Target {
                 pid,
                 login: Some(("bench".to_owned(), "a-long-password".to_owned())),
                 ..Target::new(
@@ -68,7 +69,7 @@ impl Edge {
     }
 }
 
-fn governed(kafka: &Kafka) -> NativeApi<'static> {
+fn with_policies(kafka: &Kafka) -> NativeApi<'static> {
     let all =
         |kind: &str| json!({"type": kind, "resourcePatternType": "ANY", "operations": ["ALL"]});
     let login = json!({"type": "SCRAM-SHA-256", "username": "admin", "password": "admin-secret"});

@@ -2,13 +2,13 @@
 
 use std::{path::Path, process::Command};
 
-use crate::peer::{Peer, Work};
+use crate::peer::{Peer, WorkerProcess};
 
 /// Where `deploy/setup-peers.sh` puts the runtime.
 const JARS: &str = "target/peers/kroxylicious/*";
 
 /// Passes everything on to the cluster, without filters.
-pub(crate) fn proxying(bootstrap: &str) -> anyhow::Result<Peer> {
+pub(crate) fn start_proxy(bootstrap: &str) -> anyhow::Result<Peer> {
     let configure = |address, _root: &str| {
         format!(
             "virtualClusters:
@@ -20,7 +20,7 @@ pub(crate) fn proxying(bootstrap: &str) -> anyhow::Result<Peer> {
 "
         )
     };
-    Peer::start("proxy.yaml", Work::Itself, configure, |file| {
+    Peer::start("proxy.yaml", WorkerProcess::Itself, configure, |file| {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let mut command = Command::new("java");
         command.current_dir(root);

@@ -18,35 +18,35 @@ use crate::process;
 
 /// Messages that are timed one by one.
 const TIMED: &str = "3000";
-/// Time for one connection to be answered.
-const ANSWER_DEADLINE: Duration = Duration::from_secs(30);
+/// Timeout for a response on a new connection.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A way to the cluster.
+/// A route to the cluster: direct or through a proxy.
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
     pub(crate) name: &'static str,
     pub(crate) servers: String,
     /// User and password, for SASL PLAIN.
     pub(crate) login: Option<(String, String)>,
-    /// The process between clients and cluster.
+    /// PID of the proxy, if any.
     pub(crate) pid: Option<u32>,
 }
 
-/// What one run over a target showed.
+/// Results of one run.
 #[derive(Debug, Clone)]
-pub(crate) struct Figures {
+pub(crate) struct RunResult {
     /// For each size of message: written and read.
     pub(crate) rates: Vec<[Rate; 2]>,
     /// Median and 99th percentile of the time from sending to receiving a message, in milliseconds.
     pub(crate) latency_ms: [f64; 2],
 }
 
-/// How much passed in a second, and at what cost.
+/// Throughput and CPU cost.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rate {
     pub(crate) megabytes: f64,
     pub(crate) messages: f64,
-    /// CPU time of the process between, in seconds per gigabyte.
+    /// CPU time of the proxy, in seconds per gigabyte.
     pub(crate) cpu_s_per_gb: f64,
 }
 
@@ -61,17 +61,17 @@ impl Target {
     }
 
     /// Writes, reads and times messages.
-    pub(crate) fn measure(&self, messages: &[(usize, usize)]) -> anyhow::Result<Figures> {
+    pub(crate) fn measure(&self, messages: &[(usize, usize)]) -> anyhow::Result<RunResult> {
         let rates = messages
             .iter()
-            .map(|(size, count)| self.pass(*size, *count));
-        Ok(Figures {
+            .map(|(size, count)| self.throughput(*size, *count));
+        Ok(RunResult {
             rates: rates.collect::<anyhow::Result<_>>()?,
             latency_ms: self.latency_ms()?,
         })
     }
 
-    fn pass(&self, size: usize, count: usize) -> anyhow::Result<[Rate; 2]> {
+    fn throughput(&self, size: usize, count: usize) -> anyhow::Result<[Rate; 2]> {
         // Every run has a topic of its own, so that a reader finds just what was written before.
         static RUN: AtomicU32 = AtomicU32::new(0);
         let topic = format!("bench-{size}-{}", RUN.fetch_add(1, Ordering::Relaxed));
@@ -80,7 +80,7 @@ impl Target {
         #[expect(clippy::cast_precision_loss, reason = "gigabytes are counted in bytes")]
         let gigabytes = (size * count) as f64 / 1e9;
         let cpu_s_per_gb = |since: f64| anyhow::Ok((self.cpu_us()? - since) / 1e6 / gigabytes);
-        let begun = self.cpu_us()?;
+        let started = self.cpu_us()?;
         let text = self.tool(
             "ProducerPerformance",
             &[
@@ -98,10 +98,10 @@ impl Target {
             ],
         )?;
         let produced = Rate {
-            cpu_s_per_gb: cpu_s_per_gb(begun)?,
+            cpu_s_per_gb: cpu_s_per_gb(started)?,
             ..produced(&text)?
         };
-        let begun = self.cpu_us()?;
+        let started = self.cpu_us()?;
         let text = self.tool(
             "ConsumerPerformance",
             &[
@@ -113,7 +113,7 @@ impl Target {
             ],
         )?;
         let consumed = Rate {
-            cpu_s_per_gb: cpu_s_per_gb(begun)?,
+            cpu_s_per_gb: cpu_s_per_gb(started)?,
             ..consumed(&text)?
         };
         Ok([produced, consumed])
@@ -133,13 +133,13 @@ impl Target {
         }
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/kafka/latency.py");
         let mut command = Command::new(tools()?.join("python/bin/python"));
-        let text = printed(command.arg(script).args([&settings.to_string(), TIMED]))?;
+        let text = run_for_stdout(command.arg(script).args([&settings.to_string(), TIMED]))?;
         let mut words = text.split_whitespace().map(str::parse);
         let mut next = || anyhow::Ok(words.next().context("two numbers")??);
         Ok([next()?, next()?])
     }
 
-    /// Memory that one of many connections takes in the process between, in KiB.
+    /// Returns the proxy's memory per idle connection, in KiB.
     pub(crate) fn connection_kib(&self, count: usize) -> anyhow::Result<f64> {
         let pid = self.pid.context("there is a process between")?;
         let before = process::resident_mib(pid)?;
@@ -175,16 +175,16 @@ impl Target {
             .args(["--bootstrap-server", &self.servers, "--command-config"])
             .arg(&file)
             .args(arguments);
-        printed(&mut command)
+        run_for_stdout(&mut command)
     }
 }
 
-fn printed(command: &mut Command) -> anyhow::Result<String> {
+fn run_for_stdout(command: &mut Command) -> anyhow::Result<String> {
     let output = command.output()?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     ensure!(
         output.status.success(),
-        "{command:?} ended with {}: {text}{}",
+        "{command:?} exited with {}: {text}{}",
         output.status,
         String::from_utf8_lossy(&output.stderr)
     );
@@ -225,18 +225,21 @@ fn consumed(text: &str) -> anyhow::Result<Rate> {
     })
 }
 
-/// A connection that has been answered by a broker, and is idle now.
+/// Opens a connection, completes one request and leaves it idle.
 fn connection(servers: &str) -> anyhow::Result<TcpStream> {
     /// Metadata, version 4, correlation id 1, no client id, no topics, none to be created.
     const METADATA: [u8; 19] = [
         0, 0, 0, 15, 0, 3, 0, 4, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0, 0,
     ];
     let mut stream = TcpStream::connect(servers)?;
-    stream.set_read_timeout(Some(ANSWER_DEADLINE))?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     stream.write_all(&METADATA)?;
     let mut head = [0; 8];
     stream.read_exact(&mut head)?;
-    ensure!(head.ends_with(&[0, 0, 0, 1]), "answered {head:?}");
+    ensure!(
+        head.ends_with(&[0, 0, 0, 1]),
+        "unexpected response {head:?}"
+    );
     Ok(stream)
 }
 

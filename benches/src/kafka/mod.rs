@@ -1,5 +1,5 @@
-//! The Kafka gateway beside the same cluster without one and with Kroxylicious: how much passes, how long a message takes, and
-//! what the edge spends.
+//! Compares the Kafka gateway with direct broker access and Kroxylicious: throughput, latency and
+//! resource use.
 
 mod edge;
 mod kroxylicious;

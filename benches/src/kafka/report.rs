@@ -3,15 +3,19 @@
 use std::fmt::Write as _;
 
 use super::{
-    load::Figures,
-    run::{CONNECTIONS, MESSAGES, ROUNDS, Shown},
+    load::RunResult,
+    run::{CONNECTIONS, MESSAGES, ROUNDS, TargetResults},
 };
 use crate::{page, rounds::median};
 
 /// Prints the results and writes them into `results.md`. The first two targets are the cluster itself, the last one is
 /// the peer.
-pub(crate) fn publish(shown: &[Shown], edge_kib: f64, peer_kib: f64) -> anyhow::Result<()> {
-    let [direct, _twin, gateways @ .., peer] = shown else {
+pub(crate) fn publish(
+    results: &[TargetResults],
+    edge_kib: f64,
+    peer_kib: f64,
+) -> anyhow::Result<()> {
+    let [direct, _twin, gateways @ .., peer] = results else {
         anyhow::bail!("nothing was compared")
     };
     let mut page = format!(
@@ -22,25 +26,26 @@ pub(crate) fn publish(shown: &[Shown], edge_kib: f64, peer_kib: f64) -> anyhow::
          Latency is from sending to receiving, 1 KiB, one message at a time, with librdkafka.\n\n\
          | | message | written MB/s | messages/s | share (range) | CPU | read MB/s | messages/s | share (range) | CPU | p50 ms | p99 ms |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
-        page::occasion()?
+        page::run_info()?
     );
-    for target in shown {
+    for target in results {
         for (index, (size, _count)) in MESSAGES.iter().enumerate() {
             write!(page, "| {} | {size} B |", target.name)?;
-            for way in [0, 1] {
-                let shares = target.shares(direct, |run| run.rates[index][way].megabytes);
+            for direction in [0, 1] {
+                let shares = target.shares(direct, |run| run.rates[index][direction].megabytes);
                 write!(
                     page,
                     " {:.0} | {:.0} | {:.2} ({:.2}–{:.2}) | {:.2} |",
-                    target.median(|run| run.rates[index][way].megabytes),
-                    target.median(|run| run.rates[index][way].messages),
+                    target.median(|run| run.rates[index][direction].megabytes),
+                    target.median(|run| run.rates[index][direction].messages),
                     median(&shares),
                     shares.first().copied().unwrap_or_default(),
                     shares.last().copied().unwrap_or_default(),
-                    target.median(|run| run.rates[index][way].cpu_s_per_gb),
+                    target.median(|run| run.rates[index][direction].cpu_s_per_gb),
                 )?;
             }
-            let [p50_ms, p99_ms] = [0, 1].map(|place| target.median(|run| run.latency_ms[place]));
+            let [p50_ms, p99_ms] =
+                [0, 1].map(|position| target.median(|run| run.latency_ms[position]));
             writeln!(page, " {p50_ms:.2} | {p99_ms:.2} |")?;
         }
     }
@@ -53,16 +58,17 @@ pub(crate) fn publish(shown: &[Shown], edge_kib: f64, peer_kib: f64) -> anyhow::
     page::publish("Kafka gateway", &page)
 }
 
-/// How much faster than through the peer clients can be at all, and what gateways take themselves.
-fn bound(direct: &Shown, gateways: &[Shown], peer: &Shown) -> String {
-    let places = || (0..MESSAGES.len()).flat_map(|size| [(size, 0), (size, 1)]);
-    let speedups = places().map(|(size, way)| {
-        let speed = |target: &Shown| target.median(|run| run.rates[size][way].megabytes);
+/// Describes the maximum possible speed-up over the peer, and compares the gateways' CPU time.
+fn bound(direct: &TargetResults, gateways: &[TargetResults], peer: &TargetResults) -> String {
+    let cases = || (0..MESSAGES.len()).flat_map(|size| [(size, 0), (size, 1)]);
+    let speedups = cases().map(|(size, direction)| {
+        let speed =
+            |target: &TargetResults| target.median(|run| run.rates[size][direction].megabytes);
         speed(direct) / speed(peer)
     });
-    let cpu = |target: &Shown| -> f64 {
-        let all = places();
-        all.map(|(size, way)| target.median(|run| run.rates[size][way].cpu_s_per_gb))
+    let cpu = |target: &TargetResults| -> f64 {
+        let all = cases();
+        all.map(|(size, direction)| target.median(|run| run.rates[size][direction].cpu_s_per_gb))
             .sum()
     };
     let times = gateways.iter().map(|gateway| {
@@ -78,13 +84,13 @@ fn bound(direct: &Shown, gateways: &[Shown], peer: &Shown) -> String {
     )
 }
 
-impl Shown {
-    fn median(&self, figure: impl Fn(&Figures) -> f64) -> f64 {
+impl TargetResults {
+    fn median(&self, figure: impl Fn(&RunResult) -> f64) -> f64 {
         median(&sorted(self.runs.iter().map(figure)))
     }
 
     /// A figure in relation to that of another target in the same round, sorted.
-    fn shares(&self, of: &Self, figure: impl Fn(&Figures) -> f64) -> Vec<f64> {
+    fn shares(&self, of: &Self, figure: impl Fn(&RunResult) -> f64) -> Vec<f64> {
         let rounds = self.runs.iter().zip(&of.runs);
         sorted(rounds.map(|(own, other)| figure(own) / figure(other)))
     }
@@ -102,29 +108,32 @@ mod tests {
     use crate::kafka::load::Rate;
 
     /// A target that is as fast in all rounds.
-    fn shown(name: &'static str, megabytes: f64, cpu_s_per_gb: f64) -> Shown {
+    fn results(name: &'static str, megabytes: f64, cpu_s_per_gb: f64) -> TargetResults {
         let rate = Rate {
             megabytes,
             messages: megabytes * 1000.0,
             cpu_s_per_gb,
         };
-        let run = Figures {
+        let run = RunResult {
             rates: vec![[rate; 2]; MESSAGES.len()],
             latency_ms: [0.3, 0.5],
         };
-        Shown {
+        TargetResults {
             name,
             runs: vec![run; ROUNDS],
         }
     }
 
     #[test]
-    fn the_page_says_how_much_faster_a_gateway_can_be_at_all() {
-        let gateways = [shown("ours", 90.0, 0.5), shown("ours, governed", 88.0, 1.0)];
+    fn reports_maximum_speedup() {
+        let gateways = [
+            results("ours", 90.0, 0.5),
+            results("ours, governed", 88.0, 1.0),
+        ];
         let text = bound(
-            &shown("direct", 100.0, 0.0),
+            &results("direct", 100.0, 0.0),
             &gateways,
-            &shown("theirs", 50.0, 2.0),
+            &results("theirs", 50.0, 2.0),
         );
         assert!(
             text.contains("at most 2.0 times as fast as through theirs"),
@@ -136,8 +145,8 @@ mod tests {
 
     #[test]
     fn shares_are_those_of_a_round() {
-        let mut direct = shown("direct", 100.0, 0.0);
-        let mut ours = shown("ours", 90.0, 0.5);
+        let mut direct = results("direct", 100.0, 0.0);
+        let mut ours = results("ours", 90.0, 0.5);
         // The machine was slow for a while.
         for target in [&mut direct, &mut ours] {
             target.runs[0].rates[0][1].megabytes /= 2.0;

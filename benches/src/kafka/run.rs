@@ -5,7 +5,7 @@ use tidegate_testkit::kafka::{Kafka, Listener};
 use super::{
     edge::Edge,
     kroxylicious,
-    load::{Figures, Target},
+    load::{RunResult, Target},
     report,
 };
 
@@ -19,11 +19,11 @@ const RETENTION: &str = "log.retention.ms=120000\nlog.retention.check.interval.m
 /// Idle connections whose memory is counted.
 pub(super) const CONNECTIONS: usize = 1000;
 
-/// What one target showed in each round.
+/// Results of one target in each round.
 #[derive(Debug)]
-pub(crate) struct Shown {
+pub(crate) struct TargetResults {
     pub(super) name: &'static str,
-    pub(super) runs: Vec<Figures>,
+    pub(super) runs: Vec<RunResult>,
 }
 
 /// Compares all ways to the cluster.
@@ -31,36 +31,36 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let kafka = Kafka::start_for_load(&[1], RETENTION)?;
     let edge = Edge::start(&kafka)?;
     let direct = Target::new("direct", kafka.bootstrap(Listener::Plaintext));
-    let proxy = kroxylicious::proxying(&direct.servers)?;
+    let proxy = kroxylicious::start_proxy(&direct.servers)?;
     let peer = Target {
         pid: Some(proxy.pid()?),
         ..Target::new("Kroxylicious, pass-through", proxy.address().to_string())
     };
     let twin = Target::new("direct (twin)", direct.servers.clone());
-    let (plain, governed) = (edge.plain.clone(), edge.governed.clone());
+    let (plain, governed) = (edge.plain.clone(), edge.with_policies.clone());
     let targets = [direct, twin, plain, governed, peer.clone()];
-    let mut shown: Vec<Shown> = targets
+    let mut results: Vec<TargetResults> = targets
         .iter()
-        .map(|target| Shown {
+        .map(|target| TargetResults {
             name: target.name,
             runs: Vec::new(),
         })
         .collect();
-    // Java machines compile what they run often: the first run of each is not counted.
+    // Warm-up run for the JVM's JIT compiler; not counted.
     for target in &targets {
         target.measure(&MESSAGES)?;
     }
     for round in 0..ROUNDS {
         // In alternating order, so that a machine that becomes slower does so for all targets.
-        let mut order: Vec<_> = targets.iter().zip(&mut shown).collect();
+        let mut order: Vec<_> = targets.iter().zip(&mut results).collect();
         if round % 2 == 1 {
             order.reverse();
         }
-        for (target, shown) in order {
-            shown.runs.push(target.measure(&MESSAGES)?);
+        for (target, results) in order {
+            results.runs.push(target.measure(&MESSAGES)?);
         }
     }
     let kib = [&edge.plain, &peer].map(|target| target.connection_kib(CONNECTIONS));
     let [edge_kib, peer_kib] = kib;
-    report::publish(&shown, edge_kib?, peer_kib?)
+    report::publish(&results, edge_kib?, peer_kib?)
 }

@@ -1,4 +1,4 @@
-//! How clients reach the operator API: any node will do, and a call is repeated until somebody says what became of it.
+//! Operator API client that uses any node and retries a call until its outcome is known.
 
 use std::{
     collections::BTreeMap,
@@ -16,17 +16,17 @@ use tonic::{
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint},
 };
 
-/// Time one node gets to answer.
-const ATTEMPT: Duration = Duration::from_secs(3);
-/// Time until a call counts as one whose outcome nobody knows.
-const PATIENCE: Duration = Duration::from_secs(20);
-/// Pause before another node is asked.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Timeout of one attempt.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Time after which the outcome of a call counts as unknown.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(20);
+/// Delay before trying another node.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A connection to one node.
 pub(crate) type Node = InterceptedService<Channel, Bearer>;
 
-/// Shows the token with every call.
+/// Adds the bearer token to every call.
 #[derive(Debug, Clone)]
 pub(crate) struct Bearer(MetadataValue<Ascii>);
 
@@ -34,12 +34,12 @@ impl Interceptor for Bearer {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let metadata = request.metadata_mut();
         metadata.insert("authorization", self.0.clone());
-        request.set_timeout(ATTEMPT);
+        request.set_timeout(ATTEMPT_TIMEOUT);
         Ok(request)
     }
 }
 
-/// The nodes that clients use at the moment; clones share them.
+/// The nodes that clients currently use, shared between clones.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Nodes(Arc<Mutex<Vec<SocketAddr>>>);
 
@@ -54,7 +54,7 @@ impl Nodes {
     }
 }
 
-/// What every client knows: whom to trust, who it is, and which nodes there are.
+/// Client configuration: CA, token and node addresses.
 #[derive(Debug, Clone)]
 pub(crate) struct Access {
     tls: ClientTlsConfig,
@@ -67,12 +67,16 @@ impl Access {
         let token = format!("Bearer {}", token.trim());
         Ok(Self {
             tls: ClientTlsConfig::new().ca_certificate(Certificate::from_pem(ca_pem)),
-            bearer: Bearer(token.parse().context("the token is text")?),
+            bearer: Bearer(
+                token
+                    .parse()
+                    .context("the token is not a valid header value")?,
+            ),
             nodes,
         })
     }
 
-    /// A client with connections of its own.
+    /// Creates a client with its own connections.
     pub(crate) fn client(&self) -> Client {
         Client {
             access: self.clone(),
@@ -81,7 +85,7 @@ impl Access {
     }
 }
 
-/// One client; lives on the runtime it was first used on.
+/// A client, bound to the runtime on which it is first used.
 #[derive(Debug)]
 pub(crate) struct Client {
     access: Access,
@@ -89,13 +93,13 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    /// The connection to a node, which is made when it is needed.
-    pub(crate) fn at(&mut self, node: SocketAddr) -> Result<Node, Status> {
+    /// Returns the connection to a node, opening it lazily.
+    pub(crate) fn connection(&mut self, node: SocketAddr) -> Result<Node, Status> {
         let channel = match self.channels.get(&node) {
             Some(channel) => channel.clone(),
             None => {
                 let channel = self.open(node).map_err(|error| {
-                    Status::invalid_argument(format!("no connection to {node}: {error}"))
+                    Status::invalid_argument(format!("cannot connect to {node}: {error}"))
                 })?;
                 self.channels.insert(node, channel.clone());
                 channel
@@ -107,53 +111,55 @@ impl Client {
     fn open(&self, node: SocketAddr) -> Result<Channel, tonic::transport::Error> {
         let endpoint = Endpoint::from_shared(format!("https://{node}"))?
             .tls_config(self.access.tls.clone())?
-            .connect_timeout(ATTEMPT)
+            .connect_timeout(ATTEMPT_TIMEOUT)
             .tcp_nodelay(true)
-            .http2_keep_alive_interval(ATTEMPT)
-            .keep_alive_timeout(ATTEMPT);
+            .http2_keep_alive_interval(ATTEMPT_TIMEOUT)
+            .keep_alive_timeout(ATTEMPT_TIMEOUT);
         Ok(endpoint.connect_lazy())
     }
 
-    /// Asks any node, once.
-    pub(crate) async fn ask<T>(
+    /// Calls a random node once.
+    pub(crate) async fn call_any<T>(
         &mut self,
         call: impl AsyncFn(Node) -> Result<Response<T>, Status>,
     ) -> Result<T, Status> {
         let nodes = self.access.nodes.all();
         let node = nodes[rand::random_range(0..nodes.len())];
-        self.ask_at(node, call).await
+        self.call_node(node, call).await
     }
 
-    /// Asks one node, once.
-    pub(crate) async fn ask_at<T>(
+    /// Calls the given node once.
+    pub(crate) async fn call_node<T>(
         &mut self,
         node: SocketAddr,
         call: impl AsyncFn(Node) -> Result<Response<T>, Status>,
     ) -> Result<T, Status> {
-        let answer = timeout(ATTEMPT, call(self.at(node)?)).await;
-        let answer = answer.map_err(|_elapsed| Status::deadline_exceeded("no answer"))??;
-        Ok(answer.into_inner())
+        let response = timeout(ATTEMPT_TIMEOUT, call(self.connection(node)?)).await;
+        let response = response.map_err(|_elapsed| Status::deadline_exceeded("no response"))??;
+        Ok(response.into_inner())
     }
 
-    /// Asks one node after the other until one says what became of the call, which must carry an idempotency key.
+    /// Retries on random nodes until the outcome is known. The call must carry an idempotency key.
     ///
-    /// The last error leaves the outcome open if [`is_open`] says so.
-    pub(crate) async fn insist<T>(
+    /// The outcome is still unknown if [`is_indeterminate`] holds for the returned error.
+    pub(crate) async fn call_with_retry<T>(
         &mut self,
         call: impl AsyncFn(Node) -> Result<Response<T>, Status>,
     ) -> Result<T, Status> {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + RETRY_TIMEOUT;
         loop {
-            match self.ask(&call).await {
-                Err(status) if is_open(&status) && Instant::now() < end => sleep(PAUSE).await,
-                answer => return answer,
+            match self.call_any(&call).await {
+                Err(status) if is_indeterminate(&status) && Instant::now() < end => {
+                    sleep(RETRY_DELAY).await
+                }
+                response => return response,
             }
         }
     }
 }
 
-/// True for errors that do not say whether the call was done.
-pub(crate) fn is_open(status: &Status) -> bool {
+/// Returns true for errors that leave it unknown whether the call took effect.
+pub(crate) fn is_indeterminate(status: &Status) -> bool {
     matches!(
         status.code(),
         Code::Unavailable
@@ -161,7 +167,7 @@ pub(crate) fn is_open(status: &Status) -> bool {
             | Code::Cancelled
             | Code::Unknown
             | Code::Internal
-            // A full disk refuses this attempt; an earlier one may be on its way.
+            // A full disk rejects this attempt, but an earlier one may still be in flight.
             | Code::ResourceExhausted
     )
 }

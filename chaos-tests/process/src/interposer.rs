@@ -1,4 +1,4 @@
-//! The disk and the clock of a program as a test wants them, by a small library that is loaded before libc.
+//! Disk and clock fault injection through a small `LD_PRELOAD` library.
 
 use std::{
     collections::HashMap,
@@ -21,7 +21,7 @@ pub(crate) struct Interposer {
 }
 
 impl Interposer {
-    /// Compiles it into a directory.
+    /// Compiles the library into `directory`.
     pub(crate) fn compile(directory: &Path) -> anyhow::Result<Self> {
         let library = directory.join("interposer.so");
         let source = directory.join("interposer.c");
@@ -35,11 +35,11 @@ impl Interposer {
         Ok(Self { library })
     }
 
-    /// Orders for one program, none so far.
-    pub(crate) fn orders(&self, path: &Path) -> anyhow::Result<Orders> {
+    /// Creates the fault control file for one process, with no faults set.
+    pub(crate) fn fault_control(&self, path: &Path) -> anyhow::Result<FaultControl> {
         let file = File::create(path)?;
-        file.set_len(ORDERS_BYTES)?;
-        Ok(Orders {
+        file.set_len(CONTROL_BYTES)?;
+        Ok(FaultControl {
             library: self.library.clone(),
             path: path.to_owned(),
             file,
@@ -47,24 +47,24 @@ impl Interposer {
     }
 }
 
-/// Three numbers of eight bytes, as the library declares them.
-const ORDERS_BYTES: u64 = 24;
-/// Two more for every fsync: the file, and its length.
+/// Three 8-byte integers, as declared in the library.
+const CONTROL_BYTES: u64 = 24;
+/// Journal record per fsync: inode and file length.
 const SYNCED_BYTES: usize = 16;
 const CLOCK_AHEAD: u64 = 0;
 const SYNC_STALLS: u64 = 8;
 const SYNC_ERROR: u64 = 16;
 
-/// What is wrong with the disk and the clock of one program, from now on.
+/// Controls the disk and clock faults of one process.
 #[derive(Debug)]
-pub struct Orders {
+pub struct FaultControl {
     library: PathBuf,
     path: PathBuf,
     file: File,
 }
 
-impl Orders {
-    /// Variables that make a program obey.
+impl FaultControl {
+    /// Environment variables that load the interposer.
     pub(crate) fn environment(&self) -> [(&'static str, &Path); 2] {
         [
             ("LD_PRELOAD", &self.library),
@@ -75,7 +75,7 @@ impl Orders {
     /// Sets the wall clock ahead.
     ///
     /// # Errors
-    /// Fails if the orders cannot be written.
+    /// Fails if the control file cannot be written.
     pub fn clock_ahead(&self, by: Duration) -> anyhow::Result<()> {
         self.write(CLOCK_AHEAD, i64::try_from(by.as_secs())?)
     }
@@ -83,42 +83,43 @@ impl Orders {
     /// Sets the wall clock back.
     ///
     /// # Errors
-    /// Fails if the orders cannot be written.
+    /// Fails if the control file cannot be written.
     pub fn clock_back(&self, by: Duration) -> anyhow::Result<()> {
         self.write(CLOCK_AHEAD, -i64::try_from(by.as_secs())?)
     }
 
-    /// Lets no fsync return until told otherwise.
+    /// Blocks or unblocks every fsync.
     ///
     /// # Errors
-    /// Fails if the orders cannot be written.
+    /// Fails if the control file cannot be written.
     pub fn stall_disk(&self, stalls: bool) -> anyhow::Result<()> {
         self.write(SYNC_STALLS, i64::from(stalls))
     }
 
-    /// Lets every fsync fail.
+    /// Makes every fsync fail.
     ///
     /// # Errors
-    /// Fails if the orders cannot be written.
-    pub fn break_disk(&self, error: Errno) -> anyhow::Result<()> {
+    /// Fails if the control file cannot be written.
+    pub fn fail_fsync(&self, error: Errno) -> anyhow::Result<()> {
         self.write(SYNC_ERROR, i64::from(error as i32))
     }
 
-    /// Takes all orders back.
+    /// Clears all faults.
     ///
     /// # Errors
-    /// Fails if the orders cannot be written.
+    /// Fails if the control file cannot be written.
     pub fn clear(&self) -> anyhow::Result<()> {
         [CLOCK_AHEAD, SYNC_STALLS, SYNC_ERROR]
             .into_iter()
             .try_for_each(|offset| self.write(offset, 0))
     }
 
-    /// Leaves of every file below a directory only what was synced, as after a power cut. The program must not run.
+    /// Truncates every file under `directory` to its synced length, as after a power cut. The
+    /// process must not be running.
     ///
     /// # Errors
-    /// Fails if the files cannot be read or cut.
-    pub(crate) fn forget_unsynced(&self, directory: &Path) -> anyhow::Result<()> {
+    /// Fails if the files cannot be read or truncated.
+    pub(crate) fn drop_unsynced(&self, directory: &Path) -> anyhow::Result<()> {
         let mut journal = self.path.clone().into_os_string();
         journal.push(".synced");
         let journal = fs::read(journal)?;
@@ -128,7 +129,7 @@ impl Orders {
             let (file, length) = synced.split_at(SYNCED_BYTES / 2);
             lengths.insert(number(file)?, number(length)?);
         }
-        cut(directory, &lengths)
+        truncate_to_synced(directory, &lengths)
     }
 
     fn write(&self, offset: u64, value: i64) -> anyhow::Result<()> {
@@ -136,12 +137,12 @@ impl Orders {
     }
 }
 
-/// All files are written from front to back, so that what was synced last is their beginning.
-fn cut(directory: &Path, lengths: &HashMap<u64, u64>) -> anyhow::Result<()> {
+/// All files are written sequentially, so the synced data is a prefix.
+fn truncate_to_synced(directory: &Path, lengths: &HashMap<u64, u64>) -> anyhow::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         if entry.file_type()?.is_dir() {
-            cut(&entry.path(), lengths)?;
+            truncate_to_synced(&entry.path(), lengths)?;
             continue;
         }
         let metadata = entry.metadata()?;
@@ -163,27 +164,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_not_synced_is_forgotten() -> anyhow::Result<()> {
-        let place = std::env::temp_dir().join(format!("tidegate-chaos-{}", std::process::id()));
-        let disk = place.join("disk");
+    fn drops_unsynced_data() -> anyhow::Result<()> {
+        let dir = std::env::temp_dir().join(format!("tidegate-chaos-{}", std::process::id()));
+        let disk = dir.join("disk");
         fs::create_dir_all(&disk)?;
-        let orders = Interposer::compile(&place)?.orders(&place.join("orders"))?;
-        let (source, file) = (place.join("source"), disk.join("file"));
+        let fault_control = Interposer::compile(&dir)?.fault_control(&dir.join("orders"))?;
+        let (source, file) = (dir.join("source"), disk.join("file"));
         fs::write(&source, "kept")?;
         let ran = Command::new("dd")
             .arg(format!("if={}", source.display()))
             .arg(format!("of={}", file.display()))
             .args(["conv=fsync", "status=none"])
-            .envs(orders.environment())
+            .envs(fault_control.environment())
             .status()?;
         anyhow::ensure!(ran.success());
         let mut written = File::options().append(true).open(&file)?;
         written.write_all(b"lost")?;
         File::create(disk.join("never"))?.write_all(b"lost")?;
-        orders.forget_unsynced(&disk)?;
+        fault_control.drop_unsynced(&disk)?;
         assert_eq!(fs::read(&file)?, b"kept");
         assert_eq!(fs::read(disk.join("never"))?, b"");
-        fs::remove_dir_all(place)?;
+        fs::remove_dir_all(dir)?;
         Ok(())
     }
 }

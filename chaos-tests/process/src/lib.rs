@@ -1,12 +1,14 @@
-//! Real programs in a network of their own, under real faults, while clients write and requests go through the edges.
+//! Runs the real binaries in an isolated network and injects faults while clients write and send
+//! requests through the edges.
 //!
-//! - [`scenarios`]: what happens, one entry each.
+//! - [`scenarios`]: the fault scenarios.
 //! - [`world`]: one run of one scenario.
-//! - [`cluster`]: nodes and edges as processes, each on a host of its own; [`network`]: the links between them.
-//! - [`process`] and [`interposer`]: what can be done to one program, its disk and its clock.
-//! - [`work`]: what clients do, and what must be true of it.
-//! - [`report`] and [`story`]: what is told.
-//! - [`sandbox`]: the namespaces that keep all of this away from the machine around.
+//! - [`cluster`]: nodes and edges as processes, each on its own host; [`network`]: the links
+//!   between them.
+//! - [`process`] and [`interposer`]: process, disk and clock faults.
+//! - [`workload`]: client load and its invariants.
+//! - [`report`] and [`timeline`]: results and event log.
+//! - [`sandbox`]: the namespaces that isolate a run from the machine.
 
 #![warn(missing_docs)]
 
@@ -18,6 +20,6 @@ pub mod process;
 pub mod report;
 pub mod sandbox;
 pub mod scenarios;
-pub mod story;
-pub mod work;
+pub mod timeline;
+pub mod workload;
 pub mod world;

@@ -1,4 +1,4 @@
-//! Runs scenarios, each in namespaces of its own, and prints what came of them.
+//! Runs scenarios, each in its own namespaces, and prints the results.
 
 use std::{
     env, fs,
@@ -13,33 +13,33 @@ use std::{
 use anyhow::{Context as _, anyhow};
 use clap::Parser as _;
 use tidegate_chaos::{
-    report::{HEAD, Report, Row},
+    report::{HEADER, Report, Row},
     sandbox,
     scenarios::{SCENARIOS, Scenario, by_name},
     world,
 };
 
-/// Time for the scenarios of one call unless `MINUTES` says otherwise: with the simulated ones it is ten minutes.
-const TIME: Duration = Duration::from_secs(8 * 60);
-/// Processors of one run, which has a cluster and its clients: with fewer, what fails is the machine.
-const PROCESSORS: usize = 2;
-/// Lines of its story that a failed run shows.
-const TAIL: usize = 25;
+/// Time budget unless `MINUTES` is set. With the simulated scenarios the total is ten minutes.
+const TIME_BUDGET: Duration = Duration::from_secs(8 * 60);
+/// CPUs needed per run (a cluster and its clients). With fewer, runs fail from overload.
+const CPUS_PER_RUN: usize = 2;
+/// Number of timeline lines shown for a failed run.
+const TAIL_LINES: usize = 25;
 
-/// Breaks real clusters on purpose, and checks that everything promised is kept.
+/// Injects faults into real clusters and checks that all guarantees hold.
 #[derive(Debug, clap::Parser)]
 #[command(name = "tidegate-chaos")]
 struct Arguments {
-    /// Runs one scenario, told as it happens; all if empty
+    /// Scenario to run, with live output; all if empty
     #[arg(env = "SCENARIO", default_value = "")]
     scenario: String,
-    /// Runs the few that every test run can afford
+    /// Runs only the short scenarios
     #[arg(long)]
     short: bool,
-    /// Goes on for so many minutes; without a number every scenario runs once, if eight minutes are enough
+    /// Minutes to keep running; by default each scenario runs once, within eight minutes
     #[arg(long, env = "MINUTES", default_value = "")]
     minutes: String,
-    /// Chooses a simulated run: there is nothing to do here then
+    /// Seed of a simulated run; if set, this program does nothing
     #[arg(long, env = "SEED", default_value = "")]
     seed: String,
 }
@@ -55,98 +55,96 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            tell(&format!("{error:#}"));
+            print_line(&format!("{error:#}"));
             ExitCode::FAILURE
         }
     }
 }
 
-/// Starts one run after the other; true if all kept what was promised.
+/// Starts the runs in sandboxes. Returns true if all passed.
 fn outside(arguments: &Arguments) -> anyhow::Result<bool> {
-    let Some(mut scenarios) = chosen(arguments)? else {
+    let Some(mut scenarios) = selected_scenarios(arguments)? else {
         return Ok(true);
     };
     if let Err(error) = sandbox::check() {
-        tell(&format!("skipped: {error:#}"));
+        print_line(&format!("skipped: {error:#}"));
         return Ok(true);
     }
     let minutes = Some(arguments.minutes.as_str()).filter(|minutes| !minutes.is_empty());
     let minutes: Option<u64> = minutes.map(str::parse).transpose().context("MINUTES")?;
-    let time = minutes.map_or(TIME, |minutes| {
+    let time = minutes.map_or(TIME_BUDGET, |minutes| {
         Duration::from_secs(minutes.clamp(1, 100_000) * 60)
     });
     let end = Instant::now() + time;
-    begin_with_what_was_left_out(&mut scenarios)?;
-    tell(&HEAD.to_string());
+    resume_from_skipped(&mut scenarios)?;
+    print_line(&HEADER.to_string());
     loop {
-        let is_kept = run_each(&scenarios, end)?;
-        if !is_kept || minutes.is_none() || Instant::now() >= end {
-            return Ok(is_kept);
+        let passed = run_each(&scenarios, end)?;
+        if !passed || minutes.is_none() || Instant::now() >= end {
+            return Ok(passed);
         }
     }
 }
 
-/// Has the scenarios come first that the last call had no time for.
-fn begin_with_what_was_left_out(scenarios: &mut [&Scenario]) -> anyhow::Result<()> {
-    let left_out = fs::read_to_string(left_out()?).unwrap_or_default();
-    let first = scenarios.iter().position(|one| one.name == left_out);
+/// Rotates the list to start with the scenarios that the last invocation skipped.
+fn resume_from_skipped(scenarios: &mut [&Scenario]) -> anyhow::Result<()> {
+    let skipped = fs::read_to_string(skipped_file()?).unwrap_or_default();
+    let first = scenarios.iter().position(|one| one.name == skipped);
     scenarios.rotate_left(first.unwrap_or_default());
     Ok(())
 }
 
-/// Holds the name of the first scenario that there was no time for.
-fn left_out() -> anyhow::Result<PathBuf> {
-    Ok(places()?.join("left-out"))
+/// Path of the file that names the first scenario skipped for lack of time.
+fn skipped_file() -> anyhow::Result<PathBuf> {
+    Ok(output_root()?.join("left-out"))
 }
 
-/// Runs every scenario once, some at a time, and begins none after `end`; true if all kept what was promised.
+/// Runs every scenario once, several in parallel, and starts none after `end`. Returns true if all
+/// passed.
 fn run_each(scenarios: &[&Scenario], end: Instant) -> anyhow::Result<bool> {
     let next = AtomicUsize::new(0);
-    let has_left_out = AtomicBool::new(false);
+    let has_skipped = AtomicBool::new(false);
     let work = || -> anyhow::Result<bool> {
-        let mut is_kept = true;
+        let mut passed = true;
         while let Some(scenario) = scenarios.get(next.fetch_add(1, Ordering::Relaxed)) {
             if Instant::now() >= end {
-                if !has_left_out.swap(true, Ordering::Relaxed) {
-                    fs::write(left_out()?, scenario.name)?;
+                if !has_skipped.swap(true, Ordering::Relaxed) {
+                    fs::write(skipped_file()?, scenario.name)?;
                 }
-                tell(&format!(
-                    "{:<20}   left out, the time is over",
-                    scenario.name
-                ));
+                print_line(&format!("{:<20}   not run, out of time", scenario.name));
                 continue;
             }
-            let is_told = scenarios.len() == 1;
-            let report = run_inside(scenario, is_told)?;
+            let is_verbose = scenarios.len() == 1;
+            let report = run_inside(scenario, is_verbose)?;
             let mut text = Row::of(scenario.name, &report).to_string();
             if report.violated > 0 {
-                is_kept = false;
+                passed = false;
                 text.push('\n');
-                if !is_told {
+                if !is_verbose {
                     text.push_str(&tail(&report.story));
                 }
                 text.push_str(&explain(scenario, &report)?);
             }
-            tell(&text);
+            print_line(&text);
         }
-        Ok(is_kept)
+        Ok(passed)
     };
     let processors = thread::available_parallelism().map_or(1, usize::from);
-    let threads = (processors / PROCESSORS).max(1);
+    let threads = (processors / CPUS_PER_RUN).max(1);
     thread::scope(|scope| {
         let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        let mut is_kept = true;
+        let mut passed = true;
         for thread in threads {
-            is_kept &= thread
+            passed &= thread
                 .join()
                 .map_err(|_panic| anyhow!("a run panicked"))??;
         }
-        Ok(is_kept)
+        Ok(passed)
     })
 }
 
-/// The scenarios to run; `None` if what is wanted is simulated.
-fn chosen(arguments: &Arguments) -> anyhow::Result<Option<Vec<&'static Scenario>>> {
+/// Returns the scenarios to run, or `None` if a simulated one was requested.
+fn selected_scenarios(arguments: &Arguments) -> anyhow::Result<Option<Vec<&'static Scenario>>> {
     let name = arguments.scenario.as_str();
     if !arguments.seed.is_empty() {
         return Ok(None);
@@ -169,38 +167,41 @@ fn chosen(arguments: &Arguments) -> anyhow::Result<Option<Vec<&'static Scenario>
     }
 }
 
-/// Where all runs write.
-fn places() -> anyhow::Result<PathBuf> {
+/// Output directory of all runs.
+fn output_root() -> anyhow::Result<PathBuf> {
     let here = env::current_exe()?;
-    let here = here.parent().context("a program lies in a directory")?;
+    let here = here
+        .parent()
+        .context("the executable has no parent directory")?;
     Ok(here.join("chaos"))
 }
 
-/// Everything that a run writes.
-fn place(scenario: &Scenario) -> anyhow::Result<PathBuf> {
-    Ok(places()?.join(scenario.name))
+/// Output directory of one run.
+fn run_dir(scenario: &Scenario) -> anyhow::Result<PathBuf> {
+    Ok(output_root()?.join(scenario.name))
 }
 
-fn report_file(place: &Path) -> PathBuf {
-    place.join("report.json")
+fn report_file(dir: &Path) -> PathBuf {
+    dir.join("report.json")
 }
 
-fn run_inside(scenario: &Scenario, is_told: bool) -> anyhow::Result<Report> {
-    let place = place(scenario)?;
-    if place.exists() {
-        fs::remove_dir_all(&place)?;
+fn run_inside(scenario: &Scenario, is_verbose: bool) -> anyhow::Result<Report> {
+    let dir = run_dir(scenario)?;
+    if dir.exists() {
+        fs::remove_dir_all(&dir)?;
     }
-    fs::create_dir_all(&place)?;
-    let ended = sandbox::run_inside(scenario.name, is_told);
-    let report = match fs::read(report_file(&place)) {
+    fs::create_dir_all(&dir)?;
+    let exit = sandbox::run_inside(scenario.name, is_verbose);
+    let report = match fs::read(report_file(&dir)) {
         Ok(report) => serde_json::from_slice(&report)?,
         Err(_missing) => {
-            let why = ended.map_or_else(|error| format!("{error:#}"), |status| status.to_string());
-            Report::missing(format!("the run ended without a report: {why}"))
+            let reason =
+                exit.map_or_else(|error| format!("{error:#}"), |status| status.to_string());
+            Report::missing(format!("the run exited without a report: {reason}"))
         }
     };
     if report.violated == 0 {
-        fs::remove_dir_all(&place)?;
+        fs::remove_dir_all(&dir)?;
     }
     Ok(report)
 }
@@ -208,30 +209,30 @@ fn run_inside(scenario: &Scenario, is_told: bool) -> anyhow::Result<Report> {
 /// Runs the scenario that [`run_inside`] named.
 fn inside(arguments: &Arguments) -> anyhow::Result<bool> {
     sandbox::prepare()?;
-    // An error means that a provider is installed already, which is as good.
+    // An error means that a provider is already installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let scenario = by_name(&arguments.scenario).context("the scenario exists")?;
-    let place = place(scenario)?;
-    let report = world::run(scenario, &place, sandbox::is_told());
-    fs::write(report_file(&place), serde_json::to_vec(&report)?)?;
+    let scenario = by_name(&arguments.scenario).context("unknown scenario")?;
+    let dir = run_dir(scenario)?;
+    let report = world::run(scenario, &dir, sandbox::is_verbose());
+    fs::write(report_file(&dir), serde_json::to_vec(&report)?)?;
     Ok(true)
 }
 
-/// The last that happened.
+/// Formats the last lines of the timeline.
 fn tail(story: &[String]) -> String {
-    let last = &story[story.len().saturating_sub(TAIL)..];
+    let last = &story[story.len().saturating_sub(TAIL_LINES)..];
     last.iter().map(|line| format!("  {line}\n")).collect()
 }
 
 fn explain(scenario: &Scenario, report: &Report) -> anyhow::Result<String> {
     let violations = report.violations.iter();
     let mut text: Vec<String> = violations.map(|what| format!("violated: {what}")).collect();
-    text.push(format!("logs: {}", place(scenario)?.display()));
+    text.push(format!("logs: {}", run_dir(scenario)?.display()));
     text.push(format!("again: make chaos SCENARIO={}", scenario.name));
     Ok(text.join("\n"))
 }
 
-fn tell(text: &str) {
-    // Nobody reads along any more; the exit code says the rest.
+fn print_line(text: &str) {
+    // Stdout is closed; the exit code still reports the result.
     let _ = writeln!(io::stdout().lock(), "{text}");
 }

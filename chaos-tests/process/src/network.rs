@@ -1,6 +1,7 @@
-//! The network between nodes and edges: one namespace each, joined by a bridge, with links that can be cut or made bad.
+//! Test network: one namespace per node or edge, joined by a bridge, with links that can be cut or
+//! degraded.
 //!
-//! Clients and upstreams stand at [`OUTSIDE`], which everybody reaches whatever happens to the links.
+//! Clients and upstreams are at [`OUTSIDE`], which stays reachable under any link fault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,7 +11,7 @@ use std::{
 
 use crate::sandbox::system;
 
-/// Where clients and upstreams are.
+/// Address of clients and upstreams.
 pub const OUTSIDE: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 1);
 
 /// A machine: the name of its namespace and its address.
@@ -22,36 +23,36 @@ pub struct Host {
     pub address: Ipv4Addr,
 }
 
-/// What is wrong with the packets from one host to another.
+/// A fault on the link from one host to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Flaw {
-    /// None arrives.
+pub enum LinkFault {
+    /// All packets are dropped.
     Cut,
     /// This percentage is lost.
     Lossy(u8),
-    /// Those of more than a kilobyte are lost, as behind a router with a small MTU that says nothing.
-    Narrow,
+    /// Packets over 1 KiB are silently dropped, as in an MTU black hole.
+    SmallMtu,
 }
 
 /// All hosts and the state of their links.
 #[derive(Debug)]
 pub struct Network {
-    flaws: BTreeMap<(Ipv4Addr, Ipv4Addr), Flaw>,
+    faults: BTreeMap<(Ipv4Addr, Ipv4Addr), LinkFault>,
     slow: BTreeSet<Host>,
 }
 
 impl Network {
-    /// Makes the bridge.
+    /// Creates the bridge.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system command fails.
     pub fn new() -> anyhow::Result<Self> {
         let commands = format!(
             "link add outside type bridge\naddress add {OUTSIDE}/24 dev outside\nlink set outside up\n"
         );
         system("ip", &["-batch", "-"], &commands)?;
         Ok(Self {
-            flaws: BTreeMap::new(),
+            faults: BTreeMap::new(),
             slow: BTreeSet::new(),
         })
     }
@@ -59,7 +60,7 @@ impl Network {
     /// Adds a host.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system command fails.
     pub fn add(&self, host: &Host) -> anyhow::Result<()> {
         let Host { name, address } = host;
         let outer = format!(
@@ -71,34 +72,40 @@ impl Network {
         system("ip", &["-n", name, "-batch", "-"], &inner)
     }
 
-    /// Gives the link from one host to another a flaw; the way back stays as it is.
+    /// Injects a fault on the link from one host to another, in that direction only.
     ///
     /// # Errors
-    /// Fails if the system refuses.
-    pub fn spoil(&mut self, from: &Host, to: &Host, flaw: Flaw) -> anyhow::Result<()> {
-        self.flaws.insert((from.address, to.address), flaw);
+    /// Fails if a system command fails.
+    pub fn degrade_link(&mut self, from: &Host, to: &Host, fault: LinkFault) -> anyhow::Result<()> {
+        self.faults.insert((from.address, to.address), fault);
         self.apply()
     }
 
-    /// Gives all links between the two groups a flaw, in both directions.
+    /// Injects a fault on all links between two groups, in both directions.
     ///
     /// # Errors
-    /// Fails if the system refuses.
-    pub fn divide(&mut self, one: &[Host], other: &[Host], flaw: Flaw) -> anyhow::Result<()> {
+    /// Fails if a system command fails.
+    pub fn partition(
+        &mut self,
+        one: &[Host],
+        other: &[Host],
+        fault: LinkFault,
+    ) -> anyhow::Result<()> {
         for one in one {
             for other in other.iter().filter(|other| *other != one) {
-                self.flaws.insert((one.address, other.address), flaw);
-                self.flaws.insert((other.address, one.address), flaw);
+                self.faults.insert((one.address, other.address), fault);
+                self.faults.insert((other.address, one.address), fault);
             }
         }
         self.apply()
     }
 
-    /// Lets so many kilobits per second out of a host and into it; the rest waits up to half a second.
+    /// Limits a host to `kilobits` per second in each direction. Excess packets queue for up to 500
+    /// ms.
     ///
     /// # Errors
-    /// Fails if the system refuses.
-    pub fn slow_down(&mut self, host: &Host, kilobits: u32) -> anyhow::Result<()> {
+    /// Fails if a system command fails.
+    pub fn throttle(&mut self, host: &Host, kilobits: u32) -> anyhow::Result<()> {
         let rate = format!("{kilobits}kbit");
         let shape = [
             "root", "tbf", "rate", &rate, "burst", "4kb", "latency", "500ms",
@@ -111,17 +118,17 @@ impl Network {
         Ok(())
     }
 
-    /// Makes all links good again.
+    /// Clears all link faults.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system command fails.
     pub fn heal(&mut self) -> anyhow::Result<()> {
         while let Some(host) = self.slow.pop_first() {
             system("tc", &["qdisc", "delete", "dev", &host.name, "root"], "")?;
             let inner = ["-n", &host.name, "qdisc", "delete", "dev", "eth0", "root"];
             system("tc", &inner, "")?;
         }
-        self.flaws.clear();
+        self.faults.clear();
         self.apply()
     }
 
@@ -129,16 +136,16 @@ impl Network {
         system("nft", &["-f", "-"], &self.rules())
     }
 
-    /// All flaws as one ruleset, which replaces the one before at once.
+    /// Renders all faults as one ruleset, which replaces the previous one atomically.
     fn rules(&self) -> String {
         let mut rules = String::from(
             "flush ruleset\ntable bridge links {\nchain forward {\ntype filter hook forward priority 0;\n",
         );
-        for ((from, to), flaw) in &self.flaws {
-            let which = match flaw {
-                Flaw::Cut => String::new(),
-                Flaw::Lossy(percent) => format!("numgen random mod 100 < {percent} "),
-                Flaw::Narrow => "meta length > 1024 ".to_owned(),
+        for ((from, to), fault) in &self.faults {
+            let which = match fault {
+                LinkFault::Cut => String::new(),
+                LinkFault::Lossy(percent) => format!("numgen random mod 100 < {percent} "),
+                LinkFault::SmallMtu => "meta length > 1024 ".to_owned(),
             };
             // Writing to a String cannot fail.
             let _ = writeln!(rules, "ip saddr {from} ip daddr {to} {which}drop");

@@ -1,4 +1,4 @@
-//! One program on a host of its own, which can be killed, paused and started again.
+//! A process on its own host that can be killed, paused and restarted.
 
 use std::{
     fs::{self, File},
@@ -14,16 +14,16 @@ use nix::{
 };
 use tidegate_testkit::wait_for;
 
-use crate::{interposer::Orders, network::Host};
+use crate::{interposer::FaultControl, network::Host};
 
-/// What to run, and where.
+/// A process under test.
 #[derive(Debug)]
 pub struct Process {
-    /// Its machine.
+    /// The host it runs on.
     pub host: Host,
-    /// What is wrong with its disk and its clock.
-    pub orders: Orders,
-    /// Keeps everything it must not lose.
+    /// Its disk and clock faults.
+    pub faults: FaultControl,
+    /// Its data directory.
     pub data_dir: PathBuf,
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<String>,
@@ -32,19 +32,19 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts it; what it had said before stays in its log.
+    /// Starts the process, appending to its log.
     ///
     /// # Errors
     /// Fails if it cannot be started.
     pub fn start(&mut self) -> anyhow::Result<()> {
         let log = File::options().create(true).append(true).open(&self.log)?;
         let namespace = format!("--net=/run/netns/{}", self.host.name);
-        // nsenter becomes the program, so that the child is the program itself.
+        // nsenter execs the program, so the child PID is the program's.
         let child = Command::new("nsenter")
             .args([&namespace, "--"])
             .arg(&self.program)
             .args(&self.arguments)
-            .envs(self.orders.environment())
+            .envs(self.faults.environment())
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
@@ -62,10 +62,10 @@ impl Process {
         Ok(kill(self.pid()?, signal)?)
     }
 
-    /// Kills it the hard way; one that has ended already is as good.
+    /// Sends SIGKILL. Succeeds if the process has already exited.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system call fails.
     pub fn kill(&mut self) -> anyhow::Result<()> {
         if let Some(mut child) = self.child.take() {
             child.kill()?;
@@ -74,61 +74,59 @@ impl Process {
         Ok(())
     }
 
-    /// Kills it as a power cut does: of its files, only what was synced is left.
+    /// Simulates a power cut: kills the process and drops its unsynced data.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system call fails.
     pub fn cut_power(&mut self) -> anyhow::Result<()> {
         self.kill()?;
-        self.orders.forget_unsynced(&self.data_dir)
+        self.faults.drop_unsynced(&self.data_dir)
     }
 
-    /// Asks it to stop, and waits until it has; one that ends with an error has not.
+    /// Sends SIGTERM and waits for a clean exit.
     ///
     /// # Errors
-    /// Fails if it does not stop in time, or not well.
+    /// Fails on timeout or a non-zero exit status.
     pub fn stop(&mut self, deadline: Duration) -> anyhow::Result<()> {
         self.signal(Signal::SIGTERM)?;
-        let status = self.wait_for_end(deadline)?;
-        ensure!(status.success(), "{} ended with {status}", self.host.name);
+        let status = self.wait_for_exit(deadline)?;
+        ensure!(status.success(), "{} exited with {status}", self.host.name);
         Ok(())
     }
 
-    /// Waits until it ends by itself.
+    /// Waits for the process to exit.
     ///
     /// # Errors
-    /// Fails if it does not in time.
-    pub fn wait_for_end(&mut self, deadline: Duration) -> anyhow::Result<ExitStatus> {
+    /// Fails on timeout.
+    pub fn wait_for_exit(&mut self, deadline: Duration) -> anyhow::Result<ExitStatus> {
         let name = &self.host.name;
         let child = self
             .child
             .as_mut()
-            .with_context(|| format!("{name} does not run"))?;
-        let status = wait_for(
-            &format!("{name} to end"),
-            deadline,
-            || Ok(child.try_wait()?),
-        )?;
+            .with_context(|| format!("{name} is not running"))?;
+        let status = wait_for(&format!("{name} to exit"), deadline, || {
+            Ok(child.try_wait()?)
+        })?;
         self.child = None;
         Ok(status)
     }
 
-    /// True while it runs.
+    /// Returns true while the process is running.
     pub fn is_running(&mut self) -> bool {
         let child = self.child.as_mut();
         child.is_some_and(|child| matches!(child.try_wait(), Ok(None)))
     }
 
-    /// How it ended, if it did so by itself and nobody has noticed.
+    /// Returns the exit status if the process exited unexpectedly.
     ///
     /// # Errors
-    /// Fails if the system does not say.
-    pub fn unnoticed_end(&mut self) -> anyhow::Result<Option<ExitStatus>> {
-        let ended = self.child.as_mut().map(Child::try_wait).transpose()?;
-        Ok(ended.flatten())
+    /// Fails if the status cannot be read.
+    pub fn unexpected_exit(&mut self) -> anyhow::Result<Option<ExitStatus>> {
+        let status = self.child.as_mut().map(Child::try_wait).transpose()?;
+        Ok(status.flatten())
     }
 
-    /// Everything it has said.
+    /// Returns the process's log.
     ///
     /// # Errors
     /// Fails if its log cannot be read.
@@ -136,25 +134,25 @@ impl Process {
         Ok(fs::read_to_string(&self.log)?)
     }
 
-    /// Lowers the memory it may have to what it has: the next allocation that needs more fails.
+    /// Lowers the memory limit so that the next allocation that needs more memory fails.
     ///
     /// # Errors
     /// Fails if it does not run.
-    pub fn starve(&self) -> anyhow::Result<()> {
+    pub fn limit_memory(&self) -> anyhow::Result<()> {
         let pid = self.pid()?.to_string();
         crate::sandbox::system("prlimit", &["--pid", &pid, "--data=1"], "")
     }
 
     fn pid(&self) -> anyhow::Result<Pid> {
         let child = self.child.as_ref();
-        let child = child.with_context(|| format!("{} does not run", self.host.name))?;
+        let child = child.with_context(|| format!("{} is not running", self.host.name))?;
         Ok(Pid::from_raw(i32::try_from(child.id())?))
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Fails only for a program that is gone.
+        // Fails only if the process is already gone.
         let _ = self.kill();
     }
 }

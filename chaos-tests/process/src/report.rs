@@ -1,62 +1,62 @@
-//! What a run came to, and the table of all runs.
+//! Run results and the summary table.
 
 use std::{fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{story::Ended, work::Sum};
+use crate::{timeline::TimelineSummary, workload::Totals};
 
 /// The result of one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// Faults injected.
     pub faults: u64,
-    /// Calls of the operator API that were answered.
+    /// Operator API calls that got a response.
     pub operations: u64,
     /// Requests through edges.
     pub requests: u64,
     /// Requests that failed.
     pub failed: u64,
-    /// Acknowledged writes that are gone.
+    /// Acknowledged writes that were lost.
     pub lost: u64,
     /// Longest time without an acknowledged write.
     pub pause: Duration,
-    /// Number of things that must not happen and did.
+    /// Number of invariant violations.
     pub violated: u64,
-    /// The first of them.
+    /// The first violations.
     pub violations: Vec<String>,
-    /// What happened, in order.
+    /// Timeline of events.
     pub story: Vec<String>,
 }
 
 impl Report {
-    pub(crate) fn new(sum: Sum, ended: Ended) -> Self {
+    pub(crate) fn new(totals: Totals, summary: TimelineSummary) -> Self {
         Self {
-            faults: ended.faults,
-            operations: sum.operations,
-            requests: sum.requests,
-            failed: sum.requests_failed,
-            lost: sum.lost,
-            pause: sum.longest_pause,
-            violated: ended.violated,
-            violations: ended.violations,
-            story: ended.lines,
+            faults: summary.faults,
+            operations: totals.operations,
+            requests: totals.requests,
+            failed: totals.requests_failed,
+            lost: totals.lost,
+            pause: totals.longest_pause,
+            violated: summary.violated,
+            violations: summary.violations,
+            story: summary.lines,
         }
     }
 
-    /// The report of a run that ended without one.
+    /// Creates the report for a run that exited without writing one.
     #[must_use]
-    pub fn missing(why: String) -> Self {
+    pub fn missing(reason: String) -> Self {
         Self {
             violated: 1,
-            violations: vec![why],
+            violations: vec![reason],
             ..Self::default()
         }
     }
 }
 
-/// First line of the table.
-pub const HEAD: Row<&str> = Row([
+/// Header row of the table.
+pub const HEADER: Row<&str> = Row([
     "scenario",
     "faults",
     "operations",
@@ -72,7 +72,7 @@ pub const HEAD: Row<&str> = Row([
 pub struct Row<T>([T; 8]);
 
 impl Row<String> {
-    /// The line of one run.
+    /// Creates the row for one run.
     #[must_use]
     pub fn of(scenario: &str, report: &Report) -> Self {
         Self([

@@ -1,5 +1,5 @@
-//! Namespaces of our own: whatever a run does to networks, mounts and processes, nobody else sees it, and the kernel
-//! takes it all back when the run ends, however it ends.
+//! Private network, mount and PID namespaces. They hide a run from the rest of the machine, and the
+//! kernel cleans them up however the run exits.
 
 use std::{
     env,
@@ -13,12 +13,12 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use tidegate_testkit::wait_for;
 
-/// Set for the program that runs inside: whether it tells what happens.
+/// Set inside the sandbox; the value selects verbose output.
 const INSIDE: &str = "TIDEGATE_CHAOS_INSIDE";
-const TOLD: &str = "told";
+const VERBOSE: &str = "told";
 /// Longest time one run may take.
 const RUN_MAX: Duration = Duration::from_secs(600);
-/// Everything that a run needs of the kernel and of the tools around it.
+/// Exercises the kernel features and tools that a run needs.
 const PROBE: &str = "mount -t tmpfs none /run && ip netns add probe && ip link add probe type veth && nft flush ruleset";
 
 /// True for a program that [`run_inside`] started.
@@ -27,60 +27,60 @@ pub fn is_inside() -> bool {
     env::var_os(INSIDE).is_some()
 }
 
-/// Says why this machine cannot run scenarios.
+/// Checks that this machine can run scenarios.
 ///
 /// # Errors
 /// Fails with the reason if it cannot.
 pub fn check() -> anyhow::Result<()> {
-    let output = inside("sh")
+    let output = sandboxed_command("sh")
         .args(["-c", PROBE])
         .stdin(Stdio::null())
         .output()
         .context("setpriv is missing")?;
-    let said = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(
         output.status.success(),
         "namespaces, iproute2 and nftables are needed: {}",
-        said.trim()
+        stderr.trim()
     );
     Ok(())
 }
 
-/// True if the program that runs inside tells what happens.
+/// Returns true if the sandboxed run prints events as they happen.
 #[must_use]
-pub fn is_told() -> bool {
-    env::var_os(INSIDE).is_some_and(|how| how == TOLD)
+pub fn is_verbose() -> bool {
+    env::var_os(INSIDE).is_some_and(|how| how == VERBOSE)
 }
 
-/// Runs this program again, inside and for one scenario.
+/// Re-executes this program in a sandbox for one scenario.
 ///
 /// # Errors
-/// Fails if it cannot be started, or does not end in time; nothing of it is left then.
-pub fn run_inside(scenario: &str, is_told: bool) -> anyhow::Result<ExitStatus> {
-    let mut child = inside(env::current_exe()?)
+/// Fails if it cannot be started or times out, in which case it is killed.
+pub fn run_inside(scenario: &str, is_verbose: bool) -> anyhow::Result<ExitStatus> {
+    let mut child = sandboxed_command(env::current_exe()?)
         .arg(scenario)
-        .env(INSIDE, if is_told { TOLD } else { "silent" })
+        .env(INSIDE, if is_verbose { VERBOSE } else { "silent" })
         .spawn()?;
-    let ended = wait_for(scenario, RUN_MAX, || Ok(child.try_wait()?));
-    if ended.is_err() {
+    let status = wait_for(scenario, RUN_MAX, || Ok(child.try_wait()?));
+    if status.is_err() {
         child.kill()?;
         child.wait()?;
     }
-    ended
+    status
 }
 
-/// Makes the inside usable: once, before anything else.
+/// Sets up the sandbox. Call once, before anything else.
 ///
 /// # Errors
-/// Fails if the system refuses.
+/// Fails if a system command fails.
 pub fn prepare() -> anyhow::Result<()> {
-    // Names of network namespaces are files in there.
+    // Network namespace names are files under `/run`.
     system("mount", &["-t", "tmpfs", "none", "/run"], "")?;
     system("ip", &["link", "set", "lo", "up"], "")
 }
 
-/// A command in new namespaces. It dies with this process, and everything it started dies with it.
-fn inside(program: impl AsRef<OsStr>) -> Command {
+/// Builds a command that runs in new namespaces. It and its children die with this process.
+fn sandboxed_command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("setpriv");
     command.args(["--pdeathsig", "KILL", "unshare"]);
     let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
@@ -94,7 +94,7 @@ fn inside(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// Runs a tool of the system with `input`, and fails with what it says if it fails.
+/// Runs a system tool with `input` on stdin. On failure the error includes its stderr.
 pub(crate) fn system(program: &str, arguments: &[&str], input: &str) -> anyhow::Result<()> {
     use std::io::Write as _;
     let mut child = Command::new(program)
@@ -104,13 +104,13 @@ pub(crate) fn system(program: &str, arguments: &[&str], input: &str) -> anyhow::
         .stderr(Stdio::piped())
         .spawn()
         .with_context(|| format!("cannot start {program}"))?;
-    let mut stdin = child.stdin.take().context("its input was asked for")?;
+    let mut stdin = child.stdin.take().context("stdin is not piped")?;
     stdin.write_all(input.as_bytes())?;
     drop(stdin);
     let output = child.wait_with_output()?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        bail!("{program} {}: {}", arguments.join(" "), said.trim());
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        bail!("{program} {}: {}", arguments.join(" "), stderr.trim());
     }
     Ok(())
 }

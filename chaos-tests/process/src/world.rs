@@ -1,4 +1,4 @@
-//! One run: a cluster with clients at work, the faults of one scenario, and what became of it all.
+//! One run: a cluster under load, the faults of one scenario, and the result.
 
 use std::{fs, path::Path, sync::Arc, thread, time::Duration};
 
@@ -8,77 +8,83 @@ use crate::{
     cluster::{Cluster, last_lines},
     report::Report,
     scenarios::Scenario,
-    story::Story,
-    work::{Sum, Work},
+    timeline::Timeline,
+    workload::{Totals, Workload},
 };
 
-/// What a scenario plays with.
+/// The environment in which a scenario runs.
 #[derive(Debug)]
 pub struct World {
-    /// Clients at work.
-    pub work: Work,
+    /// The client workload.
+    pub workload: Workload,
     /// Nodes, edges and their links.
     pub cluster: Cluster,
-    /// Tells what happens.
-    pub story: Arc<Story>,
+    /// The event log.
+    pub timeline: Arc<Timeline>,
 }
 
 /// Runs a scenario in an empty directory.
 #[must_use]
-pub fn run(scenario: &Scenario, place: &Path, is_told: bool) -> Report {
-    let story = Arc::new(Story::begin(is_told));
-    let sum = play(scenario, place, &story).unwrap_or_else(|error| {
-        story.violated(format!("{error:#}"));
-        Sum::default()
+pub fn run(scenario: &Scenario, dir: &Path, is_verbose: bool) -> Report {
+    let timeline = Arc::new(Timeline::start(is_verbose));
+    let totals = run_scenario(scenario, dir, &timeline).unwrap_or_else(|error| {
+        timeline.violation(format!("{error:#}"));
+        Totals::default()
     });
-    let ended = story.so_far();
-    // For whoever looks into the directory afterwards.
-    let _ = fs::write(place.join("story.txt"), ended.lines.join("\n"));
-    Report::new(sum, ended)
+    let summary = timeline.summary();
+    // Saved for later inspection.
+    let _ = fs::write(dir.join("story.txt"), summary.lines.join("\n"));
+    Report::new(totals, summary)
 }
 
-fn play(scenario: &Scenario, place: &Path, story: &Arc<Story>) -> anyhow::Result<Sum> {
-    let cluster = Cluster::start(place, scenario.shape, Arc::clone(story))?;
-    story.note("the cluster is ready");
+fn run_scenario(
+    scenario: &Scenario,
+    dir: &Path,
+    timeline: &Arc<Timeline>,
+) -> anyhow::Result<Totals> {
+    let cluster = Cluster::start(dir, scenario.spec, Arc::clone(timeline))?;
+    timeline.note("the cluster is ready");
     let targets = cluster.edges.iter().map(|edge| edge.target.clone());
-    let work = Work::start(
+    let workload = Workload::start(
         cluster.access()?,
-        Arc::clone(story),
+        Arc::clone(timeline),
         targets.collect(),
         cluster.upstream.address(),
     )?;
     let mut world = World {
-        work,
+        workload,
         cluster,
-        story: Arc::clone(story),
+        timeline: Arc::clone(timeline),
     };
-    world.work.await_writes(20)?;
+    world.workload.await_writes(20)?;
     (scenario.run)(&mut world)?;
-    world.settle()?;
-    story.note("all faults are over");
-    let World { work, cluster, .. } = world;
-    let sum = work.finish();
+    world.recover()?;
+    timeline.note("all faults are cleared");
+    let World {
+        workload, cluster, ..
+    } = world;
+    let totals = workload.finish();
     drop(cluster);
-    sum
+    totals
 }
 
 impl World {
-    /// Lets clients work for a while as things are.
-    pub fn pass(&self, seconds: u64) {
+    /// Lets the workload run for `seconds`.
+    pub fn sleep_secs(&self, seconds: u64) {
         thread::sleep(Duration::from_secs(seconds));
     }
 
-    /// Makes all links good, all disks and clocks right, and starts what is down. What ended by itself must not have.
-    fn settle(&mut self) -> anyhow::Result<()> {
+    /// Clears all faults and restarts stopped processes. An unexpected exit is a violation.
+    fn recover(&mut self) -> anyhow::Result<()> {
         let cluster = &mut self.cluster;
         cluster.network.heal()?;
         let edges = cluster.edges.iter_mut().map(|edge| &mut edge.process);
         for process in cluster.nodes.values_mut().chain(edges) {
-            process.orders.clear()?;
-            if let Some(status) = process.unnoticed_end()? {
+            process.faults.clear()?;
+            if let Some(status) = process.unexpected_exit()? {
                 let (name, log) = (&process.host.name, process.log()?);
-                let what = format!("{name} ended with {status}: {}", last_lines(&log));
-                self.story.violated(what);
+                let what = format!("{name} exited with {status}: {}", last_lines(&log));
+                self.timeline.violation(what);
             } else if process.is_running() {
                 process.signal(Signal::SIGCONT)?;
             }
@@ -86,10 +92,10 @@ impl World {
         let down = cluster.nodes.iter_mut();
         let down = down.filter_map(|(id, node)| (!node.is_running()).then_some(*id));
         let down: Vec<u64> = down.collect();
-        cluster.revive(&down)?;
+        cluster.restart(&down)?;
         for edge in 0..cluster.edges.len() {
             if !cluster.edges[edge].process.is_running() {
-                cluster.revive_edge(edge)?;
+                cluster.restart_edge(edge)?;
             }
         }
         for id in cluster.ids() {

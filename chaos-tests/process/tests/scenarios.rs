@@ -1,10 +1,10 @@
-//! The scenarios that every test run can afford; `make chaos` runs all of them.
+//! The short scenarios. `make chaos` runs all of them.
 
 use std::process::Command;
 
 use tidegate_chaos::scenarios::{SCENARIOS, by_name};
 
-/// Runs the program; gives whether all was kept, and what it said.
+/// Runs the program and returns whether it passed, and its output.
 fn run(argument: &str) -> anyhow::Result<(bool, String)> {
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-chaos"))
         .arg(argument)
@@ -12,34 +12,37 @@ fn run(argument: &str) -> anyhow::Result<(bool, String)> {
         .env_remove("MINUTES")
         .env_remove("SEED")
         .output()?;
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    // Says so if this machine cannot run any.
-    print(&said);
-    Ok((output.status.success(), said))
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    // Shows the reason if this machine cannot run scenarios.
+    print(&stdout);
+    Ok((output.status.success(), stdout))
 }
 
-#[expect(clippy::print_stdout, reason = "for whoever runs it with --nocapture")]
-fn print(said: &str) {
-    println!("{said}");
+#[expect(clippy::print_stdout, reason = "shown with --nocapture")]
+fn print(stdout: &str) {
+    println!("{stdout}");
 }
 
 #[test]
-fn what_was_promised_is_kept_when_nodes_die() -> anyhow::Result<()> {
-    let (is_kept, said) = run("--short")?;
-    anyhow::ensure!(is_kept, "{said}");
+fn guarantees_hold_when_nodes_crash() -> anyhow::Result<()> {
+    let (passed, stdout) = run("--short")?;
+    anyhow::ensure!(passed, "{stdout}");
     Ok(())
 }
 
 #[test]
-fn a_cluster_that_forgets_is_found() -> anyhow::Result<()> {
-    let (is_kept, said) = run("forgotten-writes")?;
-    let is_found = said.contains("has lost") && said.contains("is not linearizable");
-    anyhow::ensure!(said.contains("skipped") || !is_kept && is_found, "{said}");
+fn detects_lost_writes() -> anyhow::Result<()> {
+    let (passed, stdout) = run("forgotten-writes")?;
+    let is_found = stdout.contains("has lost") && stdout.contains("is not linearizable");
+    anyhow::ensure!(
+        stdout.contains("skipped") || !passed && is_found,
+        "{stdout}"
+    );
     Ok(())
 }
 
 #[test]
-fn the_readme_names_every_scenario_and_no_other() {
+fn readme_lists_all_scenarios() {
     let readme = include_str!("../../README.md");
     let named = readme.split("`process: ").skip(1);
     let named: Vec<&str> = named.filter_map(|rest| rest.split('`').next()).collect();

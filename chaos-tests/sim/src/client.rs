@@ -1,4 +1,4 @@
-//! People and pipelines: clients that write, read and deploy through whichever node they happen to use.
+//! Simulated clients that write, read and deploy through random nodes.
 
 use std::{sync::atomic::Ordering, time::Duration};
 
@@ -13,8 +13,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::{
     check::{history::Operation, model::ENVIRONMENT},
+    injected_bug::InjectedBug,
     node::Node,
-    sabotage::Sabotage,
     trace::note,
     world::World,
 };
@@ -23,33 +23,33 @@ use crate::{
 pub(crate) const REGISTERS: u64 = 4;
 /// APIs that are deployed again and again.
 const DEPLOYED: u64 = 6;
-/// Time a client gives one transaction or read.
-const PATIENCE: Duration = Duration::from_secs(4);
+/// Timeout of one transaction or read.
+const TIMEOUT: Duration = Duration::from_secs(4);
 
-/// What a client has seen of a register: the value, and the revision; 0 if there is none.
+/// A register's value and revision as last read; the revision is 0 if it does not exist.
 type Seen = (Option<u64>, u64);
 
-/// How a transaction ended for its client.
+/// Outcome of a transaction as its client sees it.
 #[derive(Debug)]
 pub(crate) enum Outcome {
-    /// It was replied to.
+    /// A reply was received.
     Replied(Reply),
-    /// It certainly did nothing.
-    Nothing,
+    /// It definitely had no effect.
+    NotApplied,
     /// It may have happened, or happen later.
     Unknown,
 }
 
-/// Works until it is dropped.
+/// Runs random operations until dropped.
 pub(crate) async fn run(world: World) {
     loop {
-        sleep(Duration::from_millis(world.dice.within(10..200))).await;
-        let Some(node) = world.dice.pick(&world.nodes()).cloned() else {
+        sleep(Duration::from_millis(world.rng.range(10..200))).await;
+        let Some(node) = world.rng.pick(&world.nodes()).cloned() else {
             continue;
         };
         world.verdict.operations.fetch_add(1, Ordering::Relaxed);
-        let register = format!("register-{}", world.dice.within(0..REGISTERS));
-        match world.dice.within(0..12) {
+        let register = format!("register-{}", world.rng.range(0..REGISTERS));
+        match world.rng.range(0..12) {
             0..=2 => {
                 read(&world, &node, &register).await;
             }
@@ -59,43 +59,43 @@ pub(crate) async fn run(world: World) {
                 decide(&world, &node, &register).await;
             }
             9 => {
-                make(&world, &node).await;
+                create(&world, &node).await;
             }
             _ => deploy(&world, &node).await,
         }
     }
 }
 
-/// Proposes on a node, and checks what it says.
+/// Proposes on a node and checks the reply.
 pub(crate) async fn propose(world: &World, node: &Node, txn: Txn) -> Outcome {
     propose_under(world, node, None, txn).await
 }
 
-/// The same for what was decided under one leadership, if it was.
+/// Like `propose`, but bound to `leadership` if one is given.
 async fn propose_under(
     world: &World,
     node: &Node,
     leadership: Option<Leadership>,
     txn: Txn,
 ) -> Outcome {
-    let (key, floor) = (txn.idempotency_key.clone(), world.replies.floor());
+    let (key, min_revision) = (txn.idempotency_key.clone(), world.replies.min_revision());
     let consensus = node.consensus.clone();
-    let is_bound = world.sabotage != Some(Sabotage::UnboundDecisions);
+    let is_bound = world.bug != Some(InjectedBug::UnboundDecisions);
     let proposed = node.host.call(async move {
         match leadership.filter(|_| is_bound) {
-            Some(leadership) => consensus.propose_under(leadership, &txn, PATIENCE).await,
-            None => consensus.propose(txn, PATIENCE).await.map(Some),
+            Some(leadership) => consensus.propose_under(leadership, &txn, TIMEOUT).await,
+            None => consensus.propose(txn, TIMEOUT).await.map(Some),
         }
     });
-    // The client's own patience; a frozen node does not answer at all.
-    let answer = timeout(PATIENCE + Duration::from_secs(1), proposed).await;
-    match answer {
+    // The client's own timeout: a paused node never responds.
+    let response = timeout(TIMEOUT + Duration::from_secs(1), proposed).await;
+    match response {
         Ok(Some(Ok(Some(reply)))) => {
-            world.replies.replied(&key, floor, &reply);
+            world.replies.replied(&key, min_revision, &reply);
             Outcome::Replied(reply)
         }
         Ok(Some(Ok(None) | Err(ProposeError::NoLeader | ProposeError::DiskFull(_)))) => {
-            Outcome::Nothing
+            Outcome::NotApplied
         }
         Ok(Some(Err(_)) | None) | Err(_) => Outcome::Unknown,
     }
@@ -125,9 +125,9 @@ fn put(id: &str, document: u64) -> Op {
     .into()
 }
 
-/// What a register has in a state.
+/// Reads a register from a state.
 fn content(state: &dyn StateReader, register: &str) -> Seen {
-    let found = query::api(state, ENVIRONMENT, register).expect("memory can be read");
+    let found = query::api(state, ENVIRONMENT, register).expect("in-memory reads cannot fail");
     let value = found.as_ref().and_then(|found| {
         let text = std::str::from_utf8(&found.value.document).ok()?;
         text.parse().ok()
@@ -135,16 +135,16 @@ fn content(state: &dyn StateReader, register: &str) -> Seen {
     (value, found.map_or(0, |found| found.revision))
 }
 
-/// Reads a register; `None` when nobody answered.
+/// Reads a register. Returns `None` if there was no response.
 pub(crate) async fn read(world: &World, node: &Node, register: &str) -> Option<Seen> {
     let call = world.history.call(register, Operation::Read(None));
     let (consensus, id) = (node.consensus.clone(), register.to_owned());
     let reading = node.host.call(async move {
-        consensus.read_index(PATIENCE).await.ok()?;
+        consensus.read_index(TIMEOUT).await.ok()?;
         Some(content(&consensus.state(), &id))
     });
-    let answer = timeout(PATIENCE + Duration::from_secs(1), reading).await;
-    let Ok(Some(Some((value, revision)))) = answer else {
+    let response = timeout(TIMEOUT + Duration::from_secs(1), reading).await;
+    let Ok(Some(Some((value, revision)))) = response else {
         world.history.unknown(call);
         return None;
     };
@@ -167,12 +167,13 @@ async fn write(world: &World, node: &Node, register: &str) {
         Outcome::Replied(Reply::Done { .. }) => {
             world.history.returned(call, Operation::Write(value));
         }
-        Outcome::Replied(_) | Outcome::Nothing => return world.history.forget(call),
+        Outcome::Replied(_) | Outcome::NotApplied => return world.history.forget(call),
         Outcome::Unknown => world.history.unknown(call),
     }
-    // A client that lost the answer asks again, perhaps elsewhere: it must not happen twice.
-    if world.dice.permille(200)
-        && let Some(other) = world.dice.pick(&world.nodes())
+    // A client that lost the response retries, possibly on another node. The write must not apply
+    // twice.
+    if world.rng.permille(200)
+        && let Some(other) = world.rng.pick(&world.nodes())
     {
         propose(world, other, txn).await;
     }
@@ -184,30 +185,31 @@ async fn swap(world: &World, node: &Node, register: &str) {
     }
 }
 
-/// Replaces a register as operators write: decided on what the leader has applied, without asking a quorum, and proposed under
-/// its leadership. True if that was committed, whatever came of it.
+/// Replaces a register the way operator writes do: decided on the leader's applied state without a
+/// quorum read, and proposed under that leadership. Returns true if the entry was committed,
+/// whatever its result.
 pub(crate) async fn decide(world: &World, node: &Node, register: &str) -> bool {
-    let floor = world.replies.floor();
+    let min_revision = world.replies.min_revision();
     let (consensus, id) = (node.consensus.clone(), register.to_owned());
-    let looking = node.host.call(async move {
-        let leadership = consensus.leadership(PATIENCE).await?;
+    let reading = node.host.call(async move {
+        let leadership = consensus.leadership(TIMEOUT).await?;
         let state = consensus.state().snapshot();
-        let applied = state.applied().expect("memory can be read");
+        let applied = state.applied().expect("in-memory reads cannot fail");
         let applied = applied.map_or(0, |mark| mark.index);
         Some((leadership, applied, content(&state, &id)))
     });
-    let answer = timeout(PATIENCE + Duration::from_secs(1), looking).await;
-    let Ok(Some(Some((leadership, applied, seen)))) = answer else {
+    let response = timeout(TIMEOUT + Duration::from_secs(1), reading).await;
+    let Ok(Some(Some((leadership, applied, seen)))) = response else {
         return false;
     };
     let is_committed = replace(world, node, register, seen, Some(leadership)).await;
     if is_committed {
-        world.replies.decided(register, floor, applied);
+        world.replies.decided(register, min_revision, applied);
     }
     is_committed
 }
 
-/// Puts another value in the place of what was seen. True if there was a reply.
+/// Compares and swaps against the value last read. Returns true if there was a reply.
 async fn replace(
     world: &World,
     node: &Node,
@@ -244,30 +246,32 @@ async fn replace(
         Outcome::Replied(Reply::Conflict { .. }) => {
             world.history.returned(call, swapped(Some(false)));
         }
-        Outcome::Replied(Reply::Rejected { .. }) | Outcome::Nothing => world.history.forget(call),
+        Outcome::Replied(Reply::Rejected { .. }) | Outcome::NotApplied => {
+            world.history.forget(call)
+        }
         Outcome::Unknown => world.history.unknown(call),
     }
     is_replied
 }
 
-/// Makes something that nobody changes or removes; true if that was acknowledged.
-pub(crate) async fn make(world: &World, node: &Node) -> bool {
+/// Creates an object that is never changed or removed. Returns true if it was acknowledged.
+pub(crate) async fn create(world: &World, node: &Node) -> bool {
     let id = format!("made-{}", world.serial());
     let txn = transaction(world, &id, vec![put(&id, 0)]);
     let outcome = propose(world, node, txn).await;
-    note!(world, "node {} makes {id}: {outcome:?}", node.id);
+    note!(world, "node {} creates {id}: {outcome:?}", node.id);
     let Outcome::Replied(Reply::Done { revision, .. }) = outcome else {
         return false;
     };
-    world.replies.made(&id, revision);
+    world.replies.created(&id, revision);
     true
 }
 
 /// Deploys new content of an API, which edges then get.
 pub(crate) async fn deploy(world: &World, node: &Node) {
-    let id = format!("deployed-{}", world.dice.within(0..DEPLOYED));
+    let id = format!("deployed-{}", world.rng.range(0..DEPLOYED));
     let state = node.consensus.state();
-    let record = query::api(&state, ENVIRONMENT, &id).expect("memory can be read");
+    let record = query::api(&state, ENVIRONMENT, &id).expect("in-memory reads cannot fail");
     let number = record.map_or(0, |record| record.value.deployed_number) + 1;
     let serial = world.serial();
     let deploy = Deploy {
@@ -275,7 +279,7 @@ pub(crate) async fn deploy(world: &World, node: &Node) {
         api_id: id.clone(),
         number,
         object: Bytes::from(format!("{id} as of {serial}")),
-        // One plan, for everybody.
+        // One untagged plan.
         plan_tags: vec![TagSet::default()],
         ..Deploy::default()
     };
@@ -291,7 +295,7 @@ pub(crate) async fn deploy(world: &World, node: &Node) {
 
 /// Removes an API that may be deployed: it leaves every edge.
 pub(crate) async fn remove(world: &World, node: &Node) {
-    let id = format!("deployed-{}", world.dice.within(0..DEPLOYED));
+    let id = format!("deployed-{}", world.rng.range(0..DEPLOYED));
     let serial = world.serial();
     let delete = DeleteApi {
         environment: ENVIRONMENT.to_owned(),

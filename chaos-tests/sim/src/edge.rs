@@ -1,11 +1,12 @@
-//! One simulated edge: the real session on a disk that survives restarts, driven as the gateway drives it.
+//! A simulated edge: the real sync session on a disk that survives restarts, driven as in the
+//! gateway.
 
 use std::{sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use tidegate_proto::sync::v1::{EdgeBeat, EdgeMessage, edge_message};
 use tidegate_sync::edge::{
-    Boot, CloseReason, EdgeFacts, EdgeSession, Effect, Floors, Input, Position, Preparation,
+    Boot, CloseReason, EdgeInfo, EdgeSession, Effect, Input, MinRevisions, Position, Preparation,
 };
 use tidegate_view::{SignedKeyset, TrustedKeyset, VerifiedView};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -23,7 +24,7 @@ use crate::{
 struct Disk {
     stored: Option<Preparation>,
     keysets: Vec<SignedKeyset>,
-    floors: Floors,
+    min_revisions: MinRevisions,
 }
 
 /// An edge, running or not. Clones are the same edge.
@@ -34,21 +35,21 @@ pub struct Edge {
     disk: Arc<Mutex<Disk>>,
     active: Arc<Mutex<Option<Position>>>,
     alarms: Arc<Mutex<Vec<String>>>,
-    /// What it has for others since it was started.
+    /// Its relay state, reset on restart.
     relay: Arc<Mutex<Arc<Relay>>>,
 }
 
 type Link = Duplex<ToNode, ToEdge>;
 
-/// Something that takes the edge time.
+/// A slow operation in progress.
 enum Work {
     Prepare(Preparation),
     Activate(Arc<VerifiedView>),
 }
 
-/// Why a stream was left.
+/// Why a stream was closed.
 #[derive(Debug, PartialEq, Eq)]
-enum Left {
+enum Disconnect {
     Broken,
     Untrusted,
 }
@@ -66,12 +67,12 @@ impl Edge {
         }
     }
 
-    /// What other edges get that follow through this one.
+    /// Returns the relay that serves other edges.
     pub(crate) fn relay(&self) -> Arc<Relay> {
         Arc::clone(&self.relay.lock())
     }
 
-    /// What requests see.
+    /// Returns the active position.
     #[must_use]
     pub fn active(&self) -> Option<Position> {
         *self.active.lock()
@@ -83,7 +84,7 @@ impl Edge {
         self.alarms.lock().clone()
     }
 
-    /// Runs until its process ends.
+    /// Runs until its process is killed.
     pub(crate) async fn run(self, world: World) {
         let session = self.boot(&world);
         let mut driver = Driver {
@@ -97,20 +98,20 @@ impl Edge {
             driver.finish_work().await;
             let node = driver.choose();
             if let Some(link) = driver.world.connect(driver.edge.address, node) {
-                let left = driver.follow(node, link).await;
-                if left == Left::Untrusted {
+                let disconnect = driver.follow(node, link).await;
+                if disconnect == Disconnect::Untrusted {
                     driver.world.ban(driver.edge.address, node);
                 }
             }
             driver.session.handle(Input::Disconnected, driver.now_ms());
-            sleep(Duration::from_millis(driver.world.dice.within(50..800))).await;
+            sleep(Duration::from_millis(driver.world.rng.range(50..800))).await;
         }
     }
 
     fn boot(&self, world: &World) -> EdgeSession {
         let disk = self.disk.lock().clone();
         let relay = Relay::new(self.address);
-        relay.keep_keysets(&disk.keysets);
+        relay.store_keysets(&disk.keysets);
         if let Some(stored) = &disk.stored {
             relay.put(stored);
         }
@@ -123,18 +124,18 @@ impl Edge {
         let is_active = position.is_some() && position == *self.active.lock();
         EdgeSession::new(
             Boot {
-                facts: EdgeFacts {
+                info: EdgeInfo {
                     edge_id: format!("edge-{}", self.address),
                     environment: "DEFAULT".to_owned(),
-                    ..EdgeFacts::default()
+                    ..EdgeInfo::default()
                 },
                 pin,
                 trust: trust.map(|trust| (trust, disk.keysets.clone())),
                 held,
                 is_active,
-                refusals: Vec::new(),
-                floors: disk.floors.clone(),
-                seed: world.dice.next(),
+                rejections: Vec::new(),
+                min_revisions: disk.min_revisions.clone(),
+                seed: world.rng.next(),
             },
             0,
         )
@@ -156,13 +157,13 @@ impl Driver {
 
     fn choose(&self) -> Address {
         let nodes = self.world.sources_of(self.edge.address);
-        self.world.dice.pick(&nodes).copied().unwrap_or(1)
+        self.world.rng.pick(&nodes).copied().unwrap_or(1)
     }
 
-    async fn follow(&mut self, node: Address, mut link: Link) -> Left {
+    async fn follow(&mut self, node: Address, mut link: Link) -> Disconnect {
         let hello = self.session.handle(Input::Connected, self.now_ms());
-        if let Some(left) = self.perform(&link, hello).await {
-            return left;
+        if let Some(disconnect) = self.perform(&link, hello).await {
+            return disconnect;
         }
         loop {
             let due = self.session.deadline_ms();
@@ -181,40 +182,40 @@ impl Driver {
                         self.check_delivered(node, delivered);
                         Input::Node(message)
                     }
-                    None => return Left::Broken,
+                    None => return Disconnect::Broken,
                 },
                 () = sleep_until(due.unwrap_or(self.origin)), if due.is_some() => Input::Tick,
             };
             let effects = self.session.handle(input, self.now_ms());
-            if let Some(left) = self.perform(&link, effects).await {
-                return left;
+            if let Some(disconnect) = self.perform(&link, effects).await {
+                return disconnect;
             }
         }
     }
 
-    /// A beat on an idle stream says that everything up to what is published was delivered.
+    /// Checks that a heartbeat on an idle stream implies that everything published was delivered.
     fn check_delivered(&self, node: Address, delivered: Option<Position>) {
         let Some(delivered) = delivered else { return };
         let held = self.session.held();
         if held.is_none_or(|held| held.is_before(&delivered)) {
             let edge = self.edge.address;
             self.world.violated(format!(
-                "node {node} beats at revision {}, edge {edge} holds {:?}",
+                "node {node} sent a heartbeat at revision {}, but edge {edge} holds {:?}",
                 delivered.revision,
                 held.map(|held| held.revision),
             ));
         }
     }
 
-    async fn perform(&mut self, link: &Link, effects: Vec<Effect>) -> Option<Left> {
+    async fn perform(&mut self, link: &Link, effects: Vec<Effect>) -> Option<Disconnect> {
         for effect in effects {
             let message = match effect {
                 Effect::Send(message) => message,
-                Effect::Beat(_) => EdgeMessage {
+                Effect::Heartbeat(_) => EdgeMessage {
                     kind: Some(edge_message::Kind::Beat(EdgeBeat::default())),
                 },
-                Effect::Close(CloseReason::Untrusted(_)) => return Some(Left::Untrusted),
-                Effect::Close(_) => return Some(Left::Broken),
+                Effect::Close(CloseReason::Untrusted(_)) => return Some(Disconnect::Untrusted),
+                Effect::Close(_) => return Some(Disconnect::Broken),
                 other => {
                     self.perform_locally(other);
                     continue;
@@ -222,7 +223,7 @@ impl Driver {
             };
             let sent = timeout(Duration::from_secs(5), link.outbox.send(message)).await;
             if !matches!(sent, Ok(Ok(()))) {
-                return Some(Left::Broken);
+                return Some(Disconnect::Broken);
             }
         }
         None
@@ -235,8 +236,8 @@ impl Driver {
                 Work::Prepare(preparation)
             }
             Effect::Activate(view) => Work::Activate(view),
-            Effect::KeepKeysets(keysets) => {
-                self.edge.relay().keep_keysets(&keysets);
+            Effect::StoreKeysets(keysets) => {
+                self.edge.relay().store_keysets(&keysets);
                 self.edge.disk.lock().keysets = keysets;
                 return;
             }
@@ -255,20 +256,20 @@ impl Driver {
         };
         if self.work.is_some() {
             self.world
-                .violated("an edge session gives two pieces of work at a time".to_owned());
+                .violated("an edge session started two operations at once".to_owned());
         }
-        let takes = Duration::from_millis(self.world.dice.within(1..40));
-        self.work = Some((Instant::now() + takes, work));
+        let duration = Duration::from_millis(self.world.rng.range(1..40));
+        self.work = Some((Instant::now() + duration, work));
     }
 
-    /// Ends what the edge is at; `None` when it is idle.
+    /// Completes the operation in progress. Returns `None` if idle.
     fn complete(&mut self) -> Option<Input> {
         let (_, work) = self.work.take()?;
         Some(match work {
             Work::Prepare(preparation) => {
                 self.edge.disk.lock().stored = Some(preparation);
                 Input::Prepared {
-                    refusals: Vec::new(),
+                    rejections: Vec::new(),
                     apply_ms: 1,
                 }
             }
@@ -281,18 +282,18 @@ impl Driver {
                     self.edge.address,
                     position.revision
                 );
-                self.world.testify();
+                self.world.update_model();
                 self.world
                     .model
                     .activated(self.edge.address, *active, &view);
                 *active = Some(position);
-                self.edge.disk.lock().floors = self.session.floors().clone();
+                self.edge.disk.lock().min_revisions = self.session.min_revisions().clone();
                 Input::Activated
             }
         })
     }
 
-    /// What a lost stream left half-done is completed first: it changes what the edge holds.
+    /// Finishes work left over from a lost stream first, since it changes what the edge holds.
     async fn finish_work(&mut self) {
         while let Some((until, _)) = &self.work {
             sleep_until(*until).await;

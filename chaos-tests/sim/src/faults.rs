@@ -1,4 +1,4 @@
-//! What can go wrong, as steps that scenarios put together. Each one ends what it began.
+//! Fault steps from which scenarios are composed. Each one reverts its fault.
 
 use std::{io, time::Duration};
 
@@ -14,18 +14,19 @@ use crate::{
     world::{Crash, World},
 };
 
-/// Time the others have to replace a leader that hears nobody: it notices, they stop waiting for it, and elect.
-const REPLACED: Duration = Duration::from_secs(10);
-/// Time a node that is only far away has to follow.
-const FOLLOWED: Duration = Duration::from_secs(10);
-/// Time nodes that are all far from each other have to elect a leader, with some votes that nobody wins.
-const ELECTED: Duration = Duration::from_secs(30);
-/// Writes over which a time is averaged.
+/// Time allowed to replace a leader that receives nothing: it steps down, the followers time out,
+/// and they elect.
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time allowed for a high-latency follower to catch up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time allowed for geo-distributed nodes to elect a leader, including some split votes.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
+/// Number of writes over which latency is averaged.
 const TIMED_WRITES: u32 = 30;
 
 /// Waits a random time, in milliseconds.
 pub(crate) async fn wait(world: &World, range: std::ops::Range<u64>) {
-    sleep(Duration::from_millis(world.dice.within(range))).await;
+    sleep(Duration::from_millis(world.rng.range(range))).await;
 }
 
 /// The leader, or any node when there is none.
@@ -35,17 +36,17 @@ pub(crate) fn leader_or_any(world: &World) -> Address {
     leader.unwrap_or_else(|| any(world))
 }
 
-/// Any machine.
+/// Picks a random machine.
 #[must_use]
 pub(crate) fn any(world: &World) -> Address {
-    world.dice.pick(&world.machines()).copied().unwrap_or(1)
+    world.rng.pick(&world.machines()).copied().unwrap_or(1)
 }
 
 /// A random group of machines of this size, and the rest.
 #[must_use]
 pub(crate) fn divide(world: &World, size: usize) -> (Vec<Address>, Vec<Address>) {
     let mut machines = world.machines();
-    world.dice.shuffle(&mut machines);
+    world.rng.shuffle(&mut machines);
     let rest = machines.split_off(size.min(machines.len()));
     (machines, rest)
 }
@@ -62,14 +63,14 @@ pub(crate) async fn crash(world: &World, nodes: &[Address], how: Crash) {
     }
 }
 
-/// Stops a node where it is, and lets it go on.
+/// Pauses a node and later resumes it.
 pub(crate) async fn freeze(world: &World, node: Address, milliseconds: std::ops::Range<u64>) {
     let Some(node) = world.node(node) else { return };
-    world.fault(format_args!("node {} stands still", node.id));
+    world.fault(format_args!("node {} is paused", node.id));
     node.host.freeze(true);
     wait(world, milliseconds).await;
     node.host.freeze(false);
-    note!(world, "node {} goes on", node.id);
+    note!(world, "node {} resumes", node.id);
 }
 
 /// Separates a minority from the rest.
@@ -77,7 +78,7 @@ pub(crate) async fn split(world: &World) {
     let minority = world.machines().len() / 2;
     let (these, those) = divide(world, minority);
     world.fault(format_args!("{these:?} and {those:?} are separated"));
-    world.network.separate(&these, &those);
+    world.network.partition(&these, &those);
     wait(world, 1_000..5_000).await;
     heal(world);
 }
@@ -105,23 +106,23 @@ pub(crate) async fn bridge(world: &World) {
     world.fault(format_args!(
         "only {between:?} sees both {these:?} and {those:?}"
     ));
-    world.network.separate(&these, &those);
+    world.network.partition(&these, &those);
     wait(world, 1_000..5_000).await;
     heal(world);
 }
 
-/// Nothing gets from one node to some others, while everything gets back.
-pub(crate) async fn one_way(world: &World, from: Address, inwards: bool) {
+/// Cuts the links between one node and some others in one direction.
+pub(crate) async fn one_way(world: &World, from: Address, inbound: bool) {
     let others = world.machines().into_iter().filter(|id| *id != from);
     let others: Vec<_> = others.collect();
-    let count = 1 + world.dice.index(others.len());
-    let direction = if inwards { "hears" } else { "reaches" };
+    let count = 1 + world.rng.index(others.len());
+    let direction = if inbound { "hears" } else { "reaches" };
     world.fault(format_args!(
         "node {from} {direction} none of {:?}",
         &others[..count]
     ));
     for other in &others[..count] {
-        if inwards {
+        if inbound {
             world.network.cut(*other, from);
         } else {
             world.network.cut(from, *other);
@@ -131,12 +132,12 @@ pub(crate) async fn one_way(world: &World, from: Address, inwards: bool) {
     heal(world);
 }
 
-/// Everybody hears the leader, and the leader hears nobody: the others have to get over it.
-pub(crate) async fn deafen_leader(world: &World) {
+/// Cuts all inbound links of the leader. The others must replace it.
+pub(crate) async fn cut_leader_inbound(world: &World) {
     let Some(leader) = world.leader().map(|node| node.id) else {
         return;
     };
-    world.fault(format_args!("leader {leader} hears nobody"));
+    world.fault(format_args!("leader {leader} receives nothing"));
     let others = others(world, leader);
     for other in &others {
         world.network.cut(*other, leader);
@@ -145,7 +146,8 @@ pub(crate) async fn deafen_leader(world: &World) {
     heal(world);
 }
 
-/// Cuts the leader off until others lead. It does not know, and decides on a write while it comes back.
+/// Partitions the leader until it is replaced. Unaware of that, it decides on a write while the
+/// partition heals.
 pub(crate) async fn depose_leader(world: &World) {
     let Some(deposed) = world.leader() else {
         return;
@@ -170,27 +172,27 @@ fn others(world: &World, node: Address) -> Vec<Address> {
 
 /// Waits until the others write without their leader.
 async fn until_replaced(world: &World, leader: Address, others: &[Address]) {
-    let deadline = Instant::now() + REPLACED;
+    let deadline = Instant::now() + FAILOVER_TIMEOUT;
     loop {
-        let other = world.dice.pick(others).and_then(|id| world.node(*id));
+        let other = world.rng.pick(others).and_then(|id| world.node(*id));
         if let Some(other) = other
-            && client::make(world, &other).await
+            && client::create(world, &other).await
         {
             return;
         }
         if Instant::now() >= deadline {
-            return world.violated(format!("nobody replaces leader {leader}, who hears nobody"));
+            return world.violated(format!("unreachable leader {leader} was not replaced"));
         }
         wait(world, 50..200).await;
     }
 }
 
-/// Puts a follower far away from the others, and demands that the leader knows how far it has followed, and that commits
-/// reach it in the time of one way.
-pub(crate) async fn move_away(world: &World) {
+/// Adds latency to a follower. Checks that the leader tracks its progress and that commits reach it
+/// within the one-way delay.
+pub(crate) async fn delay_follower(world: &World) {
     let leader = leader_or_any(world);
     let followers = others(world, leader);
-    let Some(far) = world.dice.pick(&followers).copied() else {
+    let Some(far) = world.rng.pick(&followers).copied() else {
         return;
     };
     world.fault(format_args!("node {far} is far away"));
@@ -200,7 +202,7 @@ pub(crate) async fn move_away(world: &World) {
     }
     for _ in 0..3 {
         wait(world, 1_000..2_000).await;
-        until_followed(world, far).await;
+        until_caught_up(world, far).await;
     }
     let (Some(leader), Some(follower)) = (world.leader(), world.node(far)) else {
         return;
@@ -216,23 +218,23 @@ pub(crate) async fn move_away(world: &World) {
 async fn mean_lag(world: &World, leader: &Node, follower: &Node) -> Duration {
     let mut sum = Duration::ZERO;
     for _ in 0..TIMED_WRITES {
-        client::make(world, leader).await;
-        let (revision, replied) = (world.replies.floor(), Instant::now());
-        // One that never applies it has the longest lag.
+        client::create(world, leader).await;
+        let (revision, replied) = (world.replies.min_revision(), Instant::now());
+        // A follower that never applies it gets the maximum lag.
         let _ = follower
             .consensus
-            .applied(revision, replied + FOLLOWED)
+            .applied(revision, replied + CATCH_UP_TIMEOUT)
             .await;
         sum += replied.elapsed();
     }
     sum / TIMED_WRITES
 }
 
-/// Starts all nodes again in regions of their own, and demands that the leader they elect stays, and that a write takes one
-/// round trip.
-pub(crate) async fn spread_out(world: &World) {
+/// Restarts all nodes in separate regions. Checks that the elected leader is stable and that a
+/// write takes one round trip.
+pub(crate) async fn spread_over_regions(world: &World) {
     let nodes = world.machines();
-    world.fault(format_args!("{nodes:?} stand in regions of their own"));
+    world.fault(format_args!("{nodes:?} move to separate regions"));
     for id in &nodes {
         world.crash(*id, Crash::Kill);
         world.set_timing(*id, Timing::wan());
@@ -247,21 +249,21 @@ pub(crate) async fn spread_out(world: &World) {
         let leader = world.leader();
         leader.map(|leader| leader.consensus.status().term)
     };
-    // Two may stand for the first election at once, and lead one after the other.
+    // Two nodes may campaign in the first election and lead in turn.
     wait(world, 10_000..12_000).await;
-    let deadline = Instant::now() + ELECTED;
+    let deadline = Instant::now() + ELECTION_TIMEOUT;
     while term().is_none() && Instant::now() < deadline {
         wait(world, 50..200).await;
     }
     let elected = term();
     for id in &nodes {
         wait(world, 3_000..5_000).await;
-        until_followed(world, *id).await;
+        until_caught_up(world, *id).await;
     }
     let now = term();
     if elected.is_none() || elected != now {
         world.violated(format!(
-            "no leader stays: one of term {elected:?}, then of {now:?}"
+            "leadership is unstable: term {elected:?}, then {now:?}"
         ));
     }
     let Some(leader) = world.leader() else { return };
@@ -273,43 +275,43 @@ pub(crate) async fn spread_out(world: &World) {
     }
 }
 
-/// Time of a write that follows the one before at once.
+/// Mean latency of back-to-back writes.
 async fn mean_write(world: &World, node: &Node) -> Duration {
-    let begun = Instant::now();
+    let started = Instant::now();
     for _ in 0..TIMED_WRITES {
-        client::make(world, node).await;
+        client::create(world, node).await;
     }
-    begun.elapsed() / TIMED_WRITES
+    started.elapsed() / TIMED_WRITES
 }
 
-/// Waits until the leader has heard that a node has everything that is committed now.
-async fn until_followed(world: &World, follower: Address) {
+/// Waits until the leader knows that a follower has all entries committed so far.
+async fn until_caught_up(world: &World, follower: Address) {
     let committed = world.nodes().into_iter();
     let committed = committed.map(|node| node.consensus.status().committed);
-    let wanted = committed.max().unwrap_or_default();
-    let deadline = Instant::now() + FOLLOWED;
+    let target = committed.max().unwrap_or_default();
+    let deadline = Instant::now() + CATCH_UP_TIMEOUT;
     loop {
         let leader = world.leader().map(|leader| leader.consensus.status());
-        let has_followed = leader.is_some_and(|leader| {
+        let is_caught_up = leader.is_some_and(|leader| {
             let matched = leader.matched.get(&follower).copied();
-            leader.node_id == follower || matched >= Some(wanted)
+            leader.node_id == follower || matched >= Some(target)
         });
-        if has_followed {
+        if is_caught_up {
             return;
         }
         if Instant::now() >= deadline {
-            return world.violated(format!("node {follower} does not follow"));
+            return world.violated(format!("node {follower} does not catch up"));
         }
         wait(world, 50..200).await;
     }
 }
 
-/// Half of everything is lost, the rest is late, out of order and partly doubled.
+/// Drops up to half of all messages; the rest are delayed, reordered and partly duplicated.
 pub(crate) async fn bad_links(world: &World) {
     let conditions = Conditions {
         delay_ms: 25..125,
-        lost_permille: world.dice.within(50..500),
-        doubled_permille: 200,
+        lost_permille: world.rng.range(50..500),
+        duplicated_permille: 200,
     };
     world.fault(format_args!("{conditions:?}"));
     world.network.set_conditions(conditions);
@@ -325,23 +327,23 @@ pub(crate) async fn swizzle(world: &World) {
         others.map(move |to| (*from, *to))
     });
     let mut pairs: Vec<_> = pairs.collect();
-    world.dice.shuffle(&mut pairs);
-    pairs.truncate(1 + world.dice.index(pairs.len()));
+    world.rng.shuffle(&mut pairs);
+    pairs.truncate(1 + world.rng.index(pairs.len()));
     world.fault(format_args!("{} links stop one by one", pairs.len()));
     for (from, to) in &pairs {
         world.network.cut(*from, *to);
         wait(world, 0..400).await;
     }
-    world.dice.shuffle(&mut pairs);
+    world.rng.shuffle(&mut pairs);
     for (from, to) in pairs {
         world.network.restore(from, to);
         wait(world, 0..400).await;
     }
 }
 
-/// The disk of a node refuses writes for a while: the node ends and comes back when it can.
+/// Makes a node's disk fail writes for a while. The node exits and is restarted afterwards.
 pub(crate) async fn broken_disk(world: &World, node: Address) {
-    let full = world.dice.permille(500);
+    let full = world.rng.permille(500);
     let kind = if full {
         io::ErrorKind::StorageFull
     } else {
@@ -366,6 +368,6 @@ pub(crate) async fn nearly_full_disk(world: &World, node: Address) {
 
 /// Restores every link.
 pub(crate) fn heal(world: &World) {
-    note!(world, "the network is whole again");
+    note!(world, "the network is healed");
     world.network.heal();
 }

@@ -1,35 +1,37 @@
-//! A whole cluster with its edges, clients, disks and links, simulated on one thread: one seed, one run.
+//! Deterministic simulation of a cluster with its edges, clients, disks and links on one thread.
+//! The seed determines the run.
 //!
-//! What is real: consensus (`tidegate-consensus` with openraft, its gRPC client and service, its log, state machine and
-//! Raft snapshots), the replicated rules, the views of the control plane, both halves of the sync protocol. What is
-//! simulated: time, the order of tasks, chance, disks ([`tidegate_storage::MemoryDisk`]) and the network.
+//! Real code: consensus (`tidegate-consensus` with openraft, its gRPC client and service, log,
+//! state machine and Raft snapshots), the replicated rules, the control plane's views, and both
+//! sides of the sync protocol. Simulated: time, task order, randomness, disks
+//! ([`tidegate_storage::MemoryDisk`]) and the network.
 //!
-//! - [`scenarios`]: what happens, one entry each.
-//! - [`check`]: what must hold.
-//! - [`run::run`]: one run, with its report.
+//! - [`scenarios`]: the fault scenarios.
+//! - [`check`]: the invariants.
+//! - [`run::run`]: one run and its report.
 //!
-//! A simulation needs a tokio runtime of one thread with a paused clock; tests make one.
+//! A simulation needs a single-threaded tokio runtime with a paused clock, which the tests create.
 
 #![warn(missing_docs)]
 #![allow(
     clippy::expect_used,
-    reason = "a simulation that cannot go on ends with its test"
+    reason = "a simulation that cannot continue fails its test"
 )]
 
+pub mod byzantine;
 pub mod check;
 mod client;
-pub mod dice;
 pub mod edge;
 mod faults;
-pub mod liar;
+pub mod forger;
+pub mod injected_bug;
 pub mod network;
 pub mod node;
 mod relay;
+pub mod rng;
 pub mod run;
-pub mod sabotage;
 pub mod scenarios;
 pub mod scheduler;
-pub mod thief;
 mod trace;
 pub mod trust;
 pub mod world;

@@ -1,4 +1,5 @@
-//! Simulated edges that hand on what they have verified: the shelf of the real relay, and the same sessions as a node's.
+//! Simulated relay edges: the real relay's version cache, served by the same sessions as a node
+//! uses.
 
 use std::{sync::Arc, time::Duration};
 
@@ -6,8 +7,10 @@ use bytes::Bytes;
 use tidegate_proto::sync::v1::{EdgeMessage, edge_message};
 use tidegate_sync::{
     edge::Preparation,
-    node::{Delta, ObjectChange, Opening, PublishedView, ValidHello, Wanted, check_hello},
-    version_cache::{Shelf, Version},
+    node::{
+        Delta, ObjectChange, PublishedView, SessionParams, ValidHello, WantedObject, check_hello,
+    },
+    version_cache::{Version, VersionCache},
 };
 use tidegate_view::{Hash, SignedKeyset};
 use tokio::{sync::watch, time::timeout};
@@ -16,19 +19,19 @@ use crate::{
     network::{Address, Duplex},
     node::{
         ToEdge, ToNode,
-        sync::{BEAT_MS, Supply, follow, reject},
+        sync::{BEAT_MS, ViewSource, follow, reject},
     },
     world::World,
 };
 
-/// Time an edge has for its first message, and this relay to be as far as the edge is.
-const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout for an edge's first message, and for this relay to catch up with the edge.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What one edge has for others, while its process lives.
+/// In-memory relay state of one edge.
 #[derive(Debug)]
 pub(crate) struct Relay {
     address: Address,
-    shelf: Shelf,
+    cache: VersionCache,
     newest: watch::Sender<Option<Version>>,
     published: watch::Sender<u64>,
 }
@@ -37,24 +40,24 @@ impl Relay {
     pub(crate) fn new(address: Address) -> Self {
         Self {
             address,
-            shelf: Shelf::default(),
+            cache: VersionCache::default(),
             newest: watch::Sender::new(None),
             published: watch::Sender::new(0),
         }
     }
 
     pub(crate) fn put(&self, preparation: &Preparation) {
-        let version = self.shelf.put(&preparation.view, &preparation.signed);
+        let version = self.cache.put(&preparation.view, &preparation.signed);
         self.newest.send_replace(Some(version));
         self.published.send_modify(|count| *count += 1);
     }
 
-    pub(crate) fn keep_keysets(&self, chain: &[SignedKeyset]) {
-        self.shelf.keep_keysets(chain);
+    pub(crate) fn store_keysets(&self, chain: &[SignedKeyset]) {
+        self.cache.set_keysets(chain);
     }
 }
 
-impl Supply for Relay {
+impl ViewSource for Relay {
     fn address(&self) -> Address {
         self.address
     }
@@ -71,17 +74,17 @@ impl Supply for Relay {
     }
 
     fn delta(&self, from: Hash, to: Arc<PublishedView>) -> Option<Arc<Delta>> {
-        self.shelf.delta(from, &to)
+        self.cache.delta(from, &to)
     }
 
-    fn objects(&self, of: &PublishedView, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>> {
-        self.shelf.objects(of, wanted)
+    fn objects(&self, of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+        self.cache.objects(of, wanted)
     }
 }
 
-/// Serves one stream to its end; runs as a task of the edge that relays.
+/// Serves one stream until it closes. Runs as a task of the relaying edge.
 pub(crate) async fn serve(world: World, relay: Arc<Relay>, mut link: Duplex<ToEdge, ToNode>) {
-    let first = timeout(OPENING_TIMEOUT, link.inbox.recv()).await;
+    let first = timeout(HELLO_TIMEOUT, link.inbox.recv()).await;
     let Ok(Some(EdgeMessage {
         kind: Some(edge_message::Kind::Hello(hello)),
     })) = first
@@ -90,11 +93,11 @@ pub(crate) async fn serve(world: World, relay: Arc<Relay>, mut link: Duplex<ToEd
     };
     let hello = match check_hello(hello) {
         Ok(hello) => hello,
-        Err(refused) => return world.violated(format!("a real Hello is refused: {refused}")),
+        Err(error) => return world.violated(format!("a valid Hello was rejected: {error}")),
     };
     let mut newest = relay.newest.subscribe();
     let reached = newest.wait_for(|version| is_reached(version.as_ref(), &hello));
-    let Ok(Ok(version)) = timeout(OPENING_TIMEOUT, reached)
+    let Ok(Ok(version)) = timeout(HELLO_TIMEOUT, reached)
         .await
         .map(|reached| reached.map(|version| version.clone()))
     else {
@@ -102,19 +105,19 @@ pub(crate) async fn serve(world: World, relay: Arc<Relay>, mut link: Duplex<ToEd
     };
     let Some(version) = version else { return };
     let view_id = version.view_id().to_owned();
-    let opening = Opening {
+    let params = SessionParams {
         stream_id: "relayed".to_owned(),
         held: hello.held_of(&view_id),
         view_id,
         newest: Some(version.published),
-        keysets: relay.shelf.keysets_after(hello.keyset_version).0,
+        keysets: relay.cache.keysets_after(hello.keyset_version).0,
         api_key_pepper: Bytes::new(),
         property_key: Bytes::new(),
         sources: Vec::new(),
         beat_ms: BEAT_MS,
-        seed: world.dice.next(),
+        seed: world.rng.next(),
     };
-    follow(&world, &*relay, link, opening).await;
+    follow(&world, &*relay, link, params).await;
 }
 
 fn is_reached(version: Option<&Version>, edge: &ValidHello) -> bool {

@@ -1,4 +1,4 @@
-//! One run of one scenario: a cluster with clients and edges, the faults, and then the proof that all is well.
+//! One run of one scenario: a cluster with clients and edges, the faults, and the final checks.
 
 use std::{collections::BTreeSet, fmt, sync::atomic::Ordering, time::Duration};
 
@@ -17,23 +17,23 @@ use crate::{
     check::model::ENVIRONMENT,
     client::{self, Outcome},
     faults,
+    injected_bug::InjectedBug,
     network::Address,
     node::{NodeOptions, VIEW, member},
-    sabotage::Sabotage,
     scenarios::Scenario,
     trace::note,
     trust::TRUST_DOMAIN,
     world::World,
 };
 
-/// Clients that work at a time.
+/// Number of concurrent clients.
 const CLIENTS: usize = 3;
-/// Edges of every world.
+/// Number of edges.
 const EDGES: usize = 3;
-/// Simulated time a healed cluster has to be whole again.
-const HEALING: Duration = Duration::from_secs(90);
+/// Simulated time allowed for a healed cluster to converge.
+const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// What one run showed.
+/// The result of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
     /// Name of the scenario.
@@ -42,13 +42,13 @@ pub struct Report {
     pub seed: u64,
     /// Faults that were injected.
     pub faults: u64,
-    /// Operations that clients began.
+    /// Operations that clients started.
     pub operations: u64,
-    /// Acknowledged things that were gone in the end.
+    /// Acknowledged writes that were lost.
     pub lost: u64,
-    /// Everything that was found wrong.
+    /// All invariant violations.
     pub violations: Vec<String>,
-    /// Equal for equal runs only.
+    /// Trace digest; equal only for identical runs.
     pub digest: String,
     /// The last events.
     pub tail: Vec<String>,
@@ -74,16 +74,16 @@ pub fn run(
     runtime: &Runtime,
     scenario: &Scenario,
     seed: u64,
-    sabotage: Option<Sabotage>,
+    bug: Option<InjectedBug>,
     echo: bool,
 ) -> Report {
-    // Tasks may use up to their budget before they must yield; here they never have to.
+    // Disables tokio's cooperative budget, so tasks are never forced to yield.
     runtime.block_on(tokio::task::unconstrained(async {
-        let world = World::new(seed, sabotage, echo);
-        let story = tell(world.clone(), *scenario);
-        if world.scheduler.drive(story).await.is_none() {
-            let ended = world.scheduler.take_ended();
-            world.violated(format!("the simulation itself ended: {ended:?}"));
+        let world = World::new(seed, bug, echo);
+        let main = run_scenario(world.clone(), *scenario);
+        if world.scheduler.drive(main).await.is_none() {
+            let exits = world.scheduler.take_exits();
+            world.violated(format!("the simulation itself exited: {exits:?}"));
         }
         let verdict = &world.verdict;
         let report = Report {
@@ -96,16 +96,16 @@ pub fn run(
             digest: world.trace.digest(),
             tail: world.trace.tail(),
         };
-        world.end();
+        world.shut_down();
         report
     }))
 }
 
-async fn tell(world: World, scenario: Scenario) {
+async fn run_scenario(world: World, scenario: Scenario) {
     for id in 1..=scenario.nodes {
         let options = NodeOptions {
             // Five percent off, in either direction.
-            clock_permille: u32::try_from(world.dice.within(950..1051)).unwrap_or(1000),
+            clock_permille: u32::try_from(world.rng.range(950..1051)).unwrap_or(1000),
             ..NodeOptions::default()
         };
         world.add_machine(id, options);
@@ -114,8 +114,8 @@ async fn tell(world: World, scenario: Scenario) {
     if !set_up(&world).await {
         return;
     }
-    let caretaker = world.scheduler.host("caretaker");
-    caretaker.run(take_care(world.clone()));
+    let supervisor = world.scheduler.host("caretaker");
+    supervisor.run(supervise(world.clone()));
     let clients = world.scheduler.host("clients");
     for _ in 0..CLIENTS {
         clients.run(client::run(world.clone()));
@@ -128,7 +128,7 @@ async fn tell(world: World, scenario: Scenario) {
 
     note!(world, "healing");
     heal(&world).await;
-    // Under load first: it must serve, not only settle.
+    // Stay under load at first: the cluster must serve, not just converge.
     sleep(Duration::from_secs(1)).await;
     clients.kill();
     let healed = settle(&world).await;
@@ -138,7 +138,7 @@ async fn tell(world: World, scenario: Scenario) {
     check(&world, healed);
 }
 
-/// Forms the cluster and gives it what a new one has.
+/// Bootstraps the cluster and writes its initial records.
 async fn set_up(world: &World) -> bool {
     let members = world.machines().into_iter().map(member).collect();
     let first = world.node(1).expect("node 1 runs");
@@ -183,15 +183,15 @@ async fn set_up(world: &World) -> bool {
             return true;
         }
     }
-    world.violated("a new cluster takes no transaction".to_owned());
+    world.violated("the new cluster accepts no transaction".to_owned());
     false
 }
 
-/// Notices processes that ended by themselves, and compares states on the way.
-async fn take_care(world: World) {
+/// Reaps exited processes and periodically compares states.
+async fn supervise(world: World) {
     for round in 1_u64.. {
         sleep(Duration::from_millis(100)).await;
-        world.bury();
+        world.reap();
         if round % 10 == 0 {
             world.compare_states();
         }
@@ -204,7 +204,7 @@ async fn heal(world: &World) {
         let disk = world.disk(id);
         disk.fail(None);
         disk.set_free_bytes(u64::MAX);
-        world.liars.set(id, false);
+        world.byzantine.set(id, false);
         if let Some(node) = world.node(id) {
             node.host.freeze(false);
         }
@@ -214,25 +214,27 @@ async fn heal(world: &World) {
 
 /// Waits until all nodes and edges agree; false if they do not in time.
 async fn settle(world: &World) -> bool {
-    let deadline = Instant::now() + HEALING;
+    let deadline = Instant::now() + CONVERGENCE_TIMEOUT;
     loop {
         let Some(missing) = unsettled(world) else {
             note!(world, "settled");
             return true;
         };
         if Instant::now() >= deadline {
-            world.violated(format!("not whole again after {HEALING:?}: {missing}"));
+            world.violated(format!(
+                "not converged after {CONVERGENCE_TIMEOUT:?}: {missing}"
+            ));
             return false;
         }
         sleep(Duration::from_millis(200)).await;
         for id in world.machines() {
-            // One may have ended of a fault that was still on its way.
+            // A node may have exited because of a fault that was still in flight.
             world.start(id).await;
         }
     }
 }
 
-/// What still differs between the members of a healed cluster.
+/// Describes what has not converged yet, if anything.
 fn unsettled(world: &World) -> Option<String> {
     let nodes = world.nodes();
     if nodes.len() != world.machines().len() {
@@ -248,7 +250,7 @@ fn unsettled(world: &World) -> Option<String> {
     if applied.len() != 1 || applied != last {
         return Some(format!("logs end at {last:?}, applied is {applied:?}"));
     }
-    world.testify();
+    world.update_model();
     let root = world.model.root_at(u64::MAX);
     let published = nodes.iter().map(|node| node.views.newest());
     let published: BTreeSet<_> = published
@@ -270,16 +272,16 @@ fn unsettled(world: &World) -> Option<String> {
     behind.map(|edge| format!("edge {} runs {:?}", edge.address, edge.active()))
 }
 
-/// The healed cluster takes writes and answers reads on every node.
+/// Checks that every node of the healed cluster accepts writes and serves reads.
 async fn serve(world: &World) {
     for node in world.nodes() {
-        if !client::make(world, &node).await {
-            world.violated(format!("healed node {} takes no write", node.id));
+        if !client::create(world, &node).await {
+            world.violated(format!("healed node {} accepts no write", node.id));
         }
         for register in 0..client::REGISTERS {
             let register = format!("register-{register}");
             if client::read(world, &node, &register).await.is_none() {
-                world.violated(format!("healed node {} answers no read", node.id));
+                world.violated(format!("healed node {} serves no read", node.id));
             }
             if !client::decide(world, &node, &register).await {
                 world.violated(format!("healed node {} decides on no write", node.id));
@@ -288,7 +290,7 @@ async fn serve(world: &World) {
     }
 }
 
-/// Everything that can only be judged in the end.
+/// Runs the final checks.
 fn check(world: &World, healed: bool) {
     for register in world.history.check() {
         world.violated(format!("{register} is not linearizable"));
@@ -297,13 +299,13 @@ fn check(world: &World, healed: bool) {
         return;
     }
     world.compare_states();
-    for (id, revision) in world.replies.all_made() {
+    for (id, revision) in world.replies.all_created() {
         let missing: Vec<Address> = world
             .nodes()
             .into_iter()
             .filter(|node| {
                 let found = query::api(&node.consensus.state(), ENVIRONMENT, &id);
-                let found = found.expect("memory can be read");
+                let found = found.expect("in-memory reads cannot fail");
                 // The last write may not have reached every node yet.
                 found.is_none() && node.consensus.status().applied >= revision
             })

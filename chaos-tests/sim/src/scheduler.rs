@@ -1,8 +1,8 @@
-//! Runs the tasks of all simulated processes on one thread, in an order that the seed decides.
+//! Runs the tasks of all simulated processes on one thread, in an order determined by the seed.
 //!
-//! Which of the ready tasks is next does not depend on the order in which they became ready: the set
-//! counts, not the queue. So neither tokio's own chance nor anything else outside changes a run, and
-//! every seed tries other interleavings.
+//! The next task is picked from the set of ready tasks, regardless of wake order. So neither
+//! tokio's randomness nor anything else external affects a run, and each seed explores different
+//! interleavings.
 
 use std::{
     any::Any,
@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 use tidegate_telemetry::simulation::{self, Process};
 use tokio::sync::oneshot;
 
-use crate::dice::Dice;
+use crate::rng::SimRng;
 
 /// The scheduler of one simulation. Clones share it.
 #[derive(Clone)]
@@ -33,10 +33,10 @@ pub struct Scheduler {
 }
 
 struct Shared {
-    dice: Dice,
+    rng: SimRng,
     ready: Arc<Ready>,
     tasks: Mutex<Tasks>,
-    ended: Mutex<Vec<Ended>>,
+    exits: Mutex<Vec<Exit>>,
 }
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ struct Task {
     waker: Waker,
 }
 
-/// Ids of the tasks that can go on, and who is to be told when there are some.
+/// IDs of the ready tasks, and the scheduler's waker.
 #[derive(Default)]
 struct Ready {
     ids: Mutex<BTreeSet<u64>>,
@@ -83,26 +83,26 @@ impl Wake for TaskWaker {
     }
 }
 
-/// A simulated process that ended by itself.
+/// A simulated process that exited on its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Ended {
+pub struct Exit {
     /// Its name.
     pub host: String,
-    /// What it said, or the message of its panic.
-    pub why: String,
+    /// Its exit reason or panic message.
+    pub reason: String,
     /// True when it panicked, which nothing in the product may do.
     pub panicked: bool,
 }
 
-/// One life of a simulated process.
+/// One incarnation of a simulated process.
 pub struct Host {
     name: String,
     this: Weak<Host>,
     scheduler: Weak<Shared>,
-    dice: Dice,
+    rng: SimRng,
     dead: AtomicBool,
     frozen: AtomicBool,
-    ended: Mutex<Option<String>>,
+    exit_reason: Mutex<Option<String>>,
 }
 
 impl fmt::Debug for Host {
@@ -115,10 +115,10 @@ thread_local! {
     static RUNNING: RefCell<Option<Arc<Host>>> = const { RefCell::new(None) };
 }
 
-/// Told by the product that the process it runs in cannot go on.
-fn end_running(why: &str) {
+/// Hook that the product calls instead of exiting the process.
+fn exit_current(reason: &str) {
     if let Some(host) = RUNNING.with_borrow(Clone::clone) {
-        *host.ended.lock() = Some(why.to_owned());
+        *host.exit_reason.lock() = Some(reason.to_owned());
     }
 }
 
@@ -145,7 +145,7 @@ impl Process for Host {
     }
 
     fn random(&self) -> u64 {
-        self.dice.next()
+        self.rng.next()
     }
 }
 
@@ -155,26 +155,26 @@ impl Host {
         self.spawn(Box::pin(future));
     }
 
-    /// Runs `future` as a task of this process; `None` when the process ends first.
+    /// Runs `future` as a task of this process. Returns `None` if the process exits first.
     pub async fn call<T: Send + 'static>(
         &self,
         future: impl Future<Output = T> + Send + 'static,
     ) -> Option<T> {
         let (sender, output) = oneshot::channel();
         self.run(async move {
-            // Whoever asked may have given up.
+            // The caller may have given up.
             let _ = sender.send(future.await);
         });
         output.await.ok()
     }
 
-    /// True once the process has ended.
+    /// Returns true once the process has exited.
     #[must_use]
     pub fn is_dead(&self) -> bool {
         self.dead.load(Ordering::Relaxed)
     }
 
-    /// Stops the process where it is, as SIGSTOP does, or lets it go on.
+    /// Pauses the process, like SIGSTOP, or resumes it.
     pub fn freeze(&self, frozen: bool) {
         self.frozen.store(frozen, Ordering::Relaxed);
         if let Some(shared) = self.scheduler.upgrade() {
@@ -188,7 +188,7 @@ impl Host {
         self.frozen.load(Ordering::Relaxed)
     }
 
-    /// Ends the process at once: its tasks are dropped wherever they are.
+    /// Kills the process by dropping its tasks.
     pub fn kill(&self) {
         self.dead.store(true, Ordering::Relaxed);
         let Some(shared) = self.scheduler.upgrade() else {
@@ -217,13 +217,13 @@ impl Scheduler {
     /// Makes a scheduler without processes.
     #[must_use]
     pub fn new(seed: u64) -> Self {
-        tidegate_storage::on_process_end(end_running);
+        tidegate_storage::set_abort_hook(exit_current);
         Self {
             shared: Arc::new(Shared {
-                dice: Dice::new(seed),
+                rng: SimRng::new(seed),
                 ready: Arc::default(),
                 tasks: Mutex::default(),
-                ended: Mutex::default(),
+                exits: Mutex::default(),
             }),
         }
     }
@@ -235,17 +235,17 @@ impl Scheduler {
             name: name.to_owned(),
             this: Weak::clone(this),
             scheduler: Arc::downgrade(&self.shared),
-            dice: self.shared.dice.fork(),
+            rng: self.shared.rng.fork(),
             dead: AtomicBool::new(false),
             frozen: AtomicBool::new(false),
-            ended: Mutex::new(None),
+            exit_reason: Mutex::new(None),
         })
     }
 
-    /// Processes that ended by themselves since the last call.
+    /// Returns the processes that exited on their own since the last call.
     #[must_use]
-    pub fn take_ended(&self) -> Vec<Ended> {
-        std::mem::take(&mut *self.shared.ended.lock())
+    pub fn take_exits(&self) -> Vec<Exit> {
+        std::mem::take(&mut *self.shared.exits.lock())
     }
 
     /// Drops every task, so that nothing of this simulation is left.
@@ -254,7 +254,7 @@ impl Scheduler {
         drop(tasks);
     }
 
-    /// Runs tasks for as long as it is polled; to be given to the runtime as its only work.
+    /// Runs tasks while it is polled. Must be the runtime's only future.
     pub async fn drive<T: Send + 'static>(
         &self,
         main: impl Future<Output = T> + Send + 'static,
@@ -279,7 +279,7 @@ impl Scheduler {
         .await
     }
 
-    /// Takes one of the tasks that can go on, whichever the seed says.
+    /// Picks a ready task at random.
     fn next_ready(&self) -> Option<u64> {
         let tasks = self.shared.tasks.lock();
         let mut ready = self.shared.ready.ids.lock();
@@ -289,7 +289,7 @@ impl Scheduler {
             .copied()
             .filter(|id| !tasks.by_id[id].host.is_frozen())
             .collect();
-        let id = *self.shared.dice.pick(&can_run)?;
+        let id = *self.shared.rng.pick(&can_run)?;
         ready.remove(&id);
         Some(id)
     }
@@ -308,10 +308,10 @@ impl Scheduler {
             })
         }));
         RUNNING.set(before);
-        let said = host.ended.lock().take();
-        match (said, polled) {
-            (Some(why), _) => self.end(&host, why, false),
-            (None, Err(panic)) => self.end(&host, message(&*panic), true),
+        let exit_reason = host.exit_reason.lock().take();
+        match (exit_reason, polled) {
+            (Some(reason), _) => self.exit(&host, reason, false),
+            (None, Err(panic)) => self.exit(&host, message(&*panic), true),
             (None, Ok(Poll::Pending)) if !host.is_dead() => {
                 self.shared.tasks.lock().by_id.insert(id, task);
             }
@@ -319,11 +319,11 @@ impl Scheduler {
         }
     }
 
-    fn end(&self, host: &Host, why: String, panicked: bool) {
+    fn exit(&self, host: &Host, reason: String, panicked: bool) {
         host.kill();
-        self.shared.ended.lock().push(Ended {
+        self.shared.exits.lock().push(Exit {
             host: host.name.clone(),
-            why,
+            reason,
             panicked,
         });
     }

@@ -1,4 +1,4 @@
-//! What happened, in order: a digest that proves two runs equal, and the last lines for people.
+//! Event trace of a run: a digest to compare runs, and the last lines for reports.
 
 use std::{collections::VecDeque, fmt};
 
@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// Lines kept for a report.
-const KEPT: usize = 200;
+const TAIL_LINES: usize = 200;
 
 /// The trace of one run.
 pub struct Trace {
@@ -56,12 +56,12 @@ impl Trace {
         inner.digest.update(b"\n");
         inner.events += 1;
         if inner.echo {
-            #[expect(clippy::print_stderr, reason = "asked for by whoever replays a seed")]
+            #[expect(clippy::print_stderr, reason = "requested when replaying a seed")]
             {
                 eprintln!("{line}");
             }
         }
-        if inner.last.len() == KEPT {
+        if inner.last.len() == TAIL_LINES {
             inner.last.pop_front();
         }
         inner.last.push_back(line);

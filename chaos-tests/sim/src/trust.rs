@@ -1,4 +1,4 @@
-//! The keys of a simulated cluster: made from numbers, so that every run signs the same bytes.
+//! Deterministic keys of a simulated cluster, so that every run signs the same bytes.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ const PKCS8_PREFIX: [u8; 16] = [
     0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20,
 ];
 
-/// The offline root, the online key of the moment and every keyset so far.
+/// The offline root, the current online key and all keysets so far.
 #[derive(Debug)]
 pub struct Trust {
     root: FileSigner,
@@ -83,7 +83,7 @@ impl Trust {
         }
     }
 
-    /// What every edge is born with.
+    /// The root pin that every edge starts with.
     #[must_use]
     pub fn pin(&self) -> RootPin {
         self.inner.lock().keyset.pin()
@@ -103,7 +103,7 @@ impl Trust {
         (inner.keyset.version, newest)
     }
 
-    /// Makes the next keyset, and gives the key that is to sign once it is in the log.
+    /// Creates the next keyset and returns the key to sign with once the keyset is committed.
     pub fn next_keyset(&self, change: KeyChange) -> Arc<FileSigner> {
         let mut inner = self.inner.lock();
         let number = u8::try_from(inner.keyset.version + 2).unwrap_or(u8::MAX);

@@ -1,4 +1,4 @@
-//! One simulated world: processes, disks, links, clients and everything that watches them.
+//! A simulated world: processes, disks, links, clients and checkers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,24 +16,24 @@ use tidegate_storage::MemoryDisk;
 use tidegate_sync::edge::Position;
 
 use crate::{
+    byzantine::ByzantineNodes,
     check::{history::History, model::Model, replies::Replies},
-    dice::Dice,
     edge::Edge,
-    liar::Liars,
+    forger::{self, Forger},
+    injected_bug::InjectedBug,
     network::{Address, Duplex, EDGES, Endpoints, Network, pipe},
     node::{Node, NodeOptions, ToEdge, ToNode, sync},
     relay,
-    sabotage::Sabotage,
+    rng::SimRng,
     scheduler::{Host, Scheduler},
-    thief::{self, Thief},
     trace::{Trace, note},
     trust::Trust,
 };
 
-/// Milliseconds for which an edge avoids a node that told it something untrue.
+/// How long an edge avoids a node that sent it untrusted data, in milliseconds.
 const BAN_MS: u64 = 5_000;
-/// The first moment of every world, milliseconds since the Unix epoch.
-const FIRST_MS: u64 = 1_700_000_000_000;
+/// Wall-clock start time, in milliseconds since the Unix epoch.
+const START_MS: u64 = 1_700_000_000_000;
 
 /// A simulation. Clones are the same one.
 #[derive(Clone)]
@@ -41,13 +41,13 @@ pub struct World {
     inner: Arc<Inner>,
 }
 
-/// What a world is made of.
+/// The components of a world.
 pub struct Inner {
-    /// Chance of what happens.
-    pub dice: Dice,
+    /// Source of randomness.
+    pub rng: SimRng,
     /// Runs the tasks.
     pub scheduler: Scheduler,
-    /// Writes everything down.
+    /// The event trace.
     pub trace: Arc<Trace>,
     /// All links.
     pub network: Network,
@@ -55,27 +55,27 @@ pub struct Inner {
     pub endpoints: Endpoints,
     /// The keys.
     pub trust: Trust,
-    /// Nodes that lie to edges.
-    pub liars: Liars,
-    /// What was found wrong.
+    /// Nodes that send bad data to edges.
+    pub byzantine: ByzantineNodes,
+    /// Violations and counters.
     pub verdict: Arc<Verdict>,
     /// What edges must run.
     pub model: Model,
     /// What clients did to registers.
     pub history: History,
-    /// What clients were told.
+    /// Replies that clients received.
     pub replies: Replies,
-    /// Who has stolen the signing key, if anybody.
-    pub thief: Thief,
-    /// The defect that is to be found, if any.
-    pub sabotage: Option<Sabotage>,
+    /// The attacker with a stolen signing key, if any.
+    pub forger: Forger,
+    /// The injected bug, if any.
+    pub bug: Option<InjectedBug>,
     carrier: Arc<Host>,
     machines: Mutex<BTreeMap<Address, Machine>>,
     edges: Mutex<BTreeMap<Address, (Edge, Arc<Host>)>>,
     banned: Mutex<BTreeMap<(Address, Address), u64>>,
     /// Edge through which the others follow, if they do.
     relay: Mutex<Option<Address>>,
-    /// How far the wall clock that clients see is off.
+    /// Offset of the clients' wall clock.
     clock_ms: Mutex<i64>,
     serial: AtomicU64,
 }
@@ -98,7 +98,7 @@ pub enum Crash {
     PowerCut,
 }
 
-/// What was found wrong, and what was done to provoke it.
+/// Violations and counters of a run.
 #[derive(Debug)]
 pub struct Verdict {
     trace: Arc<Trace>,
@@ -107,7 +107,7 @@ pub struct Verdict {
     pub faults: AtomicU64,
     /// Operations of clients so far.
     pub operations: AtomicU64,
-    /// Acknowledged things that were gone in the end.
+    /// Acknowledged writes that were lost.
     pub lost: AtomicU64,
 }
 
@@ -122,13 +122,13 @@ impl Verdict {
         }
     }
 
-    /// Something is not as it must be.
+    /// Records an invariant violation.
     pub fn violated(&self, what: String) {
         self.trace.note(format_args!("VIOLATED {what}"));
         self.violations.lock().push(what);
     }
 
-    /// Everything that was found wrong.
+    /// Returns all violations.
     #[must_use]
     pub fn violations(&self) -> Vec<String> {
         self.violations.lock().clone()
@@ -158,22 +158,22 @@ impl fmt::Debug for World {
 impl World {
     /// An empty world.
     #[must_use]
-    pub fn new(seed: u64, sabotage: Option<Sabotage>, echo: bool) -> Self {
-        let dice = Dice::new(seed);
-        let scheduler = Scheduler::new(dice.next());
+    pub fn new(seed: u64, bug: Option<InjectedBug>, echo: bool) -> Self {
+        let rng = SimRng::new(seed);
+        let scheduler = Scheduler::new(rng.next());
         let trace = Arc::new(Trace::new(echo));
         let verdict = Arc::new(Verdict::new(Arc::clone(&trace)));
         let carrier = scheduler.host("network");
         let inner = Inner {
-            network: Network::new(dice.next()),
+            network: Network::new(rng.next()),
             endpoints: Endpoints::default(),
             trust: Trust::new(),
-            liars: Liars::new(dice.next()),
+            byzantine: ByzantineNodes::new(rng.next()),
             model: Model::new(Arc::clone(&verdict)),
             history: History::default(),
             replies: Replies::new(Arc::clone(&verdict)),
-            thief: Thief::default(),
-            sabotage,
+            forger: Forger::default(),
+            bug,
             carrier,
             machines: Mutex::default(),
             edges: Mutex::default(),
@@ -181,7 +181,7 @@ impl World {
             relay: Mutex::default(),
             clock_ms: Mutex::default(),
             serial: AtomicU64::new(1),
-            dice,
+            rng,
             scheduler,
             trace,
             verdict,
@@ -191,18 +191,18 @@ impl World {
         }
     }
 
-    /// Something is not as it must be.
+    /// Records an invariant violation.
     pub fn violated(&self, what: String) {
         self.verdict.violated(what);
     }
 
-    /// Counts and writes down one fault.
+    /// Counts and traces an injected fault.
     pub fn fault(&self, what: fmt::Arguments<'_>) {
         self.verdict.faults.fetch_add(1, Ordering::Relaxed);
         note!(self, "fault: {what}");
     }
 
-    /// A number that was never given before.
+    /// Returns a unique number.
     #[must_use]
     pub fn serial(&self) -> u64 {
         self.serial.fetch_add(1, Ordering::Relaxed)
@@ -211,11 +211,11 @@ impl World {
     /// The time of day as clients see it, milliseconds since the Unix epoch.
     #[must_use]
     pub fn wall_clock_ms(&self) -> u64 {
-        (FIRST_MS + self.trace.now_ms()).saturating_add_signed(*self.clock_ms.lock())
+        (START_MS + self.trace.now_ms()).saturating_add_signed(*self.clock_ms.lock())
     }
 
-    /// Sets the time of day off by so many milliseconds.
-    pub fn set_clock_off(&self, by_ms: i64) {
+    /// Sets the wall-clock offset in milliseconds.
+    pub fn set_clock_offset(&self, by_ms: i64) {
         *self.clock_ms.lock() = by_ms;
     }
 
@@ -230,7 +230,7 @@ impl World {
         self.machines.lock().insert(id, machine);
     }
 
-    /// How patient a node is from its next start on.
+    /// Sets a node's Raft timing from its next start.
     pub fn set_timing(&self, id: Address, timing: Timing) {
         if let Some(machine) = self.machines.lock().get_mut(&id) {
             machine.options.timing = timing;
@@ -270,7 +270,7 @@ impl World {
         }
     }
 
-    /// Ends a node at once.
+    /// Crashes a node.
     pub fn crash(&self, id: Address, how: Crash) {
         let (host, node, disk) = {
             let mut machines = self.machines.lock();
@@ -282,25 +282,25 @@ impl World {
         };
         self.endpoints.close(id);
         if let Some(node) = &node {
-            node.views.testify(&self.model);
+            node.views.update_model(&self.model);
         }
         if let Some(host) = host {
             host.kill();
         }
         drop(node);
         if how == Crash::PowerCut {
-            let survive = &mut |unsynced: usize| self.dice.index(unsynced + 1);
+            let survive = &mut |unsynced: usize| self.rng.index(unsynced + 1);
             disk.cut_power(survive);
         }
     }
 
-    /// Notices processes that ended by themselves. True if there were any.
-    pub fn bury(&self) -> bool {
-        let ended = self.scheduler.take_ended();
+    /// Cleans up processes that exited on their own. Returns true if there were any.
+    pub fn reap(&self) -> bool {
+        let ended = self.scheduler.take_exits();
         for ended in &ended {
-            note!(self, "{} ended: {}", ended.host, ended.why);
+            note!(self, "{} ended: {}", ended.host, ended.reason);
             if ended.panicked {
-                self.violated(format!("{} panicked: {}", ended.host, ended.why));
+                self.violated(format!("{} panicked: {}", ended.host, ended.reason));
             }
             let id = ended.host.strip_prefix("node ");
             if let Some(id) = id.and_then(|id| id.parse().ok())
@@ -312,7 +312,7 @@ impl World {
         !ended.is_empty()
     }
 
-    /// True if the process of a machine has ended and nothing was started in its place.
+    /// Returns true if a machine's process has exited and was not restarted.
     fn is_dead(&self, id: Address) -> bool {
         let machines = self.machines.lock();
         let host = machines.get(&id).and_then(|machine| machine.host.as_ref());
@@ -333,18 +333,18 @@ impl World {
         nodes.filter(|node| !node.host.is_dead()).collect()
     }
 
-    /// Lets the model hear of everything that was applied anywhere.
-    pub fn testify(&self) {
+    /// Feeds the model everything applied on any node.
+    pub fn update_model(&self) {
         for node in self.nodes() {
-            node.views.testify(&self.model);
+            node.views.update_model(&self.model);
         }
     }
 
-    /// Demands that nodes which have applied the same have the same state.
+    /// Checks that nodes at the same applied index have the same state.
     pub fn compare_states(&self) {
         let states = self.nodes().into_iter().map(|node| {
             let snapshot = node.consensus.state().snapshot();
-            let applied = snapshot.applied().expect("memory can be read");
+            let applied = snapshot.applied().expect("in-memory reads cannot fail");
             (applied.map_or(0, |mark| mark.index), snapshot)
         });
         let mut by_index: BTreeMap<u64, Vec<StateView>> = BTreeMap::new();
@@ -364,8 +364,8 @@ impl World {
         }
     }
 
-    /// Ends every process, so that nothing of this world is left.
-    pub fn end(&self) {
+    /// Kills every process and drops all tasks.
+    pub fn shut_down(&self) {
         for id in self.machines() {
             self.crash(id, Crash::Kill);
         }
@@ -379,7 +379,7 @@ impl World {
         self.nodes().into_iter().find(|node| node.id == id)
     }
 
-    /// The node that says it leads, in the highest term.
+    /// Returns the node that claims leadership in the highest term.
     #[must_use]
     pub fn leader(&self) -> Option<Node> {
         let leaders = self.nodes().into_iter();
@@ -387,7 +387,7 @@ impl World {
         leaders.max_by_key(|node| node.consensus.status().term)
     }
 
-    /// Starts an edge that has never run, and gives its address.
+    /// Starts a new edge and returns its address.
     pub fn add_edge(&self) -> Address {
         let address = EDGES + self.edges.lock().len() as u64;
         let host = self.scheduler.host(&format!("edge {address}"));
@@ -427,8 +427,8 @@ impl World {
         }
         let found = self.node(node)?;
         let (near, far) = pipe(&self.network, &self.carrier, edge, node);
-        if let Some(forged) = self.thief.view() {
-            self.carrier.run(thief::serve(self.clone(), forged, far));
+        if let Some(forged) = self.forger.view() {
+            self.carrier.run(forger::serve(self.clone(), forged, far));
             return Some(near);
         }
         let host = Arc::clone(&found.host);
@@ -441,7 +441,8 @@ impl World {
         *self.relay.lock() = Some(relay);
     }
 
-    /// Nodes that an edge may ask: those it has no reason to avoid, or all. A relay comes before them.
+    /// Returns an edge's candidate sources: the relay if usable, else the nodes that it has not
+    /// banned, else all nodes.
     pub(crate) fn sources_of(&self, edge: Address) -> Vec<Address> {
         let now_ms = self.trace.now_ms();
         let banned = self.banned.lock();
@@ -468,7 +469,7 @@ impl World {
         self.banned.lock().insert((edge, node), until);
     }
 
-    /// A position as the wire has it.
+    /// Converts a wire position.
     pub(crate) fn position_of(
         &self,
         wire: Option<&tidegate_proto::sync::v1::Position>,

@@ -1,4 +1,4 @@
-//! The checker itself: histories that have an explanation, and some that have none.
+//! Tests of the linearizability checker itself.
 
 use tidegate_sim::check::history::{
     History,
@@ -24,10 +24,10 @@ fn sequential(operations: impl IntoIterator<Item = Operation>) -> History {
     history
 }
 
-/// Adds a call that was refused, or whose outcome is unknown.
-fn unacknowledged(history: &History, operation: Operation, is_refused: bool) {
+/// Adds a call that was rejected, or whose outcome is unknown.
+fn unacknowledged(history: &History, operation: Operation, is_rejected: bool) {
     let call = history.call("register", operation);
-    if is_refused {
+    if is_rejected {
         history.forget(call);
     } else {
         history.unknown(call);
@@ -45,12 +45,12 @@ fn a_read_sees_the_newest_write() {
     assert!(!holds(&sequential([Write(1), Read(None)])), "a lost write");
     assert!(
         !holds(&sequential([Write(1), Read(Some(7))])),
-        "a value nobody wrote"
+        "a value that was never written"
     );
 }
 
 #[test]
-fn a_swap_happens_exactly_if_its_expectation_held() {
+fn swap_succeeds_only_on_expected_value() {
     assert!(holds(&sequential([
         Write(1),
         swap(Some(1), 2, true),
@@ -81,25 +81,25 @@ fn concurrent_operations_may_happen_in_any_order() {
 }
 
 #[test]
-fn an_unknown_write_may_happen_late_or_never_and_a_refused_one_not_at_all() {
-    for (is_refused, seen, expected) in [
+fn unknown_write_may_apply_but_rejected_write_may_not() {
+    for (is_rejected, seen, expected) in [
         (false, None, true),
         (false, Some(1), true),
         (true, None, true),
         (true, Some(1), false),
     ] {
         let history = History::default();
-        unacknowledged(&history, Write(1), is_refused);
+        unacknowledged(&history, Write(1), is_rejected);
         for seen in [None, seen] {
             let call = history.call("register", Read(None));
             history.returned(call, Read(seen));
         }
-        assert_eq!(holds(&history), expected, "{is_refused} {seen:?}");
+        assert_eq!(holds(&history), expected, "{is_rejected} {seen:?}");
     }
 }
 
 #[test]
-fn registers_are_judged_one_by_one() {
+fn registers_are_checked_independently() {
     let history = History::default();
     for (key, operation) in [("right", Write(1)), ("wrong", Read(Some(1)))] {
         let call = history.call(key, operation.clone());
@@ -109,21 +109,21 @@ fn registers_are_judged_one_by_one() {
 }
 
 #[test]
-fn a_write_that_nobody_saw_may_explain_a_failed_swap() {
-    for (is_refused, expected) in [(false, true), (true, false)] {
+fn unobserved_write_may_explain_failed_swap() {
+    for (is_rejected, expected) in [(false, true), (true, false)] {
         let history = sequential([Write(1)]);
-        unacknowledged(&history, Write(2), is_refused);
+        unacknowledged(&history, Write(2), is_rejected);
         let call = history.call("register", swap(Some(1), 3, false));
         history.returned(call, swap(Some(1), 3, false));
-        assert_eq!(holds(&history), expected, "refused: {is_refused}");
+        assert_eq!(holds(&history), expected, "refused: {is_rejected}");
     }
 }
 
 #[test]
 fn an_unknown_write_may_show_only_through_unknown_swaps() {
-    for (is_refused, expected) in [(false, true), (true, false)] {
+    for (is_rejected, expected) in [(false, true), (true, false)] {
         let history = History::default();
-        unacknowledged(&history, Write(1), is_refused);
+        unacknowledged(&history, Write(1), is_rejected);
         for value in [2, 3] {
             let swap = Swap {
                 expected: Some(value - 1),
@@ -134,6 +134,6 @@ fn an_unknown_write_may_show_only_through_unknown_swaps() {
         }
         let call = history.call("register", Read(None));
         history.returned(call, Read(Some(3)));
-        assert_eq!(holds(&history), expected, "refused: {is_refused}");
+        assert_eq!(holds(&history), expected, "refused: {is_rejected}");
     }
 }

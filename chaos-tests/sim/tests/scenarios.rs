@@ -22,15 +22,16 @@ use std::{
 };
 
 use tidegate_sim::{
-    Report, run,
-    sabotage::Sabotage,
+    Report,
+    injected_bug::InjectedBug,
+    run,
     scenarios::{SCENARIOS, Scenario, by_name},
 };
 use tokio::runtime::{Builder, Runtime};
 
 const README: &str = include_str!("../../README.md");
 
-/// One thread, and a clock that moves when nothing else does.
+/// A single-threaded runtime with a paused, auto-advancing clock.
 fn runtime() -> Runtime {
     let mut builder = Builder::new_current_thread();
     builder.enable_time().start_paused(true).build().unwrap()
@@ -44,9 +45,9 @@ fn number(name: &str) -> Option<u64> {
     )
 }
 
-/// What all runs of one scenario showed.
+/// Totals over all runs of one scenario.
 #[derive(Default)]
-struct Sum {
+struct Totals {
     runs: u64,
     faults: u64,
     operations: u64,
@@ -54,7 +55,7 @@ struct Sum {
     violated: usize,
 }
 
-impl Sum {
+impl Totals {
     fn add(&mut self, report: &Report) {
         self.runs += 1;
         self.faults += report.faults;
@@ -65,17 +66,17 @@ impl Sum {
 }
 
 #[expect(clippy::print_stdout, reason = "what `make chaos` is run for")]
-fn tell(text: &impl Display) {
+fn print_line(text: &impl Display) {
     println!("{text}");
 }
 
-fn table(sums: &BTreeMap<&str, Sum>) -> String {
+fn table(sums: &BTreeMap<&str, Totals>) -> String {
     let mut table = format!(
         "{:<24}{:>6}{:>8}{:>12}{:>6}{:>10}\n",
         "scenario", "runs", "faults", "operations", "lost", "violated"
     );
     for (name, sum) in sums {
-        let Sum {
+        let Totals {
             runs,
             faults,
             operations,
@@ -96,7 +97,7 @@ fn every_scenario_holds_with_many_seeds() {
     let wanted = env::var("SCENARIO").ok().filter(|name| !name.is_empty());
     let scenarios: Vec<&Scenario> = match wanted.as_deref().map(|name| (name, by_name(name))) {
         Some((_, Some(scenario))) => vec![scenario],
-        // The other suite has it.
+        // It belongs to the other suite.
         Some((name, None)) if README.contains(&format!("`process: {name}`")) => return,
         Some((name, None)) => panic!("there is no scenario {name}"),
         None => SCENARIOS.iter().collect(),
@@ -104,10 +105,10 @@ fn every_scenario_holds_with_many_seeds() {
     let seed = number("SEED");
     let runs = number("RUNS").unwrap_or(scenarios.len() as u64);
     let until = number("MINUTES").map(|minutes| Instant::now() + Duration::from_secs(60 * minutes));
-    // A long run tries what no run before it has tried.
+    // A long run uses fresh seeds.
     let first = until.map_or(Duration::ZERO, |_| UNIX_EPOCH.elapsed().unwrap());
     let next = AtomicU64::new(first.as_secs());
-    let sums = Mutex::new(BTreeMap::<&str, Sum>::new());
+    let sums = Mutex::new(BTreeMap::<&str, Totals>::new());
     let failed = Mutex::new(Vec::<Report>::new());
     let work = || loop {
         let turn = next.fetch_add(1, Ordering::Relaxed);
@@ -129,7 +130,7 @@ fn every_scenario_holds_with_many_seeds() {
             .or_default()
             .add(&report);
         if !report.violations.is_empty() {
-            tell(&report);
+            print_line(&report);
             failed.lock().unwrap().push(report);
         }
     };
@@ -139,13 +140,13 @@ fn every_scenario_holds_with_many_seeds() {
             scope.spawn(work);
         }
     });
-    tell(&table(&sums.into_inner().unwrap()));
+    print_line(&table(&sums.into_inner().unwrap()));
     let failed = failed.into_inner().unwrap();
     assert!(failed.is_empty(), "{} runs failed", failed.len());
 }
 
 #[test]
-fn the_readme_names_every_scenario_and_no_other() {
+fn readme_lists_all_scenarios() {
     let mut named: Vec<&str> = README.split("`sim: ").skip(1).collect();
     for name in &mut named {
         *name = name.split('`').next().unwrap();
@@ -176,32 +177,32 @@ fn the_same_seed_gives_the_same_run() {
     }
 }
 
-/// Seeds until a defect is found, and what gave it away.
+/// Tries seeds until the injected bug is detected, and returns the violation.
 #[track_caller]
-fn find(sabotage: Sabotage, scenario: &str, seeds: u64) -> String {
+fn find(bug: InjectedBug, scenario: &str, seeds: u64) -> String {
     let scenario = by_name(scenario).unwrap();
     for seed in 0..seeds {
-        let report = run(&runtime(), scenario, seed, Some(sabotage), false);
+        let report = run(&runtime(), scenario, seed, Some(bug), false);
         if let Some(violation) = report.violations.first() {
             return violation.clone();
         }
     }
-    panic!("{sabotage:?} is not found with {seeds} seeds");
+    panic!("{bug:?} is not found with {seeds} seeds");
 }
 
 #[test]
-fn entries_acknowledged_without_an_fsync_are_found() {
-    find(Sabotage::EntriesWithoutFsync, "power-cut", 20);
+fn detects_missing_fsync() {
+    find(InjectedBug::EntriesWithoutFsync, "power-cut", 20);
 }
 
 #[test]
-fn a_cursor_that_moves_past_unseen_changes_is_found() {
-    let violation = find(Sabotage::SkippedChanges, "resuming-edges", 5);
-    assert!(violation.contains("than the log says"), "{violation}");
+fn detects_skipped_changes() {
+    let violation = find(InjectedBug::SkippedChanges, "resuming-edges", 5);
+    assert!(violation.contains("differs from the log"), "{violation}");
 }
 
 #[test]
-fn a_decision_that_outlives_its_leader_is_found() {
-    let violation = find(Sabotage::UnboundDecisions, "deposed-leader", 5);
+fn detects_write_decided_by_deposed_leader() {
+    let violation = find(InjectedBug::UnboundDecisions, "deposed-leader", 5);
     assert!(violation.contains("was decided on"), "{violation}");
 }

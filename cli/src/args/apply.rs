@@ -8,31 +8,31 @@ use crate::commands::kinds::{self, Kind};
 #[derive(Debug, Default, clap::Args)]
 #[group(required = true, multiple = true)]
 pub(crate) struct FilesArgs {
-    /// File, directory, or - for standard input; may be given several times
+    /// File, directory, or - for standard input; can be repeated
     #[arg(long = "file", short, value_name = "PATH")]
     pub files: Vec<PathBuf>,
-    /// The same without --file, so that -f *.yaml works
+    /// More paths, so that -f *.yaml works
     #[arg(value_name = "PATH")]
     pub more: Vec<PathBuf>,
 }
 
-/// Whose files they are.
+/// Ownership and pruning options.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct ManagedArgs {
-    /// Whose files these are, such as the name of a repository; noted on what they describe
+    /// Owner to record on the resources, such as a repository name
     #[arg(long, value_name = "NAME")]
     pub managed_by: Option<String>,
-    /// Delete what is managed by the same and is in none of the files; applications stay
+    /// Delete resources with the same --managed-by that are not in the files, except applications
     #[arg(long, requires = "managed_by")]
     pub prune: bool,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeleteArgs {
-    /// What it is
+    /// Resource kind
     #[arg(value_parser = kinds::parser(|_| true))]
     pub kind: &'static Kind,
-    /// Id or name
+    /// ID or name
     pub name: String,
     /// Close plans and subscriptions of an API first
     #[arg(long)]
@@ -45,7 +45,7 @@ pub(crate) struct DiffArgs {
     pub files: FilesArgs,
     #[command(flatten)]
     pub managed: ManagedArgs,
-    /// End with 4 when there are differences, for scripts that look for them
+    /// Exit with code 4 if there are differences
     #[arg(long)]
     pub exit_code: bool,
 }
@@ -60,7 +60,7 @@ pub(crate) struct ApplyArgs {
     pub files: FilesArgs,
     #[command(flatten)]
     pub managed: ManagedArgs,
-    /// Validate and show the outcome without storing anything
+    /// Validate and show the result without storing anything
     #[arg(long)]
     pub dry_run: bool,
     /// Deploy everything after storing it
@@ -72,7 +72,7 @@ pub(crate) struct ApplyArgs {
     /// Message of the deployments
     #[arg(long, value_name = "TEXT", requires = "deploy")]
     pub message: Option<String>,
-    /// Refuse unless the stored API carries this etag
+    /// Fail unless the stored API has this etag
     #[arg(long, value_name = "ETAG")]
     pub if_match: Option<String>,
     #[command(flatten)]

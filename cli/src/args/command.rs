@@ -5,7 +5,7 @@ use clap::{Parser, Subcommand, ValueEnum};
 use super::{
     apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs},
     deploy::{DebugArgs, DeployArgs, RollbackArgs},
-    deployed::Deployed,
+    deployed::ResourceRef,
     dev::DevArgs,
     documents::{EditArgs, ExportArgs, ImportArgs},
     examples,
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::commands::kinds::{self, Kind};
 
-/// Operate a Tidegate cluster, or run a whole one on this machine.
+/// Operate a Tidegate cluster, or run a local one.
 #[derive(Debug, Parser)]
 #[command(
     name = "tidegate",
@@ -27,8 +27,8 @@ use crate::commands::kinds::{self, Kind};
     arg_required_else_help = true,
     subcommand_required = true,
     help_template = groups::template(),
-    after_help = "To begin: tidegate dev\n\
-                  Exit codes: 0 done, 1 refused or failed, 2 wrong command line, 3 no node reached, 4 differences"
+    after_help = "To get started: tidegate dev\nExit codes: 0 success, 1 failure, 2 usage error, 3 no node \
+     reachable, 4 differences found"
 )]
 pub(crate) struct Cli {
     #[command(flatten)]
@@ -37,7 +37,7 @@ pub(crate) struct Cli {
     pub command: Command,
 }
 
-/// A spelling of API definitions.
+/// Format of an API definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Spelling {
     /// Native YAML
@@ -46,20 +46,20 @@ pub(crate) enum Spelling {
     Gravitee,
     /// Gravitee Kubernetes operator manifest, YAML
     Gko,
-    /// What callers see: servers, paths, security; cannot be applied
+    /// OpenAPI document with servers, paths and security; cannot be applied
     Openapi,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a whole system on this machine, to try it or to develop
+    /// Run a local system for evaluation or development
     Dev(DevArgs),
-    /// Check --server, --ca and --token-file, and remember them
+    /// Verify --server, --ca and --token-file, and save them
     #[command(after_help = examples::LOGIN)]
     Login,
-    /// Forget what `login` remembers
+    /// Remove the saved login
     Logout,
-    /// Show which cluster commands go to, and as whom
+    /// Show the current cluster and identity
     Whoami,
     /// Manage bearer tokens
     #[command(subcommand, alias = "tokens")]
@@ -76,30 +76,31 @@ pub(crate) enum Command {
     /// Print a definition, or write all of them to files
     #[command(after_help = examples::EXPORT)]
     Export(ExportArgs),
-    /// Change a definition in your editor ($VISUAL or $EDITOR)
+    /// Edit a definition in $VISUAL or $EDITOR
     Edit(EditArgs),
     /// List resources of a kind, or show one
     #[command(after_help = examples::GET)]
     Get {
-        /// What to list
+        /// Resource kind
         #[arg(value_parser = kinds::parser(|_| true))]
         kind: &'static Kind,
-        /// Id or name; all when left out
+        /// ID or name; lists all if omitted
         name: Option<String>,
     },
-    /// Show one resource with everything that belongs to it
+    /// Show details of a resource
     Describe {
-        /// What it is
+        /// Resource kind
         #[arg(value_parser = kinds::parser(|_| true))]
         kind: &'static Kind,
-        /// Id or name
+        /// ID or name
         name: String,
     },
     /// Delete a resource
     Delete(DeleteArgs),
     /// Print changes as they happen
     Watch {
-        /// Only changes of this kind, such as api, deployment, token or identity (edges and nodes that joined)
+        /// Only changes of this kind, such as api, deployment, token or identity (joined edges and
+        /// nodes)
         kind: Option<String>,
         /// Start after this revision instead of now
         #[arg(
@@ -110,33 +111,33 @@ pub(crate) enum Command {
         )]
         after: u64,
     },
-    /// Publish a draft to the edges
+    /// Deploy a draft to the edges
     #[command(after_help = examples::DEPLOY)]
     Deploy(DeployArgs),
-    /// Take something that APIs share off the edges
-    Undeploy(Deployed),
-    /// List the deployments of an API, or of what APIs share
-    History(Deployed),
+    /// Remove a shared asset from the edges
+    Undeploy(ResourceRef),
+    /// List the deployments of an API or shared asset
+    History(ResourceRef),
     /// Compare two deployments, or one with the draft (0)
     Compare {
-        /// Id or name
+        /// ID or name
         api: String,
-        /// Deployment number; the live one when left out, 0 for the draft
+        /// Deployment number, or 0 for the draft; defaults to the live deployment
         #[arg(long, value_name = "NUMBER")]
         from: Option<u64>,
         /// Deployment number; 0 for the draft
         #[arg(long, value_name = "NUMBER", default_value_t = 0)]
         to: u64,
     },
-    /// Send a request through a draft, and show what each step does
+    /// Trace a request through a draft, step by step
     #[command(after_help = examples::DEBUG)]
     Debug(DebugArgs),
-    /// Deploy the content of an earlier deployment again
+    /// Roll back to an earlier deployment
     Rollback(RollbackArgs),
     /// Start serving a stopped API, or fetching a dictionary
-    Start(Deployed),
+    Start(ResourceRef),
     /// Stop serving an API, or fetching a dictionary
-    Stop(Deployed),
+    Stop(ResourceRef),
     /// List edge gateways
     #[command(alias = "edge")]
     Edges {
@@ -145,13 +146,13 @@ pub(crate) enum Command {
     },
     /// List sharding tags in use
     Tags,
-    /// See and reset the limits that edges keep together
+    /// Inspect and reset distributed rate limits and quotas
     #[command(subcommand)]
     Quota(QuotaCommand),
-    /// See the clients of native Kafka APIs
+    /// Inspect the clients of native Kafka APIs
     #[command(subcommand)]
     Kafka(KafkaCommand),
-    /// Operate the control plane itself: members, health, backups
+    /// Manage the control plane: members, health, backups
     #[command(subcommand)]
     Cluster(ClusterCommand),
     /// List plans, or change the state of one
@@ -166,14 +167,14 @@ pub(crate) enum Command {
     /// Manage API keys
     #[command(subcommand, alias = "keys")]
     Key(KeyCommand),
-    /// Check files without a cluster
+    /// Validate files without a cluster
     Lint(FilesArgs),
-    /// List policies and kinds of plan security, or explain one
+    /// List or document policies and plan security types
     Explain {
-        /// What a step calls its policy, or a plan its security; `-o json` gives the JSON Schema
+        /// Policy name or plan security type; `-o json` prints the JSON Schema
         name: Option<String>,
     },
-    /// Print a script for shell completion
+    /// Print a shell completion script
     Completion {
         /// Shell, as in `source <(tidegate completion bash)`
         shell: clap_complete::Shell,
@@ -184,7 +185,7 @@ pub(crate) enum Command {
     /// The sample upstream of `tidegate dev`
     #[command(hide = true)]
     SampleUpstream {
-        /// Address to listen on; port 0 takes a free one
+        /// Address to listen on; port 0 picks a free port
         #[arg(long, default_value = "127.0.0.1:0")]
         listen: std::net::SocketAddr,
     },
@@ -203,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_and_argument_says_what_it_is_for() {
+    fn every_command_and_argument_has_help() {
         fn check(command: &clap::Command) {
             let name = command.get_name();
             assert!(command.get_about().is_some(), "{name}");
@@ -241,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_answer_to_the_words_that_get_takes() {
+    fn commands_accept_kind_aliases() {
         for words in [
             "apps list",
             "subs list --env DEV",
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_context_is_the_name_of_a_file() {
+    fn context_must_be_valid_file_name() {
         assert_eq!(context("eu-prod.2").as_deref(), Ok("eu-prod.2"));
         for text in ["../login", ".hidden", "a/b", &"x".repeat(65)] {
             assert!(context(text).is_err(), "{text}");
@@ -267,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn even_voter_counts_are_refused() {
+    fn rejects_even_voter_counts() {
         assert!(Cli::try_parse_from(["tidegate", "dev", "--nodes", "2"]).is_err());
         assert!(Cli::try_parse_from(["tidegate", "dev", "--nodes", "3"]).is_ok());
     }

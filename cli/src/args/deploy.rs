@@ -2,19 +2,19 @@
 
 use std::path::PathBuf;
 
-use super::deployed::{Deployed, WaitArgs};
+use super::deployed::{ResourceRef, WaitArgs};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeployArgs {
     #[command(flatten)]
-    pub what: Deployed,
-    /// Short name of the deployment, at most 32 characters
+    pub what: ResourceRef,
+    /// Deployment label, at most 32 characters
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-    /// What it is for
+    /// Deployment message
     #[arg(long, value_name = "TEXT")]
     pub message: Option<String>,
-    /// Refuse unless the draft carries this etag
+    /// Fail unless the draft has this etag
     #[arg(long, value_name = "ETAG")]
     pub if_match: Option<String>,
     #[command(flatten)]
@@ -23,27 +23,28 @@ pub(crate) struct DeployArgs {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct DebugArgs {
-    /// Id or name
+    /// ID or name
     pub api: String,
-    /// File with the request as a client sends it (METHOD PATH, headers, empty line, body), or - for standard input
+    /// File containing a raw HTTP request (METHOD PATH, headers, empty line, body), or - for
+    /// standard input
     #[arg(long, short, value_name = "FILE")]
     pub request: PathBuf,
-    /// Edge to run it on; any connected one that would get the API when left out
+    /// Edge to run the request on; defaults to any connected edge that would receive the API
     #[arg(long)]
     pub edge: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct RollbackArgs {
-    /// Id or name
+    /// ID or name
     pub api: String,
-    /// Deployment to go back to, as in `tidegate history`
+    /// Deployment number to roll back to, from `tidegate history`
     #[arg(long, value_name = "NUMBER")]
     pub to: u64,
-    /// Short name of the new deployment, at most 32 characters
+    /// Label of the new deployment, at most 32 characters
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-    /// What it is for
+    /// Deployment message
     #[arg(long, value_name = "TEXT")]
     pub message: Option<String>,
     #[command(flatten)]

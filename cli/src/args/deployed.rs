@@ -1,37 +1,37 @@
-//! What is deployed, as people name it: `deploy Orders`, `deploy Colours --kind dictionary`, or with the kind in front
-//! as `get` has it: `deploy dictionary Colours`.
+//! Names a deployable resource: `deploy Orders`, `deploy Colours --kind dictionary`, or with the
+//! kind first as in `get`: `deploy dictionary Colours`.
 
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches, error::ErrorKind};
 
 use crate::commands::kinds::{self, Kind};
 
-/// Whether a command waits for edges.
+/// Options for waiting for edges.
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub(crate) struct WaitArgs {
-    /// Wait until every entitled edge has it active, or say which refused it
+    /// Wait until it is active on every matching edge, or report the edges that rejected it
     #[arg(long)]
     pub wait: bool,
-    /// As --wait, and fail if it is then active on fewer edges
+    /// Like --wait, but fail if it is active on fewer than N edges
     #[arg(long, value_name = "N")]
     pub min_edges: Option<usize>,
 }
 
 impl WaitArgs {
-    pub(crate) fn is_asked(self) -> bool {
+    pub(crate) fn is_enabled(self) -> bool {
         self.wait || self.min_edges.is_some()
     }
 }
 
-/// Something that is deployed, by kind and name.
+/// A deployable resource, by kind and name.
 #[derive(Debug, Clone)]
-pub(crate) struct Deployed {
+pub(crate) struct ResourceRef {
     pub name: String,
     pub kind: &'static Kind,
 }
 
-impl Deployed {
-    /// Makes sense of one word, which is a name, or of two, which are a kind and a name.
-    pub(crate) fn of(
+impl ResourceRef {
+    /// Parses the positional arguments `NAME` or `KIND NAME`.
+    pub(crate) fn from_args(
         first: String,
         second: Option<String>,
         kind: &'static Kind,
@@ -43,21 +43,21 @@ impl Deployed {
         match kinds::find(&first).filter(|kind| accepts(kind)) {
             Some(kind) => Ok(Self { name, kind }),
             None => Err(format!(
-                "{first:?} is no kind, such as api or dictionary; a name with spaces needs quotes"
+                "unknown kind {first:?}, expected a kind such as api or dictionary; a name with spaces needs quotes"
             )),
         }
     }
 }
 
-/// The arguments behind a [`Deployed`].
+/// Raw arguments of a [`ResourceRef`].
 #[derive(Debug, Args)]
-struct Given {
-    /// Id or name
+struct RawArgs {
+    /// ID or name
     name: String,
-    /// The name, if a kind stands before it
+    /// Name, if the first argument is a kind
     #[arg(hide = true, value_name = "NAME", conflicts_with = "kind")]
     name_behind_kind: Option<String>,
-    /// What it is
+    /// Resource kind
     #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(is_deployable))]
     kind: &'static Kind,
 }
@@ -66,16 +66,11 @@ const fn is_deployable(kind: &Kind) -> bool {
     kind.is_deployable
 }
 
-impl FromArgMatches for Deployed {
+impl FromArgMatches for ResourceRef {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
-        let given = Given::from_arg_matches(matches)?;
-        Self::of(
-            given.name,
-            given.name_behind_kind,
-            given.kind,
-            is_deployable,
-        )
-        .map_err(|message| Error::raw(ErrorKind::InvalidValue, message))
+        let raw = RawArgs::from_arg_matches(matches)?;
+        Self::from_args(raw.name, raw.name_behind_kind, raw.kind, is_deployable)
+            .map_err(|message| Error::raw(ErrorKind::InvalidValue, message))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
@@ -84,13 +79,13 @@ impl FromArgMatches for Deployed {
     }
 }
 
-impl Args for Deployed {
+impl Args for ResourceRef {
     fn augment_args(command: Command) -> Command {
-        Given::augment_args(command)
+        RawArgs::augment_args(command)
     }
 
     fn augment_args_for_update(command: Command) -> Command {
-        Given::augment_args_for_update(command)
+        RawArgs::augment_args_for_update(command)
     }
 }
 
@@ -101,7 +96,7 @@ mod tests {
     use super::*;
     use crate::args::{self, command::Cli};
 
-    fn history(words: &str) -> Result<Deployed, String> {
+    fn history(words: &str) -> Result<ResourceRef, String> {
         let words = format!("tidegate history {words}");
         match Cli::try_parse_from(words.split(' ')).map(|cli| cli.command) {
             Ok(args::Command::History(what)) => Ok(what),
@@ -111,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kind_may_stand_before_the_name_or_behind_it() {
+    fn accepts_kind_before_or_after_name() {
         for (words, name, kind) in [
             ("Orders", "Orders", "api"),
             ("api", "api", "api"),
@@ -129,10 +124,10 @@ mod tests {
     }
 
     #[test]
-    fn two_names_or_two_kinds_are_refused() {
-        let refused = history("My Orders").unwrap_err();
-        assert!(refused.contains("needs quotes"), "{refused}");
-        let refused = history("api Orders --kind dictionary").unwrap_err();
-        assert!(refused.contains("--kind"), "{refused}");
+    fn rejects_two_names_or_kinds() {
+        let parse_error = history("My Orders").unwrap_err();
+        assert!(parse_error.contains("needs quotes"), "{parse_error}");
+        let parse_error = history("api Orders --kind dictionary").unwrap_err();
+        assert!(parse_error.contains("--kind"), "{parse_error}");
     }
 }

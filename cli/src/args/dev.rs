@@ -5,13 +5,13 @@ use std::path::PathBuf;
 #[derive(Debug, Clone, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct DevArgs {
-    /// Control-plane nodes: 1, 3 or 5
+    /// Number of control-plane nodes: 1, 3 or 5
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = node_count)]
     pub nodes: u8,
-    /// Edge gateways
+    /// Number of edge gateways
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=32))]
     pub edges: u8,
-    /// Sharding tags of edge 1;2;…, such as "a,!b;c"
+    /// Sharding tags per edge, separated by semicolons, such as "a,!b;c"
     #[arg(
         long,
         value_name = "TAGS",
@@ -19,7 +19,7 @@ pub(crate) struct DevArgs {
         hide_default_value = true
     )]
     pub edge_tags: String,
-    /// Where everything is kept; a second start finds it again
+    /// Data directory; its state is kept across restarts
     #[arg(
         long,
         value_name = "DIR",
@@ -27,19 +27,20 @@ pub(crate) struct DevArgs {
         hide_env_values = true
     )]
     pub data_dir: Option<PathBuf>,
-    /// Keep everything in a temporary directory and remove it at the end
+    /// Use a temporary data directory and remove it on exit
     #[arg(long, conflicts_with = "data_dir")]
     pub ephemeral: bool,
     /// Do not deploy the sample API
     #[arg(long)]
     pub no_sample: bool,
-    /// Let clients on other machines reach the edges, or clients outside of the container
+    /// Make the edges reachable from other machines, or from outside the container
     #[arg(long)]
     pub expose: bool,
-    /// Leave the usual ports to others and take any that are free; endpoints.json in the data directory names them
+    /// Use free ports instead of the defaults; they are listed in endpoints.json in the data
+    /// directory
     #[arg(long)]
     pub free_ports: bool,
-    /// End when the parent process ends
+    /// Exit when the parent process exits
     #[arg(long, hide = true)]
     pub parent_bound: bool,
 }

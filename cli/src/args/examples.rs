@@ -4,26 +4,15 @@ pub(super) const LOGIN: &str = "Examples:
   tidegate login --server 10.0.0.1,10.0.0.2 --ca ca.pem --token-file admin-token
   tidegate login --context staging --server 10.1.0.1 --ca staging.pem --token-file token";
 
-pub(super) const APPLY: &str = "Examples:
-  tidegate apply -f orders.yaml                   # stores a draft, edges go on as before
-  tidegate apply -f orders.yaml --deploy --wait   # and brings it to the edges
-  tidegate apply -f definitions --managed-by shop --prune";
+pub(super) const APPLY: &str = "Examples:\n  tidegate apply -f orders.yaml                   # stores a draft; edges are unchanged\n  tidegate apply -f orders.yaml --deploy --wait   # also deploys it to the edges\n  tidegate apply -f definitions --managed-by shop --prune";
 
-pub(super) const IMPORT: &str = "Examples:
-  tidegate import petstore.yaml
-  tidegate import petstore.yaml --context-path /pets --target https://pets.example.com/v1
-
-The API is stopped and has no plans yet: tidegate edit adds them, tidegate start brings it to the
-edges.";
+pub(super) const IMPORT: &str = "Examples:\n  tidegate import petstore.yaml\n  tidegate import petstore.yaml --context-path /pets --target https://pets.example.com/v1\n\nThe new API is stopped and has no plans: add one with tidegate edit, then run tidegate start.";
 
 pub(super) const DIFF: &str = "Examples:
   tidegate diff -f orders.yaml
   tidegate diff -f definitions --exit-code   # for pipelines: 4 if there are differences";
 
-pub(super) const EXPORT: &str = "Examples:
-  tidegate export Orders > orders.yaml
-  tidegate export Orders --number 3   # as it was deployed then
-  tidegate export --all definitions";
+pub(super) const EXPORT: &str = "Examples:\n  tidegate export Orders > orders.yaml\n  tidegate export Orders --number 3   # deployment 3\n  tidegate export --all definitions";
 
 pub(super) const GET: &str = "Examples:
   tidegate get apis
@@ -33,11 +22,7 @@ pub(super) const DEPLOY: &str = "Examples:
   tidegate deploy Orders --label v7 --wait
   tidegate deploy Colours --kind dictionary";
 
-pub(super) const DEBUG: &str = "Examples:
-  tidegate debug Orders --request order.http
-  tidegate debug Orders --request order.http --edge fra-1 -o wide
-
-The file holds a request such as GET /orders/7, or what curl -v has printed.";
+pub(super) const DEBUG: &str = "Examples:\n  tidegate debug Orders --request order.http\n  tidegate debug Orders --request order.http --edge fra-1 -o wide\n\nThe file contains a request such as GET /orders/7, or the output of curl -v.";
 
 pub(super) const BACKUP: &str = "Examples:
   tidegate cluster backup --to /var/backups/tidegate/
@@ -48,13 +33,7 @@ pub(super) const RESTORE: &str = "Example:
   tidegate cluster restore full.backup --data-dir /var/lib/tidegate \\
     --cluster-key cluster.key --root-key root.key";
 
-pub(super) const SUBSCRIBE: &str = "Examples:
-  tidegate subscription create --api Orders --plan Gold --app shop
-  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123
-  tidegate subscription create -f subscriptions.json
-
-The file holds JSON objects with the members api, plan and app, and perhaps apiKey, startingAt,
-endingAt and metadata.";
+pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --api Orders --plan Gold --app shop\n  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123\n  tidegate subscription create -f subscriptions.json\n\nThe file contains JSON objects with the fields api, plan and app, and optionally apiKey,\nstartingAt, endingAt and metadata.";
 
 pub(super) const TOKEN: &str = "Examples:
   tidegate token create ada --role admin --write ada.token

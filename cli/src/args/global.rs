@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 
-/// Where the cluster is and how results are printed.
+/// Connection and output options.
 #[derive(Debug, Clone, clap::Args)]
-#[command(next_help_heading = "Options of every command")]
+#[command(next_help_heading = "Global options")]
 pub(crate) struct Global {
-    /// How to print results
+    /// Output format
     #[arg(long, short, global = true, value_name = "FORMAT", value_enum, default_value_t = Format::Table)]
     pub output: Format,
     /// Environment to work in
@@ -23,10 +23,11 @@ pub(crate) struct Global {
         default_value = "DEFAULT"
     )]
     pub environment: String,
-    /// How long one call, or a wait, may take
+    /// Timeout for each call or wait
     #[arg(long, global = true, value_name = "TIME", default_value = "30s", value_parser = duration)]
     pub timeout: std::time::Duration,
-    /// Control-plane nodes, separated by commas, such as 10.0.0.1 or control.example.com:443; 7400 is the usual port
+    /// Comma-separated control-plane nodes, such as 10.0.0.1 or control.example.com:443; the
+    /// default port is 7400
     #[arg(
         long,
         global = true,
@@ -36,7 +37,7 @@ pub(crate) struct Global {
         value_delimiter = ','
     )]
     pub server: Vec<String>,
-    /// Certificate of the CA that signed those of the control plane, PEM
+    /// CA certificate of the control plane, in PEM format
     #[arg(
         long,
         global = true,
@@ -45,7 +46,7 @@ pub(crate) struct Global {
         value_name = "FILE"
     )]
     pub ca: Option<PathBuf>,
-    /// File that holds the bearer token
+    /// File containing the bearer token
     #[arg(
         long,
         global = true,
@@ -54,12 +55,12 @@ pub(crate) struct Global {
         value_name = "FILE"
     )]
     pub token_file: Option<PathBuf>,
-    // Its variable is read in `connection`: a flag that names servers wins over it.
-    /// endpoints.json of a running `tidegate dev`, instead of the three above [env:
+    // The variable is read in `connection`, so that --server takes precedence over it.
+    /// endpoints.json of a running `tidegate dev`, instead of --server, --ca and --token-file [env:
     /// TIDEGATE_ENDPOINTS]
     #[arg(long, global = true, value_name = "FILE")]
     pub endpoints: Option<PathBuf>,
-    /// Name of a remembered login, for who has several clusters
+    /// Name of a saved login, to switch between clusters
     #[arg(
         long,
         global = true,
@@ -69,13 +70,13 @@ pub(crate) struct Global {
         value_parser = context
     )]
     pub context: Option<String>,
-    /// Do not ask before what cannot be undone
+    /// Skip confirmation prompts
     #[arg(long, short, global = true)]
     pub yes: bool,
 }
 
 impl Global {
-    /// Talks to given nodes.
+    /// Returns options that connect to the given nodes.
     pub(crate) fn for_nodes(
         server: Vec<String>,
         ca: PathBuf,
@@ -96,7 +97,7 @@ impl Global {
     }
 }
 
-/// How results are printed.
+/// Output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
     Table,
@@ -109,7 +110,7 @@ pub(super) fn duration(text: &str) -> Result<std::time::Duration, String> {
     humantime::parse_duration(text).map_err(|error| error.to_string())
 }
 
-/// A context is a file of that name; an empty variable is none.
+/// Validates a context name, which is used as a file name. Empty means no context.
 pub(super) fn context(text: &str) -> Result<String, &'static str> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
     if text.len() <= 64 && !text.starts_with('.') && text.chars().all(is_plain) {

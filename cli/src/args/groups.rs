@@ -15,21 +15,15 @@ const GROUPS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "What edges run",
+        "Deployments",
         &[
             "deploy", "history", "rollback", "compare", "debug", "start", "stop", "undeploy",
         ],
     ),
-    ("Who may call", &["app", "subscription", "key", "plan"]),
-    (
-        "What is going on",
-        &["edges", "watch", "quota", "kafka", "tags"],
-    ),
-    ("The cluster", &["cluster", "token"]),
-    (
-        "This machine",
-        &["dev", "login", "whoami", "logout", "completion"],
-    ),
+    ("Access", &["app", "subscription", "key", "plan"]),
+    ("Monitoring", &["edges", "watch", "quota", "kafka", "tags"]),
+    ("Cluster", &["cluster", "token"]),
+    ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];
 
 /// Makes the template for clap's help.

@@ -1,4 +1,4 @@
-//! The command line as types.
+//! Command-line argument types.
 
 mod apply;
 mod command;
@@ -14,7 +14,7 @@ mod nouns;
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
 pub(crate) use command::{Cli, Command, Spelling};
 pub(crate) use deploy::{DebugArgs, DeployArgs, RollbackArgs};
-pub(crate) use deployed::{Deployed, WaitArgs};
+pub(crate) use deployed::{ResourceRef, WaitArgs};
 pub(crate) use dev::DevArgs;
 pub(crate) use documents::{EditArgs, ExportArgs, ImportArgs, Version};
 pub(crate) use global::{Format, Global};

@@ -1,4 +1,4 @@
-//! Commands below a noun, such as `subscription create`.
+//! Subcommands, such as `subscription create`.
 
 use std::{ffi::OsString, path::PathBuf};
 
@@ -9,93 +9,93 @@ use crate::timestamp;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EdgesCommand {
-    /// List edge gateways, as `tidegate edges` alone does
+    /// List edge gateways (the default)
     List,
-    /// Show one edge with its refusals, its alarms and the endpoints it watches
+    /// Show an edge with its rejections, alarms and endpoint health
     Describe {
-        /// Id of the edge
+        /// Edge ID
         name: String,
     },
-    /// Cut an edge off at once; it can join again with a new token only
+    /// Revoke an edge immediately; it needs a new token to rejoin
     Revoke {
-        /// Id of the edge
+        /// Edge ID
         name: String,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KafkaCommand {
-    /// List the clients that are connected to an API now, on all edges
+    /// List the clients connected to an API, on all edges
     Sessions {
-        /// Id or name of the API
+        /// ID or name of the API
         api: String,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuotaCommand {
-    /// List counters with a running window, those with the least left first
+    /// List active counters, closest to their limit first
     List {
-        /// Only counters whose key contains this, or those of the API or application with this name
+        /// Only counters whose key contains this text, or of the API or application with this name
         text: Option<String>,
-        /// Most counters to list, up to 1000
+        /// Maximum number of counters to list, up to 1000
         #[arg(long, value_name = "NUMBER", default_value_t = 100)]
         limit: u32,
     },
-    /// Show one counter and what each edge has of it
+    /// Show a counter and each edge's share of it
     Describe {
-        /// Its key, or the id that `list` shows
+        /// Counter key, or the ID shown by `list`
         key: String,
     },
-    /// Set a counter to zero; its period ends when it would have
+    /// Reset a counter to zero without restarting its period
     Reset {
-        /// Its key, or the id that `list` shows
+        /// Counter key, or the ID shown by `list`
         key: String,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// The cluster and how each of its nodes is
+    /// Show the status of the cluster and its nodes
     Status,
-    /// Members of the control plane
+    /// List the members of the control plane
     Members,
-    /// Let a node that was started with `--join` in, as a learner
+    /// Add a node started with `--join` as a learner
     Add {
-        /// Its address between nodes, as the members reach it
+        /// Raft address of the node, as reachable from the members
         #[arg(value_name = "HOST:PORT")]
         address: String,
     },
-    /// Let a learner vote, once it has caught up
+    /// Promote a learner to voter once it has caught up
     Promote {
-        /// Id of the node
+        /// Node ID
         node: u64,
     },
-    /// Let a voter only follow
+    /// Demote a voter to learner
     Demote {
-        /// Id of the node
+        /// Node ID
         node: u64,
     },
-    /// Put a learner in the place of a voter, which leaves for good
+    /// Replace a voter with a learner, removing the voter permanently
     Replace {
-        /// Id of the node that leaves
+        /// ID of the voter to remove
         node: u64,
-        /// Id of the learner that takes its place
+        /// ID of the learner that replaces it
         #[arg(long, value_name = "NODE")]
         with: u64,
     },
-    /// Let a node go for good; its id is never used again
+    /// Remove a node permanently; its ID is never reused
     Remove {
-        /// Id of the node
+        /// Node ID
         node: u64,
     },
-    /// Finish a change of voters that was cut off
+    /// Complete an interrupted membership change
     Repair,
-    /// Use what the releases of all nodes have; there is no way back to an older release
+    /// Raise the feature level to the highest that all nodes support; prevents downgrades
     RaiseLevel,
-    /// Say what is wrong, and the command that mends it
+    /// Diagnose problems and suggest commands to fix them
     Doctor,
-    /// Keep the whole state in a file
+    /// Back up the cluster state to a file
     #[command(args_conflicts_with_subcommands = true, after_help = examples::BACKUP)]
     Backup {
         #[command(subcommand)]
@@ -103,7 +103,7 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         arguments: BackupArgs,
     },
-    /// Make a cluster of one node from a backup; takes the arguments of `tidegate-control restore`
+    /// Restore a backup as a single-node cluster; takes the arguments of `tidegate-control restore`
     #[command(after_help = examples::RESTORE)]
     Restore {
         /// Backup files and settings of the new node
@@ -114,9 +114,9 @@ pub(crate) enum ClusterCommand {
         )]
         arguments: Vec<OsString>,
     },
-    /// Move leadership
+    /// Transfer leadership
     TransferLeader {
-        /// Node to move it to; any other node when left out
+        /// Node to transfer it to; defaults to any other node
         #[arg(
             long,
             value_name = "NODE",
@@ -125,21 +125,22 @@ pub(crate) enum ClusterCommand {
         )]
         to: u64,
     },
-    /// Replace keys of the cluster while it runs
+    /// Rotate the cluster's keys without downtime
     #[command(subcommand)]
     Rotate(RotateCommand),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
-    /// Let another certificate authority issue; edges and nodes change over by themselves
+    /// Rotate the certificate authority; edges and nodes switch automatically
     Ca,
-    /// Let another key sign what edges get
+    /// Rotate the key that signs the configuration for edges
     SigningKey {
-        /// File with the root key of the cluster; it stays on this machine. Several if several must sign
+        /// File with the cluster's root key, which never leaves this machine; repeat if several
+        /// roots must sign
         #[arg(long, value_name = "FILE", required = true)]
         root_key: Vec<PathBuf>,
-        /// The key that signed so far may be in wrong hands: revoke it, and everything it has signed
+        /// The current key may be compromised: revoke it and everything it has signed
         #[arg(long)]
         compromised: bool,
     },
@@ -147,22 +148,22 @@ pub(crate) enum RotateCommand {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BackupArgs {
-    /// File to write, or directory to write one to; a path that ends with / is created as a directory
+    /// Output file or directory; a path that ends with / is created as a directory
     #[arg(long, value_name = "PATH")]
     pub to: Option<PathBuf>,
-    /// Earlier backup; what is in it is left out. May be given several times
+    /// Earlier backup whose content is omitted; can be repeated
     #[arg(long, value_name = "FILE")]
     pub incremental_from: Vec<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Check a backup without a cluster
+    /// Verify a backup without a cluster
     Verify {
-        /// The backup; after an incremental one the files it builds on
+        /// Backup file, followed by the files it builds on if it is incremental
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
-        /// File with the pin of the cluster's roots, to refuse a backup of any other
+        /// File with the cluster's trust pin; rejects backups of other clusters
         #[arg(long, value_name = "FILE")]
         trust: Option<PathBuf>,
     },
@@ -172,7 +173,7 @@ pub(crate) enum BackupCommand {
 pub(crate) enum PlanCommand {
     /// List plans
     List {
-        /// Only those of this API, by id or name
+        /// Only plans of this API, by ID or name
         #[arg(long)]
         api: Option<String>,
     },
@@ -186,9 +187,9 @@ pub(crate) enum PlanCommand {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PlanArgs {
-    /// Id or name
+    /// ID or name
     pub plan: String,
-    /// API it belongs to, by id or name
+    /// API of the plan, by ID or name
     #[arg(long)]
     pub api: String,
 }
@@ -199,7 +200,7 @@ pub(crate) enum ApplicationCommand {
     Create {
         /// Name, unique in the environment
         name: String,
-        /// What it is
+        /// Description of the application
         #[arg(
             long,
             value_name = "TEXT",
@@ -207,7 +208,7 @@ pub(crate) enum ApplicationCommand {
             hide_default_value = true
         )]
         description: String,
-        /// OAuth client id, for JWT and OAuth2 plans
+        /// OAuth client ID, for JWT and OAuth2 plans
         #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
         client_id: String,
         /// PEM file with the client certificate, for mTLS plans
@@ -218,7 +219,7 @@ pub(crate) enum ApplicationCommand {
     List,
     /// Delete an application with its subscriptions and keys
     Delete {
-        /// Id or name
+        /// ID or name
         name: String,
     },
 }
@@ -230,10 +231,10 @@ pub(crate) enum SubscriptionCommand {
     Create(NewSubscription),
     /// List subscriptions
     List {
-        /// Only those to this API
+        /// Only subscriptions to this API
         #[arg(long, default_value = "", hide_default_value = true)]
         api: String,
-        /// Only those of this application
+        /// Only subscriptions of this application
         #[arg(long, default_value = "", hide_default_value = true)]
         app: String,
     },
@@ -241,18 +242,18 @@ pub(crate) enum SubscriptionCommand {
     Accept(SubscriptionId),
     /// Reject a pending subscription
     Reject(SubscriptionId),
-    /// Stop a subscription from being used, for now
+    /// Pause a subscription
     Pause(SubscriptionId),
-    /// Let a paused subscription be used again
+    /// Resume a paused subscription
     Resume(SubscriptionId),
-    /// End a subscription for good
+    /// Close a subscription permanently
     Close(SubscriptionId),
     /// Change the dates of a subscription
     #[command(group = ArgGroup::new("dates").required(true).multiple(true))]
     Update {
         #[command(flatten)]
         subscription: SubscriptionId,
-        /// First moment it may be used, or `none`
+        /// Start of validity, or `none`
         #[arg(
             long,
             value_name = "TIME",
@@ -260,7 +261,7 @@ pub(crate) enum SubscriptionCommand {
             group = "dates"
         )]
         starting_at: Option<u64>,
-        /// End of its validity, or `none`
+        /// End of validity, or `none`
         #[arg(
             long,
             value_name = "TIME",
@@ -273,31 +274,32 @@ pub(crate) enum SubscriptionCommand {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct NewSubscription {
-    /// API, by id or name
+    /// API, by ID or name
     #[arg(long, required_unless_present = "file")]
     pub api: Option<String>,
-    /// Plan of that API, by id or name
+    /// Plan of that API, by ID or name
     #[arg(long, required_unless_present = "file")]
     pub plan: Option<String>,
-    /// Application, by id or name
+    /// Application, by ID or name
     #[arg(long, required_unless_present = "file")]
     pub app: Option<String>,
-    /// First moment it may be used, such as 2027-01-31T12:00:00Z
+    /// Start of validity, such as 2027-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
     pub starting_at: Option<u64>,
-    /// End of its validity
+    /// End of validity
     #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
     pub ending_at: Option<u64>,
-    /// Own key instead of a random one, 8 to 64 visible ASCII characters
+    /// Custom key instead of a random one, 8 to 64 visible ASCII characters
     #[arg(long, value_name = "KEY")]
     pub api_key: Option<String>,
-    /// What expressions find in `#subscription.metadata`; may be given several times
+    /// Metadata that expressions read as `#subscription.metadata`; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     pub metadata: Vec<(String, String)>,
-    /// Accept it at once, even if the plan has manual validation
+    /// Accept it immediately, even if the plan has manual validation
     #[arg(long)]
     pub accept: bool,
-    /// File with subscriptions to import, or - for standard input; they are accepted at once, and existing ones stay
+    /// File with subscriptions to import, or - for standard input; they are accepted immediately,
+    /// and existing ones are kept
     #[arg(
         long,
         short,
@@ -315,7 +317,7 @@ fn pair(text: &str) -> Result<(String, String), &'static str> {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SubscriptionId {
-    /// Id, as in `tidegate subscription list`
+    /// Subscription ID, from `tidegate subscription list`
     pub id: String,
 }
 
@@ -323,29 +325,29 @@ pub(crate) struct SubscriptionId {
 pub(crate) enum KeyCommand {
     /// List the keys of a subscription
     List {
-        /// Id, as in `tidegate subscription list`
+        /// Subscription ID, from `tidegate subscription list`
         #[arg(long, value_name = "ID")]
         subscription: String,
     },
-    /// Make a new key; older ones expire after a grace period
+    /// Create a new key; older ones expire after a grace period
     Renew {
-        /// Id, as in `tidegate subscription list`
+        /// Subscription ID, from `tidegate subscription list`
         #[arg(long, value_name = "ID")]
         subscription: String,
-        /// Own key instead of a random one, 8 to 64 visible ASCII characters
+        /// Custom key instead of a random one, 8 to 64 visible ASCII characters
         #[arg(long, value_name = "KEY")]
         api_key: Option<String>,
     },
-    /// Make a key invalid at once
+    /// Revoke a key immediately
     Revoke {
-        /// Key id, or the key itself
+        /// Key ID, or the key itself
         key: String,
     },
-    /// Let a key end at a given time
+    /// Set the expiry time of a key
     Expire {
-        /// Key id, or the key itself
+        /// Key ID, or the key itself
         key: String,
-        /// When it ends, such as 2027-01-31T12:00:00Z
+        /// Expiry time, such as 2027-01-31T12:00:00Z
         #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
         at: u64,
     },
@@ -353,59 +355,59 @@ pub(crate) enum KeyCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Create a token; prints it once, for edges and nodes as a bundle to join with
+    /// Create a token and print it once; for edges and nodes, prints a join bundle
     #[command(after_help = examples::TOKEN)]
     Create(NewToken),
     /// List tokens
     List,
-    /// Make a token invalid
+    /// Revoke a token
     Revoke {
-        /// Id, as in `tidegate token list`
+        /// Token ID, from `tidegate token list`
         id: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct NewToken {
-    /// Whose it is; the author of what is done with it. May be left out for edges and nodes
+    /// Token name, recorded as the author of its changes. Optional for edges and nodes
     #[arg(required_if_eq_any = [("role", "admin"), ("role", "viewer")])]
     pub name: Option<String>,
-    /// What it allows
+    /// Role of the token
     #[arg(long, visible_alias = "kind", value_enum)]
     pub role: Role,
-    /// Lifetime such as 24h; when left out one hour for edges and nodes, no expiry for others
+    /// Lifetime, such as 24h; defaults to one hour for edges and nodes, and to no expiry otherwise
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub ttl: Option<std::time::Duration>,
-    /// Sharding tags its edges may claim, separated by commas; any when left out
+    /// Comma-separated sharding tags that its edges may claim; defaults to any
     #[arg(long, value_delimiter = ',')]
     pub tags: Vec<String>,
-    /// Region of its edges; they may choose when left out
+    /// Region of its edges; if omitted, each edge sets its own
     #[arg(long, default_value = "", hide_default_value = true)]
     pub region: String,
-    /// Its edges may be relays: others follow the control plane through them
+    /// Allow its edges to relay the control plane to other edges
     #[arg(long)]
     pub relays: bool,
-    /// How many edges or nodes may join with it; one when left out
+    /// Number of edges or nodes that can join with it; defaults to one
     #[arg(long, value_name = "N")]
     pub uses: Option<u32>,
-    /// Addresses of the control plane for the bundle, such as `https://control.example.com:7400`, separated by commas;
-    /// what the nodes know of themselves when left out
+    /// Comma-separated control-plane addresses for the bundle, such as
+    /// `https://control.example.com:7400`; defaults to the nodes' advertised addresses
     #[arg(long, value_name = "URLS", value_delimiter = ',')]
     pub control: Vec<String>,
-    /// Write the secret, or the bundle of edges and nodes, to a file that only you can read, instead of printing it
+    /// Write the secret or join bundle to a file that only you can read, instead of printing it
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
 }
 
-/// What a token allows.
+/// Role of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Role {
-    /// Everything
+    /// Full access
     Admin,
-    /// Reading, without secrets
+    /// Read-only access, without secrets
     Viewer,
-    /// Joining as an edge, nothing else
+    /// Join as an edge only
     Edge,
-    /// Joining as a node of the control plane: it gets the secrets of the cluster
+    /// Join as a control-plane node, which receives the cluster's secrets
     Node,
 }

@@ -1,7 +1,7 @@
 //! APIs as a kind, `start` and `stop`.
 
 use serde_json::{Value, json};
-use tidegate_model::{ExportFacts, document};
+use tidegate_model::{ExportInfo, document};
 use tidegate_proto::admin::v1::{
     Api, ApiState, DeleteApiRequest, ExportApiRequest, GetApiRequest, ListApisRequest,
     ListDeploymentsRequest, Spelling as WireSpelling, StartApiRequest, StopApiRequest,
@@ -15,7 +15,7 @@ use super::{
     pages::{PAGE_SIZE, all_pages},
 };
 use crate::{
-    args::{DeleteArgs, Deployed, Global, Spelling, Version},
+    args::{DeleteArgs, Global, ResourceRef, Spelling, Version},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
@@ -106,25 +106,25 @@ impl KindClient for Apis {
                 api: id,
             };
             let api = client.get_api(request).await?.into_inner();
-            let facts = ExportFacts {
+            let info = ExportInfo {
                 started: Some(api.state() == ApiState::Started),
-                ..ExportFacts::default()
+                ..ExportInfo::default()
             };
             let canonical = export::read(&api.document)?;
-            let text = document::export(&canonical, document::Spelling::Native, &facts);
+            let text = document::export(&canonical, document::DocumentFormat::Native, &info);
             manifests.push((name, text));
         }
         Ok(manifests)
     }
 }
 
-/// A client that takes whole definitions.
+/// Returns a client whose message limit fits whole definitions.
 pub(super) async fn client(global: &Global) -> Result<ApiServiceClient<Cluster>, Failure> {
     let cluster = connection::connect(global).await?;
     Ok(ApiServiceClient::new(cluster).max_decoding_message_size(MESSAGE_BYTES_MAX))
 }
 
-/// A spelling on the wire.
+/// Converts a definition format to its protobuf value.
 pub(super) fn spelling(format: Spelling) -> WireSpelling {
     match format {
         Spelling::Tidegate => WireSpelling::Tidegate,
@@ -134,15 +134,15 @@ pub(super) fn spelling(format: Spelling) -> WireSpelling {
     }
 }
 
-pub(super) async fn start(global: &Global, what: Deployed) -> Result<(), Failure> {
-    if let Some(kind) = what.kind.asset {
-        let remarks = assets::Remarks::default();
-        let deployment = assets::deploy(global, kind, what.name.clone(), remarks).await?;
-        return deployments::say(global, &what.name, &deployment);
+pub(super) async fn start(global: &Global, target: ResourceRef) -> Result<(), Failure> {
+    if let Some(kind) = target.kind.asset {
+        let options = assets::DeployOptions::default();
+        let deployment = assets::deploy(global, kind, target.name.clone(), options).await?;
+        return deployments::print_deployment(global, &target.name, &deployment);
     }
     let request = StartApiRequest {
         environment: global.environment.clone(),
-        api: what.name,
+        api: target.name,
         idempotency_key: idempotency_key(),
     };
     let api = client(global).await?.start_api(request).await?.into_inner();
@@ -150,13 +150,13 @@ pub(super) async fn start(global: &Global, what: Deployed) -> Result<(), Failure
     output::outcome(global.output, &sentence, &render::api(&api))
 }
 
-pub(super) async fn stop(global: &Global, what: Deployed) -> Result<(), Failure> {
-    if what.kind.asset.is_some() {
-        return assets::undeploy(global, what).await;
+pub(super) async fn stop(global: &Global, target: ResourceRef) -> Result<(), Failure> {
+    if target.kind.asset.is_some() {
+        return assets::undeploy(global, target).await;
     }
     let request = StopApiRequest {
         environment: global.environment.clone(),
-        api: what.name,
+        api: target.name,
         idempotency_key: idempotency_key(),
     };
     let api = client(global).await?.stop_api(request).await?.into_inner();

@@ -50,14 +50,14 @@ impl KindClient for Applications {
     }
 
     async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
-        let given = |text: String| Some(text).filter(|text| !text.is_empty());
+        let non_empty = |text: String| Some(text).filter(|text| !text.is_empty());
         let manifests = all(global).await?.into_iter().map(|application| {
             let document = ApplicationDocument {
                 id: Some(application.id),
                 name: application.name,
                 description: application.description,
-                client_id: given(application.client_id),
-                client_certificate: given(application.client_certificate),
+                client_id: non_empty(application.client_id),
+                client_certificate: non_empty(application.client_certificate),
                 manifest: None,
                 notices: Vec::new(),
             };

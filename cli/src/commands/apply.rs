@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     apply_result::Outcome,
 };
 
-use super::{deployments::Whose, idempotency::idempotency_key, sources, wait::wait};
+use super::{deployments::TargetKind, idempotency::idempotency_key, sources, wait::wait};
 use crate::{
     args::{ApplyArgs, DiffArgs, Format, Global},
     connection,
@@ -36,39 +36,45 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
     print(global, &response, args.dry_run)?;
     if !args.deploy
         && !args.dry_run
-        && output::is_watched()
-        && let Some(next) = next_step(&response)
+        && output::is_stderr_terminal()
+        && let Some(next) = deploy_hint(&response)
     {
-        output::remark(&next);
+        output::note(&next);
     }
-    if !args.wait.is_asked() {
+    if !args.wait.is_enabled() {
         return Ok(());
     }
     for result in &response.results {
         if let Some(deployment) = &result.deployment {
-            let whose = match render::kind_of_manifest(&result.kind) {
-                None => Whose::Api,
-                Some(kind) => Whose::of_asset(kind),
+            let target_kind = match render::kind_of_manifest(&result.kind) {
+                None => TargetKind::Api,
+                Some(kind) => TargetKind::of_asset(kind),
             };
-            let reached = wait(global, whose, &result.name, deployment, args.wait.min_edges);
-            output::remark(&reached.await?.summary);
+            let propagation = wait(
+                global,
+                target_kind,
+                &result.name,
+                deployment,
+                args.wait.min_edges,
+            );
+            output::note(&propagation.await?.summary);
         }
     }
     Ok(())
 }
 
-/// Finds out what would be deleted, and asks whether it may be. Then nothing else can be.
+/// Runs a dry run, asks to confirm its deletions, and restricts pruning to those.
 async fn with_deletions_approved(
     global: &Global,
     request: ApplyRequest,
 ) -> Result<ApplyRequest, Failure> {
-    let rehearsal = ApplyRequest {
+    let dry_run_request = ApplyRequest {
         dry_run: true,
         ..request.clone()
     };
-    let rehearsed = send(global, rehearsal).await?;
+    let preview = send(global, dry_run_request).await?;
     let is_deleted = |one: &&ApplyResult| one.outcome() == Outcome::Deleted;
-    let deleted: Vec<_> = rehearsed.results.iter().filter(is_deleted).collect();
+    let deleted: Vec<_> = preview.results.iter().filter(is_deleted).collect();
     if deleted.is_empty() {
         return Ok(ApplyRequest {
             prune: false,
@@ -77,7 +83,7 @@ async fn with_deletions_approved(
     }
     let name = |one: &&ApplyResult| format!("{} {:?}", one.kind, one.name);
     let names: Vec<_> = deleted.iter().map(name).collect();
-    output::approve(global, &format!("delete {}", names.join(", ")))?;
+    output::require_confirmation(global, &format!("delete {}", names.join(", ")))?;
     let key = |one: &&ApplyResult| format!("{}/{}", one.kind, one.id);
     Ok(ApplyRequest {
         prunable: deleted.iter().map(key).collect(),
@@ -85,14 +91,14 @@ async fn with_deletions_approved(
     })
 }
 
-/// How to publish drafts: they change nothing on the edges, which surprises people once.
-fn next_step(response: &ApplyResponse) -> Option<String> {
+/// Returns a hint on how to deploy drafts, since applying alone does not change the edges.
+fn deploy_hint(response: &ApplyResponse) -> Option<String> {
     let results = response.results.iter();
     let mut drafts = results.filter(|one| one.awaits_deployment);
     let first = drafts.next()?;
     Some(match drafts.next() {
         None => format!("to publish it: tidegate deploy {:?}", first.name),
-        Some(_) => "to publish them: the same with --deploy".to_owned(),
+        Some(_) => "to publish them: run the command again with --deploy".to_owned(),
     })
 }
 
@@ -137,7 +143,7 @@ pub(super) async fn send(global: &Global, request: ApplyRequest) -> Result<Apply
     Ok(apis.apply(request).await?.into_inner())
 }
 
-/// Says what became of each document.
+/// Prints the outcome for each document.
 pub(super) fn print(
     global: &Global,
     response: &ApplyResponse,
@@ -153,7 +159,7 @@ pub(super) fn print(
                         "" => String::new(),
                         path => format!("{path}: "),
                     };
-                    output::remark(&format!("  {path}{}", notice.message));
+                    output::note(&format!("  {path}{}", notice.message));
                 }
             }
             Ok(())
@@ -183,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_drafts_that_edges_do_not_run_are_to_be_published() {
+    fn hints_only_at_undeployed_drafts() {
         let next = |results: &[(&str, bool)]| {
             let result = |(name, awaits_deployment): &(&str, bool)| ApplyResult {
                 name: (*name).to_owned(),
@@ -191,7 +197,7 @@ mod tests {
                 ..ApplyResult::default()
             };
             let results = results.iter().map(result).collect();
-            next_step(&ApplyResponse { results })
+            deploy_hint(&ApplyResponse { results })
         };
         assert_eq!(next(&[("Stopped", false)]), None);
         let one = next(&[("Stopped", false), ("New", true)]);

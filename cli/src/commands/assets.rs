@@ -1,7 +1,7 @@
-//! What APIs share: shared policy groups, dictionaries, the organisation's flows.
+//! Shared assets: shared policy groups, dictionaries and the organisation's flows.
 
 use serde_json::Value;
-use tidegate_model::{AssetKind as ModelKind, ExportFacts, Spelling, export_asset};
+use tidegate_model::{AssetKind as ModelKind, DocumentFormat, ExportInfo, export_asset};
 use tidegate_proto::admin::v1::{
     Asset, AssetKind, DeleteAssetRequest, DeployAssetRequest, Deployment, ExportAssetRequest,
     GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest, UndeployAssetRequest,
@@ -16,7 +16,7 @@ use super::{
     pages::{PAGE_SIZE, all_pages},
 };
 use crate::{
-    args::{DeleteArgs, Deployed, Global, Version},
+    args::{DeleteArgs, Global, ResourceRef, Version},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
@@ -114,8 +114,8 @@ impl KindClient for Assets {
             spelling: spelling(version.format).into(),
             number: version.number,
         };
-        let exported = client(global).await?.export_asset(request).await?;
-        Ok(exported.into_inner().content.to_vec())
+        let response = client(global).await?.export_asset(request).await?;
+        Ok(response.into_inner().content.to_vec())
     }
 
     async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
@@ -124,8 +124,8 @@ impl KindClient for Assets {
         for asset in all(global, self.wire).await? {
             let request = self.get_request(global, asset.id);
             let document = client.get_asset(request).await?.into_inner().document;
-            let (canonical, facts) = (export::read(&document)?, ExportFacts::default());
-            let text = export_asset(self.model, &canonical, Spelling::Native, &facts);
+            let (canonical, info) = (export::read(&document)?, ExportInfo::default());
+            let text = export_asset(self.model, &canonical, DocumentFormat::Native, &info);
             manifests.push((asset.name, text.unwrap_or_default()));
         }
         Ok(manifests)
@@ -153,9 +153,9 @@ async fn all(global: &Global, kind: AssetKind) -> Result<Vec<Asset>, Failure> {
     .await
 }
 
-/// What is said about a deployment.
+/// Optional fields of a deploy request.
 #[derive(Debug, Default)]
-pub(super) struct Remarks {
+pub(super) struct DeployOptions {
     pub(super) label: Option<String>,
     pub(super) message: Option<String>,
     pub(super) if_match: Option<String>,
@@ -165,25 +165,25 @@ pub(super) async fn deploy(
     global: &Global,
     kind: AssetKind,
     name: String,
-    remarks: Remarks,
+    options: DeployOptions,
 ) -> Result<Deployment, Failure> {
     let request = DeployAssetRequest {
         environment: global.environment.clone(),
         kind: kind.into(),
         asset: name,
-        label: remarks.label.unwrap_or_default(),
-        message: remarks.message.unwrap_or_default(),
-        if_match: remarks.if_match.unwrap_or_default(),
+        label: options.label.unwrap_or_default(),
+        message: options.message.unwrap_or_default(),
+        if_match: options.if_match.unwrap_or_default(),
         idempotency_key: idempotency_key(),
     };
     let deployed = client(global).await?.deploy_asset(request).await?;
     Ok(deployed.into_inner())
 }
 
-pub(super) async fn undeploy(global: &Global, what: Deployed) -> Result<(), Failure> {
+pub(super) async fn undeploy(global: &Global, what: ResourceRef) -> Result<(), Failure> {
     let Some(kind) = what.kind.asset else {
         return Err(Failure::usage(
-            "an API is stopped or deleted; undeploy takes --kind",
+            "undeploy requires --kind; use stop or delete for an API",
         ));
     };
     let request = UndeployAssetRequest {

@@ -1,4 +1,4 @@
-//! `completion`, and what it makes shells ask for: commands, flags, and the names of what is in the cluster.
+//! `completion`, and dynamic completion of commands, flags and resource names.
 
 use std::{env, ffi::OsStr, time::Duration};
 
@@ -16,37 +16,37 @@ use crate::{
     output, runtime,
 };
 
-/// The variable by which a shell asks; it holds the name of the shell.
+/// Set by the shell to request completions; holds the shell's name.
 const VARIABLE: &str = "TIDEGATE_COMPLETE";
-/// Who types does not wait longer for names.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// Timeout for fetching names while the user waits.
+const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints what makes a shell ask this program.
+/// Prints the script that registers completion with a shell.
 pub(super) fn script(shell: Shell) -> Result<(), Failure> {
     let (shells, name) = (Shells::builtins(), shell.to_string());
-    let unknown = || Failure::usage(format!("{name} is not known"));
+    let unknown = || Failure::usage(format!("unsupported shell {name}"));
     let shell = shells.completer(&name).ok_or_else(unknown)?;
     let mut script = Vec::new();
     shell.write_registration(VARIABLE, "tidegate", "tidegate", "tidegate", &mut script)?;
     output::raw(&script)
 }
 
-/// Answers a shell that asks, and ends the program then.
-pub(crate) fn answer() {
+/// If the shell requests completions, prints them and exits.
+pub(crate) fn complete_if_requested() {
     CompleteEnv::with_factory(|| with_names(Cli::command()))
         .var(VARIABLE)
         .complete();
 }
 
-/// What the value of an argument names.
+/// The kind of resource that an argument names.
 #[derive(Debug, Clone, Copy)]
 enum Subject {
     Of(&'static Kind),
-    /// What another argument of the command says.
+    /// The kind given by another argument.
     OfGivenKind,
 }
 
-/// Lets arguments that name something complete, in all commands below this one.
+/// Adds name completion to the arguments of all subcommands.
 fn with_names(command: Command) -> Command {
     let noun = command.get_name().to_owned();
     command.mut_subcommands(|command| {
@@ -68,7 +68,7 @@ fn with_names(command: Command) -> Command {
     })
 }
 
-/// Names that begin like what was typed. Nothing is said of a cluster that does not answer.
+/// Returns the names that start with `typed`. Connection errors yield no candidates.
 fn candidates(subject: Subject, typed: &OsStr) -> Vec<CompletionCandidate> {
     let Some(typed) = typed.to_str().filter(|typed| !typed.starts_with('-')) else {
         return Vec::new();
@@ -79,7 +79,7 @@ fn candidates(subject: Subject, typed: &OsStr) -> Vec<CompletionCandidate> {
 }
 
 fn candidate(typed: &str, id: String, name: String) -> Option<CompletionCandidate> {
-    // A shell would take other names for several words; ids mean the same.
+    // The shell would split other names into several words, so complete to the ID instead.
     let is_word = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     let word = match name.starts_with(typed) {
         true if !name.is_empty() && name.chars().all(is_word) => name.clone(),
@@ -90,7 +90,7 @@ fn candidate(typed: &str, id: String, name: String) -> Option<CompletionCandidat
     Some(CompletionCandidate::new(word).help(help.map(Into::into)))
 }
 
-/// Ids and names of everything that an argument could mean, by the command line so far.
+/// Fetches the IDs and names that an argument can refer to, given the command line so far.
 fn named(subject: Subject) -> Option<Vec<(String, String)>> {
     let words = env::args_os().skip_while(|word| word != "--").skip(1);
     let command = Cli::command().ignore_errors(true);
@@ -100,7 +100,7 @@ fn named(subject: Subject) -> Option<Vec<(String, String)>> {
         Subject::Of(kind) => kind,
         Subject::OfGivenKind => given_kind(&matches)?,
     };
-    let listed = async { timeout(PATIENCE, list(&global, kind)).await };
+    let listed = async { timeout(LIST_TIMEOUT, list(&global, kind)).await };
     runtime().ok()?.block_on(listed).ok()?.ok()
 }
 
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kind_is_known_wherever_it_stands() {
+    fn finds_kind_in_any_position() {
         for (words, kind) in [
             ("describe dictionary Co", "dictionary"),
             ("deploy Co --kind dictionary", "dictionary"),

@@ -13,22 +13,22 @@ use super::{
     wait::wait,
 };
 use crate::{
-    args::{DeployArgs, Deployed, Format, Global, RollbackArgs, WaitArgs},
+    args::{DeployArgs, Format, Global, ResourceRef, RollbackArgs, WaitArgs},
     failure::Failure,
     output, render,
 };
 
 pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Failure> {
     if let Some(kind) = args.what.kind.asset {
-        let remarks = assets::Remarks {
+        let options = assets::DeployOptions {
             label: args.label,
             message: args.message,
             if_match: args.if_match,
         };
         let name = args.what.name.clone();
-        let deployment = assets::deploy(global, kind, name, remarks).await?;
-        let whose = Whose::of_asset(kind);
-        return settle(global, whose, &args.what.name, &deployment, args.wait).await;
+        let deployment = assets::deploy(global, kind, name, options).await?;
+        let target_kind = TargetKind::of_asset(kind);
+        return report_and_wait(global, target_kind, &args.what.name, &deployment, args.wait).await;
     }
     let request = DeployApiRequest {
         environment: global.environment.clone(),
@@ -43,7 +43,14 @@ pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Fail
         .deploy_api(request)
         .await?
         .into_inner();
-    settle(global, Whose::Api, &args.what.name, &deployment, args.wait).await
+    report_and_wait(
+        global,
+        TargetKind::Api,
+        &args.what.name,
+        &deployment,
+        args.wait,
+    )
+    .await
 }
 
 pub(super) async fn rollback(global: &Global, args: RollbackArgs) -> Result<(), Failure> {
@@ -60,26 +67,26 @@ pub(super) async fn rollback(global: &Global, args: RollbackArgs) -> Result<(), 
         .rollback_api(request)
         .await?
         .into_inner();
-    settle(global, Whose::Api, &args.api, &deployment, args.wait).await
+    report_and_wait(global, TargetKind::Api, &args.api, &deployment, args.wait).await
 }
 
-/// What a deployment is of.
+/// Kind of the deployed resource.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Whose {
+pub(super) enum TargetKind {
     Api,
     /// An asset, by the name of its kind.
     Asset(&'static str),
 }
 
-impl Whose {
+impl TargetKind {
     pub(super) fn of_asset(kind: AssetKind) -> Self {
         Self::Asset(render::asset_kind(kind))
     }
 }
 
-async fn settle(
+async fn report_and_wait(
     global: &Global,
-    whose: Whose,
+    target_kind: TargetKind,
     name: &str,
     deployment: &Deployment,
     waits: WaitArgs,
@@ -87,18 +94,22 @@ async fn settle(
     // Before waiting, which may fail.
     warn(deployment);
     let (sentence, mut value) = (sentence(name, deployment), render::deployment(deployment));
-    if !waits.is_asked() {
+    if !waits.is_enabled() {
         return output::outcome(global.output, &sentence, &value);
     }
-    let reached = wait(global, whose, name, deployment, waits.min_edges).await?;
-    value["activeEdges"] = json!(reached.active);
+    let propagation = wait(global, target_kind, name, deployment, waits.min_edges).await?;
+    value["activeEdges"] = json!(propagation.active);
     output::outcome(global.output, &sentence, &value)?;
-    output::remark(&reached.summary);
+    output::note(&propagation.summary);
     Ok(())
 }
 
 /// Prints what was deployed.
-pub(super) fn say(global: &Global, name: &str, deployment: &Deployment) -> Result<(), Failure> {
+pub(super) fn print_deployment(
+    global: &Global,
+    name: &str,
+    deployment: &Deployment,
+) -> Result<(), Failure> {
     warn(deployment);
     output::outcome(
         global.output,
@@ -117,14 +128,14 @@ fn sentence(name: &str, deployment: &Deployment) -> String {
 
 fn warn(deployment: &Deployment) {
     for notice in &deployment.notices {
-        output::remark(&format!("warning: {}", notice.message));
+        output::note(&format!("warning: {}", notice.message));
     }
 }
 
-pub(super) async fn history(global: &Global, what: Deployed) -> Result<(), Failure> {
-    let deployments = match what.kind.asset {
-        None => all(global, &what.name).await?,
-        Some(kind) => assets::history(global, kind, &what.name).await?,
+pub(super) async fn history(global: &Global, target: ResourceRef) -> Result<(), Failure> {
+    let deployments = match target.kind.asset {
+        None => all(global, &target.name).await?,
+        Some(kind) => assets::history(global, kind, &target.name).await?,
     };
     let rows = deployments.iter().map(render::deployment).collect();
     output::list(global.output, render::DEPLOYMENT_COLUMNS, rows)
@@ -183,8 +194,8 @@ pub(super) async fn compare(
 
 async fn live_number(global: &Global, api: &str) -> Result<u64, Failure> {
     match apis::find(global, api).await?.deployment_number {
-        0 => Err(Failure::refused(format!(
-            "{api} was never deployed: give --from and --to"
+        0 => Err(Failure::failed(format!(
+            "{api} was never deployed: pass --from and --to"
         ))),
         number => Ok(number),
     }

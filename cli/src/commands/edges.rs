@@ -43,7 +43,7 @@ impl KindClient for Edges {
 
     async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
         Err(Failure::usage(
-            "an edge that is gone leaves the list by itself; to cut one off: tidegate edges revoke NAME",
+            "disconnected edges are removed automatically; to revoke one: tidegate edges revoke NAME",
         ))
     }
 }
@@ -57,7 +57,7 @@ pub(super) async fn run(global: &Global, command: Option<EdgesCommand>) -> Resul
 }
 
 async fn revoke(global: &Global, name: String) -> Result<(), Failure> {
-    output::confirm(global, &format!("cut off edge {name:?}"))?;
+    output::confirm(global, &format!("revoke edge {name:?}"))?;
     let mut edges = EdgeServiceClient::new(connection::connect(global).await?);
     let request = RevokeEdgeRequest {
         id: name.clone(),
@@ -65,8 +65,8 @@ async fn revoke(global: &Global, name: String) -> Result<(), Failure> {
     };
     let revoked = edges.revoke_edge(request).await?.into_inner();
     if revoked.token_is_open {
-        output::remark(&format!(
-            "its token can still let in others: tidegate token revoke {}",
+        output::note(&format!(
+            "its join token still has uses left: tidegate token revoke {}",
             revoked.token_id
         ));
     }

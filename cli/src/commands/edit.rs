@@ -4,14 +4,14 @@ use std::{env, fs, io::Write as _, process::Command};
 
 use super::{apply, export, kinds::Kind};
 use crate::{
-    args::{ApplyArgs, Deployed, EditArgs, FilesArgs, Global, ManagedArgs, Version, WaitArgs},
+    args::{ApplyArgs, EditArgs, FilesArgs, Global, ManagedArgs, ResourceRef, Version, WaitArgs},
     failure::Failure,
     output,
 };
 
-/// The document carries its etag: a change that somebody else made meanwhile is not overwritten.
+/// The document carries its etag, so a concurrent change is not overwritten.
 pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> {
-    let what = Deployed::of(
+    let what = ResourceRef::from_args(
         args.name,
         args.name_behind_kind,
         args.kind,
@@ -23,7 +23,7 @@ pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> 
     file.write_all(&before)?;
     open_editor(file.path())?;
     if fs::read(file.path())? == before {
-        output::remark("nothing was changed");
+        output::note("nothing was changed");
         return Ok(());
     }
     let args = ApplyArgs {
@@ -42,7 +42,7 @@ pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> 
     let stored = apply::apply(global, args).await;
     if stored.is_err() {
         let (_, path) = file.keep().map_err(|error| Failure::from(error.error))?;
-        output::remark(&format!("your text is in {}", path.display()));
+        output::note(&format!("your changes are saved in {}", path.display()));
     }
     stored
 }
@@ -61,5 +61,5 @@ fn open_editor(path: &std::path::Path) -> Result<(), Failure> {
     if status.success() {
         return Ok(());
     }
-    Err(Failure::refused("the editor failed: nothing was changed"))
+    Err(Failure::failed("the editor failed: nothing was changed"))
 }

@@ -1,4 +1,4 @@
-//! `explain`: what a policy, or a kind of plan security, can be told. It needs no cluster.
+//! `explain`: documents the configuration of a policy or plan security type. Needs no cluster.
 
 use serde_json::{Value, json};
 use tidegate_policies::{POLICIES, SECURITY_KINDS, find, find_security, resolved};
@@ -9,11 +9,11 @@ use crate::{
     output::{self, Column, column},
 };
 
-/// Deepest member that is listed; configurations may contain themselves.
+/// Maximum field depth to list, since schemas can be recursive.
 const DEPTH_MAX: usize = 4;
-/// Longest line, in characters: what any terminal shows.
+/// Maximum line width, in characters.
 const WIDTH: usize = 80;
-/// What stands before the lines below the name of a member.
+/// Indentation of the lines below a field name.
 const INDENT: &str = "    ";
 
 const KIND_COLUMNS: &[Column] = &[
@@ -21,14 +21,14 @@ const KIND_COLUMNS: &[Column] = &[
     column("IS", "kind"),
     column("WHAT", "description"),
 ];
-const MEMBER_COLUMNS: &[Column] = &[
+const FIELD_COLUMNS: &[Column] = &[
     column("MEMBER", "member"),
     column("VALUE", "value"),
     column("DEFAULT", "default"),
     column("WHAT", "description"),
 ];
 
-/// Lists everything that can be explained, or the members of one configuration.
+/// Lists all policies and security types, or the fields of one.
 pub(super) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
     let Some(name) = name else {
         return output::list(format, KIND_COLUMNS, kinds());
@@ -36,7 +36,7 @@ pub(super) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
     let security = || find_security(name).map(|kind| (kind.schema)());
     let schema = find(name).map(|policy| policy.schema()).or_else(security);
     let schema = schema.ok_or_else(|| {
-        Failure::refused(format!(
+        Failure::failed(format!(
             "no policy or plan security {name:?}: `tidegate explain` lists them"
         ))
     })?;
@@ -44,49 +44,49 @@ pub(super) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
         return output::one(format, &schema);
     }
     let mut rows = Vec::new();
-    members(&schema, &schema, "", &mut rows);
+    collect_fields(&schema, &schema, "", &mut rows);
     if format == Format::Wide {
-        return output::list(format, MEMBER_COLUMNS, rows);
+        return output::list(format, FIELD_COLUMNS, rows);
     }
-    output::line(&filled(&description(&schema), ""))?;
+    output::line(&wrap(&description(&schema), ""))?;
     for row in &rows {
         output::line(&paragraph(row))?;
     }
     Ok(())
 }
 
-/// A member for people. Names and choices are too long for columns.
+/// Formats a field as a paragraph, because names and choices are too long for columns.
 fn paragraph(row: &Value) -> String {
-    let text = |member: &str| output::cell(&row[member]);
+    let text = |field: &str| output::cell(&row[field]);
     let mut head = format!("{}: {}", text("member"), text("value"));
     if !row["default"].is_null() {
         head.push_str(&format!(", default {}", text("default")));
     }
-    let mut paragraph = format!("\n{}", filled(&head, INDENT));
+    let mut paragraph = format!("\n{}", wrap(&head, INDENT));
     if row["description"] != "" {
-        let description = filled(&text("description"), INDENT);
+        let description = wrap(&text("description"), INDENT);
         paragraph.push_str(&format!("\n{INDENT}{description}"));
     }
     paragraph
 }
 
-/// Breaks a text between words into lines that fit behind an indentation, which the first one does not get.
-fn filled(text: &str, indent: &str) -> String {
-    let mut filled = String::new();
+/// Word-wraps `text`, indenting every line but the first.
+fn wrap(text: &str, indent: &str) -> String {
+    let mut wrapped = String::new();
     let mut column = indent.len();
     for word in text.split_whitespace() {
         let width = word.chars().count();
-        if !filled.is_empty() && column + 1 + width > WIDTH {
-            filled.push_str(&format!("\n{indent}"));
+        if !wrapped.is_empty() && column + 1 + width > WIDTH {
+            wrapped.push_str(&format!("\n{indent}"));
             column = indent.len();
-        } else if !filled.is_empty() {
-            filled.push(' ');
+        } else if !wrapped.is_empty() {
+            wrapped.push(' ');
             column += 1;
         }
-        filled.push_str(word);
+        wrapped.push_str(word);
         column += width;
     }
-    filled
+    wrapped
 }
 
 fn kinds() -> Vec<Value> {
@@ -106,30 +106,30 @@ fn kinds() -> Vec<Value> {
     policies.chain(securities).collect()
 }
 
-/// Lists the members of an object, each before what it consists of.
-fn members(root: &Value, schema: &Value, path: &str, rows: &mut Vec<Value>) {
+/// Collects the fields of an object, each followed by its nested fields.
+fn collect_fields(root: &Value, schema: &Value, path: &str, rows: &mut Vec<Value>) {
     let object = resolved(root, schema);
-    let needed = object["required"].as_array();
+    let required = object["required"].as_array();
     let all = object["properties"].as_object();
-    for (name, member) in all.into_iter().flatten() {
-        let place = format!("{path}{name}");
-        let is_needed = needed.is_some_and(|needed| needed.iter().any(|one| one == name));
-        let remark = if is_needed { " (needed)" } else { "" };
-        let inner = resolved(root, member);
+    for (name, field) in all.into_iter().flatten() {
+        let field_path = format!("{path}{name}");
+        let is_required = required.is_some_and(|required| required.iter().any(|one| one == name));
+        let suffix = if is_required { " (required)" } else { "" };
+        let inner = resolved(root, field);
         rows.push(json!({
-            "member": place,
-            "value": format!("{}{remark}", values(root, member)),
-            "default": member.get("default").or(inner.get("default")),
-            "description": description(member),
+            "member": field_path,
+            "value": format!("{}{suffix}", values(root, field)),
+            "default": field.get("default").or(inner.get("default")),
+            "description": description(field),
         }));
-        if place.matches('.').count() < DEPTH_MAX - 1 {
-            members(root, inner, &format!("{place}."), rows);
-            members(root, &inner["items"], &format!("{place}[]."), rows);
+        if field_path.matches('.').count() < DEPTH_MAX - 1 {
+            collect_fields(root, inner, &format!("{field_path}."), rows);
+            collect_fields(root, &inner["items"], &format!("{field_path}[]."), rows);
         }
     }
 }
 
-/// What a value may be: its types, or the words that can stand there.
+/// Describes the allowed types or enum values of a schema.
 fn values(root: &Value, schema: &Value) -> String {
     let schema = resolved(root, schema);
     let choices = alternatives(schema).map(|one| resolved(root, one));
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_are_listed_with_what_they_consist_of() {
+    fn lists_nested_fields() {
         let schema = json!({
             "required": ["rate"],
             "properties": {
@@ -187,7 +187,7 @@ mod tests {
             },
         });
         let mut rows = Vec::new();
-        members(&schema, &schema, "", &mut rows);
+        collect_fields(&schema, &schema, "", &mut rows);
         let text = |row: &Value| {
             let text = |name: &str| row[name].as_str().unwrap_or_default().to_owned();
             format!(
@@ -203,7 +203,7 @@ mod tests {
             rows,
             [
                 "mode: lease | exact, , How it counts.",
-                "rate: object (needed), , ",
+                "rate: object (required), , ",
                 "rate.limit: integer, , ",
                 "rules: array, , ",
                 "rules[].limit: integer, , ",
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn members_fit_a_terminal() {
+    fn fields_fit_terminal() {
         let choices = ["RSA_RS256"; 12].join(" | ");
         let row = json!({"member": "signature", "value": choices, "default": "RSA_RS256",
                          "description": "Algorithm of the signature."});
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn every_policy_and_security_says_what_it_can_be_told() {
+    fn every_policy_and_security_is_documented() {
         for kind in kinds() {
             let name = kind["name"].as_str().unwrap();
             let schema = match find(name) {
@@ -242,7 +242,7 @@ mod tests {
                 None => (find_security(name).unwrap().schema)(),
             };
             let mut rows = Vec::new();
-            members(&schema, &schema, "", &mut rows);
+            collect_fields(&schema, &schema, "", &mut rows);
             let has_members = schema["properties"]
                 .as_object()
                 .is_some_and(|all| !all.is_empty());

@@ -1,4 +1,4 @@
-//! `export`: one definition, or everything of an environment as a folder that `apply` takes back.
+//! `export`: one definition, or a whole environment as a directory that `apply` accepts.
 
 use std::{
     collections::BTreeMap,
@@ -8,37 +8,38 @@ use std::{
 
 use serde_json::{Value, json};
 use tidegate_model::{
-    ExportFacts,
+    ExportInfo,
     document::{PlainKind, export_manifest},
     slug,
 };
 
 use super::kinds::{KINDS, Kind};
 use crate::{
-    args::{Deployed, ExportArgs, Global, Version},
+    args::{ExportArgs, Global, ResourceRef, Version},
     failure::Failure,
     output,
 };
 
-/// Texts by their place in the folder.
+/// File contents by relative path.
 type Files = BTreeMap<PathBuf, String>;
 
 pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
     match (args.all, args.name) {
         (Some(folder), _) => write_all(global, &folder).await,
         (None, Some(name)) => {
-            let what = Deployed::of(name, args.name_behind_kind, args.kind, Kind::is_editable);
+            let what =
+                ResourceRef::from_args(name, args.name_behind_kind, args.kind, Kind::is_editable);
             let what = what.map_err(Failure::usage)?;
             output::raw(&definition(global, what, args.version).await?)
         }
-        (None, None) => Err(Failure::usage("name what to export, or --all DIR")),
+        (None, None) => Err(Failure::usage("specify a resource to export, or --all DIR")),
     }
 }
 
 /// Returns the text of one definition. That of a draft carries its etag.
 pub(super) async fn definition(
     global: &Global,
-    what: Deployed,
+    what: ResourceRef,
     version: Version,
 ) -> Result<Vec<u8>, Failure> {
     let client = what.kind.client;
@@ -53,7 +54,7 @@ pub(super) async fn definition(
 }
 
 async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
-    refuse_used(folder)?;
+    ensure_empty(folder)?;
     let mut files = Files::new();
     for kind in KINDS {
         let Some(subfolder) = kind.folder else {
@@ -63,9 +64,9 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
             add(&mut files, subfolder, &name, text);
         }
     }
-    for (place, text) in &files {
-        let path = folder.join(place);
-        let explain = |error| Failure::refused(format!("cannot write {}: {error}", path.display()));
+    for (relative_path, text) in &files {
+        let path = folder.join(relative_path);
+        let explain = |error| Failure::failed(format!("cannot write {}: {error}", path.display()));
         fs::create_dir_all(path.parent().unwrap_or(folder))
             .and_then(|()| fs::write(&path, text))
             .map_err(explain)?;
@@ -79,20 +80,20 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
     )
 }
 
-/// A file of something that is gone would stay, and `apply` would bring it back.
-fn refuse_used(folder: &Path) -> Result<(), Failure> {
-    let is_shown = |entry: &fs::DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
+/// Rejects a non-empty directory: a stale file would make `apply` recreate a deleted resource.
+fn ensure_empty(folder: &Path) -> Result<(), Failure> {
+    let is_visible = |entry: &fs::DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
     let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    if entries.any(|entry| is_shown(&entry)) {
+    if entries.any(|entry| is_visible(&entry)) {
         let folder = folder.display();
-        return Err(Failure::refused(format!(
-            "{folder} is not empty: remove it first, so that nothing stays that is gone"
+        return Err(Failure::failed(format!(
+            "{folder} is not empty: remove it first, so that no stale files remain"
         )));
     }
     Ok(())
 }
 
-/// Files carry no etag: they are kept, and changed more than once.
+/// Files omit the etag, because they are kept and applied repeatedly.
 async fn manifests(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>, Failure> {
     let Some(plain) = kind.plain else {
         return kind.client.manifests(global).await;
@@ -107,20 +108,23 @@ async fn manifests(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>
 }
 
 fn manifest(kind: &PlainKind, resource: &Value, etag: Option<String>) -> Result<String, Failure> {
-    let facts = ExportFacts {
+    let metadata = ExportInfo {
         etag,
-        ..ExportFacts::default()
+        ..ExportInfo::default()
     };
-    export_manifest(kind.manifest_kind, &resource["document"], &facts)
-        .ok_or_else(|| Failure::refused("the control plane sent no document"))
+    export_manifest(kind.manifest_kind, &resource["document"], &metadata)
+        .ok_or_else(|| Failure::failed("the control plane sent no document"))
 }
 
 pub(super) fn read(document: &[u8]) -> Result<Value, Failure> {
-    serde_json::from_slice(document)
-        .map_err(|error| Failure::refused(format!("the control plane sent no definition: {error}")))
+    serde_json::from_slice(document).map_err(|error| {
+        Failure::failed(format!(
+            "the control plane sent an invalid definition: {error}"
+        ))
+    })
 }
 
-/// Adds a file that is called like what it holds, with a number where several would be called the same.
+/// Adds a file named after its resource, with a numeric suffix on collision.
 fn add(files: &mut Files, folder: &str, name: &str, text: String) {
     let (folder, name) = (Path::new(folder), slug(name));
     let mut path = folder.join(format!("{name}.yaml"));
@@ -137,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_file_takes_the_place_of_another() {
+    fn colliding_names_get_suffix() {
         let mut files = Files::new();
         for name in ["My API", "my-api", "my_api", "my api 2"] {
             add(&mut files, "apis", name, name.to_owned());
@@ -150,9 +154,9 @@ mod tests {
     fn a_folder_with_files_is_left_alone() {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir(folder.path().join(".git")).unwrap();
-        assert!(refuse_used(folder.path()).is_ok());
-        assert!(refuse_used(&folder.path().join("new")).is_ok());
+        assert!(ensure_empty(folder.path()).is_ok());
+        assert!(ensure_empty(&folder.path().join("new")).is_ok());
         fs::write(folder.path().join("old.yaml"), "").unwrap();
-        assert!(refuse_used(folder.path()).is_err());
+        assert!(ensure_empty(folder.path()).is_err());
     }
 }

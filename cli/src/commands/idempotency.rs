@@ -1,6 +1,6 @@
 //! Idempotency keys of write requests.
 
-/// A key under which a retried write happens once.
+/// Returns a new idempotency key, so that a retried write is applied once.
 pub(super) fn idempotency_key() -> String {
     uuid::Uuid::new_v4().to_string()
 }

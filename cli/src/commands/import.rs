@@ -1,4 +1,4 @@
-//! `import`: an API made of an OpenAPI document.
+//! `import`: creates an API from an OpenAPI document.
 
 use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, SourceDocument};
@@ -34,11 +34,11 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
     };
     let response = apply::send(global, request).await?;
     apply::print(global, &response, false)?;
-    if output::is_watched()
+    if output::is_stderr_terminal()
         && let Some(api) = response.results.first()
     {
         let name = &api.name;
-        output::remark(&format!(
+        output::note(&format!(
             "to publish it: add a plan with tidegate edit {name:?}, then tidegate start {name:?}"
         ));
     }

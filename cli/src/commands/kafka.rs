@@ -31,11 +31,11 @@ async fn sessions(global: &Global, api: String) -> Result<(), Failure> {
     for edge in listed.edges {
         let id = edge.edge_id;
         if !edge.unanswered.is_empty() {
-            output::remark(&format!("{id} is missing: {}", edge.unanswered));
+            output::note(&format!("{id} is missing: {}", edge.unanswered));
         }
         let left_out = edge.sessions.map_or(0, |sessions| sessions.left_out);
         if left_out > 0 {
-            output::remark(&format!("{id} has {left_out} more"));
+            output::note(&format!("{id} has {left_out} more"));
         }
     }
     Ok(())

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_check::Checked;
 use tidegate_model::{
     Api, Asset, Notice, Violation,
-    deployed_part::{deployed_part, in_draft},
+    deployed_part::{deployed_part, map_to_draft},
     document::{
         ApiDocument, AssetDocument, Manifest, SourceDocument, parse_source, resolve_references,
         unsupported,
@@ -18,20 +18,20 @@ use crate::{
     output,
 };
 
-/// What the checks say of all files.
+/// Results for all files.
 #[derive(Debug, Default)]
 struct Report {
     documents: usize,
     violations: Vec<Violation>,
-    /// What keeps documents that can be stored from being deployed.
+    /// Violations that allow a document to be stored but not deployed.
     undeployable: Vec<Violation>,
-    /// How many documents that is.
+    /// Number of undeployable documents.
     undeployable_documents: usize,
     /// Each with the file it is about.
     notices: Vec<(String, Notice)>,
 }
 
-/// What the checks say of one document.
+/// Results for one document.
 #[derive(Debug, Default)]
 struct Findings {
     violations: Vec<Violation>,
@@ -59,8 +59,8 @@ pub(super) fn run(format: Format, args: &FilesArgs) -> Result<(), Failure> {
     }
     match report.violations.len() {
         0 => Ok(()),
-        1 => Err(Failure::refused("1 violation")),
-        many => Err(Failure::refused(format!("{many} violations"))),
+        1 => Err(Failure::failed("1 violation")),
+        many => Err(Failure::failed(format!("{many} violations"))),
     }
 }
 
@@ -92,7 +92,7 @@ impl Report {
                 ..Findings::default()
             },
         };
-        // The reason says what can be done; a remark on the same place would repeat it.
+        // A notice at the same path would only repeat the reason.
         let reasons = &found.undeployable;
         let is_new = |notice: &Notice| reasons.iter().all(|reason| reason.path != notice.path);
         found.notices.retain(is_new);
@@ -116,7 +116,7 @@ impl Report {
                 "" => String::new(),
                 path => format!("{path}: "),
             };
-            output::remark(&format!("{source}: note: {path}{}", notice.message));
+            output::note(&format!("{source}: note: {path}{}", notice.message));
         }
         for reason in &self.undeployable {
             let Violation {
@@ -125,7 +125,7 @@ impl Report {
                 expected,
                 source,
             } = reason;
-            output::remark(&format!(
+            output::note(&format!(
                 "{source}: cannot be deployed: {path}: {value}, expected {expected}"
             ));
         }
@@ -140,7 +140,7 @@ impl Report {
             many => format!("{many} documents"),
         };
         output::line(&match self.undeployable_documents {
-            0 => format!("{documents}, nothing to complain about"),
+            0 => format!("{documents}, no problems found"),
             count => format!("{documents}, {count} of which cannot be deployed"),
         })
     }
@@ -191,16 +191,16 @@ fn check_api(document: &ApiDocument) -> Findings {
     }
 }
 
-/// What would keep a draft from being deployed. Only what edges would get of it counts: no pages, no descriptions, no plans
-/// that are not published.
+/// Returns what would block a draft's deployment. Checks only what edges receive, so no pages,
+/// descriptions or unpublished plans.
 fn undeployable(draft: &Value) -> Vec<Violation> {
     let definition = deployed_part(draft);
     let reasons = match Api::from_canonical(&definition) {
         Ok(api) => tidegate_check::undeployable(&definition, &api),
-        // It cannot be read without the values that templates and secrets stand for.
+        // The definition cannot be parsed until its templates and secrets are resolved.
         Err(_violations) => tidegate_check::unresolved(&definition),
     };
-    in_draft(draft, reasons)
+    map_to_draft(draft, reasons)
 }
 
 fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_edges_get_keeps_a_definition_from_being_deployed() {
+    fn only_deployed_parts_block_deployment() {
         let secret = "{#secrets.get('/k/test', 'a')}";
         let plan = |status: &str| {
             let flow = json!({"name": secret});

@@ -10,13 +10,13 @@ use crate::{
     output, render,
 };
 
-/// Checks the credentials against the cluster, then remembers them.
+/// Verifies the credentials against the cluster, then saves them.
 pub(super) async fn login(global: &Global) -> Result<(), Failure> {
-    let login = connection::to_remember(global)?;
+    let login = connection::resolve_for_login(global)?;
     let identity = identity(global, &login).await?;
-    let path = connection::remember(global, &login)?;
-    output::remark(&format!(
-        "logged in as {}, remembered in {}",
+    let path = connection::save_login(global, &login)?;
+    output::note(&format!(
+        "logged in as {}, saved in {}",
         identity["name"].as_str().unwrap_or_default(),
         path.display()
     ));
@@ -24,9 +24,9 @@ pub(super) async fn login(global: &Global) -> Result<(), Failure> {
 }
 
 pub(super) fn logout(global: &Global) -> Result<(), Failure> {
-    output::remark(&match connection::forget(global)? {
+    output::note(&match connection::remove_login(global)? {
         Some(path) => format!("removed {}; the token stays valid", path.display()),
-        None => "no login is remembered".to_owned(),
+        None => "no saved login".to_owned(),
     });
     Ok(())
 }

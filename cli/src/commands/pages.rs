@@ -2,7 +2,7 @@
 
 use crate::failure::Failure;
 
-/// Items asked for per page.
+/// Page size for listing.
 pub(super) const PAGE_SIZE: u32 = 500;
 
 /// Returns the items of all pages. `fetch` takes a page token, and returns that page's items and the next token.

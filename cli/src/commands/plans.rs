@@ -29,18 +29,18 @@ impl KindClient for Plans {
         Ok(rows(&apis::all(global).await?))
     }
 
-    async fn get(&self, global: &Global, wanted: String) -> Result<Value, Failure> {
+    async fn get(&self, global: &Global, filter: String) -> Result<Value, Failure> {
         let mut rows = self.list(global).await?;
-        rows.retain(|row| row["id"] == wanted || row["name"] == wanted);
+        rows.retain(|row| row["id"] == filter || row["name"] == filter);
         if rows.is_empty() {
-            return Err(Failure::refused(format!("no plan {wanted:?}")));
+            return Err(Failure::failed(format!("no plan {filter:?}")));
         }
         Ok(Value::Array(rows))
     }
 
     async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
         Err(Failure::usage(
-            "plans are closed: tidegate plan close PLAN --api API",
+            "plans cannot be deleted, only closed: tidegate plan close PLAN --api API",
         ))
     }
 }
@@ -83,8 +83,8 @@ pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Fai
         }
     };
     output::one(global.output, &render::plan(&plan.into_inner()))?;
-    if output::is_watched() {
-        output::remark(&format!("to publish it: tidegate deploy {api:?}"));
+    if output::is_stderr_terminal() {
+        output::note(&format!("to publish it: tidegate deploy {api:?}"));
     }
     Ok(())
 }

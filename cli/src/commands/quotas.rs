@@ -31,11 +31,11 @@ async fn list(global: &Global, text: Option<String>, limit: u32) -> Result<(), F
     let shown = rows.len();
     output::list(global.output, render::QUOTA_COLUMNS, rows)?;
     if listed.total > u64::try_from(shown).unwrap_or(u64::MAX) {
-        output::remark(&format!("{shown} of {} counters", listed.total));
+        output::note(&format!("{shown} of {} counters", listed.total));
     }
     for node in listed.silent_nodes {
-        output::remark(&format!(
-            "node {node} does not answer: its counters are missing"
+        output::note(&format!(
+            "node {node} is not responding: its counters are missing"
         ));
     }
     Ok(())

@@ -10,9 +10,9 @@ use tidegate_proto::admin::v1::SourceDocument;
 
 use crate::{args::FilesArgs, failure::Failure};
 
-/// Most files taken from directories in one call.
+/// Maximum number of files read from directories in one call.
 const FILES_MAX: usize = 1_000;
-/// Deepest directory below one that was named.
+/// Maximum directory depth.
 const DEPTH_MAX: usize = 16;
 
 /// Reads every named source; directories give their .json, .yaml and .yml files in name order.
@@ -32,7 +32,7 @@ pub(super) fn read_all(args: &FilesArgs) -> Result<Vec<SourceDocument>, Failure>
             if files.is_empty() {
                 let folder = source.display();
                 return Err(Failure::usage(format!(
-                    "{folder} holds no .json, .yaml or .yml file"
+                    "{folder} contains no .json, .yaml or .yml file"
                 )));
             }
         } else {
@@ -57,9 +57,9 @@ pub(super) fn read_one(source: &Path, bytes_max: usize) -> Result<Vec<u8>, Failu
 }
 
 fn collect(folder: &Path, depth: usize, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
-    let explain = |error| Failure::refused(format!("cannot read {}: {error}", folder.display()));
+    let explain = |error| Failure::failed(format!("cannot read {}: {error}", folder.display()));
     if depth > DEPTH_MAX {
-        return Err(Failure::refused(format!(
+        return Err(Failure::failed(format!(
             "{}: nested too deeply",
             folder.display()
         )));
@@ -85,7 +85,7 @@ fn collect(folder: &Path, depth: usize, files: &mut Vec<PathBuf>) -> Result<(), 
             files.push(entry);
         }
         if files.len() > FILES_MAX {
-            return Err(Failure::refused(format!(
+            return Err(Failure::failed(format!(
                 "more than {FILES_MAX} files in one call"
             )));
         }

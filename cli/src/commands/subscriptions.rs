@@ -60,9 +60,9 @@ pub(super) async fn client(global: &Global) -> Result<SubscriptionServiceClient<
 
 pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result<(), Failure> {
     match command {
-        SubscriptionCommand::Create(wanted) => match &wanted.file {
+        SubscriptionCommand::Create(args) => match &args.file {
             Some(file) => subscription_file::create(global, file).await,
-            None => create(global, wanted).await,
+            None => create(global, args).await,
         },
         SubscriptionCommand::List { api, app } => {
             output::list(global.output, KIND.columns, list(global, api, app).await?)
@@ -105,17 +105,17 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
     }
 }
 
-async fn create(global: &Global, wanted: NewSubscription) -> Result<(), Failure> {
+async fn create(global: &Global, args: NewSubscription) -> Result<(), Failure> {
     let request = CreateSubscriptionRequest {
         environment: global.environment.clone(),
-        api: wanted.api.unwrap_or_default(),
-        plan: wanted.plan.unwrap_or_default(),
-        application: wanted.app.unwrap_or_default(),
-        starting_ms: wanted.starting_at.unwrap_or_default(),
-        ending_ms: wanted.ending_at.unwrap_or_default(),
-        api_key: wanted.api_key.unwrap_or_default(),
-        metadata: wanted.metadata.into_iter().collect(),
-        accept: wanted.accept,
+        api: args.api.unwrap_or_default(),
+        plan: args.plan.unwrap_or_default(),
+        application: args.app.unwrap_or_default(),
+        starting_ms: args.starting_at.unwrap_or_default(),
+        ending_ms: args.ending_at.unwrap_or_default(),
+        api_key: args.api_key.unwrap_or_default(),
+        metadata: args.metadata.into_iter().collect(),
+        accept: args.accept,
         idempotency_key: idempotency_key(),
     };
     let created = client(global)
@@ -126,14 +126,14 @@ async fn create(global: &Global, wanted: NewSubscription) -> Result<(), Failure>
     print_with_key(global, &created)
 }
 
-/// Prints a subscription with the key that was made for it, which nobody can see again.
+/// Prints a subscription with its new key, which is shown only once.
 pub(super) fn print_with_key(
     global: &Global,
     created: &CreateSubscriptionResponse,
 ) -> Result<(), Failure> {
     output::one(global.output, &render::created_subscription(created))?;
     if !created.api_key.is_empty() {
-        output::remark("keep the API key: it is not shown again");
+        output::note("keep the API key: it is not shown again");
     }
     Ok(())
 }

@@ -36,7 +36,7 @@ impl KindClient for Tokens {
 
     async fn get(&self, _global: &Global, _name: String) -> Result<Value, Failure> {
         Err(Failure::usage(
-            "tokens are only listed: tidegate get tokens",
+            "tokens can only be listed: tidegate get tokens",
         ))
     }
 
@@ -56,7 +56,7 @@ pub(super) async fn run(global: &Global, command: TokenCommand) -> Result<(), Fa
     }
 }
 
-/// Makes a token invalid; also for `tidegate dev`.
+/// Revokes a token. Also used by `tidegate dev`.
 pub(crate) async fn revoke(global: &Global, id: &str) -> Result<(), Failure> {
     let mut tokens = TokenServiceClient::new(connection::connect(global).await?);
     let request = RevokeTokenRequest {
@@ -67,8 +67,8 @@ pub(crate) async fn revoke(global: &Global, id: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Makes a token; also for `tidegate dev`.
-pub(crate) async fn make(global: &Global, new: &NewToken) -> Result<CreateTokenResponse, Failure> {
+/// Creates a token. Also used by `tidegate dev`.
+pub(crate) async fn issue(global: &Global, new: &NewToken) -> Result<CreateTokenResponse, Failure> {
     let mut tokens = TokenServiceClient::new(connection::connect(global).await?);
     let role = wire_role(new.role);
     let name = new.name.clone().unwrap_or_else(|| match role {
@@ -91,7 +91,7 @@ pub(crate) async fn make(global: &Global, new: &NewToken) -> Result<CreateTokenR
 }
 
 async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
-    let created = make(global, &new).await?;
+    let created = issue(global, &new).await?;
     let joins = !created.bundle.is_empty();
     if let Some(path) = &new.write {
         let secret = if joins {
@@ -100,12 +100,12 @@ async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
             &created.secret
         };
         private_file::write(path, secret.as_bytes())?;
-        output::remark(&format!("wrote {}: it holds a secret", path.display()));
+        output::note(&format!("wrote {}: it holds a secret", path.display()));
         return Ok(());
     }
     let is_text = matches!(global.output, Format::Table | Format::Wide);
     if joins && is_text {
-        // Nothing else, so that it can go into a file or a variable.
+        // Print only the bundle, so that it can be redirected to a file or variable.
         output::line(&created.bundle)?;
     } else {
         let mut value = created
@@ -118,7 +118,7 @@ async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
         }
         output::one(global.output, &value)?;
     }
-    output::remark("keep the secret: it is not shown again");
+    output::note("keep the secret: it is not shown again");
     Ok(())
 }
 

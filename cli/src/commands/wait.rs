@@ -8,18 +8,18 @@ use tidegate_proto::admin::v1::{
 };
 use tokio::time::timeout;
 
-use super::deployments::Whose;
+use super::deployments::TargetKind;
 use crate::{args::Global, connection, failure::Failure, output};
 
 /// Pause before a broken progress stream is opened again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// How far a deployment got.
+/// Result of waiting for a deployment.
 #[derive(Debug)]
-pub(super) struct Reached {
+pub(super) struct Propagation {
     /// Connected edges on which it is active.
     pub active: usize,
-    /// The same for people.
+    /// Human-readable summary.
     pub summary: String,
 }
 
@@ -28,17 +28,17 @@ pub(super) struct Reached {
 /// Fails if an edge rejects it, on timeout, and with fewer than `min_edges` edges.
 pub(super) async fn wait(
     global: &Global,
-    whose: Whose,
+    target_kind: TargetKind,
     name: &str,
     deployment: &Deployment,
     min_edges: Option<usize>,
-) -> Result<Reached, Failure> {
+) -> Result<Propagation, Failure> {
     let number = deployment.number;
     let mut last = DeploymentProgress::default();
-    let followed = follow(global, whose, &deployment.api_id, number, &mut last);
+    let followed = follow(global, target_kind, &deployment.api_id, number, &mut last);
     let Ok(outcome) = timeout(global.timeout, followed).await else {
         let waiting: Vec<_> = with_phase(&last, Phase::Pending).collect();
-        return Err(Failure::refused(format!(
+        return Err(Failure::failed(format!(
             "deployment {number} is recorded, but not active everywhere after {}: waiting for {}",
             humantime::format_duration(global.timeout),
             list_or(&waiting, ", ", "the control plane"),
@@ -48,18 +48,19 @@ pub(super) async fn wait(
     let active = with_phase(&last, Phase::Active).count();
     let summary = summary(name, &last, active);
     match min_edges {
-        Some(min) if active < min => Err(Failure::refused(format!(
+        Some(min) if active < min => Err(Failure::failed(format!(
             "deployment {number} is recorded, but --min-edges is {min}: {summary}"
         ))),
         _ => {
             let prefix = if active == 0 { "warning: " } else { "" };
             let summary = format!("{prefix}{summary}");
-            Ok(Reached { active, summary })
+            Ok(Propagation { active, summary })
         }
     }
 }
 
-/// Says on how many edges a deployment is active. At zero it adds what explains a mistyped tag.
+/// Summarises on how many edges a deployment is active. At zero it lists the tags, to reveal a
+/// mistyped one.
 fn summary(name: &str, progress: &DeploymentProgress, active: usize) -> String {
     let edges = if active == 1 { "edge" } else { "edges" };
     if active > 0 {
@@ -95,16 +96,17 @@ fn list_or<T: std::borrow::Borrow<str>>(items: &[T], separator: &str, empty: &st
 
 async fn follow(
     global: &Global,
-    whose: Whose,
+    target_kind: TargetKind,
     id: &str,
     number: u64,
     last: &mut DeploymentProgress,
 ) -> Result<(), Failure> {
     loop {
-        match follow_once(global, whose, id, number, last).await {
-            Ok(true) => return judge(last, number),
+        match follow_once(global, target_kind, id, number, last).await {
+            Ok(true) => return check_rejections(last, number),
             Ok(false) => {}
-            // The node that answered may have died; the deployment is recorded all the same.
+            // The node may have crashed; the deployment is still recorded, so retry transient
+            // errors.
             Err(failure) if !failure.is_transient() => return Err(failure),
             Err(_transient) => {}
         }
@@ -114,7 +116,7 @@ async fn follow(
 
 async fn follow_once(
     global: &Global,
-    whose: Whose,
+    target_kind: TargetKind,
     id: &str,
     number: u64,
     last: &mut DeploymentProgress,
@@ -124,17 +126,17 @@ async fn follow_once(
         environment: global.environment.clone(),
         api: id.to_owned(),
         number,
-        asset_kind: match whose {
-            Whose::Api => String::new(),
-            Whose::Asset(kind) => kind.to_owned(),
+        asset_kind: match target_kind {
+            TargetKind::Api => String::new(),
+            TargetKind::Asset(kind) => kind.to_owned(),
         },
     };
     let mut progress = client.watch_deployment(request).await?.into_inner();
     while let Some(step) = progress.message().await? {
-        if output::is_watched() && !step.settled {
+        if output::is_stderr_terminal() && !step.settled {
             let active = with_phase(&step, Phase::Active).count();
             let expected = step.edges.iter().filter(|edge| !edge.absent).count();
-            output::remark(&format!("active on {active} of {expected} edges"));
+            output::note(&format!("active on {active} of {expected} edges"));
         }
         *last = step;
         if last.settled {
@@ -144,25 +146,29 @@ async fn follow_once(
     Ok(false)
 }
 
-fn judge(progress: &DeploymentProgress, number: u64) -> Result<(), Failure> {
-    let refusals: Vec<String> = progress
+fn check_rejections(progress: &DeploymentProgress, number: u64) -> Result<(), Failure> {
+    let rejections: Vec<String> = progress
         .edges
         .iter()
         .filter_map(|edge| Some((edge, edge.refusal.as_ref()?)))
-        .map(|(edge, refusal)| {
-            let place = if refusal.path.is_empty() { "" } else { " at " };
+        .map(|(edge, rejection)| {
+            let separator = if rejection.path.is_empty() {
+                ""
+            } else {
+                " at "
+            };
             format!(
-                "\n  {}: {}{place}{}: {}",
-                edge.edge_id, refusal.code, refusal.path, refusal.message
+                "\n  {}: {}{separator}{}: {}",
+                edge.edge_id, rejection.code, rejection.path, rejection.message
             )
         })
         .collect();
-    if refusals.is_empty() {
+    if rejections.is_empty() {
         return Ok(());
     }
-    Err(Failure::refused(format!(
-        "deployment {number} was refused by{}",
-        refusals.concat()
+    Err(Failure::failed(format!(
+        "deployment {number} was rejected by{}",
+        rejections.concat()
     )))
 }
 

@@ -14,13 +14,13 @@ use crate::{
 
 /// Follows changes until interrupted, resuming after a lost connection.
 pub(super) async fn run(global: &Global, kind: Option<&str>, after: u64) -> Result<(), Failure> {
-    let kind = kind.map(name_of).unwrap_or_default();
+    let kind = kind.map(canonical_kind).unwrap_or_default();
     let mut position = Position::after(after);
     let mut connected_before = false;
     loop {
         match follow(global, &kind, &mut position, &mut connected_before).await {
-            Ok(Followed::Interrupted) => {}
-            Ok(Followed::Unread) => return Ok(()),
+            Ok(StreamEnd::Interrupted) => {}
+            Ok(StreamEnd::OutputClosed) => return Ok(()),
             Err(failure) if connected_before && failure.is_transient() => {}
             Err(failure) => return Err(failure),
         }
@@ -28,9 +28,9 @@ pub(super) async fn run(global: &Global, kind: Option<&str>, after: u64) -> Resu
     }
 }
 
-/// The server's name of a kind that people may call by another one. More kinds change than there are commands for, and
-/// the server knows them all.
-fn name_of(kind: &str) -> String {
+/// Resolves an alias to the server's name of a kind. Unknown kinds pass through, because the server
+/// has more than the CLI.
+fn canonical_kind(kind: &str) -> String {
     kinds::find(kind)
         .map_or(kind, |known| known.name)
         .to_owned()
@@ -75,12 +75,12 @@ impl Position {
     }
 }
 
-/// Why following ended without a failure.
-enum Followed {
-    /// The stream ended; it is resumed.
+/// Why a watch stream closed without an error.
+enum StreamEnd {
+    /// The stream closed and is resumed.
     Interrupted,
-    /// Nobody reads the output any more.
-    Unread,
+    /// Standard output was closed.
+    OutputClosed,
 }
 
 async fn follow(
@@ -88,7 +88,7 @@ async fn follow(
     kind: &str,
     position: &mut Position,
     connected_before: &mut bool,
-) -> Result<Followed, Failure> {
+) -> Result<StreamEnd, Failure> {
     let mut client = WatchServiceClient::new(connection::connect_unbounded(global).await?);
     let request = WatchRequest {
         environment: global.environment.clone(),
@@ -99,13 +99,13 @@ async fn follow(
     while let Some(event) = events.message().await? {
         *connected_before = true;
         if position.advance(&event) && !print(global.output, &event)? {
-            return Ok(Followed::Unread);
+            return Ok(StreamEnd::OutputClosed);
         }
     }
-    Ok(Followed::Interrupted)
+    Ok(StreamEnd::Interrupted)
 }
 
-/// False when nobody reads any more.
+/// Prints an event. Returns `false` if standard output was closed.
 fn print(format: Format, event: &WatchEvent) -> Result<bool, Failure> {
     let value = render::watch_event(event);
     match format {
@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stream_that_breaks_within_a_write_skips_and_repeats_nothing() {
+    fn resumes_mid_revision_without_gaps_or_repeats() {
         let message = |operation: Operation, revision| WatchEvent {
             operation: operation.into(),
             revision,
@@ -146,9 +146,9 @@ mod tests {
     }
 
     #[test]
-    fn people_may_use_the_names_they_use_elsewhere() {
-        assert_eq!(name_of("apis"), "api");
-        assert_eq!(name_of("spg"), "shared-policy-group");
-        assert_eq!(name_of("identity"), "identity");
+    fn accepts_kind_aliases() {
+        assert_eq!(canonical_kind("apis"), "api");
+        assert_eq!(canonical_kind("spg"), "shared-policy-group");
+        assert_eq!(canonical_kind("identity"), "identity");
     }
 }

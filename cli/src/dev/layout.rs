@@ -1,4 +1,4 @@
-//! Where `tidegate dev` keeps each file, and the lock that keeps two of them apart.
+//! File layout and lock of the `tidegate dev` data directory.
 
 use std::{
     fs::{self, File, TryLockError},
@@ -19,14 +19,14 @@ pub(super) struct Layout {
 impl Layout {
     /// Creates the directory if needed, for the user only, and takes its lock.
     pub(super) fn open(root: &Path) -> Result<Self, Failure> {
-        let explain = |error| Failure::refused(format!("cannot use {}: {error}", root.display()));
-        private_file::make_folder(&root.join("logs")).map_err(explain)?;
+        let explain = |error| Failure::failed(format!("cannot use {}: {error}", root.display()));
+        private_file::create_dir(&root.join("logs")).map_err(explain)?;
         let root = root.canonicalize().map_err(explain)?;
         let lock = File::create(root.join("lock")).map_err(explain)?;
         match lock.try_lock() {
             Ok(()) => Ok(Self { root, _lock: lock }),
-            Err(TryLockError::WouldBlock) => Err(Failure::refused(format!(
-                "another `tidegate dev` runs in {}: stop it, or give --data-dir or --ephemeral",
+            Err(TryLockError::WouldBlock) => Err(Failure::failed(format!(
+                "another `tidegate dev` runs in {}: stop it, or pass --data-dir or --ephemeral",
                 root.display()
             ))),
             Err(TryLockError::Error(error)) => Err(explain(error)),
@@ -57,12 +57,12 @@ impl Layout {
         self.root.join("endpoints.json")
     }
 
-    /// Authorities of the cluster, written by its first node.
+    /// The cluster's CA certificates, written by its first node.
     pub(super) fn ca_certificate(&self) -> PathBuf {
         self.root.join("pki").join("ca.pem")
     }
 
-    /// What control-plane nodes share.
+    /// The key shared by control-plane nodes.
     pub(super) fn cluster_key(&self) -> PathBuf {
         self.root.join("pki").join("cluster.key")
     }
@@ -87,7 +87,7 @@ impl Layout {
         self.root.join("admin-token")
     }
 
-    /// With which new edges join.
+    /// Join bundle for new edges.
     pub(super) fn join_bundle(&self) -> PathBuf {
         self.root.join("edges.join")
     }
@@ -97,8 +97,8 @@ impl Layout {
         private_file::write(&self.endpoints(), pretty(endpoints).as_bytes())
     }
 
-    /// Withdraws the addresses, so that nobody takes a stopped system for a running one.
-    pub(super) fn forget_endpoints(&self) {
+    /// Removes `endpoints.json`, so that clients do not mistake a stopped system for a running one.
+    pub(super) fn remove_endpoints(&self) {
         // Missing when the start failed; then there is nothing to withdraw.
         let _ = fs::remove_file(self.endpoints());
     }
@@ -107,7 +107,7 @@ impl Layout {
         self.sample_marker().exists()
     }
 
-    pub(super) fn remember_sample(&self) -> Result<(), Failure> {
+    pub(super) fn mark_sample_deployed(&self) -> Result<(), Failure> {
         Ok(fs::write(self.sample_marker(), "")?)
     }
 

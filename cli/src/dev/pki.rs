@@ -1,5 +1,5 @@
-//! The certificate that edges of a local system show HTTPS clients. Whom the programs trust among themselves is their own
-//! business, see docs/identity.md.
+//! The HTTPS server certificate of a local system's edges. For the cluster's internal identities,
+//! see docs/identity.md.
 
 use std::fs;
 
@@ -13,13 +13,13 @@ use super::layout::Layout;
 use crate::{failure::Failure, private_file};
 
 /// A local system is thrown away long before this.
-const CA_LIFE: Duration = Duration::days(3650);
-/// Life of the edges' certificate; a start renews what is left with less than a third of it.
-const CERTIFICATE_LIFE: Duration = Duration::days(365);
-/// Certificates are valid from a little earlier, for clocks that disagree.
+const CA_LIFETIME: Duration = Duration::days(3650);
+/// Lifetime of the edges' certificate. It is renewed at start when less than a third remains.
+const CERTIFICATE_LIFETIME: Duration = Duration::days(365);
+/// Backdating of certificates, to tolerate clock skew.
 const BACKDATE: Duration = Duration::minutes(5);
 
-/// Makes what is missing: a CA, and one certificate for all edges.
+/// Creates the CA and the edges' shared certificate if needed.
 pub(super) fn ensure(layout: &Layout) -> Result<(), Failure> {
     if !layout.web_ca_key().exists() {
         create_ca(layout)?;
@@ -44,7 +44,7 @@ fn create_ca(layout: &Layout) -> Result<(), Failure> {
         .push(DnType::CommonName, "Tidegate development CA");
     let now = OffsetDateTime::now_utc();
     params.not_before = now - BACKDATE;
-    params.not_after = now + CA_LIFE;
+    params.not_after = now + CA_LIFETIME;
     let certificate = params.self_signed(&key).map_err(|error| explain(&error))?;
     private_file::write(&layout.web_ca_certificate(), certificate.pem().as_bytes())?;
     private_file::write(&layout.web_ca_key(), key.serialize_pem().as_bytes())
@@ -54,7 +54,7 @@ fn issue(layout: &Layout, issuer: &Issuer<'_, KeyPair>) -> Result<(), Failure> {
     let key = KeyPair::generate().map_err(|error| explain(&error))?;
     let mut params = CertificateParams::new([
         "localhost".to_owned(),
-        // Kafka clients tell APIs and brokers apart by names.
+        // Kafka clients select APIs and brokers by host name.
         "*.kafka.localhost".to_owned(),
         "127.0.0.1".to_owned(),
         "::1".to_owned(),
@@ -67,7 +67,7 @@ fn issue(layout: &Layout, issuer: &Issuer<'_, KeyPair>) -> Result<(), Failure> {
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     let now = OffsetDateTime::now_utc();
     params.not_before = now - BACKDATE;
-    params.not_after = now + CERTIFICATE_LIFE;
+    params.not_after = now + CERTIFICATE_LIFETIME;
     let certificate = params
         .signed_by(&key, issuer)
         .map_err(|error| explain(&error))?;
@@ -80,10 +80,10 @@ fn is_fresh(layout: &Layout) -> bool {
         .and_then(|metadata| metadata.modified())
         .ok()
         .and_then(|modified| modified.elapsed().ok());
-    let renew_after: Duration = CERTIFICATE_LIFE * 2 / 3;
+    let renew_after: Duration = CERTIFICATE_LIFETIME * 2 / 3;
     layout.web_certificate().exists() && age.is_some_and(|age| age < renew_after.unsigned_abs())
 }
 
 fn explain(error: &rcgen::Error) -> Failure {
-    Failure::refused(format!("cannot make certificates: {error}"))
+    Failure::failed(format!("cannot create certificates: {error}"))
 }

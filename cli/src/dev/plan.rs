@@ -15,7 +15,7 @@ use super::layout::Layout;
 use crate::{
     args::DevArgs,
     failure::Failure,
-    output::{pretty, remark},
+    output::{note, pretty},
     private_file,
 };
 
@@ -73,7 +73,7 @@ impl Plan {
             selector(tags).map_err(|error| Failure::usage(format!("--edge-tags: {error}")))?;
         }
         let mut ports = Ports {
-            avoids_usual: args.free_ports,
+            avoids_defaults: args.free_ports,
             ..Ports::default()
         };
         let control = (0..usize::from(args.nodes))
@@ -124,17 +124,17 @@ impl Plan {
         }
         serde_json::from_str(&fs::read_to_string(&path)?)
             .map(Some)
-            .map_err(|error| Failure::refused(format!("{} is damaged: {error}", path.display())))
+            .map_err(|error| Failure::failed(format!("{} is corrupt: {error}", path.display())))
     }
 
-    /// All nodes as edges are told them.
+    /// Returns the node URLs for an edge's `--control`.
     pub(super) fn control_urls(&self) -> String {
         let nodes = self.control.iter();
         let urls = nodes.map(|node| format!("https://{}", node.grpc));
         urls.collect::<Vec<_>>().join(",")
     }
 
-    /// All nodes as `--peers` spells them.
+    /// Returns the value of `--peers`.
     pub(super) fn peers(&self) -> String {
         let peers = self
             .control
@@ -151,12 +151,12 @@ const REST_PORT: u16 = 8083;
 /// Port of the first edge for Kafka clients.
 const KAFKA_PORT: u16 = 9092;
 
-/// Address of plans that were kept before there were Kafka clients.
+/// Default for files saved before the Kafka address existed.
 fn usual_kafka() -> SocketAddr {
     loopback(KAFKA_PORT)
 }
 
-/// Address of plans that were kept before there was a REST API.
+/// Default for files saved before the REST address existed.
 fn usual_rest() -> SocketAddr {
     loopback(REST_PORT)
 }
@@ -176,21 +176,22 @@ fn selector(tags: &str) -> Result<TagSelector, TagError> {
 /// finds its port free.
 const FALLBACK_PORTS: std::ops::Range<u16> = 20_000..32_000;
 
-/// Hands out loopback addresses that are free now, each to one system only.
+/// Allocates free loopback ports, each to one system only.
 #[derive(Debug, Default)]
 pub(super) struct Ports {
-    /// Ports are looked at first and bound by a child later; claims keep a second system that starts in between away.
+    /// A port is probed here and bound by a child later. File locks stop another system from taking
+    /// it in between.
     claims: HashMap<u16, Option<File>>,
-    avoids_usual: bool,
+    avoids_defaults: bool,
 }
 
 impl Ports {
-    fn take(&mut self, last: Option<SocketAddr>, usual: u16) -> Result<SocketAddr, Failure> {
-        let usual = (!self.avoids_usual).then_some(usual);
-        let wanted = last.map(|last| last.port()).into_iter().chain(usual);
+    fn take(&mut self, last: Option<SocketAddr>, default_port: u16) -> Result<SocketAddr, Failure> {
+        let default_port = (!self.avoids_defaults).then_some(default_port);
+        let preferred = last.map(|last| last.port()).into_iter().chain(default_port);
         let start = rand::random_range(FALLBACK_PORTS);
         let fallback = (start..FALLBACK_PORTS.end).chain(FALLBACK_PORTS.start..start);
-        for port in wanted.chain(fallback) {
+        for port in preferred.chain(fallback) {
             if !self.claims.contains_key(&port)
                 && let Some(claim) = claim(port)
                 && TcpListener::bind(loopback(port)).is_ok()
@@ -199,14 +200,15 @@ impl Ports {
                 return Ok(loopback(port));
             }
         }
-        Err(Failure::refused("no free port on 127.0.0.1"))
+        Err(Failure::failed("no free port on 127.0.0.1"))
     }
 
-    /// Processes are told where the others have moved. Definitions are the user's, who is told instead.
+    /// Allocates the upstream's port and warns if it changed, because API definitions are not
+    /// updated automatically.
     fn take_upstream(&mut self, last: Option<SocketAddr>) -> Result<SocketAddr, Failure> {
         let taken = self.take(last, 9900)?;
         if let Some(last) = last.filter(|last| *last != taken) {
-            remark(&format!(
+            note(&format!(
                 "{last} is in use, so the sample upstream has moved to {taken}: change the target of APIs that lead there, \
                  such as Echo"
             ));
@@ -215,8 +217,8 @@ impl Ports {
     }
 }
 
-/// Locks the name of a port for as long as the file lives; `None` if another system holds it. Where claims cannot be
-/// kept, a port counts as claimed.
+/// Locks a port for the lifetime of the returned file. Returns `None` if another system holds it.
+/// If locking is unavailable, the claim succeeds without a file.
 fn claim(port: u16) -> Option<Option<File>> {
     let folder = std::env::temp_dir().join("tidegate-dev-ports");
     let file =
@@ -249,15 +251,15 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_port_is_left_to_others_on_request() {
-        // The system gives no port of the range that is fallen back on.
+    fn can_avoid_default_ports() {
+        // The OS never assigns an ephemeral port from the fallback range.
         let free = TcpListener::bind(loopback(0)).unwrap().local_addr();
-        let usual = free.unwrap().port();
+        let default_port = free.unwrap().port();
         let mut ports = Ports {
-            avoids_usual: true,
+            avoids_defaults: true,
             ..Ports::default()
         };
-        assert_ne!(ports.take(None, usual).unwrap().port(), usual);
+        assert_ne!(ports.take(None, default_port).unwrap().port(), default_port);
     }
 
     #[test]

@@ -42,12 +42,13 @@ impl Process {
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(log_file)
-            // Ctrl-C reaches the whole foreground group; children end when we ask them to.
+            // Ctrl-C goes to the whole foreground group; a separate group lets us stop the children
+            // in order.
             .process_group(0)
             .kill_on_drop(true);
         let mut child = command.spawn().map_err(|error| {
             let program = command.as_std().get_program().display();
-            Failure::refused(format!("cannot start {program}: {error}"))
+            Failure::failed(format!("cannot start {program}: {error}"))
         })?;
         let stdout = child
             .stdout
@@ -70,12 +71,15 @@ impl Process {
         };
         let reason = match timeout(deadline, stdout.next_line()).await {
             Ok(Ok(Some(line))) if line.contains("\"ready\":true") => return Ok(()),
-            Ok(Ok(Some(line))) => format!("said {line:?}"),
-            Ok(Ok(None)) => "ended".to_owned(),
+            Ok(Ok(Some(line))) => format!("printed {line:?}"),
+            Ok(Ok(None)) => "exited".to_owned(),
             Ok(Err(error)) => error.to_string(),
-            Err(_elapsed) => format!("did nothing for {}", humantime::format_duration(deadline)),
+            Err(_elapsed) => format!(
+                "printed nothing for {}",
+                humantime::format_duration(deadline)
+            ),
         };
-        Err(Failure::refused(format!(
+        Err(Failure::failed(format!(
             "{} did not become ready: it {reason}\n{}\n(log: {})",
             self.name,
             tail(&self.log),
@@ -83,14 +87,14 @@ impl Process {
         )))
     }
 
-    /// Returns once the child is gone, with a sentence for the user.
-    pub(super) async fn ended(&mut self) -> String {
-        let how = match self.child.wait().await {
+    /// Waits for the child to exit and returns a message for the user.
+    pub(super) async fn wait_for_exit(&mut self) -> String {
+        let status_text = match self.child.wait().await {
             Ok(status) => status.to_string(),
             Err(error) => error.to_string(),
         };
         format!(
-            "{} ended ({how}): {}\n  log: {}\n  to start it again: {}",
+            "{} exited ({status_text}): {}\n  log: {}\n  to start it again: {}",
             self.name,
             last_line(&self.log),
             self.log.display(),
@@ -99,7 +103,7 @@ impl Process {
     }
 
     /// Sends SIGTERM.
-    pub(super) fn ask_to_stop(&self) {
+    pub(super) fn terminate(&self) {
         let pid = self.child.id().and_then(|id| i32::try_from(id).ok());
         if let Some(pid) = pid {
             // The child may be gone already, which is what we want.
@@ -107,10 +111,10 @@ impl Process {
         }
     }
 
-    /// Waits for the child to end, and kills it when it takes longer than `deadline`.
-    pub(super) async fn wait_until_gone(&mut self, deadline: Duration) {
+    /// Waits for the child to exit, and kills it after `deadline`.
+    pub(super) async fn wait_or_kill(&mut self, deadline: Duration) {
         if timeout(deadline, self.child.wait()).await.is_err() {
-            crate::output::remark(&format!("{} does not end by itself: killing it", self.name));
+            crate::output::note(&format!("{} did not exit in time: killing it", self.name));
             // Fails only for a child that is gone.
             let _ = self.child.kill().await;
         }
@@ -133,8 +137,8 @@ pub(super) fn start_control(
 ) -> Result<Process, Failure> {
     let name = format!("control-{number}");
     let node = &plan.control[number - 1];
-    // What is around it may be for everybody.
-    private_file::make_folder(&layout.node(number))?;
+    // The parent directory may be world-readable.
+    private_file::create_dir(&layout.node(number))?;
     let mut command = Command::new(sibling("tidegate-control")?);
     command
         .arg("--data-dir")
@@ -178,7 +182,7 @@ pub(super) fn start_edge(
     let name = format!("edge-{number}");
     let edge = &plan.edges[number - 1];
     let at_host = |planned: SocketAddr| format!("{host}:{}", planned.port());
-    private_file::make_folder(&layout.edge(number))?;
+    private_file::create_dir(&layout.edge(number))?;
     let mut command = Command::new(sibling("tidegate-edge")?);
     command
         .arg("--data-dir")
@@ -186,7 +190,7 @@ pub(super) fn start_edge(
         .args(["--edge-id", &name, "--region", "local"])
         .arg("--join")
         .arg(layout.join_bundle())
-        // Where an edge has found them before, somebody else may listen by now.
+        // Override the edge's saved addresses, which another process may use by now.
         .args(["--control", &plan.control_urls()])
         .args([
             "--http",
@@ -199,7 +203,7 @@ pub(super) fn start_edge(
         .arg("--tls-key")
         .arg(layout.web_key())
         .args(["--technical", &edge.technical.to_string(), "--parent-bound"]);
-    // Ports of brokers lie behind this one: who needs them to be free chooses the address.
+    // Broker ports follow this one, so users who need a free range set the address themselves.
     if std::env::var_os("TIDEGATE_KAFKA_PLAIN").is_none() {
         command.arg(format!("--kafka-plain={}", at_host(edge.kafka)));
     }
@@ -215,7 +219,7 @@ pub(crate) fn sibling(program: &str) -> Result<PathBuf, Failure> {
     if path.exists() {
         Ok(path)
     } else {
-        Err(Failure::refused(format!(
+        Err(Failure::failed(format!(
             "{} is missing: build all programs",
             path.display()
         )))
@@ -235,11 +239,11 @@ fn words(command: &Command) -> String {
         .join(" ")
 }
 
-/// What a process said last, which is often why it ended.
+/// Returns the last log line, which often explains an exit.
 fn last_line(log: &Path) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let last = text.lines().rfind(|line| !line.trim().is_empty());
-    last.unwrap_or("it said nothing").trim().to_owned()
+    last.unwrap_or("no log output").trim().to_owned()
 }
 
 fn tail(log: &Path) -> String {

@@ -45,7 +45,7 @@ metadata:
 spec:
   type: proxy
   apiVersion: '1.0'
-  description: Answers with the request it got.
+  description: Responds with the request it received.
   listeners:
     - type: http
       paths:

@@ -1,4 +1,4 @@
-//! A small HTTP service to put behind the sample API: it answers with the request it got.
+//! HTTP echo service behind the sample API.
 
 use std::{convert::Infallible, net::SocketAddr};
 
@@ -16,7 +16,7 @@ use crate::{failure::Failure, output};
 /// Bodies are echoed up to this size, in bytes.
 const BODY_BYTES_MAX: usize = 1024 * 1024;
 
-/// Serves until the process is ended.
+/// Serves until the process is terminated.
 pub(crate) async fn run(listen: SocketAddr) -> Result<(), Failure> {
     super::supervisor::bind_to_parent()?;
     let listener = TcpListener::bind(listen).await?;
@@ -26,7 +26,7 @@ pub(crate) async fn run(listen: SocketAddr) -> Result<(), Failure> {
         let (stream, _peer) = listener.accept().await?;
         tokio::spawn(async move {
             let server = auto::Builder::new(TokioExecutor::new());
-            // A client that breaks off is no concern of an echo service.
+            // Client disconnects are ignored.
             let _ = server
                 .serve_connection(TokioIo::new(stream), service_fn(echo))
                 .await;
@@ -45,14 +45,14 @@ async fn echo(request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infal
         let text = String::from_utf8_lossy(value.as_bytes()).into_owned();
         headers.insert(name.to_string(), Value::String(text));
     }
-    let answer = json!({
+    let echoed = json!({
         "method": head.method.as_str(),
         "path": head.uri.path(),
         "query": head.uri.query(),
         "headers": headers,
         "body": body,
     });
-    let mut response = Response::new(Full::from(output::pretty(&answer) + "\n"));
+    let mut response = Response::new(Full::from(output::pretty(&echoed) + "\n"));
     let json_type = hyper::header::HeaderValue::from_static("application/json");
     response
         .headers_mut()

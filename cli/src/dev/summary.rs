@@ -34,7 +34,7 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     lines.push(format!("  data              {}", layout.root().display()));
     lines.push(String::new());
     lines.push("Try:".to_owned());
-    // The sample has no tags, which an edge that asks for some does not get.
+    // The sample has no tags, so an edge that requires tags does not receive it.
     if let Some(edge) = plan.edges.iter().find(|edge| edge.takes_untagged()) {
         lines.push(format!("  curl http://{}/echo/hello", edge.http));
     }
@@ -42,7 +42,7 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
         |_unknown| "tidegate".to_owned(),
         |path| path.display().to_string(),
     );
-    // Somebody who is logged in to another cluster must not try things there.
+    // If another cluster is the default, the suggested commands must not go there.
     let is_default = connection::is_dev_the_default()
         && default_data_dir().is_ok_and(|default| default == layout.root());
     let endpoints = match is_default {

@@ -27,12 +27,12 @@ use crate::{
 
 /// How long a child may take until it is ready; a first start creates keys and databases.
 const READY_DEADLINE: Duration = Duration::from_secs(60);
-/// How long edges may take to find the control plane, and the sample to reach them.
-const WAIT: Duration = Duration::from_secs(30);
-/// How long a child may take to end after it was asked to.
+/// Timeout for edges to connect and for the sample API to reach them.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for a child to exit after SIGTERM.
 const STOP_DEADLINE: Duration = Duration::from_secs(15);
 
-/// Where `tidegate dev` keeps everything unless told otherwise.
+/// Returns the default data directory of `tidegate dev`.
 pub(crate) fn default_data_dir() -> Result<PathBuf, Failure> {
     let base = match std::env::var_os("XDG_DATA_HOME") {
         Some(folder) => PathBuf::from(folder),
@@ -62,7 +62,7 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     let mut processes = Vec::new();
     let outcome = tokio::select! {
         result = start(&layout, &plan, &args, &mut processes) => result,
-        () = interrupted()? => Err(Failure::refused("interrupted while starting")),
+        () = interrupted()? => Err(Failure::failed("interrupted while starting")),
     };
     let outcome = match outcome {
         Ok(()) => {
@@ -71,16 +71,16 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
         }
         Err(failure) => Err(failure),
     };
-    layout.forget_endpoints();
-    output::remark("stopping");
+    layout.remove_endpoints();
+    output::note("stopping");
     stop(processes).await;
     outcome
 }
 
-/// Asks the kernel for a SIGTERM when the parent process ends.
+/// Asks the kernel for a SIGTERM when the parent process exits.
 pub(super) fn bind_to_parent() -> Result<(), Failure> {
     nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
-        .map_err(|error| Failure::refused(format!("cannot watch the parent process: {error}")))
+        .map_err(|error| Failure::failed(format!("cannot watch the parent process: {error}")))
 }
 
 async fn start(
@@ -102,8 +102,13 @@ async fn start(
         .iter()
         .map(|node| node.grpc.to_string())
         .collect();
-    let cluster = Global::for_nodes(servers, layout.ca_certificate(), layout.admin_token(), WAIT);
-    let token = invite_edges(&cluster, layout, plan.edges.len()).await?;
+    let cluster = Global::for_nodes(
+        servers,
+        layout.ca_certificate(),
+        layout.admin_token(),
+        SYNC_TIMEOUT,
+    );
+    let token = write_join_bundle(&cluster, layout, plan.edges.len()).await?;
     let first_edge = processes.len();
     let host = match args.expose {
         true => Ipv4Addr::UNSPECIFIED,
@@ -119,14 +124,18 @@ async fn start(
     tokens::revoke(&cluster, &token).await?;
     if !args.no_sample && !layout.sample_was_deployed() {
         sample::deploy(cluster, plan.upstream).await?;
-        layout.remember_sample()?;
+        layout.mark_sample_deployed()?;
     }
     layout.write_endpoints(&plan.endpoints(layout))?;
     Ok(())
 }
 
-/// Leaves a join bundle for edges that have none yet, and gives the id of its token.
-async fn invite_edges(cluster: &Global, layout: &Layout, count: usize) -> Result<String, Failure> {
+/// Writes a join bundle for edges that have not joined yet, and returns its token ID.
+async fn write_join_bundle(
+    cluster: &Global,
+    layout: &Layout,
+    count: usize,
+) -> Result<String, Failure> {
     let new = NewToken {
         name: Some("dev".to_owned()),
         role: Role::Edge,
@@ -138,14 +147,14 @@ async fn invite_edges(cluster: &Global, layout: &Layout, count: usize) -> Result
         control: Vec::new(),
         write: None,
     };
-    let made = tokens::make(cluster, &new).await?;
-    private_file::write(&layout.join_bundle(), made.bundle.as_bytes())?;
-    Ok(made.token.unwrap_or_default().id)
+    let created = tokens::issue(cluster, &new).await?;
+    private_file::write(&layout.join_bundle(), created.bundle.as_bytes())?;
+    Ok(created.token.unwrap_or_default().id)
 }
 
-/// Waits until the control plane serves every edge: from then on a deployment that waits waits for all of them.
+/// Waits until every edge is connected, so that `--wait` covers all of them.
 async fn await_edges(cluster: &Global, count: usize) -> Result<(), Failure> {
-    let deadline = Instant::now() + WAIT;
+    let deadline = Instant::now() + SYNC_TIMEOUT;
     loop {
         let mut client = EdgeServiceClient::new(connection::connect(cluster).await?);
         let edges = client
@@ -158,37 +167,37 @@ async fn await_edges(cluster: &Global, count: usize) -> Result<(), Failure> {
             return Ok(());
         }
         if Instant::now() > deadline {
-            return Err(Failure::refused(format!(
-                "only {connected} of {count} edges have found the control plane"
+            return Err(Failure::failed(format!(
+                "only {connected} of {count} edges connected to the control plane"
             )));
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-/// Waits for Ctrl-C, SIGTERM, or the end of the last process.
+/// Waits for Ctrl-C, SIGTERM, or the last process to exit.
 async fn supervise(processes: &mut [Process]) -> Result<(), Failure> {
-    let mut ends: FuturesUnordered<_> = processes.iter_mut().map(Process::ended).collect();
+    let mut exits: FuturesUnordered<_> = processes.iter_mut().map(Process::wait_for_exit).collect();
     let interrupted = interrupted()?;
     tokio::pin!(interrupted);
     loop {
         tokio::select! {
             () = &mut interrupted => return Ok(()),
-            end = ends.next() => match end {
-                Some(end) => output::remark(&end),
-                None => return Err(Failure::refused("every process has ended")),
+            end = exits.next() => match end {
+                Some(end) => output::note(&end),
+                None => return Err(Failure::failed("all processes have exited")),
             },
         }
     }
 }
 
 async fn stop(mut processes: Vec<Process>) {
-    // Edges first: they drain while the control plane can still tell them to move.
+    // Stop edges first, so that they drain while the control plane can still redirect them.
     for process in processes.iter().rev() {
-        process.ask_to_stop();
+        process.terminate();
     }
     for process in processes.iter_mut().rev() {
-        process.wait_until_gone(STOP_DEADLINE).await;
+        process.wait_or_kill(STOP_DEADLINE).await;
     }
 }
 

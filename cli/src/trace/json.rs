@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 use tidegate_proto::{admin::v1::DebugApiResponse, report::v1 as pb};
 
 /// The shape of `debug -o json`.
-pub(crate) fn value(answer: &DebugApiResponse) -> Value {
-    let trace = answer.trace.clone().unwrap_or_default();
+pub(crate) fn value(reply: &DebugApiResponse) -> Value {
+    let trace = reply.trace.clone().unwrap_or_default();
     json!({
-        "edge": answer.edge,
-        "api": answer.api,
+        "edge": reply.edge,
+        "api": reply.api,
         "durationMs": millis(trace.duration_us),
         "timedOut": trace.timed_out,
         "plans": trace.plans.iter().map(plan).collect::<Vec<_>>(),
@@ -53,7 +53,7 @@ fn flow(flow: &pb::FlowTrace) -> Value {
     })
 }
 
-/// How a step ended, as programs read it.
+/// Returns the JSON name of a step's outcome.
 fn outcome(step: &pb::StepTrace) -> &'static str {
     use pb::step_trace::Outcome;
     match step.outcome() {

@@ -1,4 +1,4 @@
-//! What a traced request did: as a stable value for programs, as text for people.
+//! Renders a request trace as stable JSON or as text.
 
 mod json;
 mod text;

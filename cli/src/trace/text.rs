@@ -1,4 +1,5 @@
-//! A trace for people: plans, request, endpoint, response, answer, in the order in which it happened.
+//! Renders a trace as text, in execution order: plans, request flows, endpoint, response flows,
+//! final response.
 
 use tidegate_proto::{
     admin::v1::DebugApiResponse,
@@ -10,19 +11,19 @@ use tidegate_proto::{
 
 use super::json::millis;
 
-/// Longest value that stands in one line; `-o wide` and `-o json` show all of it.
+/// Maximum length of a value; `-o wide` and `-o json` do not truncate.
 const VALUE_CHARS_MAX: usize = 100;
 
-/// Lines of text that grow.
-struct Page {
+/// Text buffer for a trace.
+struct TraceWriter {
     text: String,
     is_wide: bool,
 }
 
 /// Writes a trace of the request `line`; a wide one shows all messages whole.
-pub(crate) fn text(answer: &DebugApiResponse, line: &str, is_wide: bool) -> String {
-    let trace = answer.trace.clone().unwrap_or_default();
-    let mut page = Page {
+pub(crate) fn text(reply: &DebugApiResponse, line: &str, is_wide: bool) -> String {
+    let trace = reply.trace.clone().unwrap_or_default();
+    let mut writer = TraceWriter {
         text: String::new(),
         is_wide,
     };
@@ -31,34 +32,34 @@ pub(crate) fn text(answer: &DebugApiResponse, line: &str, is_wide: bool) -> Stri
         Some(response) => response.status.to_string(),
         None => "no response".to_owned(),
     };
-    page.line(
+    writer.line(
         0,
-        &format!("{line} on {}: {status} in {took} ms", answer.edge),
+        &format!("{line} on {}: {status} in {took} ms", reply.edge),
     );
-    page.plans(&trace);
-    page.phase("request", "REQUEST", &trace);
+    writer.plans(&trace);
+    writer.phase("request", "REQUEST", &trace);
     if let Some(endpoint) = &trace.endpoint {
-        page.endpoint(endpoint);
+        writer.endpoint(endpoint);
     }
-    page.phase("response", "RESPONSE", &trace);
+    writer.phase("response", "RESPONSE", &trace);
     if let Some(response) = &trace.response {
-        page.title("answer");
-        page.line(1, &response.status.to_string());
-        page.message(response, true);
+        writer.title("response to the client");
+        writer.line(1, &response.status.to_string());
+        writer.message(response, true);
     }
     if let Some(failure) = &trace.failure {
-        page.line(1, &format!("error: {}", described(failure)));
+        writer.line(1, &format!("error: {}", format_failure(failure)));
     }
-    page.text
+    writer.text
 }
 
-impl Page {
+impl TraceWriter {
     fn line(&mut self, depth: usize, text: &str) {
         if !self.text.is_empty() {
             self.text.push('\n');
         }
         self.text.push_str(&"  ".repeat(depth));
-        // What endpoints and clients send must not steer the terminal.
+        // Replace control characters, so that endpoints and clients cannot inject terminal escapes.
         let shown = text
             .chars()
             .map(|c| if c.is_control() { '\u{fffd}' } else { c });
@@ -73,17 +74,19 @@ impl Page {
     fn plans(&mut self, trace: &Trace) {
         self.title("plans");
         for plan in &trace.plans {
-            let said = if plan.chosen { "chosen" } else { &plan.reason };
-            self.line(1, &format!("{} ({}): {said}", plan.name, plan.security));
+            let detail = if plan.chosen { "chosen" } else { &plan.reason };
+            self.line(1, &format!("{} ({}): {detail}", plan.name, plan.security));
         }
     }
 
-    /// The flows of a phase with their steps. What did not run is told once, with the request.
+    /// Writes the flows of a phase with their steps. Skipped flows are listed only in the request
+    /// phase.
     fn phase(&mut self, title: &str, phase: &str, trace: &Trace) {
         let steps = || trace.steps.iter().filter(|step| step.phase == phase);
         let is_request = phase == "REQUEST";
-        let is_told = |flow: &&FlowTrace| is_request || steps().any(|step| step.flow == flow.place);
-        let flows: Vec<&FlowTrace> = trace.flows.iter().filter(is_told).collect();
+        let is_listed =
+            |flow: &&FlowTrace| is_request || steps().any(|step| step.flow == flow.place);
+        let flows: Vec<&FlowTrace> = trace.flows.iter().filter(is_listed).collect();
         if flows.is_empty() {
             return;
         }
@@ -113,11 +116,11 @@ impl Page {
         } else {
             format!("{} ({})", step.name, step.policy)
         };
-        // Steps of a shared policy group stand below the one that names it.
+        // Indent the steps of a shared policy group below the step that references it.
         let depth = 2 + step.place.matches(".steps[").count();
         let took = format!("{} ms", millis(step.duration_us));
-        let said = match step.outcome() {
-            Outcome::Unspecified => "has not ended".to_owned(),
+        let detail = match step.outcome() {
+            Outcome::Unspecified => "unfinished".to_owned(),
             Outcome::Continued => took,
             Outcome::Skipped if step.condition_error.is_empty() => {
                 "skipped, its condition does not hold".to_owned()
@@ -126,20 +129,24 @@ impl Page {
                 let error = &step.condition_error;
                 format!("skipped, its condition cannot be evaluated: {error}")
             }
-            Outcome::Answered => format!("{took}, gave the answer itself"),
+            Outcome::Answered => format!("{took}, responded directly"),
             Outcome::Failed => {
-                let failure = step.failure.as_ref().map(described).unwrap_or_default();
+                let failure = step
+                    .failure
+                    .as_ref()
+                    .map(format_failure)
+                    .unwrap_or_default();
                 format!("{took}, failed: {failure}")
             }
         };
-        self.line(depth, &format!("{name}: {said}"));
+        self.line(depth, &format!("{name}: {detail}"));
         for change in &step.changes {
-            let text = self.changed(change);
+            let text = self.format_change(change);
             self.line(depth + 1, &text);
         }
     }
 
-    fn changed(&self, change: &Change) -> String {
+    fn format_change(&self, change: &Change) -> String {
         let Change {
             part,
             name,
@@ -176,22 +183,25 @@ impl Page {
         let method = method.map_or("", |request| request.method.as_str());
         let status = match &endpoint.response {
             Some(response) => response.status.to_string(),
-            None => "no answer".to_owned(),
+            None => "no response".to_owned(),
         };
         let took = millis(endpoint.duration_us);
         self.line(
             1,
             &format!("{method} {}: {status} in {took} ms", endpoint.url),
         );
-        let is_telling = endpoint.attempts.len() > 1
+        let was_retried = endpoint.attempts.len() > 1
             || endpoint
                 .attempts
                 .iter()
                 .any(|one| one.answered + one.unanswered > 1);
-        for one in endpoint.attempts.iter().filter(|_| is_telling) {
-            let (answered, unanswered) = (one.answered, one.unanswered);
+        for one in endpoint.attempts.iter().filter(|_| was_retried) {
+            let (responses, failures) = (one.answered, one.unanswered);
             let name = format!("{}/{}", one.group, one.endpoint);
-            self.line(2, &format!("{name}: {answered} answered, {unanswered} not"));
+            self.line(
+                2,
+                &format!("{name}: {responses} with a response, {failures} without"),
+            );
         }
         if let Some(request) = &endpoint.request {
             self.message(request, self.is_wide);
@@ -216,7 +226,7 @@ impl Page {
     }
 }
 
-fn described(failure: &FailureTrace) -> String {
+fn format_failure(failure: &FailureTrace) -> String {
     let status = failure.status.to_string();
     let parts = [&status, &failure.key, &failure.message, &failure.cause];
     let parts = parts.into_iter().filter(|part| !part.is_empty());

@@ -1,4 +1,5 @@
-//! The REST API keeps what its OpenAPI document promises, whatever is sent: schemathesis makes the requests.
+//! The REST API conforms to its OpenAPI document for any input; schemathesis generates the
+//! requests.
 
 use std::{
     env, fs,
@@ -10,7 +11,7 @@ use crate::definitions::{TIDEGATE, keyless};
 use anyhow::{Context as _, bail, ensure};
 use tidegate_testkit::System;
 
-// Tests make a number of requests and have no time limit: a faster machine must not look at other things.
+// Bounded by request count, not time, so that a faster machine tests the same cases.
 
 #[test]
 fn each_operation_is_what_the_document_says() -> anyhow::Result<()> {
@@ -33,7 +34,8 @@ fn random_requests_find_nothing() -> anyhow::Result<()> {
     schemathesis("sequences.toml", &[&time])
 }
 
-/// Runs schemathesis against a new system, with a configuration of this folder and more arguments.
+/// Runs schemathesis against a new system, with a configuration from this directory and extra
+/// arguments.
 fn schemathesis(configuration: &str, arguments: &[&str]) -> anyhow::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let found = Command::new("sh")
@@ -90,14 +92,17 @@ fn schemathesis(configuration: &str, arguments: &[&str]) -> anyhow::Result<()> {
     if output.status.success() {
         return Ok(());
     }
-    // What went wrong comes first: the node's own word on it, and the findings behind the report of progress.
+    // Show the failures first: the node's own log, and the findings that follow the progress
+    // report.
     let log = fs::read_to_string(system.data_dir().join("logs/control-1.log"))?;
     let errors: Vec<_> = log
         .lines()
         .filter(|line| line.contains(" ERROR "))
         .collect();
-    let said = String::from_utf8_lossy(&output.stdout);
-    let findings = said.find("\n=====").map_or(&*said, |at| &said[at..]);
+    let output_text = String::from_utf8_lossy(&output.stdout);
+    let findings = output_text
+        .find("\n=====")
+        .map_or(&*output_text, |at| &output_text[at..]);
     let stderr = String::from_utf8_lossy(&output.stderr);
     bail!("{}{findings}{stderr}", errors.join("\n"))
 }

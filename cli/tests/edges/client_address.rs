@@ -29,14 +29,14 @@ fn deploy_and_doctor_warn_while_an_entitled_edge_trusts_all_clients() -> anyhow:
     let applied = apply(FILTER, "public")?;
     let deployed = system.run(&["deploy", "Shop"])?.stderr;
     let rolled_back = system.run(&["rollback", "Shop", "--to", "3"])?.stderr;
-    for said in [applied, deployed, rolled_back] {
+    for output_text in [applied, deployed, rolled_back] {
         assert!(
-            said.contains("ip-filtering relies on the client address"),
-            "{said}"
+            output_text.contains("ip-filtering relies on the client address"),
+            "{output_text}"
         );
         assert!(
-            said.contains("on edge open; set --trusted-proxies"),
-            "{said}"
+            output_text.contains("on edge open; set --trusted-proxies"),
+            "{output_text}"
         );
     }
     let found = finding(&system, CODE)?.context("a finding")?;

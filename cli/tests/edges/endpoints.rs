@@ -1,4 +1,4 @@
-//! What operators see of the endpoints that an edge watches.
+//! The status that operators see of the endpoints that an edge monitors.
 
 use std::{
     net::{Ipv4Addr, TcpListener},
@@ -7,11 +7,12 @@ use std::{
 
 use anyhow::ensure;
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually};
 
 use crate::definitions::{TIDEGATE, keyless};
 
-/// An API with a live endpoint, a dead one that is checked, and a group whose source is dead.
+/// An API with a live endpoint, a dead one with a health check, and a group whose discovery source
+/// is down.
 fn definition(alive: std::net::SocketAddr, dead: std::net::SocketAddr) -> String {
     let definition = keyless("Watched", "/watched", alive).replace(
         "      endpoints:\n",
@@ -44,19 +45,19 @@ fn definition(alive: std::net::SocketAddr, dead: std::net::SocketAddr) -> String
     definition.replace("DEAD", &dead.to_string())
 }
 
-/// What a node says about an edge, asked alone.
+/// Returns the description of an edge from one specific node.
 fn described(system: &System, node: &Value) -> anyhow::Result<Value> {
     let text = std::fs::read_to_string(system.endpoints_file())?;
     let mut endpoints: Value = serde_json::from_str(&text)?;
     endpoints["control"] = serde_json::json!([node]);
     let file = system.write(&format!("node-{}.json", node["id"]), &endpoints.to_string())?;
-    let asked = Command::new(TIDEGATE)
+    let command_output = Command::new(TIDEGATE)
         .args(["--endpoints", &file])
         .args(["edges", "describe", "edge-1", "-o", "json"])
         .output()?;
-    let said = String::from_utf8_lossy(&asked.stderr);
-    ensure!(asked.status.success(), "{node}: {said}");
-    Ok(serde_json::from_slice(&asked.stdout)?)
+    let output_text = String::from_utf8_lossy(&command_output.stderr);
+    ensure!(command_output.status.success(), "{node}: {output_text}");
+    Ok(serde_json::from_slice(&command_output.stdout)?)
 }
 
 #[test]
@@ -65,7 +66,7 @@ fn every_node_knows_the_health_of_the_endpoints_of_an_edge() -> anyhow::Result<(
     let upstream = Upstream::start("alive")?;
     let dead = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
     system.deploy("watched.yaml", &definition(upstream.address(), dead))?;
-    eventually("the dead endpoint to be down", PATIENCE, || {
+    eventually("the dead endpoint to be down", TEST_TIMEOUT, || {
         let edge = system.json(&["edges", "describe", "edge-1"])?;
         let endpoints = edge["endpoints"].as_array().cloned().unwrap_or_default();
         let is_down = endpoints.first().is_some_and(|worst| {

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::Context as _;
-use tidegate_testkit::{PATIENCE, System, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
 use super::{
     fixtures::REJECTED_STEP, fixtures::deploy_rejected, fixtures::join, fixtures::listed,
@@ -12,13 +12,13 @@ use super::{
 use crate::definitions::TIDEGATE;
 
 fn serves(edge: SocketAddr, text: &str) -> anyhow::Result<()> {
-    eventually(&format!("{text:?} to be served"), PATIENCE, || {
+    eventually(&format!("{text:?} to be served"), TEST_TIMEOUT, || {
         Ok(http::get(edge, "/shop")?.text() == text)
     })
 }
 
 fn responds(edge: SocketAddr, status: u16) -> anyhow::Result<()> {
-    eventually(&format!("status {status}"), PATIENCE, || {
+    eventually(&format!("status {status}"), TEST_TIMEOUT, || {
         Ok(http::get(edge, "/shop")?.status == status)
     })
 }
@@ -80,10 +80,10 @@ fn a_new_edge_runs_the_last_accepted_group_and_organization() -> anyhow::Result<
     deploy_rejected(&system, &group(REJECTED_STEP))?;
 
     serves(join(&system, "late", &[])?, "marked")?;
-    eventually("only the assets to be rejected", PATIENCE, || {
+    eventually("only the assets to be rejected", TEST_TIMEOUT, || {
         let edge = listed(&system, "late")?;
-        let refusals = edge["refusals"].as_array().into_iter().flatten();
-        let kinds: Vec<_> = refusals.map(|refusal| &refusal["kind"]).collect();
+        let rejections = edge["refusals"].as_array().into_iter().flatten();
+        let kinds: Vec<_> = rejections.map(|rejection| &rejection["kind"]).collect();
         Ok(kinds == ["shared-policy-group", "organization"])
     })
 }
@@ -154,7 +154,7 @@ fn an_edge_that_runs_the_live_version_does_not_take_the_fallback() -> anyhow::Re
     std::fs::remove_file(key)?;
     let file = system.write("group.yaml", &group("second"))?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
-    eventually("the recompilation to fail", PATIENCE, || {
+    eventually("the recompilation to fail", TEST_TIMEOUT, || {
         Ok(listed(&system, "proxied")?["refusals"][0]["name"] == "Shop")
     })?;
     serves(proxied, "current")
@@ -176,7 +176,7 @@ fn an_edge_does_not_go_back_from_a_version_that_the_others_serve() -> anyhow::Re
     );
     system.deploy("shop.yaml", &needs_proxy)?;
     let plain = join(&system, "plain", &[])?;
-    eventually("the rejection to be recorded", PATIENCE, || {
+    eventually("the rejection to be recorded", TEST_TIMEOUT, || {
         Ok(system.json(&["history", "Shop"])?[0]["refusedBy"][0] == "plain")
     })?;
     // A fallback would have been published before the rejection was recorded, and so before this.

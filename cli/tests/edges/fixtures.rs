@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use anyhow::Context as _;
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
 
 /// The endpoint of APIs that never call it.
 pub(super) const UNUSED: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 9);
@@ -27,9 +27,9 @@ pub(super) fn shop(step: &str) -> String {
 /// Deploys a definition that edges reject, and returns the error.
 pub(super) fn deploy_rejected(system: &System, definition: &str) -> anyhow::Result<String> {
     let file = system.write("rejected.yaml", definition)?;
-    let said = system.refused(&["apply", "-f", &file, "--deploy", "--wait"])?;
-    anyhow::ensure!(said.contains("was refused by"), "{said}");
-    Ok(said)
+    let output_text = system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
+    anyhow::ensure!(output_text.contains("was rejected by"), "{output_text}");
+    Ok(output_text)
 }
 
 /// Creates a join bundle with further options of `token create`, and returns its path.
@@ -44,7 +44,7 @@ pub(super) fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::R
 /// Starts an edge, waits until it is listed as connected, and returns its HTTP address.
 pub(super) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<SocketAddr> {
     let edge = system.add_edge(name, &bundle(system, name, &[])?, settings)?;
-    eventually("the edge to connect", PATIENCE, || {
+    eventually("the edge to connect", TEST_TIMEOUT, || {
         Ok(listed(system, name)?["connected"] == true)
     })?;
     edge.of("http")

@@ -1,4 +1,4 @@
-//! Deployments on their way to edges, and what operators see of edges.
+//! Propagation of deployments to edges, and the edge status that operators see.
 
 mod client_address;
 mod endpoints;

@@ -3,7 +3,7 @@
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::{PATIENCE, System, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
 
 use super::{
     fixtures::REJECTED_STEP, fixtures::bundle, fixtures::deploy_rejected, fixtures::finding,
@@ -16,9 +16,9 @@ fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     deploy_rejected(&system, &shop(REJECTED_STEP))?;
     let edge = listed(&system, "edge-1")?;
-    let refusal = edge["lastRefusal"].as_str().context("a refusal")?;
+    let rejection = edge["lastRefusal"].as_str().context("a rejection")?;
     assert!(
-        refusal.starts_with("invalid-definition: api \"Shop\": "),
+        rejection.starts_with("invalid-definition: api \"Shop\": "),
         "{edge}"
     );
     assert!(edge["lastRefusalAt"].is_string(), "{edge}");
@@ -42,7 +42,7 @@ fn an_edge_with_tags_that_its_token_forbids_is_listed_as_rejected() -> anyhow::R
     let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
     let bundle = bundle(&system, "fra", &["--tags", "eu"])?;
     system.add_edge("fra", &bundle, &["--tags", "us"])?;
-    eventually("the edge to be listed", PATIENCE, || {
+    eventually("the edge to be listed", TEST_TIMEOUT, || {
         Ok(listed(&system, "fra")?["state"] == "REJECTED")
     })?;
     let edge = listed(&system, "fra")?;
@@ -54,7 +54,7 @@ fn an_edge_with_tags_that_its_token_forbids_is_listed_as_rejected() -> anyhow::R
 
     system.kill("fra")?;
     system.add_edge("fra", &bundle, &["--tags", "eu"])?;
-    eventually("the corrected edge to connect", PATIENCE, || {
+    eventually("the corrected edge to connect", TEST_TIMEOUT, || {
         let edge = listed(&system, "fra")?;
         Ok(edge["state"] == "CONNECTED" && edge["lastRefusal"].is_null())
     })
@@ -85,8 +85,8 @@ fn two_processes_with_one_identity_are_listed_as_a_duplicate() -> anyhow::Result
         .args([&original, &copy])
         .status();
     ensure!(copied?.success(), "the data directory is not copied");
-    system.revive(&stopped)?;
-    eventually("a restart to be no duplicate", PATIENCE, || {
+    system.restart(&stopped)?;
+    eventually("a restart to be no duplicate", TEST_TIMEOUT, || {
         let edge = listed(&system, "fra")?;
         Ok(edge["connectedSince"] != since && edge["state"] == "CONNECTED")
     })?;
@@ -98,7 +98,7 @@ fn two_processes_with_one_identity_are_listed_as_a_duplicate() -> anyhow::Result
         .args(["--edge-id", "fra"]);
     second.args(["--http", "127.0.0.1:0", "--technical", "127.0.0.1:0"]);
     let _second = Running(second.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
-    eventually("the duplicate to be listed", PATIENCE, || {
+    eventually("the duplicate to be listed", TEST_TIMEOUT, || {
         Ok(listed(&system, "fra")?["state"] == "DUPLICATE")
     })?;
     let found = finding(&system, "EDGES_DUPLICATE")?.context("a finding")?;

@@ -1,7 +1,7 @@
 //! What `--wait` reports, and which edges it waits for.
 
 use nix::sys::signal::Signal;
-use tidegate_testkit::{PATIENCE, System, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
 
 use super::{fixtures::finding, fixtures::listed, fixtures::mock, fixtures::shop};
 use crate::definitions::TIDEGATE;
@@ -21,8 +21,8 @@ fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()>
     let ran = system.run(&["apply", "-f", &file, "--deploy", "--wait"])?;
     let warning = "warning: Shop is active on no edge\n  its tags: ue\n  tags of connected edges: eu; us,!beta\n";
     assert_eq!((ran.code, ran.stderr.as_str()), (0, warning));
-    let said = system.refused(&["deploy", "Shop", "--min-edges", "1"])?;
-    assert!(said.contains("its tags: ue"), "{said}");
+    let output_text = system.fails(&["deploy", "Shop", "--min-edges", "1"])?;
+    assert!(output_text.contains("its tags: ue"), "{output_text}");
 
     let file = system.write("shop.yaml", &tagged("eu"))?;
     let ran = system.run(&["apply", "-f", &file, "--deploy", "--min-edges", "2"])?;
@@ -31,8 +31,11 @@ fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()>
         system.json(&["deploy", "Shop", "--wait"])?["activeEdges"],
         2
     );
-    let said = system.refused(&["rollback", "Shop", "--to", "3", "--min-edges", "3"])?;
-    assert!(said.contains("is 3: Shop is active on 2 edges"), "{said}");
+    let output_text = system.fails(&["rollback", "Shop", "--to", "3", "--min-edges", "3"])?;
+    assert!(
+        output_text.contains("is 3: Shop is active on 2 edges"),
+        "{output_text}"
+    );
     assert_eq!(
         system
             .run(&["apply", "-f", &file, "--min-edges", "1"])?
@@ -41,8 +44,8 @@ fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()>
     );
 
     system.ok(&["stop", "Shop"])?;
-    let said = system.run(&["deploy", "Shop", "--wait"])?.stderr;
-    assert_eq!(said, "Shop has reached 2 edges, but is stopped\n");
+    let output_text = system.run(&["deploy", "Shop", "--wait"])?.stderr;
+    assert_eq!(output_text, "Shop has reached 2 edges, but is stopped\n");
     Ok(())
 }
 
@@ -61,9 +64,9 @@ fn edges_that_left_are_not_waited_for_and_show_their_lag() -> anyhow::Result<()>
 
     // An edge that hangs is connected, and the only one that the timeout names.
     system.signal("edge-2", Signal::SIGSTOP)?;
-    eventually("the timeout to name the edge", PATIENCE, || {
-        let said = system.run(&["deploy", "Shop", "--wait", "--timeout", "2s"])?;
-        Ok(said.stderr.ends_with("waiting for edge-2\n"))
+    eventually("the timeout to name the edge", TEST_TIMEOUT, || {
+        let output_text = system.run(&["deploy", "Shop", "--wait", "--timeout", "2s"])?;
+        Ok(output_text.stderr.ends_with("waiting for edge-2\n"))
     })?;
 
     system.kill("edge-2")?;

@@ -1,4 +1,4 @@
-//! Who may connect, and as whom the edge comes to the cluster.
+//! Client authentication, and the edge's authentication to the cluster.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use tidegate_testkit::{
 };
 
 use super::{
-    clients::{Client, Way},
+    clients::{Client, ClientSettings},
     comparison::compare,
     gateway::{Gateway, password},
-    guest::Guest,
+    login_client::LoginClient,
 };
 
 #[test]
-fn a_key_lets_in_by_every_mechanism_until_it_is_revoked() -> anyhow::Result<()> {
+fn key_authenticates_by_every_mechanism_until_revoked() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi {
@@ -26,29 +26,29 @@ fn a_key_lets_in_by_every_mechanism_until_it_is_revoked() -> anyhow::Result<()> 
     })?;
     gateway.subscribe("orders", "ada")?;
     let (good, bad) = (password("ada"), password("nobody"));
-    let mut guests = Vec::new();
+    let mut login_clients = Vec::new();
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
-        let mut guest = Guest::with(&gateway, [mechanism, "ada", &good])?;
-        assert!(guest.is_let_in()?, "{mechanism}");
-        guests.push(guest);
+        let mut login_client = LoginClient::with(&gateway, [mechanism, "ada", &good])?;
+        assert!(login_client.is_authenticated()?, "{mechanism}");
+        login_clients.push(login_client);
         for login in [[mechanism, "ada", &bad], [mechanism, "nobody", &good]] {
-            let mut stranger = Guest::with(&gateway, login)?;
-            assert!(!stranger.is_let_in()?, "{login:?}");
+            let mut stranger = LoginClient::with(&gateway, login)?;
+            assert!(!stranger.is_authenticated()?, "{login:?}");
         }
     }
     let key = format!("ada:{good}");
     gateway.system.ok(&["key", "revoke", &key])?;
     within("all to be cut off", Duration::from_secs(1), || {
-        Ok(gateway.ended("revoked")? >= guests.len())
+        Ok(gateway.closed_count("revoked")? >= login_clients.len())
     })?;
-    for guest in &mut guests {
-        assert!(!guest.is_let_in()?);
+    for login_client in &mut login_clients {
+        assert!(!login_client.is_authenticated()?);
     }
     Ok(())
 }
 
 #[test]
-fn tokens_let_in_the_clients_they_name() -> anyhow::Result<()> {
+fn tokens_authenticate_their_clients() -> anyhow::Result<()> {
     const SECRET: &str = "a secret of thirty-two characters";
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
@@ -69,20 +69,20 @@ fn tokens_let_in_the_clients_they_name() -> anyhow::Result<()> {
     let arguments = ["--plan", "Clients", "--app", "ada"];
     gateway.system.ok(&[subscribe, arguments].concat())?;
 
-    let mut guest = Guest::with(&gateway, ["OAUTHBEARER", "ada-client", SECRET])?;
-    assert!(guest.is_let_in()?);
+    let mut login_client = LoginClient::with(&gateway, ["OAUTHBEARER", "ada-client", SECRET])?;
+    assert!(login_client.is_authenticated()?);
     for login in [
         ["OAUTHBEARER", "ada-client", "another secret"],
         ["OAUTHBEARER", "a-stranger", SECRET],
     ] {
-        let mut stranger = Guest::with(&gateway, login)?;
-        assert!(!stranger.is_let_in()?, "{login:?}");
+        let mut stranger = LoginClient::with(&gateway, login)?;
+        assert!(!stranger.is_authenticated()?, "{login:?}");
     }
     Ok(())
 }
 
 #[test]
-fn clients_come_to_the_cluster_as_the_users_of_their_subscriptions() -> anyhow::Result<()> {
+fn uses_subscription_credentials_upstream() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let mechanism = json!({
@@ -109,10 +109,10 @@ fn clients_come_to_the_cluster_as_the_users_of_their_subscriptions() -> anyhow::
         let arguments = ["--app", client, "--api-key", &key, "--metadata", user];
         gateway.system.ok(&[&subscribe[..], &arguments].concat())?;
     }
-    let mut guest = Guest::with(&gateway, ["PLAIN", "ada", &password("ada")])?;
-    assert!(guest.is_let_in()?);
-    // What is wrong between edge and cluster is no reason for a client to give up.
-    Guest::with(&gateway, ["PLAIN", "eve", &password("eve")])?.has_to_try_again()
+    let mut login_client = LoginClient::with(&gateway, ["PLAIN", "ada", &password("ada")])?;
+    assert!(login_client.is_authenticated()?);
+    // A failure between edge and cluster must be retriable for the client.
+    LoginClient::with(&gateway, ["PLAIN", "eve", &password("eve")])?.expect_retriable_failure()
 }
 
 #[test]
@@ -124,29 +124,30 @@ fn clients_may_log_in_to_the_cluster_themselves() -> anyhow::Result<()> {
         security: json!({"protocol": "SASL_PLAINTEXT", "sasl": {"mechanism": mechanism}}),
         ..NativeApi::open("orders", kafka.bootstrap(Listener::Sasl))
     })?;
-    let mut guests = Vec::new();
+    let mut login_clients = Vec::new();
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
-        let mut guest = Guest::with(&gateway, [mechanism, "alice", "alice-secret"])?;
-        assert!(guest.is_let_in()?, "{mechanism}");
-        guests.push(guest);
-        let mut stranger = Guest::with(&gateway, [mechanism, "alice", "bob-secret"])?;
-        assert!(!stranger.is_let_in()?, "{mechanism}");
+        let mut login_client = LoginClient::with(&gateway, [mechanism, "alice", "alice-secret"])?;
+        assert!(login_client.is_authenticated()?, "{mechanism}");
+        login_clients.push(login_client);
+        let mut stranger = LoginClient::with(&gateway, [mechanism, "alice", "bob-secret"])?;
+        assert!(!stranger.is_authenticated()?, "{mechanism}");
     }
     let sessions = gateway.system.ok(&["kafka", "sessions", "orders"])?;
     ensure!(sessions.contains("alice"), "{sessions}");
 
-    // This client authenticates again and again on its connections.
+    // This client re-authenticates repeatedly on its connections.
     let login = ["SCRAM-SHA-512", "admin", "admin-secret"].map(str::to_owned);
-    let as_admin = |way: Way| Way {
+    let as_admin = |client_settings: ClientSettings| ClientSettings {
         login: Some(login.clone()),
-        ..way
+        ..client_settings
     };
-    let direct = as_admin(Way::plain(kafka.bootstrap(Listener::Sasl)));
+    let direct = as_admin(ClientSettings::plain(kafka.bootstrap(Listener::Sasl)));
     compare(&[Client::Java], &direct, &as_admin(gateway.plain(9092)))?;
     Ok(())
 }
 
-/// An authorisation server: it gives everybody the same token, which names `alice`, is not signed and ends in 2100.
+/// An authorisation server that always issues the same unsigned token for `alice`, expiring in
+/// 2100.
 const SERVER: &str = r#"{
     "apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": "server"},
     "spec": {
@@ -165,7 +166,7 @@ const TOKEN: &str = "eyJhbGciOiJub25lIn0.\
     eyJzdWIiOiJhbGljZSIsImlhdCI6MTAwMDAwMDAwMCwiZXhwIjo0MTAyNDQ0ODAwfQ.";
 
 #[test]
-fn the_edge_shows_the_cluster_a_token_that_it_was_given() -> anyhow::Result<()> {
+fn edge_authenticates_upstream_with_oauth_token() -> anyhow::Result<()> {
     const LISTENER: &str = "listener.name.sasl_plaintext";
     const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
     let settings = format!(
@@ -189,7 +190,7 @@ fn the_edge_shows_the_cluster_a_token_that_it_was_given() -> anyhow::Result<()> 
         ..NativeApi::open("orders", kafka.bootstrap(Listener::Sasl))
     })?;
     gateway.subscribe("orders", "ada")?;
-    let mut guest = Guest::with(&gateway, ["SCRAM-SHA-512", "ada", &password("ada")])?;
-    assert!(guest.is_let_in()?);
+    let mut login_client = LoginClient::with(&gateway, ["SCRAM-SHA-512", "ada", &password("ada")])?;
+    assert!(login_client.is_authenticated()?);
     Ok(())
 }

@@ -5,17 +5,17 @@ use std::fs;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::json;
 use tidegate_testkit::{
-    PATIENCE, eventually,
+    TEST_TIMEOUT, eventually,
     kafka::{Kafka, Listener, NativeApi},
 };
 
 use super::{
-    clients::{Way, echo, is_served},
+    clients::{ClientSettings, echo, is_served},
     gateway::Gateway,
-    guest::Speaker,
+    login_client::LineProcess,
 };
 
-/// An authority that nobody knows yet.
+/// Creates a CA that is not trusted yet.
 fn authority() -> anyhow::Result<CertifiedIssuer<'static, KeyPair>> {
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -26,7 +26,7 @@ fn authority() -> anyhow::Result<CertifiedIssuer<'static, KeyPair>> {
 }
 
 #[test]
-fn clients_write_and_read_on_while_the_certificate_of_the_edge_is_replaced() -> anyhow::Result<()> {
+fn traffic_survives_edge_certificate_rotation() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi::open(
@@ -34,33 +34,32 @@ fn clients_write_and_read_on_while_the_certificate_of_the_edge_is_replaced() -> 
         kafka.bootstrap(Listener::Plaintext),
     ))?;
     let known = gateway.secured("orders", &[1])?;
-    let mut client = Speaker::new(echo(&known)?)?;
-    client.says()?;
+    let mut client = LineProcess::new(echo(&known)?)?;
+    client.next_line()?;
 
     let successor = authority()?;
     let key = KeyPair::generate()?;
     let names = ["*.kafka.localhost".to_owned()];
     let certificate = CertificateParams::new(names)?.signed_by(&key, &successor)?;
-    // For a moment key and certificate do not belong together.
+    // The key and certificate briefly do not match.
     gateway.system.write("pki/web.key", &key.serialize_pem())?;
     gateway.system.write("pki/web.pem", &certificate.pem())?;
     let trusted = gateway.system.write("successor.pem", &successor.pem())?;
-    let renewed = Way {
+    let renewed = ClientSettings {
         authority: Some(trusted.into()),
         ..known
     };
-    eventually("clients to see the new certificate", PATIENCE, || {
+    eventually("clients to see the new certificate", TEST_TIMEOUT, || {
         is_served(&renewed)
     })?;
-    // It does not know the new authority: a new connection would have failed.
-    client.goes_on()?;
-    assert_eq!(client.end()?, "complete");
+    // The client does not trust the new CA, so a new connection would have failed.
+    client.await_new_line()?;
+    assert_eq!(client.finish()?, "complete");
     Ok(())
 }
 
 #[test]
-fn an_edge_believes_a_cluster_as_soon_as_it_gets_the_certificate_of_its_authority()
--> anyhow::Result<()> {
+fn edge_trusts_cluster_once_ca_is_installed() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let trusted = gateway.system.write("brokers.pem", &authority()?.pem())?;
@@ -69,10 +68,10 @@ fn an_edge_believes_a_cluster_as_soon_as_it_gets_the_certificate_of_its_authorit
         security: json!({"protocol": "SSL", "ssl": ssl}),
         ..NativeApi::open("orders", kafka.bootstrap(Listener::Tls))
     })?;
-    let way = gateway.plain(9092);
-    assert!(!is_served(&way)?);
+    let client_settings = gateway.plain(9092);
+    assert!(!is_served(&client_settings)?);
     fs::copy(kafka.authority(), &trusted)?;
-    eventually("the edge to reach the cluster", PATIENCE, || {
-        is_served(&way)
+    eventually("the edge to reach the cluster", TEST_TIMEOUT, || {
+        is_served(&client_settings)
     })
 }

@@ -2,28 +2,29 @@
 
 use std::thread;
 
-use super::clients::{Client, Way, write_steadily};
+use super::clients::{Client, ClientSettings, write_steadily};
 use super::gateway::Gateway;
-use super::guest::Speaker;
+use super::login_client::LineProcess;
 use anyhow::ensure;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
-/// Node ids as they grow in real clusters: neither small nor in a row.
+/// Node IDs as in real clusters: neither small nor consecutive.
 pub(super) const IDS: [u32; 3] = [3, 7, 1001];
 
-/// Every client does its work twice, on the cluster itself and through the gateway, and has to see the same. Gives what it saw.
+/// Runs every client directly and through the gateway, and requires equal reports. Returns the
+/// reports.
 pub(super) fn compare(
     clients: &[Client],
-    direct: &Way,
-    through: &Way,
+    direct: &ClientSettings,
+    through: &ClientSettings,
 ) -> anyhow::Result<Vec<Value>> {
-    let seen = thread::scope(|scope| {
+    let reports = thread::scope(|scope| {
         let one = |client: Client| {
             scope.spawn(move || {
-                let direct = client.see(direct, &format!("direct-{client:?}-"))?;
-                let through = client.see(through, &format!("gateway-{client:?}-"))?;
+                let direct = client.run(direct, &format!("direct-{client:?}-"))?;
+                let through = client.run(through, &format!("gateway-{client:?}-"))?;
                 anyhow::Ok((client, direct, through))
             })
         };
@@ -33,24 +34,24 @@ pub(super) fn compare(
             .map(|ended| ended.map_err(|_panic| anyhow::anyhow!("a client panicked"))?)
             .collect::<anyhow::Result<Vec<_>>>()
     })?;
-    let differences: Vec<String> = seen
+    let differences: Vec<String> = reports
         .iter()
         .flat_map(|(client, direct, through)| differences(*client, direct, through))
         .collect();
     ensure!(differences.is_empty(), "{}", differences.join("\n"));
-    Ok(seen.into_iter().map(|(_, direct, _)| direct).collect())
+    Ok(reports.into_iter().map(|(_, direct, _)| direct).collect())
 }
 
 pub(super) fn differences(client: Client, direct: &Value, through: &Value) -> Vec<String> {
     let steps = direct.as_object().into_iter().flatten();
     steps
-        .filter(|(step, seen)| through.get(step) != Some(seen))
-        .map(|(step, seen)| format!("{client:?}, {step}: {seen} became {}", through[step]))
+        .filter(|(step, reports)| through.get(step) != Some(reports))
+        .map(|(step, reports)| format!("{client:?}, {step}: {reports} became {}", through[step]))
         .collect()
 }
 
-/// A login at the cluster that may do everything.
-pub(super) fn as_admin() -> Value {
+/// Cluster credentials with full permissions.
+pub(super) fn admin_login() -> Value {
     let mechanism =
         json!({"type": "SCRAM-SHA-512", "username": "admin", "password": "admin-secret"});
     json!({"protocol": "SASL_PLAINTEXT", "sasl": {"mechanism": mechanism}})
@@ -61,14 +62,14 @@ pub(super) fn login(mechanism: &str, user: &str, password: &str) -> Option<[Stri
 }
 
 #[test]
-fn clients_see_through_the_gateway_what_they_see_of_the_cluster() -> anyhow::Result<()> {
+fn clients_behave_the_same_through_gateway() -> anyhow::Result<()> {
     let kafka = Kafka::start(&IDS)?;
     let gateway = Gateway::start()?;
     let servers = kafka.bootstrap(Listener::Plaintext);
     gateway.deploy(&NativeApi::open("orders", servers.clone()))?;
-    let direct = Way::plain(servers);
-    for seen in compare(&Client::ALL, &direct, &gateway.plain(9092))? {
-        let text = seen.to_string();
+    let direct = ClientSettings::plain(servers);
+    for reports in compare(&Client::ALL, &direct, &gateway.plain(9092))? {
+        let text = reports.to_string();
         ensure!(
             !text.contains("failed: "),
             "without the gateway, too: {text}"
@@ -85,7 +86,7 @@ fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
     let gateway = Gateway::start()?;
     let tenancy = json!({"tenant": "{#principal}"});
     gateway.deploy(&NativeApi {
-        security: as_admin(),
+        security: admin_login(),
         plan: "api-key",
         interact: vec![("kafka-tenancy", tenancy)],
         ..NativeApi::open("shared", kafka.bootstrap(Listener::Sasl))
@@ -93,23 +94,23 @@ fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
     for team in ["red", "blue"] {
         gateway.subscribe("shared", team)?;
     }
-    // The same names at the same time: whatever one team saw of the other would be a difference.
-    let direct = Way::plain(kafka.bootstrap(Listener::Plaintext));
+    // Both teams use the same names concurrently, so any leak shows as a difference.
+    let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
     for client in [Client::Librdkafka, Client::Java] {
         thread::scope(|scope| {
             let teams = [("red", "PLAIN"), ("blue", "SCRAM-SHA-256")].map(|(team, mechanism)| {
-                let way = Way {
+                let client_settings = ClientSettings {
                     login: login(mechanism, team, &super::gateway::password(team)),
                     ..gateway.plain(9092)
                 };
-                scope.spawn(move || client.see(&way, &format!("same-{client:?}-")))
+                scope.spawn(move || client.run(&client_settings, &format!("same-{client:?}-")))
             });
-            let alone = client.see(&direct, &format!("alone-{client:?}-"))?;
+            let alone = client.run(&direct, &format!("alone-{client:?}-"))?;
             for team in teams {
-                let seen = team
+                let reports = team
                     .join()
                     .map_err(|_panic| anyhow::anyhow!("a client panicked"))??;
-                let differences = differences(client, &alone, &seen);
+                let differences = differences(client, &alone, &reports);
                 ensure!(differences.is_empty(), "{}", differences.join("\n"));
             }
             anyhow::Ok(())
@@ -119,7 +120,7 @@ fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
 }
 
 #[test]
-fn rules_of_the_gateway_deny_what_the_same_rules_of_the_cluster_deny() -> anyhow::Result<()> {
+fn gateway_acls_match_broker_acls() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
     let topics = ["Create", "Write", "Read", "Delete"];
     let operations = topics.map(|operation| format!("--operation={operation}"));
@@ -129,8 +130,8 @@ fn rules_of_the_gateway_deny_what_the_same_rules_of_the_cluster_deny() -> anyhow
         "--topic=direct-",
     ];
     rule.extend(operations.iter().map(String::as_str));
-    kafka.rule(&rule)?;
-    kafka.rule(&[
+    kafka.add_acl(&rule)?;
+    kafka.add_acl(&[
         "--allow-principal=User:alice",
         "--resource-pattern-type=prefixed",
         "--group=direct-Librdkafka-reader",
@@ -149,38 +150,41 @@ fn rules_of_the_gateway_deny_what_the_same_rules_of_the_cluster_deny() -> anyhow
         resource("GROUP", "gateway-Java-reader", &["READ"]),
     ]}]});
     gateway.deploy(&NativeApi {
-        security: as_admin(),
+        security: admin_login(),
         interact: vec![("kafka-acl", rules)],
         ..NativeApi::open("guarded", kafka.bootstrap(Listener::Sasl))
     })?;
-    let alice = Way {
+    let alice = ClientSettings {
         login: login("SCRAM-SHA-256", "alice", "alice-secret"),
-        ..Way::plain(kafka.bootstrap(Listener::Sasl))
+        ..ClientSettings::plain(kafka.bootstrap(Listener::Sasl))
     };
     let clients = [Client::Librdkafka, Client::Java];
-    for seen in compare(&clients, &alice, &gateway.plain(9092))? {
-        ensure!(seen.to_string().contains("failed: "), "nothing was denied");
+    for reports in compare(&clients, &alice, &gateway.plain(9092))? {
+        ensure!(
+            reports.to_string().contains("failed: "),
+            "nothing was denied"
+        );
     }
     Ok(())
 }
 
 #[test]
-fn messages_arrive_once_while_brokers_die_and_sessions_at_them_expire() -> anyhow::Result<()> {
+fn delivers_once_despite_broker_failures_and_session_expiry() -> anyhow::Result<()> {
     let mut kafka = Kafka::start_with(&IDS, "connections.max.reauth.ms=5000\n")?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi {
-        security: as_admin(),
+        security: admin_login(),
         ..NativeApi::open("steady", kafka.bootstrap(Listener::Sasl))
     })?;
-    let mut client = Speaker::new(write_steadily(&gateway.plain(9092), "gateway-")?)?;
-    client.says()?;
+    let mut client = LineProcess::new(write_steadily(&gateway.plain(9092), "gateway-")?)?;
+    client.next_line()?;
     for signal in [Signal::SIGKILL, Signal::SIGTERM] {
         for id in IDS {
             kafka.stop(id, signal)?;
             kafka.resume(id)?;
-            client.goes_on()?;
+            client.await_new_line()?;
         }
     }
-    assert_eq!(client.end()?, "complete");
+    assert_eq!(client.finish()?, "complete");
     Ok(())
 }

@@ -1,8 +1,8 @@
-//! Kafka's own console tools, and what they leave on the cluster.
+//! Kafka's console tools, and their effects on the cluster.
 
 use serde_json::json;
 use tidegate_testkit::{
-    PATIENCE, eventually,
+    TEST_TIMEOUT, eventually,
     kafka::{Kafka, Listener, NativeApi},
 };
 
@@ -15,7 +15,7 @@ const GROUPS: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand
 const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
 const OFFSETS: &str = "org.apache.kafka.tools.GetOffsetShell";
 
-/// The lines of a tool, without the width of columns and ids that are new each time.
+/// Returns a tool's output lines, without column padding and random IDs.
 fn lines(text: &str) -> Vec<String> {
     let lines = text.lines().map(|line| {
         let words: Vec<&str> = line.split_whitespace().collect();
@@ -27,7 +27,7 @@ fn lines(text: &str) -> Vec<String> {
     lines.filter(|line| !line.is_empty()).collect()
 }
 
-/// Creates a topic, writes to it, reads from it and describes it; gives what the tools say.
+/// Creates, writes, reads and describes a topic. Returns the tools' output.
 fn work(kafka: &Kafka, servers: &str) -> anyhow::Result<Vec<String>> {
     let run = |class, arguments: &str| {
         let arguments: Vec<&str> = arguments.split(' ').collect();
@@ -38,7 +38,7 @@ fn work(kafka: &Kafka, servers: &str) -> anyhow::Result<Vec<String>> {
         "--create --topic lines --partitions 1 --config retention.ms=3600000",
     )?;
     run(PRODUCER, "--topic lines --max-messages 20")?;
-    let said = [
+    let output_text = [
         run(
             CONSUMER,
             "--topic lines --group readers --from-beginning --max-messages 20 --timeout-ms 60000",
@@ -46,11 +46,11 @@ fn work(kafka: &Kafka, servers: &str) -> anyhow::Result<Vec<String>> {
         run(TOPICS, "--describe --topic lines")?,
         run(GROUPS, "--describe --group readers")?,
     ];
-    Ok(lines(&said.concat()))
+    Ok(lines(&output_text.concat()))
 }
 
 #[test]
-fn console_tools_leave_the_same_on_the_cluster_up_to_its_names() -> anyhow::Result<()> {
+fn console_tools_have_same_effect_apart_from_names() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
     let gateway = Gateway::start()?;
     let servers = kafka.bootstrap(Listener::Plaintext);
@@ -71,7 +71,7 @@ fn console_tools_leave_the_same_on_the_cluster_up_to_its_names() -> anyhow::Resu
     let (kept, own): (Vec<_>, Vec<_>) = state.partition(|line| line.contains("kept."));
     let kept: Vec<_> = kept.iter().map(|line| line.replace("kept.", "")).collect();
     assert_eq!(kept, own);
-    // The topic, its partition, where that ends, and how far the group has read.
+    // The topic, its partition, the end offset and the group's committed offset.
     assert_eq!(own.len(), 4, "{own:?}");
     Ok(())
 }
@@ -102,7 +102,7 @@ fn a_tenant_neither_sets_nor_reads_the_name_of_a_foreign_topic() -> anyhow::Resu
         (&tenant, "workers", "team_eu.merger"),
     ] {
         // The broker learns of the change from the controller.
-        eventually("the new value", PATIENCE, || {
+        eventually("the new value", TEST_TIMEOUT, || {
             let described = run(servers, CONFIGS, &format!("--describe --group {group}"))?;
             Ok(described.contains(&format!("{setting}={topic} ")))
         })?;

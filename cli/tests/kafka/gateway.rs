@@ -8,17 +8,17 @@ use tidegate_testkit::{
     kafka::{NativeApi, own_address},
 };
 
-use super::clients::Way;
+use super::clients::ClientSettings;
 use crate::definitions::TIDEGATE;
 
-/// The domain of the names that clients with TLS ask for.
+/// Domain of the SNI names of TLS clients.
 const DOMAIN: &str = "kafka.localhost";
 
 /// A system with an edge for Kafka clients.
 #[derive(Debug)]
 pub(crate) struct Gateway {
     pub(crate) system: System,
-    /// An address of its own: ports follow from the ids of brokers and must be free.
+    /// A dedicated address, because ports are derived from broker IDs and must be free.
     address: Ipv4Addr,
 }
 
@@ -27,7 +27,7 @@ impl Gateway {
         Self::start_with(&[])
     }
 
-    /// As [`Gateway::start`], with more settings, as environment variables.
+    /// Like [`Gateway::start`], with extra settings as environment variables.
     pub(crate) fn start_with(settings: &[(&str, &str)]) -> anyhow::Result<Self> {
         let address = own_address();
         let plain = format!("{address}:9092");
@@ -41,13 +41,13 @@ impl Gateway {
         Ok(Self { system, address })
     }
 
-    /// The way of clients without TLS to the API that listens on a port.
-    pub(crate) fn plain(&self, port: u16) -> Way {
-        Way::plain(format!("{}:{port}", self.address))
+    /// Returns plaintext client settings for the API on `port`.
+    pub(crate) fn plain(&self, port: u16) -> ClientSettings {
+        ClientSettings::plain(format!("{}:{port}", self.address))
     }
 
-    /// The way of clients with TLS to an API, whose brokers have these ids.
-    pub(crate) fn secured(&self, host: &str, ids: &[u32]) -> anyhow::Result<Way> {
+    /// Returns TLS client settings for an API whose brokers have these IDs.
+    pub(crate) fn secured(&self, host: &str, ids: &[u32]) -> anyhow::Result<ClientSettings> {
         let endpoints = fs::read(self.system.data_dir().join("edge-1/endpoints.json"))?;
         let endpoints: Value = serde_json::from_slice(&endpoints)?;
         let address = endpoints["kafka"].as_str().unwrap_or_default();
@@ -57,11 +57,11 @@ impl Gateway {
             hosts += &format!(" broker-{id}-{host}.{DOMAIN}");
         }
         let hosts = self.system.write(&format!("hosts-{host}"), &hosts)?;
-        Ok(Way {
+        Ok(ClientSettings {
             servers: format!("{host}.{DOMAIN}:{port}"),
             authority: Some(self.system.data_dir().join("pki/web-ca.pem")),
             hosts: Some(hosts.into()),
-            ..Way::default()
+            ..ClientSettings::default()
         })
     }
 
@@ -71,8 +71,8 @@ impl Gateway {
         self.system.deploy(&file, &api.definition())
     }
 
-    /// How many connections of clients the edge has ended for a reason that its metrics name.
-    pub(crate) fn ended(&self, reason: &str) -> anyhow::Result<usize> {
+    /// Returns how many client connections the edge closed for `reason`, according to its metrics.
+    pub(crate) fn closed_count(&self, reason: &str) -> anyhow::Result<usize> {
         let technical = self.system.address("edges", 0, "technical")?;
         let metrics = http::get(technical, "/metrics")?.text();
         let label = format!("ending=\"{reason}\"}} ");
@@ -84,7 +84,7 @@ impl Gateway {
         Ok(counts.sum())
     }
 
-    /// Lets a new application use an API: its name is its user, see [`password`].
+    /// Subscribes a new application named `user` to an API; see [`password`].
     pub(crate) fn subscribe(&self, api: &str, user: &str) -> anyhow::Result<()> {
         self.system.ok(&["app", "create", user])?;
         let key = format!("{user}:{}", password(user));
@@ -95,7 +95,7 @@ impl Gateway {
     }
 }
 
-/// The password of the application that is called as its user.
+/// Returns the password of the application `user`.
 pub(crate) fn password(user: &str) -> String {
     format!("password-of-{user}")
 }

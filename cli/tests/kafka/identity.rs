@@ -10,31 +10,31 @@ use tidegate_testkit::{
 };
 
 use super::{
-    clients::{Client, Way, is_served, issue_tokens},
+    clients::{Client, ClientSettings, is_served, issue_tokens},
     comparison::compare,
     gateway::Gateway,
-    guest::{Guest, Speaker},
+    login_client::{LineProcess, LoginClient},
 };
 
 const CLIENTS: [Client; 2] = [Client::Librdkafka, Client::Java];
 
 /// An authorisation server with a key of its own.
 struct Issuer {
-    server: Speaker,
+    server: LineProcess,
     address: SocketAddr,
 }
 
 impl Issuer {
     fn start() -> anyhow::Result<Self> {
-        let mut server = Speaker::new(issue_tokens()?)?;
-        let port: u16 = server.says()?.parse()?;
+        let mut server = LineProcess::new(issue_tokens()?)?;
+        let port: u16 = server.next_line()?.parse()?;
         let address = ([127, 0, 0, 1], port).into();
         Ok(Self { server, address })
     }
 
-    /// The way of a client that gets its tokens here.
-    fn way(&self, client: &str, to: Way) -> Way {
-        Way {
+    /// Returns settings for a client that gets its tokens from this issuer.
+    fn client_settings(&self, client: &str, to: ClientSettings) -> ClientSettings {
+        ClientSettings {
             login: Some(["OAUTHBEARER", client, "secret"].map(str::to_owned)),
             issuer: Some(format!("http://{}/token", self.address)),
             ..to
@@ -42,7 +42,7 @@ impl Issuer {
     }
 }
 
-/// Deploys the API `orders` with one plan, after a change of its definition.
+/// Deploys the API `orders` with one plan, after modifying its definition.
 fn deploy(
     gateway: &Gateway,
     kafka: &Kafka,
@@ -60,10 +60,10 @@ fn deploy(
         .deploy("orders.json", &definition.to_string())
 }
 
-/// Lets an application use the API `orders`: `known` says by what it is known.
-fn subscribe(gateway: &Gateway, name: &str, known: [&str; 2]) -> anyhow::Result<()> {
+/// Subscribes an application to the API `orders`. `identity_args` are the flags that identify it.
+fn subscribe(gateway: &Gateway, name: &str, identity_args: [&str; 2]) -> anyhow::Result<()> {
     let create = ["app", "create", name];
-    gateway.system.ok(&[&create[..], &known].concat())?;
+    gateway.system.ok(&[&create[..], &identity_args].concat())?;
     let subscribe = ["subscription", "create", "--api", "orders"];
     let arguments = ["--plan", "Clients", "--app", name];
     gateway.system.ok(&[subscribe, arguments].concat())?;
@@ -91,20 +91,20 @@ fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> any
     for client in ["ada", "eve"] {
         subscribe(&gateway, client, ["--client-id", client])?;
     }
-    let direct = Way::plain(kafka.bootstrap(Listener::Plaintext));
-    let ada = issuer.way("ada", gateway.plain(9092));
+    let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
+    let ada = issuer.client_settings("ada", gateway.plain(9092));
     compare(&CLIENTS, &direct, &ada)?;
-    // A token for something else, one of a client without a subscription, and one that somebody else has signed.
+    // A token for another audience, one without a subscription, and one with a foreign signature.
     for (issuer, client) in [(&issuer, "eve"), (&issuer, "nobody"), (&forger, "ada")] {
-        let mut stranger = Guest::new(&issuer.way(client, gateway.plain(9092)))?;
-        assert!(!stranger.is_let_in()?, "{client}");
+        let mut stranger = LoginClient::new(&issuer.client_settings(client, gateway.plain(9092)))?;
+        assert!(!stranger.is_authenticated()?, "{client}");
     }
     Ok(())
 }
 
 #[test]
-fn a_token_that_its_issuer_takes_back_ends_the_sessions_that_it_began() -> anyhow::Result<()> {
-    /// More connections than a client has.
+fn revoked_token_closes_its_sessions() -> anyhow::Result<()> {
+    /// More than the number of connections that a client opens.
     const QUESTIONS: usize = 8;
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start_with(&[("TIDEGATE_KAFKA_SESSION", "3s")])?;
@@ -122,14 +122,14 @@ fn a_token_that_its_issuer_takes_back_ends_the_sessions_that_it_began() -> anyho
         api["plans"][0]["security"]["configuration"] = json!({"oauthResource": "issuer"});
     })?;
     subscribe(&gateway, "ada", ["--client-id", "ada"])?;
-    let mut guest = Guest::new(&issuer.way("ada", gateway.plain(9092)))?;
-    assert!(guest.is_let_in()?);
-    // Whenever a session ends, the client shows its token again on the same connection.
+    let mut login_client = LoginClient::new(&issuer.client_settings("ada", gateway.plain(9092)))?;
+    assert!(login_client.is_authenticated()?);
+    // When a session expires, the client re-authenticates on the same connection.
     for _ in 0..QUESTIONS {
-        assert_eq!(issuer.server.says()?, "ada");
+        assert_eq!(issuer.server.next_line()?, "ada");
     }
     http::request(issuer.address, "POST", "/revoke", &[], b"client=ada")?;
-    assert!(!guest.is_let_in()?);
+    assert!(!login_client.is_authenticated()?);
     Ok(())
 }
 
@@ -144,19 +144,19 @@ fn ordinary_clients_work_with_the_certificate_of_their_application() -> anyhow::
     deploy(&gateway, &kafka, "mtls", |_| {})?;
     let identity = kafka.client_certificate();
     let pair = fs::read_to_string(&identity)?;
-    // The key before it is nobody else's business.
+    // Skip the private key that precedes the certificate.
     let begin = pair.find("-----BEGIN CERTIFICATE");
     let certificate = &pair[begin.context("there is a certificate")?..];
     let certificate = gateway.system.write("ada.pem", certificate)?;
     subscribe(&gateway, "ada", ["--client-certificate", &certificate])?;
 
-    let direct = Way::plain(kafka.bootstrap(Listener::Plaintext));
-    let nobody = gateway.secured("orders", &[1])?;
-    let ada = Way {
+    let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
+    let anonymous = gateway.secured("orders", &[1])?;
+    let ada = ClientSettings {
         identity: Some(identity),
-        ..nobody.clone()
+        ..anonymous.clone()
     };
     compare(&CLIENTS, &direct, &ada)?;
-    assert!(!is_served(&nobody)?);
+    assert!(!is_served(&anonymous)?);
     Ok(())
 }

@@ -6,7 +6,7 @@ use anyhow::ensure;
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
 use super::{
-    clients::{Client, Way, is_served},
+    clients::{Client, ClientSettings, is_served},
     comparison::compare,
     gateway::Gateway,
 };
@@ -14,20 +14,20 @@ use super::{
 const CLIENTS: [Client; 2] = [Client::Librdkafka, Client::Java];
 
 #[test]
-fn clients_of_two_clusters_never_meet() -> anyhow::Result<()> {
+fn clusters_are_isolated() -> anyhow::Result<()> {
     let (left, right) = (Kafka::start(&[1])?, Kafka::start(&[1, 2])?);
     let gateway = Gateway::start()?;
     let apis = [("left", &left), ("right", &right)];
     for (name, kafka) in apis {
         gateway.deploy(&NativeApi::open(name, kafka.bootstrap(Listener::Plaintext)))?;
     }
-    // The same names of topics, groups and transactions, at the same brokers, at the same time: whatever one cluster had of the
-    // other would be a difference.
+    // Both use the same topics, groups, transactions and broker IDs concurrently, so any leak shows
+    // as a difference.
     thread::scope(|scope| {
         let comparing = apis.map(|(name, kafka)| {
             let gateway = &gateway;
             scope.spawn(move || {
-                let direct = Way::plain(kafka.bootstrap(Listener::Plaintext));
+                let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
                 compare(&CLIENTS, &direct, &gateway.secured(name, &[1, 2])?)
             })
         });
@@ -39,9 +39,9 @@ fn clients_of_two_clusters_never_meet() -> anyhow::Result<()> {
         }
         anyhow::Ok(())
     })?;
-    // A broker that only the other cluster has, and an API that nobody has.
+    // A broker of the other cluster, and an unknown API.
     let known = gateway.secured("left", &[1, 2])?;
-    let broker = Way {
+    let broker = ClientSettings {
         servers: format!("broker-2-{}", known.servers),
         ..known
     };

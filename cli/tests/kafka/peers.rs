@@ -1,4 +1,4 @@
-//! The tests that other projects have for their clients, on a cluster itself and through the gateway.
+//! Runs the test suites of third-party Kafka clients, directly and through the gateway.
 
 use std::{
     collections::BTreeSet,
@@ -9,45 +9,45 @@ use std::{
 use anyhow::ensure;
 use tidegate_testkit::kafka::{Kafka, Listener, NativeApi};
 
-use super::{clients::Way, gateway::Gateway};
+use super::{clients::ClientSettings, gateway::Gateway};
 
-/// Runs tests against a cluster; gives those that passed, and all that was said.
-type Run = fn(&Way) -> anyhow::Result<(BTreeSet<String>, String)>;
+/// Runs a suite against a cluster. Returns the passed tests and the full output.
+type Run = fn(&ClientSettings) -> anyhow::Result<(BTreeSet<String>, String)>;
 
-/// The tests of another project.
-struct Peer {
-    /// The id of the only broker.
+/// A third-party project's test suite.
+struct ClientSuite {
+    /// The ID of the only broker.
     broker: u32,
     /// Lines of `server.properties` that the tests rely on.
     settings: &'static str,
     run: Run,
-    /// One without which the others mean little.
+    /// A test that must pass for the comparison to be meaningful.
     first: &'static str,
-    /// Those that ask for what no client gets from the gateway, or not without a right to manage the cluster.
-    refused: &'static [&'static str],
+    /// Tests that need something the gateway never allows, or only with cluster admin rights.
+    expected_failures: &'static [&'static str],
 }
 
-impl Peer {
-    /// Whatever passes on the cluster itself has to pass through the gateway.
+impl ClientSuite {
+    /// Checks that every test that passes directly on the cluster also passes through the gateway.
     fn compare(&self) -> anyhow::Result<()> {
-        // The settings for a quick start cannot serve hundreds of consumers at a time.
+        // The fast-start settings cannot serve hundreds of concurrent consumers.
         let kafka = Kafka::start_for_load(&[self.broker], self.settings)?;
         let gateway = Gateway::start()?;
         let servers = kafka.bootstrap(Listener::Plaintext);
         gateway.deploy(&NativeApi::open("orders", servers.clone()))?;
-        let (direct, said) = (self.run)(&Way::plain(servers))?;
-        ensure!(direct.contains(self.first), "{said}");
-        let (through, said) = (self.run)(&gateway.plain(9092))?;
+        let (direct, output_text) = (self.run)(&ClientSettings::plain(servers))?;
+        ensure!(direct.contains(self.first), "{output_text}");
+        let (through, output_text) = (self.run)(&gateway.plain(9092))?;
         let lost = direct.difference(&through);
         let lost: Vec<_> = lost
-            .filter(|test| !self.refused.contains(&test.as_str()))
+            .filter(|test| !self.expected_failures.contains(&test.as_str()))
             .collect();
-        ensure!(lost.is_empty(), "{lost:?}\n{said}");
+        ensure!(lost.is_empty(), "{lost:?}\n{output_text}");
         Ok(())
     }
 }
 
-/// What a script of the project prints: where it has put something.
+/// Runs a setup script and returns the path that it prints.
 fn installed(script: &str, arguments: &[&str]) -> anyhow::Result<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     let output = Command::new("sh")
@@ -55,15 +55,15 @@ fn installed(script: &str, arguments: &[&str]) -> anyhow::Result<String> {
         .args(arguments)
         .stderr(Stdio::inherit())
         .output()?;
-    let place = String::from_utf8(output.stdout)?.trim().to_owned();
+    let path = String::from_utf8(output.stdout)?.trim().to_owned();
     ensure!(
-        output.status.success() && !place.is_empty(),
+        output.status.success() && !path.is_empty(),
         "{script} {arguments:?} installs nothing"
     );
-    Ok(place)
+    Ok(path)
 }
 
-fn franz_go(way: &Way) -> anyhow::Result<(BTreeSet<String>, String)> {
+fn franz_go(client_settings: &ClientSettings) -> anyhow::Result<(BTreeSet<String>, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/franz-go");
     let output = Command::new(installed("setup-from-conda.sh", &["go"])?)
         .args(["test", "-v", "-count=1", "-timeout=30m"])
@@ -71,23 +71,23 @@ fn franz_go(way: &Way) -> anyhow::Result<(BTreeSet<String>, String)> {
         .current_dir(folder)
         .envs([
             ("CGO_ENABLED", "0"),
-            ("KGO_SEEDS", way.servers.as_str()),
+            ("KGO_SEEDS", client_settings.servers.as_str()),
             ("KGO_TEST_RF", "1"),
             ("KGO_TEST_RECORDS", "10000"),
             ("KGO_TEST_MAX_TOPIC_PARTS", "7"),
             ("KGO_LOG_LEVEL", "none"),
         ])
         .output()?;
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    // Such as `--- PASS: TestPing (0.01s)`; tests within tests are indented.
-    let passed = said.lines().filter_map(|line| {
+    let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
+    // For example `--- PASS: TestPing (0.01s)`; subtests are indented.
+    let passed = output_text.lines().filter_map(|line| {
         let test = line.trim_start().strip_prefix("--- PASS: ")?;
         Some(test.split(' ').next()?.to_owned())
     });
-    Ok((passed.collect(), said))
+    Ok((passed.collect(), output_text))
 }
 
-fn kafka_python(way: &Way) -> anyhow::Result<(BTreeSet<String>, String)> {
+fn kafka_python(client_settings: &ClientSettings) -> anyhow::Result<(BTreeSet<String>, String)> {
     let folder = installed("setup-kafka-python.sh", &[])?;
     let suites = ["admin", "consumer", "producer"]
         .map(|subject| format!("test/integration/test_{subject}_integration.py"));
@@ -96,44 +96,44 @@ fn kafka_python(way: &Way) -> anyhow::Result<(BTreeSet<String>, String)> {
         .args(suites)
         .current_dir(&folder)
         .envs([
-            ("KAFKA_URI", format!("kafka://{}", way.servers)),
+            ("KAFKA_URI", format!("kafka://{}", client_settings.servers)),
             ("KAFKA_VERSION", "4.3".to_owned()),
-            // Where brokers would be that they start themselves. There has to be such a folder.
+            // Location of brokers that the tests would start themselves. The directory must exist.
             ("KAFKA_ROOT", folder.clone()),
         ])
         .output()?;
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
+    let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
     // Such as `PASSED test/integration/test_consumer_integration.py::test_group`.
-    let passed = said.lines().filter_map(|line| {
+    let passed = output_text.lines().filter_map(|line| {
         let test = line.strip_prefix("PASSED ")?;
         Some(test.split_once("::")?.1.to_owned())
     });
-    Ok((passed.collect(), said))
+    Ok((passed.collect(), output_text))
 }
 
 #[test]
 #[ignore = "takes minutes"]
-fn what_franz_go_asks_of_a_cluster_it_gets_through_the_gateway() -> anyhow::Result<()> {
-    let peer = Peer {
+fn franz_go_suite_passes_through_gateway() -> anyhow::Result<()> {
+    let peer = ClientSuite {
         broker: 1,
         settings: "",
         run: franz_go,
         first: "TestGroupETL",
-        refused: &[],
+        expected_failures: &[],
     };
     peer.compare()
 }
 
 #[test]
 #[ignore = "takes minutes"]
-fn what_kafka_python_asks_of_a_cluster_it_gets_through_the_gateway() -> anyhow::Result<()> {
-    let peer = Peer {
-        // It gives partitions to this one.
+fn kafka_python_suite_passes_through_gateway() -> anyhow::Result<()> {
+    let peer = ClientSuite {
+        // The suite assigns partitions to this broker ID.
         broker: 0,
         settings: "num.partitions=4\ngroup.min.session.timeout.ms=1000\n",
         run: kafka_python,
         first: "test_group",
-        refused: &[
+        expected_failures: &[
             "test_alter_partition_reassignments",
             "test_alter_replica_log_dirs",
             "test_create_describe_delete_acls",

@@ -1,17 +1,20 @@
-//! What policies do with records and connections of ordinary clients.
+//! Effects of policies on the records and connections of ordinary clients.
 
 use anyhow::ensure;
 use serde_json::{Value, json};
 use tidegate_testkit::{
-    PATIENCE, eventually,
+    TEST_TIMEOUT, eventually,
     kafka::{Kafka, Listener, NativeApi},
 };
 
 use super::{
-    clients::{Client, Way, hurry, is_served, name_schemas, pass_records, register_schemas},
+    clients::{
+        Client, ClientSettings, is_served, measure_throttling, name_schemas, pass_records,
+        register_schemas,
+    },
     comparison::compare,
     gateway::Gateway,
-    guest::Speaker,
+    login_client::LineProcess,
 };
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -56,12 +59,12 @@ fn records_are_checked_changed_filtered_and_limited_in_every_compression() -> an
         expected.push(json!(["end", 10]));
         assert_eq!(seen["read"][codec], json!(expected), "{codec}");
     }
-    let refused = json!({
+    let rejected = json!({
         "no order": ["INVALID_RECORD", "INVALID_RECORD"],
         "one acknowledgement": ["POLICY_VIOLATION"],
     });
-    assert_eq!(seen["refused"], refused);
-    // A megabyte at 300 KB a second, of which the first second has its share at once.
+    assert_eq!(seen["refused"], rejected);
+    // One megabyte at 300 KB/s; the first second's allowance is available immediately.
     let throttled = &seen["throttled"];
     assert_eq!(throttled["told"], true, "{throttled}");
     ensure!(throttled["seconds"].as_u64() >= Some(2), "{throttled}");
@@ -72,8 +75,8 @@ fn records_are_checked_changed_filtered_and_limited_in_every_compression() -> an
 fn records_follow_the_schema_that_they_name_in_a_registry() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
-    let mut registry = Speaker::new(register_schemas()?)?;
-    let url = format!("http://127.0.0.1:{}", registry.says()?);
+    let mut registry = LineProcess::new(register_schemas()?)?;
+    let url = format!("http://127.0.0.1:{}", registry.next_line()?);
     let api = NativeApi {
         publish: vec![(
             "kafka-schema-validation",
@@ -90,18 +93,18 @@ fn records_follow_the_schema_that_they_name_in_a_registry() -> anyhow::Result<()
         .system
         .deploy("orders.json", &definition.to_string())?;
     let seen = name_schemas(&gateway.plain(9092))?;
-    let refused = "INVALID_RECORD";
+    let rejected = "INVALID_RECORD";
     assert_eq!(
         seen["written"],
-        json!([null, refused, null, refused, refused])
+        json!([null, rejected, null, rejected, rejected])
     );
-    // The one that is there was asked for once.
-    assert_eq!([registry.says()?, registry.says()?], ["7", "9"]);
+    // The existing schema was fetched once.
+    assert_eq!([registry.next_line()?, registry.next_line()?], ["7", "9"]);
     Ok(())
 }
 
 #[test]
-fn clients_are_slowed_down_and_told_so_whatever_connections_they_have() -> anyhow::Result<()> {
+fn clients_are_throttled_across_connections() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let limit = json!({"limit": {"value": 100, "unit": "KILOBYTES"}});
@@ -110,18 +113,18 @@ fn clients_are_slowed_down_and_told_so_whatever_connections_they_have() -> anyho
         subscribe: vec![("kafka-quota", limit)],
         ..NativeApi::open("orders", kafka.bootstrap(Listener::Plaintext))
     })?;
-    let seen = hurry(&gateway.plain(9092))?;
+    let seen = measure_throttling(&gateway.plain(9092))?;
     for step in ["written", "read"] {
         let seen = &seen[step];
         assert_eq!(seen["told"], true, "{step}: {seen}");
-        // Half a megabyte, of which the first second has its share at once.
+        // Half a megabyte; the first second's allowance is available immediately.
         ensure!(seen["seconds"].as_f64() >= Some(3.0), "{step}: {seen}");
     }
     Ok(())
 }
 
 #[test]
-fn topics_with_other_names_on_the_cluster_are_used_like_any() -> anyhow::Result<()> {
+fn mapped_topics_work_normally() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
     let gateway = Gateway::start()?;
     let servers = kafka.bootstrap(Listener::Plaintext);
@@ -133,7 +136,7 @@ fn topics_with_other_names_on_the_cluster_are_used_like_any() -> anyhow::Result<
         interact: vec![("kafka-topic-mapping", names)],
         ..NativeApi::open("orders", servers.clone())
     })?;
-    let direct = Way::plain(servers);
+    let direct = ClientSettings::plain(servers);
     compare(&[Client::Librdkafka], &direct, &gateway.plain(9092))?;
     pass_records(&gateway.plain(9092))?;
     let topics = kafka.tool("org.apache.kafka.tools.TopicCommand", &["--list"])?;
@@ -161,7 +164,7 @@ fn clients_that_do_not_follow_the_rules_are_not_served() -> anyhow::Result<()> {
             .system
             .deploy(&format!("{name}.json"), &definition.to_string())?;
     }
-    eventually("others to be served", PATIENCE, || {
+    eventually("others to be served", TEST_TIMEOUT, || {
         is_served(&gateway.plain(9192))
     })?;
     assert!(!is_served(&gateway.plain(9092))?);

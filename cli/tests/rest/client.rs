@@ -15,32 +15,32 @@ pub(super) const BASE: &str = "/management/v2/environments/DEFAULT";
 /// A client of the REST API of a system.
 pub(super) struct Rest<'a> {
     pub(super) system: &'a System,
-    /// `--oauth2-bearer` and the token, or another way to say who calls.
+    /// curl's authentication arguments, such as `--oauth2-bearer` and a token.
     pub(super) credentials: Vec<String>,
 }
 
-/// What came back.
+/// An HTTP response.
 #[derive(Debug)]
-pub(super) struct Answer {
+pub(super) struct RestResponse {
     pub(super) status: u16,
     /// Names in lower case.
     pub(super) headers: Vec<(String, String)>,
     pub(super) text: String,
 }
 
-impl Answer {
+impl RestResponse {
     pub(super) fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(known, _)| known == name);
         found.map(|(_, value)| value.as_str())
     }
 
-    /// The body of an answer that must have this status.
+    /// Checks the status and returns the JSON body.
     pub(super) fn json(&self, status: u16) -> anyhow::Result<Value> {
         ensure!(self.status == status, "expected {status}: {self:?}");
         serde_json::from_str(&self.text).with_context(|| format!("{self:?}"))
     }
 
-    /// The technical code of an answer that must have this status.
+    /// Checks the status and returns the technical code.
     pub(super) fn code(&self, status: u16) -> anyhow::Result<String> {
         let problem = self.json(status)?;
         ensure!(problem["httpStatus"] == status, "{problem}");
@@ -71,7 +71,7 @@ impl<'a> Rest<'a> {
         path: &str,
         headers: &[&str],
         body: Option<&[u8]>,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<RestResponse> {
         let address = self.system.address("control", 0, "rest")?;
         let mut command = Command::new("curl");
         command
@@ -91,19 +91,19 @@ impl<'a> Rest<'a> {
             .stderr(Stdio::piped())
             .spawn()?;
         let mut stdin = child.stdin.take().context("standard input")?;
-        // A server that refuses early closes the pipe; what it says is what counts.
+        // A server that rejects early closes the pipe; only its response matters.
         let _ = stdin.write_all(body.unwrap_or_default());
         drop(stdin);
         let output = child.wait_with_output()?;
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
-        parse(&said).with_context(|| format!("{method} {path}: {output:?}"))
+        let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
+        parse(&output_text).with_context(|| format!("{method} {path}: {output:?}"))
     }
 
-    pub(super) fn get(&self, path: &str) -> anyhow::Result<Answer> {
+    pub(super) fn get(&self, path: &str) -> anyhow::Result<RestResponse> {
         self.send("GET", &format!("{BASE}{path}"), &[], None)
     }
 
-    pub(super) fn post(&self, path: &str, body: &Value) -> anyhow::Result<Answer> {
+    pub(super) fn post(&self, path: &str, body: &Value) -> anyhow::Result<RestResponse> {
         self.json("POST", path, &[], body)
     }
 
@@ -113,7 +113,7 @@ impl<'a> Rest<'a> {
         path: &str,
         headers: &[&str],
         body: &Value,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<RestResponse> {
         let headers = [&["Content-Type: application/json"], headers].concat();
         let body = body.to_string();
         self.send(
@@ -126,7 +126,7 @@ impl<'a> Rest<'a> {
 }
 
 impl Rest<'_> {
-    /// Deploys the draft of an API and gives the event that tells of it.
+    /// Deploys the draft of an API and returns the deployment event.
     pub(super) fn deploy(&self, api: &str, label: &str) -> anyhow::Result<Value> {
         let label = json!({"deploymentLabel": label});
         self.post(&format!("/apis/{api}/deployments"), &label)?
@@ -134,9 +134,9 @@ impl Rest<'_> {
     }
 }
 
-/// Splits what `curl -i` prints. Answers before the last one, such as 100, are skipped.
-fn parse(said: &str) -> anyhow::Result<Answer> {
-    let mut rest = said;
+/// Parses the output of `curl -i`, skipping 100 responses.
+fn parse(output_text: &str) -> anyhow::Result<RestResponse> {
+    let mut rest = output_text;
     loop {
         let (head, body) = rest.split_once("\r\n\r\n").context("no head")?;
         let mut lines = head.lines();
@@ -147,7 +147,7 @@ fn parse(said: &str) -> anyhow::Result<Answer> {
             continue;
         }
         let headers = lines.filter_map(|line| line.split_once(':'));
-        return Ok(Answer {
+        return Ok(RestResponse {
             status,
             headers: headers
                 .map(|(name, value)| (name.to_lowercase(), value.trim().to_owned()))

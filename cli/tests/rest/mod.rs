@@ -1,4 +1,4 @@
-//! The REST API as its clients use it: with curl, against a whole system. What it does shows through gRPC and on an edge.
+//! End-to-end tests of the REST API with curl. Effects are verified through gRPC and on an edge.
 
 mod client;
 mod operations;

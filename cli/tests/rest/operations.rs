@@ -3,11 +3,11 @@
 use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
-use tidegate_testkit::{PATIENCE, System, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 use super::client::{BASE, Rest};
 
-/// An export as Gravitee's console writes it, of an API that answers with a greeting in a header.
+/// A Gravitee console export of an API that responds with a greeting in a header.
 fn export(name: &str, path: &str, upstream: std::net::SocketAddr) -> Value {
     json!({
         "api": {
@@ -35,11 +35,14 @@ fn flow(greeting: &str) -> Value {
     })
 }
 
-/// Waits until an edge answers with this version, or is sure not to know the API.
+/// Waits until an edge serves this version, or no longer serves the API.
 fn await_version(system: &System, path: &str, version: Option<&str>) -> anyhow::Result<()> {
-    eventually(&format!("version {version:?}"), PATIENCE, || {
-        let answer = http::get(system.edge(0)?, path)?;
-        Ok(answer.header("x-version") == version && (answer.status == 200) == version.is_some())
+    eventually(&format!("version {version:?}"), TEST_TIMEOUT, || {
+        let response = http::get(system.edge(0)?, path)?;
+        Ok(
+            response.header("x-version") == version
+                && (response.status == 200) == version.is_some(),
+        )
     })
 }
 
@@ -88,8 +91,8 @@ fn an_export_is_imported_changed_deployed_and_rolled_back() -> anyhow::Result<()
     assert_eq!(rest.post("/apis/Shop-id/_rollback", &event)?.status, 204);
     let restored = rest.get("/apis/Shop-id")?.json(200)?;
     assert_eq!(restored["flows"], json!([flow("first")]));
-    let answer = http::get(system.edge(0)?, "/shop")?;
-    assert_eq!(answer.header("x-version"), Some("second"));
+    let response = http::get(system.edge(0)?, "/shop")?;
+    assert_eq!(response.header("x-version"), Some("second"));
     rest.deploy("Shop-id", "three")?;
     await_version(&system, "/shop", Some("first"))?;
 
@@ -131,7 +134,7 @@ fn a_copy_and_an_openapi_document_become_apis_that_edges_serve() -> anyhow::Resu
         (&copy["name"], &copy["state"]),
         (&json!("Shop 2.0"), &json!("STOPPED"))
     );
-    // Its plan came with it, and it reads the encrypted property.
+    // The copy includes the plan, and can read the encrypted property.
     start(&copy)?;
     await_version(&system, "/copy", Some("first"))?;
 
@@ -143,8 +146,8 @@ fn a_copy_and_an_openapi_document_become_apis_that_edges_serve() -> anyhow::Resu
         let options = json!({"payload": document.to_string(), "withOASValidationPolicy": true});
         rest.post("/apis/_import/swagger", &options)
     };
-    let refused = import(&document)?.json(400)?;
-    assert_eq!(refused["details"][0]["location"], "servers");
+    let rejected = import(&document)?.json(400)?;
+    assert_eq!(rejected["details"][0]["location"], "servers");
     document["servers"] = json!([{"url": format!("http://{}", upstream.address())}]);
     let pets = import(&document)?.json(201)?;
     assert_eq!(pets["state"], "STOPPED");
@@ -153,20 +156,20 @@ fn a_copy_and_an_openapi_document_become_apis_that_edges_serve() -> anyhow::Resu
     rest.post("/apis/Pets/plans/Free/_publish", &json!({}))?
         .json(200)?;
     start(&pets)?;
-    eventually("described paths alone", PATIENCE, || {
+    eventually("described paths alone", TEST_TIMEOUT, || {
         let status = |path| anyhow::Ok(http::get(system.edge(0)?, path)?.status);
         Ok((status("/pets/cats")?, status("/pets/dogs")?) == (200, 400))
     })
 }
 
 #[test]
-fn what_a_client_got_it_may_send_back_unless_somebody_was_faster() -> anyhow::Result<()> {
+fn put_round_trips_and_detects_conflicts() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     let rest = Rest::admin(&system)?;
     let shown = rest.get("/apis/Echo")?;
     let etag = format!("If-Match: {}", shown.header("etag").context("an etag")?);
     let mut api = shown.json(200)?;
-    // The same again is no change, and the plans are still there.
+    // Repeating the request changes nothing, and the plans remain.
     let same = rest.json("PUT", "/apis/Echo", &[&etag], &api)?.json(200)?;
     assert_eq!(
         (&same["deploymentState"], &same["state"]),
@@ -206,7 +209,8 @@ fn what_a_client_got_it_may_send_back_unless_somebody_was_faster() -> anyhow::Re
     Ok(())
 }
 
-/// An API with two plans for API keys, of which the golden one wants somebody to accept, and an application.
+/// Creates an API with two API key plans, of which Gold needs manual validation, and an
+/// application.
 pub(super) fn start_keyed(rest: &Rest<'_>, upstream: &Upstream) -> anyhow::Result<()> {
     let definition = export("Keyed", "/keyed", upstream.address())["api"].clone();
     rest.post("/apis", &definition)?.json(201)?;
@@ -234,9 +238,9 @@ pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// Waits until an edge answers a key with this status.
+/// Waits until an edge responds to a key with this status.
 fn await_key(system: &System, key: &str, status: u16) -> anyhow::Result<()> {
-    eventually(&format!("{status} for {key}"), PATIENCE, || {
+    eventually(&format!("{status} for {key}"), TEST_TIMEOUT, || {
         let headers = [("X-Gravitee-Api-Key", key)];
         Ok(http::get_with(system.edge(0)?, "/keyed", &headers)?.status == status)
     })
@@ -249,7 +253,7 @@ fn plans_are_edited_one_by_one() -> anyhow::Result<()> {
     let upstream = Upstream::start("keyed")?;
     start_keyed(&rest, &upstream)?;
 
-    // A plan keeps its security: who calls by key would be locked out.
+    // A plan's security cannot change, since key holders would be locked out.
     let other = json!({"name": "Silver", "security": {"type": "MTLS"}});
     let other = rest.json("PUT", "/apis/Keyed/plans/Silver", &[], &other)?;
     assert_eq!(other.json(400)?["details"][0]["location"], "security.type");
@@ -272,7 +276,7 @@ fn plans_are_edited_one_by_one() -> anyhow::Result<()> {
     let left =
         rest.get("/apis/Keyed/plans?statuses=STAGING,PUBLISHED,CLOSED&securities=API_KEY")?;
     assert_eq!(left.json(200)?["data"][0]["name"], "Gold");
-    // Clients join an empty list to an empty text: it filters nothing out.
+    // Clients encode an empty list as an empty string, which must not filter anything out.
     let unfiltered = rest.get("/apis/Keyed/plans?statuses=&securities=")?;
     assert_eq!(unfiltered.json(200)?["data"][0]["name"], "Gold");
     let blank = rest.get("/apis/Keyed/plans?statuses=,")?.json(400)?;
@@ -283,7 +287,7 @@ fn plans_are_edited_one_by_one() -> anyhow::Result<()> {
 }
 
 #[test]
-fn keys_work_on_the_edges_until_they_end() -> anyhow::Result<()> {
+fn keys_work_until_expired_or_revoked() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let rest = Rest::admin(&system)?;
     let upstream = Upstream::start("keyed")?;
@@ -322,7 +326,7 @@ fn keys_work_on_the_edges_until_they_end() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_subscription_goes_through_its_life() -> anyhow::Result<()> {
+fn subscription_lifecycle() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     let rest = Rest::admin(&system)?;
     let upstream = Upstream::start("keyed")?;
@@ -346,7 +350,7 @@ fn a_subscription_goes_through_its_life() -> anyhow::Result<()> {
     let closed = rest.post(&format!("{path}/_close"), &json!({}))?;
     assert_eq!(closed.json(200)?["status"], "CLOSED");
 
-    // Callers of the REST API may accept subscriptions, so theirs are accepted at once.
+    // REST API callers may accept subscriptions, so theirs are accepted immediately.
     let second = subscribe("Gold")?;
     assert_eq!(second["status"], "ACCEPTED");
     await_key(&system, text(&second["apiKey"]["key"]), 200)?;
@@ -379,14 +383,14 @@ fn a_subscription_goes_through_its_life() -> anyhow::Result<()> {
 fn a_caller_has_the_rights_of_its_token() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     let admin = Rest::admin(&system)?;
-    let nobody = Rest {
+    let anonymous = Rest {
         system: &system,
         credentials: Vec::new(),
     };
-    let refused = nobody.get("/apis")?;
-    assert_eq!(refused.code(401)?, "TOKEN_MISSING");
+    let rejected = anonymous.get("/apis")?;
+    assert_eq!(rejected.code(401)?, "TOKEN_MISSING");
     assert!(
-        refused
+        rejected
             .header("www-authenticate")
             .is_some_and(|value| value.contains("Basic"))
     );
@@ -405,7 +409,7 @@ fn a_caller_has_the_rights_of_its_token() -> anyhow::Result<()> {
         viewer.post("/apis/Echo/_stop", &json!({}))?.code(403)?,
         "ROLE_INSUFFICIENT"
     );
-    // Tools that know only names and passwords give the token as the password.
+    // Tools that support only basic authentication send the token as the password.
     let password = ["--user".to_owned(), format!("reader:{token}")].to_vec();
     let basic = Rest {
         system: &system,
@@ -413,7 +417,9 @@ fn a_caller_has_the_rights_of_its_token() -> anyhow::Result<()> {
     };
     assert_eq!(basic.get("/apis/Echo")?.json(200)?["name"], "Echo");
 
-    let document = nobody.send("GET", "/openapi.json", &[], None)?.json(200)?;
+    let document = anonymous
+        .send("GET", "/openapi.json", &[], None)?
+        .json(200)?;
     assert_eq!(document["openapi"], "3.1.0");
     let other = "/management/v2/organizations/DEFAULT/environments/DEFAULT/apis";
     assert_eq!(
@@ -480,7 +486,7 @@ fn a_request_is_checked_bounded_and_done_once() -> anyhow::Result<()> {
     let json_type = ["Content-Type: application/json"];
     let large = rest.send("POST", &format!("{BASE}/apis"), &json_type, Some(&large))?;
     assert_eq!(large.code(413)?, "TOO_LARGE");
-    // An answer reaches a client that is still sending, whatever nobody wants of its body.
+    // A client that is still sending an unneeded body receives the response.
     let unwanted = vec![b'x'; 1024 * 1024];
     let patched = rest.send(
         "PATCH",
@@ -500,8 +506,8 @@ fn a_request_is_checked_bounded_and_done_once() -> anyhow::Result<()> {
 
     let origin = |origin: &str| -> anyhow::Result<Option<String>> {
         let header = format!("Origin: {origin}");
-        let answer = rest.send("GET", &format!("{BASE}/apis"), &[&header], None)?;
-        Ok(answer
+        let response = rest.send("GET", &format!("{BASE}/apis"), &[&header], None)?;
+        Ok(response
             .header("access-control-allow-origin")
             .map(str::to_owned))
     };
@@ -511,7 +517,7 @@ fn a_request_is_checked_bounded_and_done_once() -> anyhow::Result<()> {
 }
 
 #[test]
-fn questions_are_answered_and_change_nothing() -> anyhow::Result<()> {
+fn queries_have_no_side_effects() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &[])?;
     let rest = Rest::admin(&system)?;
     let paths = |path: &str| json!({"paths": [{"path": path}]});

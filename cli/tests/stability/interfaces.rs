@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, http, released, wait_for};
+use tidegate_testkit::{System, TEST_TIMEOUT, http, released, wait_for};
 
 use crate::definitions::TIDEGATE;
 
@@ -76,7 +76,7 @@ fn released_metrics_are_kept() -> anyhow::Result<()> {
     assert_eq!(http::get(system.edge(0)?, "/echo")?.status, 200);
     let technical = system.address("edges", 0, "technical")?;
     // Some samples appear a moment after the start.
-    wait_for("all released metrics", PATIENCE, || {
+    wait_for("all released metrics", TEST_TIMEOUT, || {
         let scrape =
             http::get(technical, "/metrics")?.text() + &get_from_node(&system, "/metrics")?;
         released::check("metrics", metrics(&scrape)).map(Some)
@@ -101,7 +101,7 @@ fn metrics(scrape: &str) -> Vec<String> {
     lines
 }
 
-/// Variables that no flag stands for.
+/// Variables that have no corresponding flag.
 #[test]
 fn released_variables_without_a_flag_are_read() -> anyhow::Result<()> {
     let system = System::start_with(TIDEGATE, &["--no-sample"], &[("TIDEGATE_LOG", "debug")])?;

@@ -1,5 +1,5 @@
-//! What `docs/stability.md` promises: released interfaces stay, and released data opens whole. Each program's own tests
-//! check its command line.
+//! Checks the guarantees of `docs/stability.md`: released interfaces remain, and released data is
+//! fully readable. Each program's own tests check its command line.
 
 mod interfaces;
 mod protobuf;

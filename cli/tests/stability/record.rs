@@ -1,10 +1,11 @@
-//! Records what a release stores, for `stored.rs`. `docs/stability.md` says when and how to run it.
+//! Records what a release stores, for `stored.rs`. See `docs/stability.md` for when and how to run
+//! it.
 
 use std::{env, fs, process::Command};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{PATIENCE, System, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
 use super::stored::releases;
 
@@ -47,7 +48,7 @@ fn record_a_release() -> anyhow::Result<()> {
         "--incremental-from",
         &backup(BACKUPS[1]),
     ])?;
-    eventually("the edge to have the last key", PATIENCE, || {
+    eventually("the edge to have the last key", TEST_TIMEOUT, || {
         let key = [("X-Gravitee-Api-Key", KEYS[3].0)];
         Ok(http::get_with(system.edge(0)?, "/orders", &key)?.status == 200)
     })?;

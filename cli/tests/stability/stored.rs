@@ -1,4 +1,5 @@
-//! The data directory, edge cache and backup of each release in `releases/` open whole. `record.rs` says what they hold.
+//! The data directory, edge cache and backup of each release in `releases/` are fully readable. See
+//! `record.rs` for their contents.
 
 use std::{
     ffi::OsStr,
@@ -12,7 +13,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
-use tidegate_testkit::{PATIENCE, System, eventually, http, wait_for};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http, wait_for};
 
 use super::record::{BACKUPS, KEYS, OUTPUTS, RESPONSE};
 use crate::definitions::TIDEGATE;
@@ -26,7 +27,7 @@ pub(crate) fn releases() -> PathBuf {
 
 /// Unpacks each release's files, and runs `check` on them.
 fn for_each_release(check: impl Fn(&Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    // Two copies of one cluster would take each other's nodes for their own.
+    // Two copies of one cluster would treat each other's nodes as members.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let archives = fs::read_dir(releases())?.collect::<Result<Vec<_>, _>>()?;
@@ -66,7 +67,7 @@ fn a_released_backup_restores_whole() -> anyhow::Result<()> {
         let output = restore.args(BACKUPS).args(&settings).output()?;
         ensure!(output.status.success(), "{output:?}");
         let _node = Process::start("tidegate-control", folder, &settings)?;
-        eventually("the restored node to serve", PATIENCE, || {
+        eventually("the restored node to serve", TEST_TIMEOUT, || {
             Ok(system.run(&["get", "apis"])?.code == 0)
         })?;
         check_node(&system)
@@ -86,7 +87,7 @@ fn an_edge_serves_from_a_released_cache_without_a_node() -> anyhow::Result<()> {
             &control,
         ];
         let _edge = Process::start("tidegate-edge", folder, &settings)?;
-        let endpoints: Value = wait_for("the edge to listen", PATIENCE, || {
+        let endpoints: Value = wait_for("the edge to listen", TEST_TIMEOUT, || {
             Ok(Some(serde_json::from_slice(&fs::read(
                 folder.join("edge-1/endpoints.json"),
             )?)?))
@@ -141,19 +142,19 @@ fn check_node(system: &System) -> anyhow::Result<()> {
         "new.join",
         &system.ok(&["token", "create", "--kind", "edge"])?,
     )?;
-    // The bundle has the node's recorded address, which it leaves if the port is in use.
+    // The bundle has the node's recorded address, but the node uses another if that port is taken.
     let control = format!(
         "--control=https://{}",
         system.address("control", 0, "grpc")?
     );
     let addresses = system.add_edge("new-edge", &bundle, &[&control])?;
     let (edge, technical) = (addresses.of("http")?, addresses.of("technical")?);
-    eventually("the new edge to be ready", PATIENCE, || {
+    eventually("the new edge to be ready", TEST_TIMEOUT, || {
         Ok(http::get(technical, "/health/ready")?.status == 200)
     })?;
     check_traffic(edge)?;
     system.ok(&["rollback", "Orders", "--to", "1"])?;
-    eventually("the first deployment to be served", PATIENCE, || {
+    eventually("the first deployment to be served", TEST_TIMEOUT, || {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", KEYS[0].0)])?;
         Ok(response.text() == RESPONSE.replace("second", "first"))
     })

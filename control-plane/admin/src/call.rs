@@ -1,19 +1,19 @@
-//! What every handler needs to know of a call, read once from the request.
+//! Per-call context and input validation shared by all handlers.
 
 use tidegate_control_auth::{Deadline, Identity};
 use tidegate_model::{Violation, check_name};
 use tonic::{Request, Status};
 
-use super::Fault;
+use super::AdminError;
 
-/// Environment of requests that name none.
+/// Environment used when a request names none.
 pub const ENVIRONMENT_DEFAULT: &str = "DEFAULT";
-/// Longest accepted environment id.
+/// Maximum length of an environment ID.
 const ENVIRONMENT_CHARS_MAX: usize = 64;
-/// Longest accepted idempotency key.
+/// Maximum length of an idempotency key.
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
 
-/// Who calls, and until when the answer is of use.
+/// Caller identity and deadline of a call.
 #[derive(Debug, Clone)]
 pub(crate) struct Call {
     pub identity: Identity,
@@ -21,7 +21,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// Reads what the gate left in the request.
+    /// Reads the extensions that the authentication layer added to the request.
     pub(crate) fn of<T>(request: &Request<T>) -> Result<Self, Status> {
         let extensions = request.extensions();
         match (extensions.get::<Identity>(), extensions.get::<Deadline>()) {
@@ -29,23 +29,24 @@ impl Call {
                 identity: identity.clone(),
                 deadline: *deadline,
             }),
-            // Only a service mounted without the gate gets here: deny rather than guess.
+            // Only reachable if a service is mounted without the authentication layer: fail closed.
             _ => Err(Status::unauthenticated("the call carries no identity")),
         }
     }
 }
 
-/// A write as the client means it: done once, however often it is asked for.
+/// Identifies a write so that it is executed once, however often it is retried.
 #[derive(Debug, Clone)]
-pub(crate) struct Intent {
+pub(crate) struct IdempotentRequest {
     /// The idempotency key, scoped.
     pub key: String,
-    /// What the key stands for.
+    /// Digest of the request content.
     pub digest: [u8; 32],
 }
 
-impl Intent {
-    /// What ids and secrets that the write makes follow from: the same only for the same request.
+impl IdempotentRequest {
+    /// Returns the seed for IDs and secrets that the write generates. It is equal only for the same
+    /// request.
     pub(crate) fn seed(&self) -> String {
         format!(
             "{}/{}",
@@ -55,63 +56,70 @@ impl Intent {
     }
 }
 
-impl Intent {
-    /// Scopes the client's key to that client and `method`, so that two people who both write "1" do
-    /// not silence each other; an empty one becomes a random key. `content` is what is asked for.
+impl IdempotentRequest {
+    /// Scopes the client's key to its token and `method`, so that two clients using the same key do
+    /// not collide. An empty key is replaced by a random one. `content` is the request payload.
     pub(crate) fn new(
         call: &Call,
         method: &str,
-        given: &str,
+        requested: &str,
         content: &[u8],
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, AdminError> {
         let digest = *blake3::hash(content).as_bytes();
-        if given.is_empty() {
-            // Keys in the order of time: what is kept of writes stands together, as it is made and forgotten.
+        if requested.is_empty() {
+            // Time-ordered keys keep idempotency records adjacent in storage as they are created
+            // and pruned.
             return Ok(Self {
                 key: format!("auto/{}", uuid::Uuid::now_v7()),
                 digest,
             });
         }
-        if given.len() > IDEMPOTENCY_KEY_BYTES_MAX || given.chars().any(char::is_control) {
-            return Err(Fault::field(
+        if requested.len() > IDEMPOTENCY_KEY_BYTES_MAX || requested.chars().any(char::is_control) {
+            return Err(AdminError::field(
                 "idempotency_key",
                 "at most 128 bytes without control characters",
             ));
         }
         Ok(Self {
-            key: format!("{method}/{}/{given}", call.identity.token_id),
+            key: format!("{method}/{}/{requested}", call.identity.token_id),
             digest,
         })
     }
 }
 
-/// The environment a request names, or the default one.
-pub(crate) fn environment(given: &str) -> Result<String, Fault> {
-    let fine = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    match given {
+/// Validates the environment of a request, applying the default.
+pub(crate) fn environment(requested: &str) -> Result<String, AdminError> {
+    let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+    match requested {
         "" => Ok(ENVIRONMENT_DEFAULT.to_owned()),
-        id if id.len() <= ENVIRONMENT_CHARS_MAX && id.chars().all(fine) => Ok(id.to_owned()),
-        _ => Err(Fault::field(
+        id if id.len() <= ENVIRONMENT_CHARS_MAX && id.chars().all(is_valid) => Ok(id.to_owned()),
+        _ => Err(AdminError::field(
             "environment",
             "1 to 64 letters, digits, '-', '_' or '.' (DEFAULT when empty)",
         )),
     }
 }
 
-/// As [`bounded`], for a text that a resource is found by: it is one line, and fits into the keys of the state.
-pub(crate) fn bounded_name(field: &str, value: &str, min: usize, max: usize) -> Result<(), Fault> {
+/// Like [`bounded`], for a resource name: it must be one line and fit into a state key.
+pub(crate) fn bounded_name(
+    field: &str,
+    value: &str,
+    min: usize,
+    max: usize,
+) -> Result<(), AdminError> {
     bounded(field, value, min, max)?;
     check_name(value).map_err(|error| {
-        let shown = format!("{value:?}");
-        Fault::Invalid(vec![Violation::new(field, shown, error.to_string())])
+        let quoted = format!("{value:?}");
+        AdminError::Invalid(vec![Violation::new(field, quoted, error.to_string())])
     })
 }
 
-/// Checks a text field against a length in characters; control characters but line feeds and tabs are refused.
-pub(crate) fn bounded(field: &str, value: &str, min: usize, max: usize) -> Result<(), Fault> {
+/// Validates the length of a text field in characters. Rejects control characters other than line
+/// feeds and tabs.
+pub(crate) fn bounded(field: &str, value: &str, min: usize, max: usize) -> Result<(), AdminError> {
     let count = value.chars().count();
     if count < min || count > max {
-        return Err(Fault::field(
+        return Err(AdminError::field(
             field,
             &format!("{min} to {max} characters, not {count}"),
         ));
@@ -120,7 +128,7 @@ pub(crate) fn bounded(field: &str, value: &str, min: usize, max: usize) -> Resul
         .chars()
         .any(|c| c.is_control() && c != '\n' && c != '\t')
     {
-        return Err(Fault::field(field, "no control characters"));
+        return Err(AdminError::field(field, "no control characters"));
     }
     Ok(())
 }
@@ -130,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_environment_has_a_default_and_a_plain_name() {
+    fn validates_and_defaults_environment() {
         assert_eq!(environment("").unwrap(), "DEFAULT");
         assert_eq!(environment("prod-eu_1.a").unwrap(), "prod-eu_1.a");
         for wrong in ["a/b", "a b", "ä", &"x".repeat(65)] {
@@ -139,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn text_is_bounded_in_characters_not_bytes() {
+    fn length_is_counted_in_characters() {
         assert!(bounded("name", "ääää", 1, 4).is_ok());
         assert!(bounded("name", "", 1, 4).is_err());
         assert!(bounded("name", "aaaaa", 1, 4).is_err());

@@ -1,9 +1,9 @@
-//! Documents as text beside their bytes, for clients that speak JSON: there, bytes are base64.
+//! Text copies of documents for JSON clients, where bytes fields are base64.
 
 use bytes::Bytes;
 use tidegate_proto::admin::v1::{ApplyRequest, ExportApiResponse, PutPlanRequest, SourceDocument};
 
-use super::Fault;
+use super::AdminError;
 
 /// Largest document that a response repeats as text. Clients accept 4 MiB by default, which a second copy must not exceed.
 const TEXT_BYTES_MAX: usize = 1 << 20;
@@ -25,7 +25,7 @@ pub(super) fn exported(content: String, file_name: String) -> ExportApiResponse 
     }
 }
 
-/// Moves the text documents of a request behind its other documents.
+/// Appends the text documents of a request to its other documents.
 pub(super) fn merged(mut request: ApplyRequest) -> ApplyRequest {
     let texts = request.text_documents.drain(..).enumerate();
     let texts = texts.map(|(index, document)| SourceDocument {
@@ -40,11 +40,14 @@ pub(super) fn merged(mut request: ApplyRequest) -> ApplyRequest {
 }
 
 /// Returns the plan of a request, from whichever field has it.
-pub(super) fn plan(request: &PutPlanRequest) -> Result<Bytes, Fault> {
+pub(super) fn plan(request: &PutPlanRequest) -> Result<Bytes, AdminError> {
     match (&request.document, request.document_text.as_str()) {
         (document, "") => Ok(document.clone()),
         (document, text) if document.is_empty() => Ok(Bytes::copy_from_slice(text.as_bytes())),
-        _ => Err(Fault::field("document_text", "nothing if document is set")),
+        _ => Err(AdminError::field(
+            "document_text",
+            "nothing if document is set",
+        )),
     }
 }
 
@@ -53,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_large_document_is_not_sent_twice() {
+    fn omits_text_of_large_document() {
         let export = |bytes| exported("x".repeat(bytes), String::new());
         assert_eq!(export(TEXT_BYTES_MAX).text.len(), TEXT_BYTES_MAX);
         let large = export(TEXT_BYTES_MAX + 1);

@@ -1,4 +1,4 @@
-//! Which edges get a deployed object.
+//! Determines which edges receive a deployed object.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ pub(super) struct Entitlement {
     environment: String,
     pub(super) tags: BTreeSet<String>,
     pub(super) plan_tags: Vec<BTreeSet<String>>,
-    /// True for what every edge of the environment gets.
+    /// Whether every edge of the environment receives the object.
     is_everywhere: bool,
 }
 

@@ -1,18 +1,18 @@
-//! Etags: names of the content that people edit.
+//! Etags of editable resources.
 //!
-//! They follow from the content, not from the time of a write, so a deployment leaves that of its draft as
-//! it was: only somebody else's edit makes an exported document stale.
+//! An etag is derived from the content, not the write time, so a deployment does not change the
+//! etag of its draft: only another edit makes an exported document stale.
 
 use bytes::Bytes;
 use prost::Message as _;
 use tidegate_state::{ApiRecord, SubscriptionRecord};
 
-use super::{EditConflict, Fault};
+use super::{AdminError, EditConflict};
 
-/// Digits of the digest that are shown: enough that two edits never meet by chance.
+/// Number of digest digits, enough to rule out accidental collisions.
 const CHARS: usize = 16;
 
-/// The etag of a draft that is started or stopped.
+/// Returns the etag of a draft, including whether it is started.
 pub(crate) fn of_api(record: &ApiRecord, started: bool) -> String {
     of(&[&record.document, &[u8::from(started)]])
 }
@@ -36,15 +36,15 @@ pub(crate) fn of(parts: &[&[u8]]) -> String {
     digest.chars().take(CHARS).collect()
 }
 
-/// Refuses unless `if_match` is empty or the etag of what is stored.
-pub(crate) fn check(what: &str, current: String, if_match: &str) -> Result<(), Fault> {
+/// Fails unless `if_match` is empty or equals the stored etag.
+pub(crate) fn check(resource: &str, current: String, if_match: &str) -> Result<(), AdminError> {
     if if_match.is_empty() || if_match == current {
         return Ok(());
     }
-    Err(Fault::Conflict(Box::new(EditConflict {
-        resource: what.to_owned(),
+    Err(AdminError::Conflict(Box::new(EditConflict {
+        resource: resource.to_owned(),
         current,
-        yours: if_match.to_owned(),
+        expected_etag: if_match.to_owned(),
         changes: Vec::new(),
     })))
 }
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_etag_moves_with_edits_and_the_state_but_not_with_deployments() {
+    fn etag_changes_with_edits_but_not_deployments() {
         let draft = ApiRecord {
             document: "{}".into(),
             ..ApiRecord::default()

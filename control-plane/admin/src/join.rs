@@ -1,28 +1,28 @@
 //! The gRPC service `tidegate.join.v1`. The rules are in [`tidegate_control_auth::join`].
 
 use tidegate_control_auth::join::{JoinEndpoint, JoinError};
-use tidegate_control_distribution::edges::Attendance;
+use tidegate_control_distribution::edges::LastSeenTracker;
 use tidegate_proto::join::v1::{
     Credentials, JoinNodeRequest, JoinRequest, NodeCredentials, RenewRequest,
     join_service_server::{self, JoinServiceServer},
 };
 use tonic::{Request, Response, Status};
 
-use crate::Fault;
+use crate::AdminError;
 
-/// Largest message of a newcomer, in bytes.
+/// Maximum size of a join request.
 const MESSAGE_BYTES_MAX: usize = 64 * 1024;
 
 /// Serves join and renewal requests.
 pub(crate) struct JoinService {
     endpoint: JoinEndpoint,
-    attendance: Attendance,
+    attendance: LastSeenTracker,
 }
 
-/// The service to mount on the port for clients.
+/// Returns the service to mount on the client port.
 pub(crate) fn service(
     endpoint: JoinEndpoint,
-    attendance: Attendance,
+    attendance: LastSeenTracker,
 ) -> JoinServiceServer<JoinService> {
     JoinServiceServer::new(JoinService {
         endpoint,
@@ -59,17 +59,17 @@ fn status(error: JoinError) -> Status {
     match error {
         JoinError::Auth(error) => error.status(),
         JoinError::Renewal(error) => error.status(),
-        JoinError::InvalidRequest(expected) => Fault::field("request", &expected).into(),
-        JoinError::UnknownEdge(name) => Fault::not_found("edge", &name).into(),
+        JoinError::InvalidRequest(expected) => AdminError::field("request", &expected).into(),
+        JoinError::UnknownEdge(name) => AdminError::not_found("edge", &name).into(),
         JoinError::Rejected {
             code,
             message,
             path,
-        } => Fault::rejected(&code, &message, &path).into(),
-        JoinError::Conflict => Fault::Contention.into(),
-        JoinError::Propose(error) => Fault::from(error).into(),
-        JoinError::ReadIndex(error) => Fault::from(error).into(),
-        JoinError::Read(error) => Fault::from(error).into(),
-        JoinError::Internal(detail) => Fault::Internal(detail).into(),
+        } => AdminError::from_rejection(&code, &message, &path).into(),
+        JoinError::Conflict => AdminError::Contention.into(),
+        JoinError::Propose(error) => AdminError::from(error).into(),
+        JoinError::ReadIndex(error) => AdminError::from(error).into(),
+        JoinError::Read(error) => AdminError::from(error).into(),
+        JoinError::Internal(detail) => AdminError::Internal(detail).into(),
     }
 }

@@ -8,6 +8,7 @@
 mod apis;
 mod applications;
 mod assets;
+mod await_propagation;
 mod call;
 mod client_address;
 mod cluster;
@@ -15,33 +16,32 @@ mod debug;
 mod document_text;
 mod edges;
 mod entitlement;
+mod error;
 mod etag;
-mod fault;
 mod join;
 mod lookup;
 mod mint;
 mod page;
 mod quotas;
-mod reach;
 mod resource;
 mod routes;
 mod store;
 mod subscriptions;
 mod tokens;
-mod turns;
 mod watch;
+mod write_queue;
 
 pub use self::{
     apis::{InvalidDomains, RestrictedDomains},
     call::ENVIRONMENT_DEFAULT,
     routes::{AdminParts, routes},
-    tokens::lasting_join_tokens,
+    tokens::long_lived_join_tokens,
 };
 use self::{
-    call::{Call, Intent, bounded, bounded_name, environment},
-    fault::{EditConflict, Fault},
+    call::{Call, IdempotentRequest, bounded, bounded_name, environment},
+    error::{AdminError, EditConflict},
     mint::Mint,
     page::Page,
-    store::{Committed, Decision, Store},
-    tokens::has_joined_by,
+    store::{Committed, PreparedWrite, Store},
+    tokens::has_joined_with,
 };

@@ -1,4 +1,4 @@
-//! Finding what a request names: resources by id or name, documents, live objects.
+//! Looks up the resources that a request names, their documents and their deployed objects.
 
 use std::collections::BTreeMap;
 
@@ -11,48 +11,48 @@ use tidegate_state::{
     query,
 };
 
-use super::{Fault, page};
+use super::{AdminError, page};
 
-/// Drafts read at once while looking for cross ids.
+/// Page size of the scan for cross IDs.
 const APIS_PAGE: usize = 100;
 
-/// Refuses what cannot be an id or a name before it becomes part of a storage key.
-pub(crate) fn check(kind: &'static str, text: &str) -> Result<(), Fault> {
+/// Rejects an invalid ID or name before it becomes part of a storage key.
+pub(crate) fn check(kind: &'static str, text: &str) -> Result<(), AdminError> {
     if text.is_empty() || check_name(text).is_err() {
-        return Err(Fault::not_found(kind, text));
+        return Err(AdminError::not_found(kind, text));
     }
     Ok(())
 }
 
-/// The environment a request works in.
+/// Looks up the environment of a request.
 pub(crate) fn environment(
     state: &dyn StateReader,
     id: &str,
-) -> Result<Resource<EnvironmentRecord>, Fault> {
-    query::environment(state, id)?.ok_or_else(|| Fault::not_found("environment", id))
+) -> Result<Resource<EnvironmentRecord>, AdminError> {
+    query::environment(state, id)?.ok_or_else(|| AdminError::not_found("environment", id))
 }
 
-/// An API by id, else by name.
+/// Looks up an API by ID, then by name.
 pub(crate) fn api(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
-) -> Result<Resource<ApiRecord>, Fault> {
+) -> Result<Resource<ApiRecord>, AdminError> {
     check("API", api)?;
     if let Some(found) = query::api(state, environment, api)? {
         return Ok(found);
     }
-    query::api_by_name(state, environment, api)?.ok_or_else(|| Fault::not_found("API", api))
+    query::api_by_name(state, environment, api)?.ok_or_else(|| AdminError::not_found("API", api))
 }
 
-/// Ids of all APIs whose drafts have a cross id, by cross id.
+/// Returns the IDs of all APIs whose drafts have a cross ID, keyed by cross ID.
 ///
-/// Cross ids are not indexed, because only imports of documents without ids need them. So this scans all drafts: call it once
-/// for a request.
+/// Cross IDs are not indexed, because only imports of documents without IDs need them. This scans
+/// all drafts, so call it once per request.
 pub(crate) fn apis_by_cross_id(
     state: &dyn StateReader,
     environment: &str,
-) -> Result<BTreeMap<String, String>, Fault> {
+) -> Result<BTreeMap<String, String>, AdminError> {
     #[derive(Deserialize)]
     struct Draft {
         #[serde(rename = "crossId", default)]
@@ -60,10 +60,10 @@ pub(crate) fn apis_by_cross_id(
     }
     let finder = memmem::Finder::new(br#""crossId""#);
     let mut ids = BTreeMap::new();
-    page::each(
+    page::for_each(
         |after| query::apis(state, environment, after, APIS_PAGE),
         |Resource { value: api, .. }| {
-            // The text may also stand in a plan. A draft that does not parse has no cross id.
+            // The text may also occur in a plan. A draft that does not parse has no cross ID.
             let draft = finder.find(&api.document).map(|_| &*api.document);
             let draft = draft.and_then(|draft| serde_json::from_slice::<Draft>(draft).ok());
             if let Some(Value::String(cross_id)) = draft.map(|draft| draft.cross_id) {
@@ -74,25 +74,26 @@ pub(crate) fn apis_by_cross_id(
     Ok(ids)
 }
 
-/// A subscription by id.
+/// Looks up a subscription by ID.
 pub(crate) fn subscription(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
-) -> Result<Resource<SubscriptionRecord>, Fault> {
+) -> Result<Resource<SubscriptionRecord>, AdminError> {
     check("subscription", id)?;
-    query::subscription(state, environment, id)?.ok_or_else(|| Fault::not_found("subscription", id))
+    query::subscription(state, environment, id)?
+        .ok_or_else(|| AdminError::not_found("subscription", id))
 }
 
-/// The draft document of an API.
-pub(crate) fn document(record: &ApiRecord) -> Result<Value, Fault> {
+/// Parses the draft document of an API.
+pub(crate) fn document(record: &ApiRecord) -> Result<Value, AdminError> {
     serde_json::from_slice(&record.document)
-        .map_err(|error| Fault::Internal(format!("draft of API {}: {error}", record.id)))
+        .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))
 }
 
-/// The members `type` and `plans` of a draft, which subscriptions depend on. The rest, which is most of a large definition, is
-/// not parsed.
-pub(crate) fn offer(record: &ApiRecord) -> Result<Value, Fault> {
+/// Returns the `type` and `plans` fields of a draft, which subscriptions depend on. The rest, most
+/// of a large definition, is not parsed.
+pub(crate) fn type_and_plans(record: &ApiRecord) -> Result<Value, AdminError> {
     #[derive(Deserialize)]
     struct Offer {
         #[serde(rename = "type", default)]
@@ -101,40 +102,41 @@ pub(crate) fn offer(record: &ApiRecord) -> Result<Value, Fault> {
         plans: Value,
     }
     let Offer { kind, plans } = serde_json::from_slice(&record.document)
-        .map_err(|error| Fault::Internal(format!("draft of API {}: {error}", record.id)))?;
+        .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))?;
     Ok(serde_json::json!({ "type": kind, "plans": plans }))
 }
 
-/// What edges have of an API; `None` when it was never deployed.
+/// Returns the deployed object of an API; `None` if it was never deployed.
 pub(crate) fn live_object(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
-) -> Result<Option<ApiObject<Value>>, Fault> {
+) -> Result<Option<ApiObject<Value>>, AdminError> {
     match query::live(state, environment, "api", api_id)? {
         Some(live) => object(state, &live.value.object_hash).map(Some),
         None => Ok(None),
     }
 }
 
-/// One deployment of an API.
+/// Looks up one deployment of an API.
 pub(crate) fn deployment(
     state: &dyn StateReader,
     environment: &str,
     api: &ApiRecord,
     number: u64,
-) -> Result<DeploymentRecord, Fault> {
+) -> Result<DeploymentRecord, AdminError> {
     query::deployment(state, environment, &api.id, number)?
-        .ok_or_else(|| Fault::not_found("deployment", &format!("{}/{number}", api.name)))
+        .ok_or_else(|| AdminError::not_found("deployment", &format!("{}/{number}", api.name)))
 }
 
-/// The API object with a hash.
-pub(crate) fn object(state: &dyn StateReader, hash: &[u8]) -> Result<ApiObject<Value>, Fault> {
+/// Reads an API object by hash.
+pub(crate) fn object(state: &dyn StateReader, hash: &[u8]) -> Result<ApiObject<Value>, AdminError> {
     let hash = query::hash_of(hash)?;
     let bytes = query::object(state, &hash)?
-        .ok_or_else(|| Fault::Internal("a published object is missing".to_owned()))?;
-    serde_json::from_slice(&bytes)
-        .map_err(|error| Fault::Internal(format!("a published object does not parse: {error}")))
+        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
+    serde_json::from_slice(&bytes).map_err(|error| {
+        AdminError::Internal(format!("a published object does not parse: {error}"))
+    })
 }
 
 #[cfg(test)]
@@ -157,9 +159,9 @@ mod tests {
     }
 
     #[test]
-    fn cross_ids_of_all_drafts_are_found_at_once() {
+    fn finds_cross_ids_of_all_drafts() {
         let environment = "DEFAULT".to_owned();
-        let made = PutEnvironment {
+        let created = PutEnvironment {
             id: environment.clone(),
             api_key_pepper: vec![1; 32].into(),
         };
@@ -174,7 +176,7 @@ mod tests {
             environment: environment.clone(),
             record,
         });
-        let mut ops = vec![Op::from(made)];
+        let mut ops = vec![Op::from(created)];
         ops.extend(puts.map(Op::from));
         let txn = Txn {
             ops,
@@ -191,11 +193,11 @@ mod tests {
     }
 
     #[test]
-    fn an_offer_is_the_type_and_the_plans() {
+    fn extracts_type_and_plans() {
         let document = json!({"flows": [{"x": [1, 2]}], "type": "proxy", "plans": [{"id": "p"}]});
-        let found = offer(&draft("a", &document)).unwrap();
+        let found = type_and_plans(&draft("a", &document)).unwrap();
         assert_eq!(found, json!({"type": "proxy", "plans": [{"id": "p"}]}));
-        let empty = offer(&draft("a", &json!({}))).unwrap();
+        let empty = type_and_plans(&draft("a", &json!({}))).unwrap();
         assert_eq!(empty["plans"], Value::Null);
     }
 }

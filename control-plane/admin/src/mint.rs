@@ -1,10 +1,10 @@
-//! Secrets made on request: random to everybody but this cluster, the same when a call is retried.
+//! Deterministic secrets: unpredictable outside this cluster, but the same when a call is retried.
 //!
-//! A client that lost the answer repeats its call with the same idempotency key, perhaps on another
-//! node. It must get the secret that was stored then, and only a hash of it is stored. So secrets
-//! are derived from the scoped idempotency key with the cluster key, which edges and operators
-//! never see: Ed25519 signatures are deterministic and unforgeable, so their hash is a
-//! pseudo-random function of the key.
+//! A client that lost the response retries with the same idempotency key, perhaps on another node.
+//! It must get the original secret, of which only a hash is stored. So secrets are derived from the
+//! scoped idempotency key with the cluster key, which edges and operators never see. Ed25519
+//! signatures are deterministic and unforgeable, so their hash is a pseudo-random function of the
+//! key.
 
 use std::{fmt, sync::Arc};
 
@@ -12,7 +12,7 @@ use tidegate_view::{SignError, Signer};
 
 const CONTEXT: &[u8] = b"tidegate/minted-secret/v1";
 
-/// Derives secrets and ids for new resources.
+/// Derives secrets and IDs for new resources.
 #[derive(Clone)]
 pub(crate) struct Mint {
     signer: Arc<dyn Signer>,
@@ -25,7 +25,7 @@ impl Mint {
         }
     }
 
-    /// 64 hexadecimal digits for `purpose`, a function of the scoped idempotency key.
+    /// Derives 64 hexadecimal digits for `purpose` from the scoped idempotency key.
     pub(crate) fn secret(&self, purpose: &str, idempotency_key: &str) -> Result<String, SignError> {
         let mut message = purpose.as_bytes().to_vec();
         message.push(0);
@@ -34,7 +34,7 @@ impl Mint {
         Ok(blake3::hash(&signature).to_hex().to_string())
     }
 
-    /// Makes any number of secrets, by index. All are derived from one signature, which is the slowest part.
+    /// Derives any number of secrets by index from one signature, since signing is the slow part.
     pub(crate) fn secrets(
         &self,
         purpose: &str,
@@ -54,7 +54,7 @@ impl fmt::Debug for Mint {
     }
 }
 
-/// An id for the resource that a call creates: a UUID that is the same when the call is retried.
+/// Derives the UUID of a new resource. It is the same when the call is retried.
 pub(crate) fn resource_id(purpose: &str, idempotency_key: &str) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("tidegate resource id v1");
     hasher
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_uuids_that_depend_on_purpose_and_key() {
+    fn ids_depend_on_purpose_and_key() {
         let id = resource_id("application", "k");
         assert_eq!(id, resource_id("application", "k"));
         assert_ne!(id, resource_id("application", "l"));

@@ -1,59 +1,59 @@
-//! Paging of lists: bounded pages and opaque tokens that fit only the list they came from.
+//! Pagination: bounded pages, and opaque tokens that are valid only for the list that issued them.
 
 use tidegate_state::{ReadError, query};
 
-use super::Fault;
+use super::AdminError;
 
-/// Entries of a page when the client names no number.
+/// Default page size.
 const SIZE_DEFAULT: u32 = 100;
-/// Most entries of a page.
+/// Maximum page size.
 const SIZE_MAX: u32 = 500;
-/// Bytes of the check value in front of a token.
-const CHECK_BYTES: usize = 8;
-/// Longest accepted token; keys are far shorter.
+/// Length of the checksum at the start of a token.
+const CHECKSUM_BYTES: usize = 8;
+/// Maximum token length; keys are far shorter.
 const TOKEN_CHARS_MAX: usize = 4096;
 
-/// Which part of a list is asked for.
+/// The requested page of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Page {
-    /// Most entries to return, 1 to 500.
+    /// Maximum number of entries, 1 to 500.
     pub size: usize,
-    /// Key of the last entry of the page before.
+    /// Key of the last entry of the previous page.
     pub after: Option<Vec<u8>>,
     list: blake3::Hash,
 }
 
 impl Page {
-    /// Reads the paging fields of a request for `list`, which names the list and its filters.
-    pub(crate) fn parse(size: u32, token: &str, list: &[&str]) -> Result<Self, Fault> {
+    /// Parses the paging fields of a request. `list` identifies the list and its filters.
+    pub(crate) fn parse(size: u32, token: &str, list: &[&str]) -> Result<Self, AdminError> {
         let list = blake3::hash(list.join("\0").as_bytes());
         let after = if token.is_empty() {
             None
         } else {
-            Some(open(token, &list)?)
+            Some(decode_token(token, &list)?)
         };
         Ok(Self {
-            size: entries(size),
+            size: page_size(size),
             after,
             list,
         })
     }
 
-    /// The id after which the page starts, for lists that are ordered by id.
-    pub(crate) fn after_id(&self) -> Result<Option<String>, Fault> {
+    /// Returns the ID after which the page starts, for lists ordered by ID.
+    pub(crate) fn after_id(&self) -> Result<Option<String>, AdminError> {
         let text = self.after.clone().map(String::from_utf8).transpose();
-        text.map_err(|_not_text| wrong_token())
+        text.map_err(|_not_text| invalid_token())
     }
 
-    /// The token of the next page of a list ordered by id; empty after the last page.
+    /// Returns the next page token of a list ordered by ID; empty after the last page.
     pub(crate) fn next(&self, next: Option<&str>) -> String {
         next.map(|id| self.token(id.as_bytes())).unwrap_or_default()
     }
 
-    /// The token that continues after the entry with `key`.
+    /// Returns a token that resumes after `key`.
     pub(crate) fn token(&self, key: &[u8]) -> String {
-        let check = check(&self.list, key);
-        check
+        let checksum = checksum(&self.list, key);
+        checksum
             .iter()
             .chain(key)
             .map(|byte| format!("{byte:02x}"))
@@ -61,8 +61,8 @@ impl Page {
     }
 }
 
-/// Entries of a page for which a client asks for `size`.
-fn entries(size: u32) -> usize {
+/// Applies the default and the maximum to a requested page size.
+fn page_size(size: u32) -> usize {
     let size = match size {
         0 => SIZE_DEFAULT,
         size => size.min(SIZE_MAX),
@@ -70,21 +70,21 @@ fn entries(size: u32) -> usize {
     usize::try_from(size).unwrap_or(usize::MAX)
 }
 
-/// The page of `found` behind `skip` entries, and how many there are in all.
-pub(crate) fn numbered<T>(found: Vec<T>, skip: u32, size: u32) -> (Vec<T>, u32) {
+/// Returns the page of `found` after `skip` entries, and the total count.
+pub(crate) fn by_offset<T>(found: Vec<T>, skip: u32, size: u32) -> (Vec<T>, u32) {
     let total = u32::try_from(found.len()).unwrap_or(u32::MAX);
     let skip = usize::try_from(skip).unwrap_or(usize::MAX);
     (
-        found.into_iter().skip(skip).take(entries(size)).collect(),
+        found.into_iter().skip(skip).take(page_size(size)).collect(),
         total,
     )
 }
 
-/// Visits every entry of a list that `page` reads after a key.
-pub(crate) fn each<T>(
+/// Visits every entry of a paginated query.
+pub(crate) fn for_each<T>(
     page: impl Fn(Option<&str>) -> Result<query::Page<T>, ReadError>,
     mut visit: impl FnMut(T),
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     let mut after = None;
     loop {
         let found = page(after.as_deref())?;
@@ -96,21 +96,21 @@ pub(crate) fn each<T>(
     }
 }
 
-fn check(list: &blake3::Hash, key: &[u8]) -> [u8; CHECK_BYTES] {
+fn checksum(list: &blake3::Hash, key: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(list.as_bytes()).update(key);
-    let mut check = [0; CHECK_BYTES];
-    hasher.finalize_xof().fill(&mut check);
-    check
+    let mut checksum = [0; CHECKSUM_BYTES];
+    hasher.finalize_xof().fill(&mut checksum);
+    checksum
 }
 
-fn wrong_token() -> Fault {
-    Fault::field("page_token", "a token of an earlier page of the same list")
+fn invalid_token() -> AdminError {
+    AdminError::field("page_token", "a token of an earlier page of the same list")
 }
 
-fn open(token: &str, list: &blake3::Hash) -> Result<Vec<u8>, Fault> {
+fn decode_token(token: &str, list: &blake3::Hash) -> Result<Vec<u8>, AdminError> {
     if token.len() > TOKEN_CHARS_MAX || !token.len().is_multiple_of(2) || !token.is_ascii() {
-        return Err(wrong_token());
+        return Err(invalid_token());
     }
     let bytes: Option<Vec<u8>> = (0..token.len() / 2)
         .map(|at| {
@@ -119,12 +119,12 @@ fn open(token: &str, list: &blake3::Hash) -> Result<Vec<u8>, Fault> {
                 .and_then(|pair| u8::from_str_radix(pair, 16).ok())
         })
         .collect();
-    let bytes = bytes.ok_or_else(wrong_token)?;
-    let (given, key) = bytes
-        .split_at_checked(CHECK_BYTES)
-        .ok_or_else(wrong_token)?;
-    if given != check(list, key) {
-        return Err(wrong_token());
+    let bytes = bytes.ok_or_else(invalid_token)?;
+    let (provided, key) = bytes
+        .split_at_checked(CHECKSUM_BYTES)
+        .ok_or_else(invalid_token)?;
+    if provided != checksum(list, key) {
+        return Err(invalid_token());
     }
     Ok(key.to_vec())
 }
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_continues_its_own_list_only() {
+    fn token_is_bound_to_its_list() {
         let page = Page::parse(0, "", &["apis", "DEFAULT"]).unwrap();
         assert_eq!(page.size, 100);
         let token = page.token(b"key");
@@ -144,15 +144,15 @@ mod tests {
     }
 
     #[test]
-    fn a_numbered_page_knows_how_many_entries_there_are() {
+    fn offset_page_reports_total() {
         let all = vec![1, 2, 3, 4, 5];
-        assert_eq!(numbered(all.clone(), 2, 2), (vec![3, 4], 5));
-        assert_eq!(numbered(all.clone(), 4, 2), (vec![5], 5));
-        assert_eq!(numbered(all, u32::MAX, 0), (vec![], 5));
+        assert_eq!(by_offset(all.clone(), 2, 2), (vec![3, 4], 5));
+        assert_eq!(by_offset(all.clone(), 4, 2), (vec![5], 5));
+        assert_eq!(by_offset(all, u32::MAX, 0), (vec![], 5));
     }
 
     #[test]
-    fn pages_are_bounded_and_made_up_tokens_are_refused() {
+    fn clamps_size_and_rejects_forged_tokens() {
         assert_eq!(Page::parse(u32::MAX, "", &[]).unwrap().size, 500);
         for token in [
             "x",

@@ -8,7 +8,7 @@ use tidegate_control_auth::{
     keys::{ClusterFile, KeyHolder, PropertyKeys, SigningKeys},
     tls::Tls,
 };
-use tidegate_control_distribution::edges::{Attendance, EdgeDirectory};
+use tidegate_control_distribution::edges::{EdgeDirectory, LastSeenTracker};
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::Quotas;
 use tidegate_proto::admin::v1::{
@@ -38,7 +38,7 @@ use crate::{
     watch::WatchService,
 };
 
-/// Largest message about APIs: several documents of 4 MiB, and the answer to them.
+/// Maximum size of an API message: several 4 MiB documents, or the response to them.
 const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// The parts of a node that the services depend on.
@@ -53,7 +53,7 @@ pub struct AdminParts {
     pub signing: Arc<SigningKeys>,
     pub property_keys: PropertyKeys,
     pub join: JoinEndpoint,
-    pub attendance: Attendance,
+    pub attendance: LastSeenTracker,
     /// `None` allows every host.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
 }

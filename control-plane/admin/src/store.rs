@@ -1,4 +1,4 @@
-//! The state as handlers see it: linearizable reads, and writes that are decided on what was read.
+//! State access for handlers: linearizable reads and optimistic writes.
 
 use std::sync::Arc;
 
@@ -8,27 +8,28 @@ use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, qu
 use tidegate_telemetry::clock::now_ms;
 use tokio::{sync::Semaphore, time::timeout_at};
 
-use super::{Call, Fault, Intent, turns::Turns};
+use super::{AdminError, Call, IdempotentRequest, write_queue::KeyedLock};
 
-/// Times a write is decided anew because what it had read changed meanwhile. Each time another one got through, and those
-/// of this node take turns.
+/// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
+/// write succeeded, and conflicting writes of this node are queued.
 const ATTEMPTS_MAX: u32 = 32;
-/// Reads at a time that may take long. More would only wait for the same cores, each on a thread with memory of its own.
+/// Maximum concurrent blocking reads. More would only compete for the same cores, each with its own
+/// thread and memory.
 const READS_MAX: usize = 16;
 
-/// What a write wants to happen, and which revisions it relies on.
+/// The operations of a write and the revisions that they depend on.
 #[derive(Debug, Default)]
-pub(crate) struct Decision {
+pub(crate) struct PreparedWrite {
     pub preconditions: Vec<Precondition>,
-    /// Nothing to do when empty: the state already is as wanted.
+    /// Empty if the state is already as requested.
     pub ops: Vec<Op>,
-    /// What the client is told of the decision. Kept with the write, for a call that is repeated.
-    pub answer: Bytes,
+    /// Response data for the client. It is stored with the write, for retries.
+    pub response: Bytes,
 }
 
-impl Decision {
-    /// Relies on a resource of an environment being at `revision` (0: not existing).
-    pub(crate) fn relies_on(
+impl PreparedWrite {
+    /// Requires a resource to be at `revision`; 0 means that it must not exist.
+    pub(crate) fn require_revision(
         &mut self,
         kind: ResourceKind,
         environment: &str,
@@ -44,36 +45,36 @@ impl Decision {
     }
 }
 
-/// A write that is durable.
+/// A committed write.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Committed {
     /// Log index of the write; 0 when there was nothing to do.
     pub revision: u64,
-    /// Deployment numbers given, in order of the `Deploy` operations.
+    /// Assigned deployment numbers, in the order of the `Deploy` operations.
     pub numbers: Vec<u64>,
-    /// The answer of the decision that was written.
-    pub answer: Bytes,
+    /// Response data of the committed write.
+    pub response: Bytes,
 }
 
 impl Committed {
-    /// An answer that is a text.
-    pub(crate) fn told(&self) -> String {
-        String::from_utf8_lossy(&self.answer).into_owned()
+    /// Returns the response data as text.
+    pub(crate) fn response_text(&self) -> String {
+        String::from_utf8_lossy(&self.response).into_owned()
     }
 }
 
-/// Reads and writes of one node; clones share everything.
+/// Reads and writes of one node. Clones share all state.
 #[derive(Clone)]
 pub(crate) struct Store {
     consensus: Consensus,
     shared: Arc<Shared>,
-    /// Whether all work is so short that it is done where it is asked for.
-    is_brief: bool,
+    /// Whether reads run inline instead of on a blocking thread.
+    is_inline: bool,
 }
 
-/// What all calls of a node share.
+/// State shared by all calls of a node.
 struct Shared {
-    turns: Turns,
+    write_locks: KeyedLock,
     reads: Arc<Semaphore>,
 }
 
@@ -86,21 +87,21 @@ impl std::fmt::Debug for Store {
 impl Store {
     pub(crate) fn new(consensus: Consensus) -> Self {
         let shared = Shared {
-            turns: Turns::default(),
+            write_locks: KeyedLock::default(),
             reads: Arc::new(Semaphore::new(READS_MAX)),
         };
         Self {
             consensus,
             shared: Arc::new(shared),
-            is_brief: false,
+            is_inline: false,
         }
     }
 
-    /// The same store, for work that finds a few small records by their keys: to hand that to another thread would cost more
-    /// than to do it.
-    pub(crate) fn brief(&self) -> Self {
+    /// Returns a store that runs reads inline. For point lookups of a few small records, which cost
+    /// less than a thread hand-off.
+    pub(crate) fn inline(&self) -> Self {
         Self {
-            is_brief: true,
+            is_inline: true,
             ..self.clone()
         }
     }
@@ -109,32 +110,37 @@ impl Store {
         &self.consensus
     }
 
-    /// Runs `work` on a consistent view that holds every write acknowledged before the call.
-    pub(crate) async fn read<T, F>(&self, call: &Call, work: F) -> Result<T, Fault>
+    /// Runs `work` on a snapshot that includes every write acknowledged before the call.
+    pub(crate) async fn read<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
-        F: FnOnce(&dyn StateReader) -> Result<T, Fault> + Send + 'static,
+        F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
     {
-        self.consensus.read_index(call.deadline.left()).await?;
+        self.consensus.read_index(call.deadline.remaining()).await?;
         self.read_local(call, work).await
     }
 
-    /// Like [`Store::read`], and gives `work` the revision of the view: a watcher that starts there misses no change.
-    pub(crate) async fn read_with_revision<T, F>(&self, call: &Call, work: F) -> Result<T, Fault>
+    /// Like [`Store::read`], but also passes the snapshot's revision. A watch from that revision
+    /// misses no change.
+    pub(crate) async fn read_with_revision<T, F>(
+        &self,
+        call: &Call,
+        work: F,
+    ) -> Result<T, AdminError>
     where
         T: Send + 'static,
-        F: FnOnce(&dyn StateReader, u64) -> Result<T, Fault> + Send + 'static,
+        F: FnOnce(&dyn StateReader, u64) -> Result<T, AdminError> + Send + 'static,
     {
-        self.consensus.read_index(call.deadline.left()).await?;
+        self.consensus.read_index(call.deadline.remaining()).await?;
         let state = self.consensus.state();
-        let read = aside(&self.shared.reads, move || {
+        let read = run_blocking(&self.shared.reads, move || {
             let view = state.snapshot();
             let applied = view.applied();
-            let applied = applied.map_err(|error| Fault::Internal(error.to_string()))?;
+            let applied = applied.map_err(|error| AdminError::Internal(error.to_string()))?;
             work(&view, applied.map_or(0, |mark| mark.index))
         });
         let read = timeout_at(call.deadline.at(), read).await;
-        read.map_err(|_elapsed| Fault::Deadline)?
+        read.map_err(|_elapsed| AdminError::Deadline)?
     }
 
     /// Returns the revision that this node has applied, which may be behind the leader.
@@ -142,16 +148,16 @@ impl Store {
         self.consensus.status().applied
     }
 
-    /// Runs `work` on a view that holds at least the write `committed`.
+    /// Runs `work` on a snapshot that includes `committed`.
     pub(crate) async fn read_after<T, F>(
         &self,
         call: &Call,
         committed: &Committed,
         work: F,
-    ) -> Result<T, Fault>
+    ) -> Result<T, AdminError>
     where
         T: Send + 'static,
-        F: FnOnce(&dyn StateReader) -> Result<T, Fault> + Send + 'static,
+        F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
     {
         // The write may have been applied by a leader that is ahead of this node.
         let applied = self
@@ -161,231 +167,243 @@ impl Store {
         self.read_local(call, work).await
     }
 
-    /// Runs `work` on what this node has applied, which may be behind the leader.
-    pub(crate) async fn read_local<T, F>(&self, call: &Call, work: F) -> Result<T, Fault>
+    /// Runs `work` on this node's applied state, which may be behind the leader.
+    pub(crate) async fn read_local<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
-        F: FnOnce(&dyn StateReader) -> Result<T, Fault> + Send + 'static,
+        F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
     {
         timeout_at(call.deadline.at(), self.read_unbounded(work))
             .await
-            .map_err(|_elapsed| Fault::Deadline)?
+            .map_err(|_elapsed| AdminError::Deadline)?
     }
 
     /// Like [`Store::read_local`], for streams that outlive any deadline.
-    pub(crate) async fn read_unbounded<T, F>(&self, work: F) -> Result<T, Fault>
+    pub(crate) async fn read_unbounded<T, F>(&self, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
-        F: FnOnce(&dyn StateReader) -> Result<T, Fault> + Send + 'static,
+        F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
     {
-        if self.is_brief {
+        if self.is_inline {
             return work(&self.consensus.state().snapshot());
         }
         let state = self.consensus.state();
-        aside(&self.shared.reads, move || work(&state.snapshot())).await
+        run_blocking(&self.shared.reads, move || work(&state.snapshot())).await
     }
 
-    /// Decides on a fresh view, proposes the decision, and decides again if what it relied on has
-    /// changed meanwhile.
+    /// Prepares a write on a fresh snapshot and proposes it, retrying if its preconditions fail.
     ///
-    /// A call that is repeated gets the outcome and the answer it had. It is not decided again: what it
-    /// did may stand in its way (an API that was deleted is not there to be deleted), and so may what
-    /// others did since.
+    /// A repeated call returns its recorded outcome and response. It is not prepared again, because
+    /// its own effect (such as a deleted API) or later writes could make it fail.
     pub(crate) async fn write<F>(
         &self,
         call: &Call,
-        intent: &Intent,
-        decide: F,
-    ) -> Result<Committed, Fault>
+        idempotency: &IdempotentRequest,
+        prepare: F,
+    ) -> Result<Committed, AdminError>
     where
-        F: Fn(&dyn StateReader) -> Result<Decision, Fault> + Send + Sync + 'static,
+        F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        let decide = Arc::new(decide);
-        let mut turn = None;
+        let prepare = Arc::new(prepare);
+        let mut guard = None;
         for attempt in 0..ATTEMPTS_MAX {
-            let asked = Arc::new(transaction(call, intent, attempt));
-            let tried = match self.write_led(call, &asked, &decide).await? {
-                Led::Tried(tried) => tried,
-                Led::Nothing => self.write_anywhere(call, &asked, &decide).await?,
-                Led::Unknown => {
-                    let tried = self.write_anywhere(call, &asked, &decide).await;
-                    tried.map_err(Fault::leaving_open)?
+            let base_txn = Arc::new(transaction(call, idempotency, attempt));
+            let outcome = match self.write_as_leader(call, &base_txn, &prepare).await? {
+                LeaderWrite::Attempted(outcome) => outcome,
+                LeaderWrite::NotWritten => {
+                    self.write_linearizable(call, &base_txn, &prepare).await?
+                }
+                LeaderWrite::Unknown => {
+                    let outcome = self.write_linearizable(call, &base_txn, &prepare).await;
+                    outcome.map_err(AdminError::into_outcome_unknown)?
                 }
             };
-            match tried {
-                Tried::Done(committed) => return Ok(committed),
-                Tried::Conflict(lost) => {
-                    let waiting = self.shared.turns.wait(turn.take(), &lost);
+            match outcome {
+                AttemptOutcome::Done(committed) => return Ok(committed),
+                AttemptOutcome::Conflict(resource) => {
+                    let waiting = self.shared.write_locks.acquire(guard.take(), &resource);
                     let waited = timeout_at(call.deadline.at(), waiting).await;
-                    turn = Some(waited.map_err(|_elapsed| Fault::Contention)?);
+                    guard = Some(waited.map_err(|_elapsed| AdminError::Contention)?);
                 }
             }
         }
-        Err(Fault::Contention)
+        Err(AdminError::Contention)
     }
 
-    /// Writes without asking a quorum first: a decision on what the leader has applied holds if it is committed under the same
-    /// leadership.
-    async fn write_led<F>(
+    /// Fast path without a read-index round: a write prepared on the leader's applied state is
+    /// valid if it commits under the same leadership.
+    async fn write_as_leader<F>(
         &self,
         call: &Call,
-        asked: &Arc<Txn>,
-        decide: &Arc<F>,
-    ) -> Result<Led, Fault>
+        base_txn: &Arc<Txn>,
+        prepare: &Arc<F>,
+    ) -> Result<LeaderWrite, AdminError>
     where
-        F: Fn(&dyn StateReader) -> Result<Decision, Fault> + Send + Sync + 'static,
+        F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        let Some(leadership) = self.consensus.leadership(call.deadline.left()).await else {
-            return Ok(Led::Nothing);
+        let Some(leadership) = self.consensus.leadership(call.deadline.remaining()).await else {
+            return Ok(LeaderWrite::NotWritten);
         };
-        let decided = self.read_local(call, next(asked, decide)).await;
-        let Ok(Next::Propose(decision)) = decided else {
-            return Ok(Led::Nothing);
+        let preparation = self
+            .read_local(call, prepare_attempt(base_txn, prepare))
+            .await;
+        let Ok(Preparation::Propose(write)) = preparation else {
+            return Ok(LeaderWrite::NotWritten);
         };
-        if decision.ops.is_empty() {
-            return Ok(Led::Nothing);
+        if write.ops.is_empty() {
+            return Ok(LeaderWrite::NotWritten);
         }
-        let txn = decided_on(asked, decision);
-        let left = call.deadline.left();
-        match self.consensus.propose_under(leadership, &txn, left).await {
-            Ok(Some(reply)) => Ok(Led::Tried(settled(reply)?)),
-            Ok(None) => Ok(Led::Nothing),
-            Err(ProposeError::Timeout) => Ok(Led::Unknown),
+        let txn = complete_txn(base_txn, write);
+        let remaining = call.deadline.remaining();
+        match self
+            .consensus
+            .propose_under(leadership, &txn, remaining)
+            .await
+        {
+            Ok(Some(reply)) => Ok(LeaderWrite::Attempted(attempt_outcome(reply)?)),
+            Ok(None) => Ok(LeaderWrite::NotWritten),
+            Err(ProposeError::Timeout) => Ok(LeaderWrite::Unknown),
             Err(error) => Err(error.into()),
         }
     }
 
-    /// Decides on what was acknowledged before the call, and proposes to whoever leads.
-    async fn write_anywhere<F>(
+    /// Prepares the write after a linearizable read and proposes it to the current leader.
+    async fn write_linearizable<F>(
         &self,
         call: &Call,
-        asked: &Arc<Txn>,
-        decide: &Arc<F>,
-    ) -> Result<Tried, Fault>
+        base_txn: &Arc<Txn>,
+        prepare: &Arc<F>,
+    ) -> Result<AttemptOutcome, AdminError>
     where
-        F: Fn(&dyn StateReader) -> Result<Decision, Fault> + Send + Sync + 'static,
+        F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        match self.read(call, next(asked, decide)).await? {
-            Next::Propose(decision) if decision.ops.is_empty() => Ok(Tried::Done(Committed {
-                answer: decision.answer,
-                ..Committed::default()
-            })),
-            Next::Propose(decision) => {
-                let txn = decided_on(asked, decision);
-                let reply = self.consensus.propose(txn, call.deadline.left()).await?;
-                settled(reply)
+        match self.read(call, prepare_attempt(base_txn, prepare)).await? {
+            Preparation::Propose(write) if write.ops.is_empty() => {
+                Ok(AttemptOutcome::Done(Committed {
+                    response: write.response,
+                    ..Committed::default()
+                }))
             }
-            Next::Settled(tried) => Ok(tried),
+            Preparation::Propose(write) => {
+                let txn = complete_txn(base_txn, write);
+                let reply = self
+                    .consensus
+                    .propose(txn, call.deadline.remaining())
+                    .await?;
+                attempt_outcome(reply)
+            }
+            Preparation::Recorded(outcome) => Ok(outcome),
         }
     }
 }
 
-/// Does work that may go to disk, away from the threads that serve connections. It keeps its place until it ends, even if
-/// nobody waits for it any more.
-async fn aside<T, W>(places: &Arc<Semaphore>, work: W) -> Result<T, Fault>
+/// Runs work that may touch the disk on a blocking thread. It holds its permit until it finishes,
+/// even if the caller is cancelled.
+async fn run_blocking<T, W>(permits: &Arc<Semaphore>, work: W) -> Result<T, AdminError>
 where
     T: Send + 'static,
-    W: FnOnce() -> Result<T, Fault> + Send + 'static,
+    W: FnOnce() -> Result<T, AdminError> + Send + 'static,
 {
-    let place = Arc::clone(places).acquire_owned().await;
-    let place = place.map_err(|_closed| Fault::Shutdown)?;
+    let permit = Arc::clone(permits).acquire_owned().await;
+    let permit = permit.map_err(|_closed| AdminError::Shutdown)?;
     let working = move || {
-        let _place = place;
+        let _permit = permit;
         work()
     };
     tokio::task::spawn_blocking(working)
         .await
-        .map_err(|panicked| Fault::Internal(format!("read failed: {panicked}")))?
+        .map_err(|panicked| AdminError::Internal(format!("read failed: {panicked}")))?
 }
 
-/// What came of a write under one leadership.
-enum Led {
-    Tried(Tried),
-    /// Nobody leads for sure, or not any more, or there is nothing to commit that would prove it.
-    Nothing,
-    /// It may have been written, or will be.
+/// Outcome of a write on the leader's fast path.
+enum LeaderWrite {
+    Attempted(AttemptOutcome),
+    /// Nothing was written: leadership is unconfirmed or lost, or there is nothing to commit that
+    /// would confirm it.
+    NotWritten,
+    /// The write may have been committed, or still may be.
     Unknown,
 }
 
-/// What one attempt of a write comes to before anything is proposed.
-enum Next {
-    Propose(Decision),
-    /// The same call was made before, and this is how its attempt ended.
-    Settled(Tried),
+/// Result of preparing one attempt of a write.
+enum Preparation {
+    Propose(PreparedWrite),
+    /// The call is a retry, and this attempt has a recorded outcome.
+    Recorded(AttemptOutcome),
 }
 
-/// How one attempt of a write ended.
-enum Tried {
+/// Outcome of one attempt of a write.
+enum AttemptOutcome {
     Done(Committed),
-    /// What it relied on had changed: this resource.
+    /// The precondition on this resource failed.
     Conflict((ResourceKind, String, String)),
 }
 
-/// Finds out what is to be done: nothing if the call was made before, else what `decide` says.
-fn next<F>(
-    asked: &Arc<Txn>,
-    decide: &Arc<F>,
-) -> impl FnOnce(&dyn StateReader) -> Result<Next, Fault> + Send + use<F>
+/// Returns a read that finds the recorded outcome of a repeated call, or else runs `prepare`.
+fn prepare_attempt<F>(
+    base_txn: &Arc<Txn>,
+    prepare: &Arc<F>,
+) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<F>
 where
-    F: Fn(&dyn StateReader) -> Result<Decision, Fault> + Send + Sync + 'static,
+    F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
 {
-    let (asked, decide) = (Arc::clone(asked), Arc::clone(decide));
-    move |state| match query::recorded_reply(state, &asked)? {
-        None => Ok(Next::Propose(decide(state)?)),
-        Some(reply) => Ok(Next::Settled(settled(reply)?)),
+    let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
+    move |state| match query::recorded_reply(state, &base_txn)? {
+        None => Ok(Preparation::Propose(prepare(state)?)),
+        Some(reply) => Ok(Preparation::Recorded(attempt_outcome(reply)?)),
     }
 }
 
-fn decided_on(asked: &Txn, decision: Decision) -> Txn {
+fn complete_txn(base_txn: &Txn, write: PreparedWrite) -> Txn {
     Txn {
-        preconditions: decision.preconditions,
-        ops: decision.ops,
-        answer: decision.answer,
-        ..asked.clone()
+        preconditions: write.preconditions,
+        ops: write.ops,
+        response: write.response,
+        ..base_txn.clone()
     }
 }
 
-/// What a reply says about the attempt that it answers.
-fn settled(reply: Reply) -> Result<Tried, Fault> {
+/// Converts a state machine reply to the outcome of its attempt.
+fn attempt_outcome(reply: Reply) -> Result<AttemptOutcome, AdminError> {
     match reply {
         Reply::Done {
             revision,
             numbers,
-            answer,
+            response,
             ..
-        } => Ok(Tried::Done(Committed {
+        } => Ok(AttemptOutcome::Done(Committed {
             revision,
             numbers,
-            answer,
+            response,
         })),
         Reply::Rejected {
             code,
             message,
             path,
-        } => Err(Fault::rejected(&code, &message, &path)),
+        } => Err(AdminError::from_rejection(&code, &message, &path)),
         Reply::Conflict {
             kind,
             environment,
             id,
             ..
-        } => Ok(Tried::Conflict((kind, environment, id))),
+        } => Ok(AttemptOutcome::Conflict((kind, environment, id))),
     }
 }
 
-/// The transaction of one attempt, without what is decided.
-fn transaction(call: &Call, intent: &Intent, attempt: u32) -> Txn {
+/// Returns the transaction of one attempt, without operations or preconditions.
+fn transaction(call: &Call, idempotency: &IdempotentRequest, attempt: u32) -> Txn {
     Txn {
-        idempotency_key: attempt_key(&intent.key, attempt),
-        request_digest: Bytes::copy_from_slice(&intent.digest),
+        idempotency_key: attempt_key(&idempotency.key, attempt),
+        request_digest: Bytes::copy_from_slice(&idempotency.digest),
         actor: call.identity.name.clone(),
         time_ms: now_ms(),
         ..Txn::default()
     }
 }
 
-/// A conflict is remembered under its key like any other reply, so each attempt has its own; a
-/// repeated call walks the same chain and ends at the reply that was its own. The number stands in front, where no client
-/// can write one.
+/// Returns the idempotency key of an attempt. Conflicts are recorded like any other reply, so each
+/// attempt needs its own key; a repeated call follows the same chain to its final reply. The number
+/// is a prefix, which clients cannot forge.
 fn attempt_key(key: &str, attempt: u32) -> String {
     if attempt == 0 {
         key.to_owned()
@@ -401,11 +419,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_read_keeps_its_place_when_nobody_waits_for_it() {
-        let places = Arc::new(Semaphore::new(1));
-        let (began, begun) = oneshot::channel();
+    async fn cancelled_read_keeps_its_permit() {
+        let permits = Arc::new(Semaphore::new(1));
+        let (began, started) = oneshot::channel();
         let (end, ended) = std::sync::mpsc::channel::<()>();
-        let reading = aside(&places, move || {
+        let reading = run_blocking(&permits, move || {
             let _ = began.send(());
             // Until the other side is dropped.
             let _ = ended.recv();
@@ -413,26 +431,29 @@ mod tests {
         });
         tokio::select! {
             read = reading => panic!("{read:?}"),
-            begun = begun => begun.unwrap(),
+            started = started => started.unwrap(),
         }
-        assert_eq!(places.available_permits(), 0);
+        assert_eq!(permits.available_permits(), 0);
         drop(end);
-        let _place = places.acquire().await.unwrap();
+        let _permit = permits.acquire().await.unwrap();
     }
 
     #[test]
-    fn a_write_that_may_have_happened_is_not_denied() {
-        for denial in [Fault::NoLeader, Fault::DiskFull(String::new())] {
-            assert!(matches!(denial.leaving_open(), Fault::Deadline));
+    fn possible_write_is_not_reported_as_failed() {
+        for denial in [AdminError::NoLeader, AdminError::DiskFull(String::new())] {
+            assert!(matches!(
+                denial.into_outcome_unknown(),
+                AdminError::Deadline
+            ));
         }
         assert!(matches!(
-            Fault::Contention.leaving_open(),
-            Fault::Contention
+            AdminError::Contention.into_outcome_unknown(),
+            AdminError::Contention
         ));
     }
 
     #[test]
-    fn no_key_of_a_client_is_that_of_a_later_attempt() {
+    fn attempt_keys_never_collide_with_client_keys() {
         let (key, similar) = ("DeployApi/token/k", "DeployApi/token/k#1");
         assert_ne!(attempt_key(key, 1), attempt_key(similar, 0));
         assert_ne!(attempt_key(key, 1), attempt_key(key, 2));

@@ -8,11 +8,11 @@ use tidegate_telemetry::clock::now_ms;
 
 use crate::{AuthError, Role, Token, rules};
 
-/// A caller whose token was found good.
+/// A caller authenticated by a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {
     pub token_id: String,
-    /// Name of the token: the author of what the caller writes.
+    /// Token name, recorded as the author of the caller's writes.
     pub name: String,
     pub role: Role,
     /// `None` when the token does not expire.
@@ -26,16 +26,16 @@ impl Identity {
     /// Fails if the token is revoked or expired, or if the state cannot be read.
     pub fn check(&self, state: &dyn StateReader, now_ms: u64) -> Result<(), AuthError> {
         let stored = query::token(state, &self.token_id).map_err(AuthError::Unreadable)?;
-        check_time(&stored.ok_or(AuthError::Invalid)?.value, now_ms)
+        check_expiry(&stored.ok_or(AuthError::Invalid)?.value, now_ms)
     }
 
-    /// Whether it may see what is not secret.
+    /// Returns whether the caller has read access.
     pub fn may_read(&self) -> bool {
         rules::Access::Read.allows(self.role)
     }
 }
 
-/// Finds out who somebody is, from this node's own copy of the state.
+/// Authenticates callers against this node's local state.
 #[derive(Clone)]
 pub struct Authenticator {
     pub(crate) state: Arc<dyn StateReader + Send + Sync>,
@@ -73,7 +73,7 @@ impl Authenticator {
         self.check(&token, now_ms())
     }
 
-    /// Finds out who a token belongs to.
+    /// Verifies a token and returns its identity.
     pub(crate) fn check(&self, token: &Token, now_ms: u64) -> Result<Identity, AuthError> {
         let record = query::token(&*self.state, token.id())
             .map_err(AuthError::Unreadable)?
@@ -82,7 +82,7 @@ impl Authenticator {
         if !token.matches(&record.secret_hash) {
             return Err(AuthError::Invalid);
         }
-        check_time(&record, now_ms)?;
+        check_expiry(&record, now_ms)?;
         let role = Role::of(&record).ok_or(AuthError::Invalid)?;
         Ok(Identity {
             token_id: record.id,
@@ -93,7 +93,7 @@ impl Authenticator {
     }
 }
 
-fn check_time(token: &TokenRecord, now_ms: u64) -> Result<(), AuthError> {
+fn check_expiry(token: &TokenRecord, now_ms: u64) -> Result<(), AuthError> {
     match token.expires_ms {
         Some(expires_ms) if expires_ms <= now_ms => Err(AuthError::Expired),
         _ => Ok(()),

@@ -1,4 +1,4 @@
-//! Edges, by the certificate of their connection.
+//! Authenticates edges by their client certificates.
 
 use bytes::Bytes;
 use http::Extensions;
@@ -10,12 +10,12 @@ use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
 use crate::{AuthError, Authenticator};
 
-/// An edge whose certificate was found good, and what its token granted.
+/// An authenticated edge, with the grants of its join token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EdgeIdentity {
-    /// `edge/<name>`, as the state knows it.
+    /// `edge/<name>`, the identity's ID in the state.
     pub id: String,
-    /// Key it joined with, as the state knows it.
+    /// Hash of the key it joined with, as stored.
     pub key_hash: Bytes,
     /// Token it joined with.
     pub token_id: String,
@@ -23,20 +23,21 @@ pub struct EdgeIdentity {
     pub name: String,
     /// Environment it may serve.
     pub environment: String,
-    /// Tags it may claim; empty for any.
+    /// Tags it may use; empty for any.
     pub allowed_tags: Vec<String>,
-    /// Where it is; empty if it may say so itself.
+    /// Its region; empty if the edge may choose.
     pub region: String,
-    /// Whether others may follow through it.
+    /// Whether it may act as a relay.
     pub relays: bool,
-    /// End of its certificate.
+    /// Expiry of its certificate.
     pub not_after: OffsetDateTime,
 }
 
 impl EdgeIdentity {
-    /// True if this is what the state knows now. Another key or token means that somebody has joined anew in its name, which
-    /// this node may have learnt together with the revocation before.
-    fn is_in_force(&self, record: &IdentityRecord) -> bool {
+    /// Returns whether this identity matches the stored record. A different key or token means that
+    /// the name has joined again, which this node may have applied together with the preceding
+    /// revocation.
+    fn is_current(&self, record: &IdentityRecord) -> bool {
         record.revoked_ms.is_none()
             && record.key_hash == self.key_hash
             && record.token_id == self.token_id
@@ -44,18 +45,22 @@ impl EdgeIdentity {
 }
 
 impl Authenticator {
-    /// Identifies the edge behind a call. TLS has checked that the certificate is genuine and in force.
+    /// Authenticates the edge of a call. TLS has already verified the certificate's chain and
+    /// validity.
     pub(crate) fn edge(&self, extensions: &Extensions) -> Result<EdgeIdentity, AuthError> {
         let connection = extensions.get::<TlsConnectInfo<TcpConnectInfo>>();
         let chain = connection.and_then(TlsConnectInfo::peer_certs);
-        let own = chain.as_ref().and_then(|chain| chain.first());
-        self.shown(own.ok_or(AuthError::CertificateMissing)?)
+        let leaf = chain.as_ref().and_then(|chain| chain.first());
+        self.edge_of_certificate(leaf.ok_or(AuthError::CertificateMissing)?)
     }
 
-    /// Identifies the edge that a genuine certificate is of.
-    pub(crate) fn shown(&self, own: &CertificateDer<'_>) -> Result<EdgeIdentity, AuthError> {
+    /// Identifies the edge that a verified certificate belongs to.
+    pub(crate) fn edge_of_certificate(
+        &self,
+        leaf: &CertificateDer<'_>,
+    ) -> Result<EdgeIdentity, AuthError> {
         let certificate =
-            Certificate::read(own).map_err(|_malformed| AuthError::CertificateInvalid)?;
+            Certificate::read(leaf).map_err(|_malformed| AuthError::CertificateInvalid)?;
         let record = self.identity_of(&certificate)?;
         Ok(EdgeIdentity {
             id: record.id,
@@ -70,7 +75,8 @@ impl Authenticator {
         })
     }
 
-    /// What the state knows of the edge a certificate names: nothing revoked, and bound to the same key.
+    /// Returns the identity record for a certificate, if it is not revoked and is bound to the same
+    /// key.
     pub(crate) fn identity_of(
         &self,
         certificate: &Certificate,
@@ -91,10 +97,10 @@ impl Authenticator {
         Ok(record)
     }
 
-    /// True if an edge that was let through must go now.
+    /// Returns whether an admitted edge must be disconnected now.
     pub(crate) fn is_revoked(&self, edge: &EdgeIdentity) -> Result<bool, AuthError> {
         let record = query::identity(&*self.state, &edge.id).map_err(AuthError::Unreadable)?;
-        Ok(record.is_none_or(|record| !edge.is_in_force(&record.value)))
+        Ok(record.is_none_or(|record| !edge.is_current(&record.value)))
     }
 }
 
@@ -103,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stream_is_of_one_key_and_one_token() {
+    fn identity_is_bound_to_key_and_token() {
         let record = IdentityRecord {
             id: "edge/a".to_owned(),
             key_hash: vec![1; 32].into(),
@@ -121,12 +127,12 @@ mod tests {
             relays: false,
             not_after: OffsetDateTime::UNIX_EPOCH,
         };
-        assert!(edge.is_in_force(&record));
+        assert!(edge.is_current(&record));
         let renewed = IdentityRecord {
             seen_ms: Some(7),
             ..record.clone()
         };
-        assert!(edge.is_in_force(&renewed));
+        assert!(edge.is_current(&renewed));
         type Change = fn(&mut IdentityRecord);
         let changes: [Change; 3] = [
             |record| record.revoked_ms = Some(7),
@@ -136,7 +142,7 @@ mod tests {
         for change in changes {
             let mut changed = record.clone();
             change(&mut changed);
-            assert!(!edge.is_in_force(&changed), "{changed:?}");
+            assert!(!edge.is_current(&changed), "{changed:?}");
         }
     }
 }

@@ -5,25 +5,25 @@ use tonic::Status;
 
 use crate::Role;
 
-/// Why a caller does not get through the gate.
+/// Error that rejects a call before it reaches a service.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthError {
-    #[error("a bearer token is needed")]
+    #[error("a bearer token is required")]
     Missing,
     #[error("the bearer token is not valid")]
     Invalid,
     #[error("the bearer token has expired")]
     Expired,
-    #[error("the token has the role {0}, which may not do this")]
+    #[error("the token's role {0} does not permit this call")]
     Role(Role),
-    #[error("a certificate is needed: join first")]
+    #[error("a client certificate is required: join first")]
     CertificateMissing,
-    #[error("the certificate is not of an edge that has joined")]
+    #[error("the certificate does not belong to a joined edge")]
     CertificateInvalid,
-    /// This node is behind the one that let the edge in, or the edge was forgotten, or has joined after the backup that
-    /// the cluster is made of.
+    /// This node is behind the one that admitted the edge, the edge's record was pruned, or it
+    /// joined after the backup from which the cluster was restored.
     #[error(
-        "the edge is not known here; if no other node knows it, it has to join again with a new token"
+        "the edge is unknown to this node; if no other node knows it, it has to join again with a new token"
     )]
     IdentityUnknown,
     #[error("the identity was revoked; join again with a new token")]
@@ -32,7 +32,7 @@ pub enum AuthError {
     UnknownMethod,
     #[error("the node is busy; try again")]
     Overloaded,
-    #[error("tokens cannot be checked now")]
+    #[error("cannot verify tokens now")]
     Unreadable(#[source] tidegate_state::ReadError),
 }
 
@@ -51,7 +51,7 @@ impl AuthError {
         }
     }
 
-    /// Stable name of the error for programs.
+    /// Returns the stable, machine-readable error key.
     fn key(&self) -> &'static str {
         match self {
             Self::Missing => "TOKEN_MISSING",
@@ -70,7 +70,7 @@ impl AuthError {
 
     pub fn status(&self) -> Status {
         if let Self::Unreadable(error) = self {
-            tracing::error!(%error, "token could not be read");
+            tracing::error!(%error, "cannot read token");
         }
         tidegate_wire::status::error(self.kind(), self.key(), &self.to_string())
     }

@@ -24,64 +24,64 @@ use crate::{
     rules::{self, Access},
 };
 
-/// Calls in progress at one port; more are refused at once rather than queued without bound.
+/// Maximum concurrent calls per port. Further calls are rejected rather than queued.
 const CALLS_MAX: usize = 1024;
-/// The same for calls that anybody may make. They have places of their own, so that strangers cannot keep operators and
-/// edges out.
-const STRANGERS_MAX: usize = 1024;
-/// Time a call gets when the client names none.
+/// Maximum concurrent calls of public methods. The limit is separate so that unauthenticated
+/// clients cannot lock out operators and edges.
+const PUBLIC_CALLS_MAX: usize = 1024;
+/// Timeout of a call whose client sets none.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
-/// Longest time a client may ask for one answer.
+/// Maximum timeout that a client can set.
 const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 
-/// Most time an answer gets to reach the client before it stops waiting.
-const ANSWER_TIME_MAX: Duration = Duration::from_millis(500);
+/// Maximum time reserved for the response to reach the client before its own timeout.
+const RESPONSE_MARGIN_MAX: Duration = Duration::from_millis(500);
 
-/// When a call has to be answered: a little before its client stops waiting, who would else never learn what was
-/// the matter.
+/// Deadline of a call. It is slightly earlier than the client's, so that the client receives the
+/// error instead of just timing out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Deadline {
     at: Instant,
-    /// True if the client named it.
-    given: bool,
+    /// Whether the client set it.
+    is_explicit: bool,
 }
 
 impl Deadline {
-    /// Reads `grpc-timeout`; a missing or unreadable one gives the default.
+    /// Parses `grpc-timeout`, using the default if it is missing or invalid.
     pub(crate) fn of(headers: &HeaderMap) -> Self {
-        let given = headers
+        let requested = headers
             .get("grpc-timeout")
             .and_then(|value| value.to_str().ok())
             .and_then(parse_timeout);
-        let timeout = given.map_or(TIMEOUT_DEFAULT, |given| {
-            given.saturating_sub((given / 10).min(ANSWER_TIME_MAX))
+        let timeout = requested.map_or(TIMEOUT_DEFAULT, |requested| {
+            requested.saturating_sub((requested / 10).min(RESPONSE_MARGIN_MAX))
         });
         let timeout = timeout.min(TIMEOUT_MAX);
         Self {
             at: Instant::now() + timeout,
-            given: given.is_some(),
+            is_explicit: requested.is_some(),
         }
     }
 
-    /// The same moment for a call whose client named one, else `timeout` from now.
+    /// Returns this deadline if the client set it, or else `timeout` from now.
     pub fn or(self, timeout: Duration) -> Self {
-        if self.given {
+        if self.is_explicit {
             self
         } else {
             Self {
                 at: Instant::now() + timeout,
-                given: false,
+                is_explicit: false,
             }
         }
     }
 
-    /// The moment itself.
+    /// Returns the instant of the deadline.
     pub fn at(self) -> Instant {
         self.at
     }
 
-    /// Time left; zero when it is over.
-    pub fn left(self) -> Duration {
+    /// Returns the remaining time, or zero if the deadline has passed.
+    pub fn remaining(self) -> Duration {
         self.at.saturating_duration_since(Instant::now())
     }
 }
@@ -105,59 +105,59 @@ fn parse_timeout(text: &str) -> Option<Duration> {
     })
 }
 
-/// Makes the gate around a set of services.
+/// Wraps services with admission control and authentication.
 #[derive(Debug, Clone)]
-pub struct GateLayer {
-    gate: Arc<Gate>,
+pub struct AuthLayer {
+    admission: Arc<Admission>,
 }
 
-impl GateLayer {
+impl AuthLayer {
     pub fn new(authenticator: Authenticator) -> Self {
         Self {
-            gate: Arc::new(Gate {
+            admission: Arc::new(Admission {
                 authenticator,
                 calls: Arc::new(Semaphore::new(CALLS_MAX)),
-                strangers: Arc::new(Semaphore::new(STRANGERS_MAX)),
+                public_calls: Arc::new(Semaphore::new(PUBLIC_CALLS_MAX)),
             }),
         }
     }
 }
 
-impl<S> Layer<S> for GateLayer {
-    type Service = Gated<S>;
+impl<S> Layer<S> for AuthLayer {
+    type Service = AuthService<S>;
 
     fn layer(&self, inner: S) -> Self::Service {
-        Gated {
+        AuthService {
             inner,
-            gate: Arc::clone(&self.gate),
+            admission: Arc::clone(&self.admission),
         }
     }
 }
 
 #[derive(Debug)]
-struct Gate {
+struct Admission {
     authenticator: Authenticator,
     calls: Arc<Semaphore>,
-    strangers: Arc<Semaphore>,
+    public_calls: Arc<Semaphore>,
 }
 
-/// Room for a call, for as long as it takes; that of a stranger, who may never send the message it announced, for a
-/// time.
+/// A concurrency permit for one call. Public calls also get a timeout, since the client may never
+/// send its message.
 #[derive(Debug)]
-struct Place {
+struct CallPermit {
     _permit: OwnedSemaphorePermit,
-    time: Duration,
+    timeout: Duration,
 }
 
-impl Gate {
-    fn admit(&self, request: &mut Request<Body>) -> Result<Place, Status> {
+impl Admission {
+    fn admit(&self, request: &mut Request<Body>) -> Result<CallPermit, Status> {
         let access =
             rules::rule(request.uri().path()).ok_or_else(|| AuthError::UnknownMethod.status())?;
-        let (places, time) = match access {
-            Access::Public => (&self.strangers, TIMEOUT_DEFAULT),
+        let (permits, timeout) = match access {
+            Access::Public => (&self.public_calls, TIMEOUT_DEFAULT),
             _ => (&self.calls, Duration::MAX),
         };
-        let permit = Arc::clone(places)
+        let permit = Arc::clone(permits)
             .try_acquire_owned()
             .map_err(|_full| AuthError::Overloaded.status())?;
         let deadline = Deadline::of(request.headers());
@@ -168,7 +168,7 @@ impl Gate {
                 let edge = edge.map_err(|error| error.status())?;
                 request.extensions_mut().insert(edge);
             }
-            Access::Anyone | Access::Read | Access::Write => {
+            Access::Authenticated | Access::Read | Access::Write => {
                 let identity = self.authenticator.identify(request.headers());
                 let identity = identity.map_err(|error| error.status())?;
                 if !access.allows(identity.role) {
@@ -178,21 +178,21 @@ impl Gate {
             }
         }
         request.extensions_mut().insert(deadline);
-        Ok(Place {
+        Ok(CallPermit {
             _permit: permit,
-            time,
+            timeout,
         })
     }
 }
 
-/// A service behind the gate.
+/// A service wrapped by the authentication layer.
 #[derive(Debug, Clone)]
-pub struct Gated<S> {
+pub struct AuthService<S> {
     inner: S,
-    gate: Arc<Gate>,
+    admission: Arc<Admission>,
 }
 
-impl<S> Service<Request<Body>> for Gated<S>
+impl<S> Service<Request<Body>> for AuthService<S>
 where
     S: Service<Request<Body>, Response = Response<Body>> + Clone + Send + 'static,
     S::Future: Send,
@@ -206,18 +206,18 @@ where
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let place = match self.gate.admit(&mut request) {
-            Ok(place) => place,
+        let call_permit = match self.admission.admit(&mut request) {
+            Ok(call_permit) => call_permit,
             Err(status) => return Box::pin(async move { Ok(status.into_http()) }),
         };
         let clone = self.inner.clone();
         // The instance that was polled ready must take the call; its clone waits for the next one.
         let mut ready = std::mem::replace(&mut self.inner, clone);
         Box::pin(async move {
-            let answer = tokio::time::timeout(place.time, ready.call(request)).await;
-            drop(place);
-            answer.unwrap_or_else(|_elapsed| {
-                Ok(Status::deadline_exceeded("the call took too long").into_http())
+            let response = tokio::time::timeout(call_permit.timeout, ready.call(request)).await;
+            drop(call_permit);
+            response.unwrap_or_else(|_elapsed| {
+                Ok(Status::deadline_exceeded("the call timed out").into_http())
             })
         })
     }
@@ -233,34 +233,34 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn strangers_who_send_nothing_keep_nobody_out_for_long() {
+    async fn idle_public_calls_time_out() {
         let authenticator = Authenticator::new(Arc::new(MemoryState::new()));
         let waiting = tower::service_fn(|_request: Request<Body>| {
             pending::<Result<Response<Body>, Infallible>>()
         });
-        let mut gated = GateLayer::new(authenticator).layer(waiting);
+        let mut gated = AuthLayer::new(authenticator).layer(waiting);
         let mut call = |method: &'static str| {
             let mut request = Request::new(Body::empty());
             *request.uri_mut() = http::Uri::from_static(method);
             gated.call(request)
         };
-        let code = |answer: Result<Response<Body>, Infallible>| {
-            let status = Status::from_header_map(answer.unwrap().headers());
+        let code = |response: Result<Response<Body>, Infallible>| {
+            let status = Status::from_header_map(response.unwrap().headers());
             status.unwrap().code()
         };
         let join = "/tidegate.join.v1.JoinService/Join";
-        let mut strangers: Vec<_> = (0..STRANGERS_MAX).map(|_| call(join)).collect();
+        let mut public_calls: Vec<_> = (0..PUBLIC_CALLS_MAX).map(|_| call(join)).collect();
         assert_eq!(code(call(join).await), Code::ResourceExhausted);
         let list = "/tidegate.admin.v1.ApiService/ListApis";
         assert_eq!(code(call(list).await), Code::Unauthenticated);
 
-        let first = strangers.swap_remove(0);
+        let first = public_calls.swap_remove(0);
         assert_eq!(code(first.await), Code::DeadlineExceeded);
         assert_eq!(code(call(join).await), Code::DeadlineExceeded);
     }
 
     #[test]
-    fn timeouts_are_read_as_the_protocol_writes_them() {
+    fn parses_grpc_timeout() {
         let check = |text: &str, expected: Option<Duration>| {
             assert_eq!(parse_timeout(text), expected, "{text:?}");
         };
@@ -277,20 +277,22 @@ mod tests {
     }
 
     #[test]
-    fn a_deadline_is_bounded_and_has_a_default() {
+    fn deadline_has_default_and_maximum() {
         let with = |value: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert("grpc-timeout", http::HeaderValue::from_static(value));
             Deadline::of(&headers)
         };
-        assert!(with("99999999H").left() <= TIMEOUT_MAX);
-        assert!(with("1S").left() <= Duration::from_millis(900));
-        let left = with("30S").left();
-        assert!(left <= Duration::from_millis(29_500) && left > Duration::from_secs(28));
+        assert!(with("99999999H").remaining() <= TIMEOUT_MAX);
+        assert!(with("1S").remaining() <= Duration::from_millis(900));
+        let remaining = with("30S").remaining();
+        assert!(remaining <= Duration::from_millis(29_500) && remaining > Duration::from_secs(28));
         let default = Deadline::of(&HeaderMap::new());
-        assert!(default.left() <= TIMEOUT_DEFAULT && default.left() > Duration::from_secs(8));
+        assert!(
+            default.remaining() <= TIMEOUT_DEFAULT && default.remaining() > Duration::from_secs(8)
+        );
         let long = Duration::from_secs(100);
-        assert!(default.or(long).left() > Duration::from_secs(98));
-        assert!(with("1S").or(long).left() <= Duration::from_secs(1));
+        assert!(default.or(long).remaining() > Duration::from_secs(98));
+        assert!(with("1S").or(long).remaining() <= Duration::from_secs(1));
     }
 }

@@ -1,6 +1,6 @@
 //! Authentication, authorisation and key material of the control plane.
 //!
-//! - [`GateLayer`] stands in front of every gRPC service. It authenticates operators by bearer token and edges by
+//! - [`AuthLayer`] stands in front of every gRPC service. It authenticates operators by bearer token and edges by
 //!   certificate, and applies one rule per method. A method without a rule is denied.
 //! - [`keys`] holds the cluster's private keys, and [`tls`] this node's certificates.
 //! - [`join`] admits new edges and nodes, and renews the certificates of edges.
@@ -24,7 +24,7 @@ pub use self::{
     authenticator::{Authenticator, Identity},
     certificate::EdgeIdentity,
     error::AuthError,
-    layer::{Deadline, GateLayer, Gated},
+    layer::{AuthLayer, AuthService, Deadline},
     revocations::EdgeAccess,
     role::Role,
     token::{RandomError, Token, random_bytes, random_hex},

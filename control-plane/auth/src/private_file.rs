@@ -1,4 +1,4 @@
-//! Files that only the owner of the process may read, written whole or not at all.
+//! Owner-only files, written atomically.
 
 use std::{
     fs::{self, File},
@@ -8,10 +8,10 @@ use std::{
 
 use tempfile::NamedTempFile;
 
-/// Largest file this module reads, in bytes: keys, tokens and certificate chains are far smaller.
+/// Maximum file size to read. Keys, tokens and certificate chains are far smaller.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// Why a file of this node could not be read or written.
+/// Error reading or writing a file of this node.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     #[error("cannot read {path}")]
@@ -68,11 +68,11 @@ fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
         .parent()
         .filter(|parent| !parent.as_os_str().is_empty());
     let directory = directory.unwrap_or(Path::new("."));
-    // Such a file is made with mode 0600 and a name of its own, whoever else writes there.
-    let mut draft = NamedTempFile::new_in(directory)?;
-    draft.write_all(content)?;
-    draft.as_file().sync_all()?;
-    draft.persist(path)?;
+    // The temporary file has mode 0600 and a unique name, so concurrent writers do not clash.
+    let mut temp_file = NamedTempFile::new_in(directory)?;
+    temp_file.write_all(content)?;
+    temp_file.as_file().sync_all()?;
+    temp_file.persist(path)?;
     File::open(directory)?.sync_all()
 }
 
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_private_and_reads_back() {
+    fn written_file_is_private_and_readable() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("secret");
         assert_eq!(read(&path).unwrap(), None);
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_write_the_same_file_leave_one_of_their_versions() {
+    fn concurrent_writes_are_atomic() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("cluster.key");
         std::thread::scope(|scope| {

@@ -1,4 +1,4 @@
-//! Tells open streams that somebody was revoked, as soon as this node has applied it.
+//! Notifies open streams of revocations as soon as this node applies them.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,12 +17,12 @@ use tonic::Status;
 
 use crate::{AuthError, Authenticator, EdgeIdentity, tls::Tls};
 
-/// Watches over the right of edges to keep their streams.
+/// Checks that edges remain authorised while their streams are open.
 #[derive(Debug, Clone)]
 pub struct EdgeAccess {
     authenticator: Authenticator,
     tls: Tls,
-    /// Changes when an identity was revoked; whose, is in the state.
+    /// Changes when any identity is revoked; the state says which.
     revocations: watch::Receiver<u64>,
 }
 
@@ -48,27 +48,27 @@ impl EdgeAccess {
     ///
     /// # Errors
     /// Fails if the certificate is invalid, or if the edge is unknown or revoked.
-    pub fn relayed(&self, certificate: &[u8]) -> Result<EdgeIdentity, AuthError> {
+    pub fn authenticate_relayed(&self, certificate: &[u8]) -> Result<EdgeIdentity, AuthError> {
         let certificate = certificate.into();
-        let checked = self.tls.check(
+        let checked = self.tls.verify_chain(
             std::slice::from_ref(&certificate),
             OffsetDateTime::now_utc(),
         );
         checked.map_err(|error| {
-            tracing::warn!(%error, "a relay has shown a certificate that is not good");
+            tracing::warn!(%error, "relay forwarded an invalid certificate");
             AuthError::CertificateInvalid
         })?;
-        self.authenticator.shown(&certificate)
+        self.authenticator.edge_of_certificate(&certificate)
     }
 
-    /// Resolves when the edge may not go on: it was revoked, or its certificate has ended. An edge has a new certificate
-    /// long before, and comes back with it.
-    pub async fn ended(&self, identity: &EdgeIdentity) -> Status {
+    /// Resolves when the edge is revoked or its certificate expires. An edge renews its certificate
+    /// long before that and reconnects with the new one.
+    pub async fn invalidated(&self, identity: &EdgeIdentity) -> Status {
         let mut revocations = self.revocations.clone();
-        let left = identity.not_after - OffsetDateTime::now_utc();
-        let end = Instant::now() + Duration::try_from(left).unwrap_or_default();
+        let remaining = identity.not_after - OffsetDateTime::now_utc();
+        let expiry = Instant::now() + Duration::try_from(remaining).unwrap_or_default();
         loop {
-            // Looked at first: it may have happened since the edge was let through.
+            // Check first: the edge may have been revoked since it was admitted.
             match self.authenticator.is_revoked(identity) {
                 Ok(false) => {}
                 Ok(true) => return AuthError::Revoked.status(),
@@ -76,9 +76,9 @@ impl EdgeAccess {
             }
             tokio::select! {
                 changed = revocations.changed() => if changed.is_err() {
-                    return Status::unavailable("the node stops");
+                    return Status::unavailable("the node is shutting down");
                 },
-                () = sleep_until(end) => return Status::unauthenticated("the certificate has ended"),
+                () = sleep_until(expiry) => return Status::unauthenticated("the certificate has expired"),
             }
         }
     }
@@ -86,7 +86,7 @@ impl EdgeAccess {
 
 async fn follow(mut events: Receiver<Arc<AppliedBatch>>, revocations: watch::Sender<u64>) {
     loop {
-        let is_news = match events.recv().await {
+        let has_revocation = match events.recv().await {
             Ok(batch) => {
                 let mut events = batch.events.iter();
                 batch.reset
@@ -95,7 +95,7 @@ async fn follow(mut events: Receiver<Arc<AppliedBatch>>, revocations: watch::Sen
             Err(RecvError::Lagged(_)) => true,
             Err(RecvError::Closed) => return,
         };
-        if is_news {
+        if has_revocation {
             revocations.send_modify(|count| *count += 1);
         }
     }

@@ -4,16 +4,16 @@ use std::fmt;
 
 use tidegate_state::{Role as StoredRole, TokenRecord};
 
-/// What a token allows, in words of the replicated record.
+/// Role of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// May do everything an operator does.
+    /// Full operator access.
     Admin,
-    /// May read everything except secrets.
+    /// Read access to everything except secrets.
     Viewer,
-    /// Lets edges join, nothing else.
+    /// Only lets edges join.
     Edge,
-    /// Lets nodes of the control plane join, nothing else.
+    /// Only lets control-plane nodes join.
     Node,
 }
 
@@ -38,7 +38,7 @@ impl Role {
         }
     }
 
-    /// The role as records hold it.
+    /// Converts to the stored form.
     pub fn stored(self) -> StoredRole {
         match self {
             Self::Admin => StoredRole::Admin,

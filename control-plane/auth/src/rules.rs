@@ -1,14 +1,14 @@
-//! Who may call what: one line per method, anything not listed is denied.
+//! Access rules, one per method. Unlisted methods are denied.
 
 use crate::Role;
 
-/// What a method asks of its caller.
+/// Access level that a method requires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// No token needed: says nothing about the configuration.
+    /// No token required. Such methods reveal nothing about the configuration.
     Public,
     /// Any valid token.
-    Anyone,
+    Authenticated,
     /// Administrators and viewers.
     Read,
     /// Administrators.
@@ -18,10 +18,11 @@ pub(crate) enum Access {
 }
 
 impl Access {
-    /// True if a token with `role` is enough. [`Access::Public`] and [`Access::Edge`] ask for no token.
+    /// Returns whether a token with `role` is sufficient. [`Access::Public`] and [`Access::Edge`]
+    /// do not use tokens.
     pub(crate) fn allows(self, role: Role) -> bool {
         match self {
-            Self::Public | Self::Anyone => true,
+            Self::Public | Self::Authenticated => true,
             Self::Edge => false,
             Self::Read => matches!(role, Role::Admin | Role::Viewer),
             Self::Write => role == Role::Admin,
@@ -81,7 +82,7 @@ const RULES: &[(&str, &[(&str, Access)])] = &[
             ("RepairMembers", Access::Write),
             ("RaiseFeatureLevel", Access::Write),
             ("Diagnose", Access::Read),
-            // A backup holds hashes of tokens and the secret behind those of API keys.
+            // A backup contains token hashes and the pepper of API-key hashes.
             ("Backup", Access::Write),
         ],
     ),
@@ -131,7 +132,7 @@ const RULES: &[(&str, &[(&str, Access)])] = &[
     (
         "tidegate.admin.v1.TokenService",
         &[
-            ("WhoAmI", Access::Anyone),
+            ("WhoAmI", Access::Authenticated),
             ("CreateToken", Access::Write),
             ("ListTokens", Access::Read),
             ("RevokeToken", Access::Write),
@@ -151,7 +152,7 @@ const RULES: &[(&str, &[(&str, Access)])] = &[
     ),
     ("tidegate.admin.v1.WatchService", &[("Watch", Access::Read)]),
     (
-        // A token or the key of an edge is in the request itself.
+        // The request itself carries a token or the edge's key.
         "tidegate.join.v1.JoinService",
         &[
             ("Join", Access::Public),
@@ -195,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_method_of_the_served_contracts_has_a_rule() {
+    fn every_served_method_has_a_rule() {
         let set =
             prost_types::FileDescriptorSet::decode(tidegate_proto::FILE_DESCRIPTOR_SET).unwrap();
         let mut seen = 0;
@@ -237,13 +238,13 @@ mod tests {
     }
 
     #[test]
-    fn each_role_may_do_its_own_part_only() {
+    fn roles_allow_only_their_methods() {
         let check = |access: Access, admin, viewer, edge| {
             assert_eq!(access.allows(Role::Admin), admin, "{access:?}");
             assert_eq!(access.allows(Role::Viewer), viewer, "{access:?}");
             assert_eq!(access.allows(Role::Edge), edge, "{access:?}");
         };
-        check(Access::Anyone, true, true, true);
+        check(Access::Authenticated, true, true, true);
         check(Access::Read, true, true, false);
         check(Access::Write, true, false, false);
         check(Access::Edge, false, false, false);

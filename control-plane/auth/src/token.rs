@@ -1,23 +1,24 @@
-//! Bearer tokens: `tdg_<id>.<secret>`. The id finds the record; only a hash of the secret is kept.
+//! Bearer tokens: `tdg_<id>.<secret>`. The ID locates the record, which stores only a hash of the
+//! secret.
 
 use aws_lc_rs::rand::{SecureRandom as _, SystemRandom};
 
 const PREFIX: &str = "tdg_";
-/// Random bytes of an id: enough that two never collide.
+/// Random bytes in an ID, enough to rule out collisions.
 const ID_BYTES: usize = 8;
-/// Random bytes of a secret: as strong as the hash that guards it.
+/// Random bytes in a secret, matching the strength of its hash.
 const SECRET_BYTES: usize = 32;
-/// Longest text that is looked at; a real token has 85 characters.
+/// Maximum length of text to parse. A real token has 85 characters.
 const TEXT_BYTES_MAX: usize = 256;
 
-/// A token in the clear; never stored, never logged.
+/// A plaintext token. It is never stored or logged.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Token {
     id: String,
     secret: String,
 }
 
-/// The system has no randomness to give.
+/// The system's random source failed.
 #[derive(Debug, thiserror::Error)]
 #[error("the system's random source failed")]
 pub struct RandomError;
@@ -34,8 +35,8 @@ impl Token {
         })
     }
 
-    /// Makes the token that `seed`, a secret of at least 64 hexadecimal digits, stands for.
-    pub fn minted(seed: &str) -> Self {
+    /// Derives a token from `seed`, a secret of at least 64 hexadecimal digits.
+    pub fn derive(seed: &str) -> Self {
         let part = |context| blake3::derive_key(context, seed.as_bytes());
         let id = part("tidegate token id v1");
         Self {
@@ -44,7 +45,7 @@ impl Token {
         }
     }
 
-    /// Parses the text form; `None` for anything that cannot be a token.
+    /// Parses the text form; returns `None` if it is malformed.
     pub fn parse(text: &str) -> Option<Self> {
         if text.len() > TEXT_BYTES_MAX {
             return None;
@@ -58,21 +59,22 @@ impl Token {
         })
     }
 
-    /// The part that is no secret.
+    /// Returns the public ID.
     pub fn id(&self) -> &str {
         &self.id
     }
 
-    /// What the control plane keeps. The secret is random, so a fast hash is enough.
+    /// Returns the hash that the control plane stores. The secret is random, so a fast hash is
+    /// enough.
     pub fn secret_hash(&self) -> blake3::Hash {
         blake3::hash(self.secret.as_bytes())
     }
 
-    /// True if `kept` is the hash of this token's secret; takes the same time either way.
-    pub(crate) fn matches(&self, kept: &[u8]) -> bool {
+    /// Returns whether `stored` is the hash of this token's secret, in constant time.
+    pub(crate) fn matches(&self, stored: &[u8]) -> bool {
         // Comparing two `blake3::Hash` is constant-time.
-        <[u8; 32]>::try_from(kept)
-            .is_ok_and(|kept| blake3::Hash::from_bytes(kept) == self.secret_hash())
+        <[u8; 32]>::try_from(stored)
+            .is_ok_and(|stored| blake3::Hash::from_bytes(stored) == self.secret_hash())
     }
 
     /// The text form, to be shown once.
@@ -116,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_reads_back_and_matches_only_its_own_hash() {
+    fn token_round_trips_and_matches_own_hash() {
         let token = Token::generate().unwrap();
         let again = Token::parse(&token.reveal()).unwrap();
         assert_eq!(token, again);
@@ -128,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn text_that_is_no_token_is_refused() {
+    fn rejects_malformed_token() {
         for text in [
             "",
             "tdg_",
@@ -145,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn debug_output_keeps_the_secret() {
+    fn debug_output_hides_secret() {
         let token = Token::parse("tdg_abc.s3cret").unwrap();
         assert!(!format!("{token:?}").contains("s3cret"));
     }

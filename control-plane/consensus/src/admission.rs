@@ -1,5 +1,5 @@
-//! What may enter the log, and which state it may be applied to. A replica that does not understand an entry stops, so every way
-//! into the log passes here.
+//! Admission checks for log entries and stored state. A replica stops on an entry that it cannot
+//! apply, so every proposal passes through here.
 
 use tidegate_state::{Op, StateReader, TXN_BYTES_MAX, Txn, level, query};
 
@@ -16,7 +16,11 @@ pub(crate) fn admit(txn: &Txn, bytes: usize) -> Result<(), ProposeError> {
             limit: TXN_BYTES_MAX,
         });
     }
-    let needed = txn.ops.iter().map(needed_by).fold(txn.min_level, u32::max);
+    let needed = txn
+        .ops
+        .iter()
+        .map(required_level)
+        .fold(txn.min_level, u32::max);
     if needed > level::SUPPORTED {
         return Err(ProposeError::LevelTooNew {
             needed,
@@ -26,10 +30,10 @@ pub(crate) fn admit(txn: &Txn, bytes: usize) -> Result<(), ProposeError> {
     Ok(())
 }
 
-/// Refuses a state that a newer release has written.
+/// Rejects a state written by a newer release.
 ///
-/// Such a state may hold more than this release knows, also in what both know. To go on from there would drop it and diverge,
-/// without an entry that this replica does not understand.
+/// Such a state may hold data that this release does not know, even within known records.
+/// Continuing would drop that data and diverge silently, with no unknown entry to stop the replica.
 ///
 /// # Errors
 /// [`Error::Downgrade`], or when the state cannot be read.
@@ -43,7 +47,7 @@ pub(crate) fn check_state(state: &dyn StateReader) -> Result<(), Error> {
 }
 
 /// The feature level without which applying `op` is fatal.
-fn needed_by(op: &Op) -> u32 {
+fn required_level(op: &Op) -> u32 {
     match op {
         Op::SetFeatureLevel(set) => set.level,
         other => level::required(other),
@@ -58,10 +62,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_release_does_not_go_on_with_the_state_of_a_newer_one() {
+    fn rejects_state_of_newer_release() {
         let (table, key) = key::locate(ResourceKind::Cluster, "", "").unwrap();
         let check = |level: u32| {
-            // Field 5 of what is stored is the cluster; field 4 of that is the level.
+            // Field 5 of the envelope is the cluster record, whose field 4 is the level.
             let stored = [0x2a, 0x02, 0x20, u8::try_from(level).unwrap()];
             let write = Write {
                 table,
@@ -73,13 +77,13 @@ mod tests {
             check_state(&state)
         };
         check(level::SUPPORTED).unwrap();
-        let refused = check(level::SUPPORTED + 1).unwrap_err();
-        assert!(matches!(refused, Error::Downgrade { .. }), "{refused}");
+        let rejected = check(level::SUPPORTED + 1).unwrap_err();
+        assert!(matches!(rejected, Error::Downgrade { .. }), "{rejected}");
         check_state(&MemoryState::new()).unwrap();
     }
 
     #[test]
-    fn only_what_this_release_can_apply_is_admitted() {
+    fn admits_only_supported_transactions() {
         let newer = level::SUPPORTED + 1;
         let sets = |level| Txn {
             ops: vec![SetFeatureLevel { level }.into()],

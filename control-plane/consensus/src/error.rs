@@ -1,8 +1,8 @@
-//! What can go wrong between a caller and the cluster.
+//! Errors of the consensus API.
 
 use std::io;
 
-/// A node that could not be started or steered.
+/// Error from starting or administering a node.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The data directory cannot be used.
@@ -11,13 +11,13 @@ pub enum Error {
     /// The certificates for peers cannot be used.
     #[error("unusable certificates for the raft port: {0}")]
     Tls(String),
-    /// Settings that consensus refuses.
+    /// The consensus settings are invalid.
     #[error("invalid consensus settings: {0}")]
     Settings(String),
     /// The replicated state cannot be read.
     #[error("cannot read the state")]
     State(#[source] tidegate_state::ReadError),
-    /// The data is of a cluster that uses what only newer releases have.
+    /// The data was written at a feature level of a newer release.
     #[error(
         "the data needs feature level {needed}, this release has {supported}: install a newer release"
     )]
@@ -27,50 +27,50 @@ pub enum Error {
         /// Level of this release.
         supported: u32,
     },
-    /// A node does not answer.
-    #[error("the node was not reached: {0}")]
-    Unreached(String),
-    /// The data of a node cannot be made a cluster of its own.
+    /// A node is unreachable.
+    #[error("the node is unreachable: {0}")]
+    Unreachable(String),
+    /// A node's data cannot be turned into a new cluster.
     #[error("cannot recover: {0}")]
     Recover(String),
     /// Consensus has stopped.
     #[error("consensus has stopped: {0}")]
     Stopped(String),
-    /// The cluster exists with other members, or this node is none of them.
+    /// The cluster exists with other members, or this node is not among them.
     #[error("cannot form the cluster: {0}")]
-    Form(String),
-    /// Leadership could not be moved.
-    #[error("leadership was not moved: {0}")]
+    Bootstrap(String),
+    /// Leadership transfer failed.
+    #[error("leadership transfer failed: {0}")]
     Transfer(String),
 }
 
-/// Members that were not changed, or not for sure.
+/// A membership change that failed or has an unknown outcome.
 #[derive(Debug, thiserror::Error)]
-pub enum MembersError {
-    /// The change is not allowed now; nothing happened. The text says what to do.
+pub enum MembershipChangeError {
+    /// The change is not allowed now and had no effect. The message says what to do.
     #[error("{0}")]
-    Refused(String),
+    Rejected(String),
     /// No leader was found in time; nothing happened.
     #[error("no leader")]
     NoLeader,
-    /// It may have happened, or half of it.
-    #[error("the change of members has no known outcome: {0}; see tidegate cluster status")]
+    /// The change may have been applied, fully or in part.
+    #[error("the outcome of the membership change is unknown: {0}; see tidegate cluster status")]
     Unknown(String),
     /// The node is stopping.
     #[error("the node is stopping")]
     Shutdown,
 }
 
-/// A transaction without a known good outcome.
+/// A proposal that failed or has an unknown outcome.
 #[derive(Debug, thiserror::Error)]
 pub enum ProposeError {
     /// No leader was found in time; nothing was proposed.
     #[error("no leader")]
     NoLeader,
-    /// Given up with an unknown outcome; a retry with the same idempotency key is safe.
+    /// Timed out with an unknown outcome. A retry with the same idempotency key is safe.
     #[error("not confirmed in time, the outcome is unknown")]
     Timeout,
-    /// The transaction is larger than the log takes.
+    /// The transaction exceeds the size limit.
     #[error("transaction of {bytes} bytes, at most {limit} are allowed")]
     TooLarge {
         /// Its size.
@@ -86,16 +86,16 @@ pub enum ProposeError {
         /// Level of this release.
         supported: u32,
     },
-    /// The leader does not take the transaction, for instance because its release is older.
-    #[error("refused by the leader: {0}")]
-    Refused(String),
-    /// The leader's disk is nearly full; nothing was proposed. The text says what to do.
+    /// The leader rejected the transaction, for instance because its release is older.
+    #[error("rejected by the leader: {0}")]
+    Rejected(String),
+    /// The leader's disk is nearly full; nothing was proposed. The message includes the remedy.
     #[error("{0}")]
     DiskFull(String),
     /// The node is stopping.
     #[error("the node is stopping")]
     Shutdown,
-    /// A defect: an answer nobody understands.
+    /// The reply cannot be decoded, which is a bug.
     #[error("unreadable reply: {0}")]
     Reply(#[from] tidegate_state::DecodeError),
 }
@@ -103,10 +103,10 @@ pub enum ProposeError {
 /// A read that could not be made linearizable.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// No leader that a majority follows was found in time.
+    /// No leader with a quorum was found in time.
     #[error("no leader")]
     NoLeader,
-    /// This node has not applied in time what was committed.
+    /// This node did not apply the committed entries in time.
     #[error("not applied in time")]
     Timeout,
     /// The node is stopping.
@@ -114,7 +114,7 @@ pub enum ReadError {
     Shutdown,
 }
 
-/// Bytes that are none of ours, as the storage traits of openraft report errors.
+/// Wraps a codec error as the I/O error that openraft's storage traits expect.
 pub(crate) fn corrupt(what: &str, error: &dyn std::error::Error) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, format!("{what}: {error}"))
 }

@@ -1,6 +1,7 @@
-//! Handing transactions to the leader, for a node that is not.
+//! Forwards transactions from a follower to the leader.
 //!
-//! Those that are ready at the same time travel together: a message costs both nodes more than a transaction in it.
+//! Transactions that are ready together are batched, since a message costs both nodes more than a
+//! transaction in it.
 
 use bytes::Bytes;
 use tidegate_proto::raft::v1::{ForwardOutcome, ForwardRequest, forward_outcome::Kind};
@@ -15,41 +16,41 @@ use tonic::Request;
 use crate::{
     leadership::Leadership,
     peers::{Lane, Peers},
-    propose::{Attempt, before},
-    status::{Status, answer_of},
+    propose::{Attempt, with_deadline},
+    status::{Status, unless_deposed},
 };
 
-/// Most transactions of one message.
+/// Maximum transactions per message.
 pub(crate) const TXNS_MAX: usize = 128;
-/// Size from which on a transaction travels alone, in bytes.
+/// Size in bytes from which a transaction is sent on its own.
 const LARGE_BYTES: usize = 64 << 10;
 
-/// The node that is taken for the leader.
+/// The presumed leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Leader {
     pub node: u64,
     pub address: String,
-    /// The leadership without which the transaction does not hold.
+    /// The leadership that the transaction is bound to, if any.
     pub under: Option<Leadership>,
 }
 
-/// A transaction on its way.
+/// A queued transaction.
 #[derive(Debug)]
 struct Proposal {
     leader: Leader,
     txn: Bytes,
     deadline: Instant,
-    ended: oneshot::Sender<Attempt>,
+    done: oneshot::Sender<Attempt>,
 }
 
-/// Hands transactions to other nodes. Clones share the messages.
+/// Forwards transactions to the leader. Clones share the queue.
 #[derive(Debug, Clone)]
 pub(crate) struct Forwarder {
     ready: mpsc::Sender<Proposal>,
 }
 
 impl Forwarder {
-    /// Sends as a part of `tasks`, and waits for nobody who does not lead any more.
+    /// Spawns the sender on `tasks`. It stops waiting for a leader that has been replaced.
     pub(crate) fn new(peers: Peers, status: watch::Receiver<Status>, tasks: &Tasks) -> Self {
         let (ready, proposals) = mpsc::channel(TXNS_MAX);
         let sending = send((peers, status), tasks.clone(), proposals);
@@ -59,38 +60,40 @@ impl Forwarder {
 
     /// Proposes a transaction on another node.
     pub(crate) async fn propose(&self, leader: Leader, txn: Bytes, deadline: Instant) -> Attempt {
-        let (ended, attempt) = oneshot::channel();
+        let (done, attempt) = oneshot::channel();
         let proposal = Proposal {
             leader,
             txn,
             deadline,
-            ended,
+            done,
         };
         let attempt = async {
             if self.ready.send(proposal).await.is_err() {
                 return Attempt::Stopped;
             }
-            let cut_off = |_dropped| Attempt::Unknown("this node is stopping".to_owned());
-            attempt.await.unwrap_or_else(cut_off)
+            let stopping = |_dropped| Attempt::Unknown("this node is stopping".to_owned());
+            attempt.await.unwrap_or_else(stopping)
         };
-        let late = || Attempt::Unknown("no answer from the leader in time".to_owned());
-        before(deadline, attempt).await.unwrap_or_else(late)
+        let timed_out = || Attempt::Unknown("no response from the leader in time".to_owned());
+        with_deadline(deadline, attempt)
+            .await
+            .unwrap_or_else(timed_out)
     }
 }
 
 impl Proposal {
-    fn travels_with(&self, other: &Self) -> bool {
+    fn can_batch_with(&self, other: &Self) -> bool {
         let is_small = |proposal: &Self| proposal.txn.len() < LARGE_BYTES;
         self.leader == other.leader && is_small(self) && is_small(other)
     }
 }
 
-/// The way to other nodes, and what is known of them.
-type Others = (Peers, watch::Receiver<Status>);
+/// Peer connections and cluster status.
+type PeerContext = (Peers, watch::Receiver<Status>);
 
-async fn send(others: Others, tasks: Tasks, mut proposals: mpsc::Receiver<Proposal>) {
+async fn send(context: PeerContext, tasks: Tasks, mut proposals: mpsc::Receiver<Proposal>) {
     while let Some(first) = proposals.recv().await {
-        // Whoever waited for the same thing is ready right after.
+        // Yield so that proposals woken by the same event join this batch.
         yield_now().await;
         let mut ready = vec![first];
         while ready.len() < TXNS_MAX
@@ -98,54 +101,54 @@ async fn send(others: Others, tasks: Tasks, mut proposals: mpsc::Receiver<Propos
         {
             ready.push(next);
         }
-        for message in messages(ready) {
-            tasks.spawn("forwarded proposals", exchange(others.clone(), message));
+        for batch in batches(ready) {
+            tasks.spawn("forwarded proposals", send_batch(context.clone(), batch));
         }
     }
 }
 
-/// What is sent together, in order.
-fn messages(ready: Vec<Proposal>) -> Vec<Vec<Proposal>> {
-    let mut messages: Vec<Vec<Proposal>> = Vec::new();
+/// Groups proposals into batches, preserving order.
+fn batches(ready: Vec<Proposal>) -> Vec<Vec<Proposal>> {
+    let mut batches: Vec<Vec<Proposal>> = Vec::new();
     for next in ready {
-        let joins = |message: &&mut Vec<Proposal>| {
-            let last = message.last();
-            last.is_some_and(|last| last.travels_with(&next))
+        let joins = |batch: &&mut Vec<Proposal>| {
+            let last = batch.last();
+            last.is_some_and(|last| last.can_batch_with(&next))
         };
-        let joined = messages.last_mut().filter(joins);
+        let joined = batches.last_mut().filter(joins);
         match joined {
-            Some(message) => message.push(next),
-            None => messages.push(vec![next]),
+            Some(batch) => batch.push(next),
+            None => batches.push(vec![next]),
         }
     }
-    messages
+    batches
 }
 
-/// Sends one message, and tells everyone what came of theirs.
-async fn exchange(others: Others, message: Vec<Proposal>) {
-    let Some(first) = message.first() else {
+/// Sends one batch and reports each proposal's outcome.
+async fn send_batch(context: PeerContext, batch: Vec<Proposal>) {
+    let Some(first) = batch.first() else {
         return;
     };
     let leader = first.leader.clone();
-    let latest = message.iter().map(|proposal| proposal.deadline).max();
+    let latest = batch.iter().map(|proposal| proposal.deadline).max();
     let deadline = latest.unwrap_or(first.deadline);
-    let proposals = message.into_iter();
-    let (txns, waiting): (_, Vec<_>) = proposals.map(|next| (next.txn, next.ended)).unzip();
-    let (peers, status) = others;
-    let (outcomes, otherwise) = match ask(&peers, status, &leader, txns, deadline).await {
-        Ok(outcomes) => (outcomes, "no outcome in the answer".to_owned()),
-        Err(why) => (Vec::new(), why),
+    let proposals = batch.into_iter();
+    let (txns, waiting): (_, Vec<_>) = proposals.map(|next| (next.txn, next.done)).unzip();
+    let (peers, status) = context;
+    let (outcomes, fallback_reason) = match forward(&peers, status, &leader, txns, deadline).await {
+        Ok(outcomes) => (outcomes, "no outcome in the response".to_owned()),
+        Err(reason) => (Vec::new(), reason),
     };
     let mut outcomes = outcomes.into_iter().map(Attempt::from);
-    for ended in waiting {
-        let unknown = || Attempt::Unknown(otherwise.clone());
-        // Who gave up is nobody's loss.
-        let _ = ended.send(outcomes.next().unwrap_or_else(unknown));
+    for done in waiting {
+        let unknown = || Attempt::Unknown(fallback_reason.clone());
+        // The caller may have given up.
+        let _ = done.send(outcomes.next().unwrap_or_else(unknown));
     }
 }
 
-/// The outcomes in order, or why none is known.
-async fn ask(
+/// Returns the outcomes in order, or the reason why they are unknown.
+async fn forward(
     peers: &Peers,
     status: watch::Receiver<Status>,
     leader: &Leader,
@@ -154,20 +157,20 @@ async fn ask(
 ) -> Result<Vec<ForwardOutcome>, String> {
     let client = peers.client(Lane::Request, leader.node, &leader.address);
     let mut client = client.map_err(|error| error.to_string())?;
-    let left = deadline.saturating_duration_since(Instant::now());
+    let remaining = deadline.saturating_duration_since(Instant::now());
     let mut request = Request::new(ForwardRequest {
         stamp: peers.stamp_for(leader.node),
         txns,
-        deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+        deadline_ms: u32::try_from(remaining.as_millis()).unwrap_or(u32::MAX),
         term: leader.under.map_or(0, Leadership::term),
     });
-    request.set_timeout(left);
-    let answer = answer_of(leader.node, status, client.forward(request));
-    match before(deadline, answer).await.flatten() {
-        None => Err("no answer from the leader in time".to_owned()),
-        Some(Ok(answer)) => Ok(answer.into_inner().outcomes),
+    request.set_timeout(remaining);
+    let response = unless_deposed(leader.node, status, client.forward(request));
+    match with_deadline(deadline, response).await.flatten() {
+        None => Err("no response from the leader in time".to_owned()),
+        Some(Ok(response)) => Ok(response.into_inner().outcomes),
         Some(Err(status)) => {
-            peers.heed(&status);
+            peers.check_eviction(&status);
             Err(status.to_string())
         }
     }
@@ -179,10 +182,10 @@ impl From<ForwardOutcome> for Attempt {
             Some(Kind::Reply(reply)) => Self::Done(reply),
             Some(Kind::NotLeader(0)) => Self::NotLeader(None),
             Some(Kind::NotLeader(leader)) => Self::NotLeader(Some(leader)),
-            Some(Kind::Failed(why)) => Self::Unknown(why),
-            Some(Kind::Refused(why)) => Self::Refused(why),
-            Some(Kind::DiskFull(why)) => Self::DiskFull(why),
-            None => Self::Unknown("an outcome of an unknown kind".to_owned()),
+            Some(Kind::Failed(reason)) => Self::Unknown(reason),
+            Some(Kind::Refused(reason)) => Self::Rejected(reason),
+            Some(Kind::DiskFull(reason)) => Self::DiskFull(reason),
+            None => Self::Unknown("unknown outcome kind".to_owned()),
         }
     }
 }
@@ -192,9 +195,9 @@ impl From<Attempt> for ForwardOutcome {
         let kind = match attempt {
             Attempt::Done(reply) => Kind::Reply(reply),
             Attempt::NotLeader(leader) => Kind::NotLeader(leader.unwrap_or_default()),
-            Attempt::Unknown(why) => Kind::Failed(why),
-            Attempt::Refused(why) => Kind::Refused(why),
-            Attempt::DiskFull(why) => Kind::DiskFull(why),
+            Attempt::Unknown(reason) => Kind::Failed(reason),
+            Attempt::Rejected(reason) => Kind::Refused(reason),
+            Attempt::DiskFull(reason) => Kind::DiskFull(reason),
             Attempt::Stopped => Kind::Failed("the node is stopping".to_owned()),
         };
         Self { kind: Some(kind) }
@@ -208,7 +211,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_node_that_stops_says_so_at_once() {
+    async fn stopping_node_fails_immediately() {
         let (ready, proposals) = mpsc::channel(1);
         drop(proposals);
         let leader = Leader {
@@ -223,7 +226,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn small_ones_for_the_same_leader_travel_together() {
+    async fn batches_small_txns_for_same_leader() {
         let proposal = |(node, size)| Proposal {
             leader: Leader {
                 node,
@@ -232,14 +235,14 @@ mod tests {
             },
             txn: vec![0; size].into(),
             deadline: Instant::now(),
-            ended: oneshot::channel().0,
+            done: oneshot::channel().0,
         };
         let ready = [(1, 1), (1, 2), (1, LARGE_BYTES), (1, 3), (2, 4), (2, 5)];
-        let messages = messages(ready.map(proposal).into());
-        let sizes = |message: &Vec<Proposal>| -> Vec<_> {
-            message.iter().map(|proposal| proposal.txn.len()).collect()
+        let batches = batches(ready.map(proposal).into());
+        let sizes = |batch: &Vec<Proposal>| -> Vec<_> {
+            batch.iter().map(|proposal| proposal.txn.len()).collect()
         };
         let expected = [vec![1, 2], vec![LARGE_BYTES], vec![3], vec![4, 5]];
-        assert_eq!(messages.iter().map(sizes).collect::<Vec<_>>(), expected);
+        assert_eq!(batches.iter().map(sizes).collect::<Vec<_>>(), expected);
     }
 }

@@ -1,7 +1,8 @@
-//! Consensus of the control plane: the only crate that sees openraft.
+//! Control-plane consensus: the only crate that depends on openraft.
 //!
-//! The rest of the program knows [`Consensus`]: propose a transaction, wait until a read is linearizable, follow what
-//! was applied, hand over leadership. Rules live in `tidegate-state`, bytes on disk in `tidegate-storage`.
+//! The rest of the program uses [`Consensus`] to propose transactions, wait for linearizable reads,
+//! subscribe to applied entries and transfer leadership. The rules are in `tidegate-state`, the
+//! on-disk format in `tidegate-storage`.
 //!
 //! ```text
 //!   propose ─► leader? ─no─► Forward over mutual TLS ─► propose on the leader
@@ -10,34 +11,34 @@
 //!   openraft ─► log adapter ─► fsync on a quorum ─► state machine adapter ─► apply, one batch ─► reply, events
 //! ```
 //!
-//! Supervision is crash-only: a consensus task that dies, a write that fails or an entry that cannot be understood ends
-//! the process within a second. What is in the log is never skipped.
+//! Supervision is crash-only: if a consensus task dies, a write fails or an entry cannot be
+//! decoded, the process exits within a second. Log entries are never skipped.
 
 #![warn(missing_docs)]
 
 mod admission;
-mod disk;
+mod check_quorum;
+mod disk_reserve;
+mod disk_watchdog;
 mod error;
 mod forward;
 mod handle;
-mod hearing;
 mod leadership;
 mod log;
 mod members;
 mod messages;
 mod network;
+mod node_registry;
 mod options;
+mod peer_liveness;
 mod peers;
 mod pipeline;
-mod presence;
 mod propose;
 mod read_index;
 mod recovery;
 mod replica_check;
-mod roster;
 mod runtime;
 mod service;
-mod space;
 mod state_machine;
 mod status;
 #[cfg(test)]
@@ -46,15 +47,15 @@ mod supervise;
 mod transfer;
 mod types;
 
-pub use error::{Error, MembersError, ProposeError, ReadError};
-pub use handle::{Consensus, Ground};
+pub use error::{Error, MembershipChangeError, ProposeError, ReadError};
+pub use handle::{Consensus, NodeIo};
 pub use leadership::Leadership;
 pub use members::MemberChange;
-pub use messages::reread_messages;
+pub use messages::reencode_messages;
+pub use node_registry::{EvictionReason, Incarnation};
 pub use options::{Member, Options, PeerTls, Timing};
 pub use peers::{Connect, Transport};
-pub use recovery::{force_sole_voter, found_on};
-pub use roster::{Dismissal, Incarnation};
+pub use recovery::{force_sole_voter, init_from_state};
 pub use service::RaftEndpoint;
 pub use state_machine::AppliedBatch;
 pub use status::Status;

@@ -22,9 +22,9 @@ const APPEND_BYTES_MAX: usize = 1 << 20;
 pub(crate) struct Log {
     store: LogStore,
     reader: Reader,
-    /// One permit for each write that may wait for the writer thread. A full queue blocks its caller, so the wait
-    /// happens here, where it holds no thread up.
-    room: Arc<Semaphore>,
+    /// One permit per write queued for the writer thread. A full queue blocks its caller, so
+    /// callers wait here instead, without blocking a thread.
+    queue_slot: Arc<Semaphore>,
 }
 
 /// The reading side.
@@ -35,17 +35,17 @@ impl Log {
     /// `limits` are those the store was opened with.
     pub(crate) fn new(store: LogStore, limits: LogLimits) -> Self {
         let reader = Reader(store.reader());
-        let room = Arc::new(Semaphore::new(limits.queue_len_max));
+        let queue_slot = Arc::new(Semaphore::new(limits.queue_len_max));
         Self {
             store,
             reader,
-            room,
+            queue_slot,
         }
     }
 
-    /// Waits for room in the queue; the permit goes into the completion of the write.
-    async fn room(&self) -> io::Result<OwnedSemaphorePermit> {
-        let permit = Arc::clone(&self.room).acquire_owned().await;
+    /// Waits for a queue slot. The write's completion releases the permit.
+    async fn queue_slot(&self) -> io::Result<OwnedSemaphorePermit> {
+        let permit = Arc::clone(&self.queue_slot).acquire_owned().await;
         permit.map_err(|_closed| io::Error::other("the log is closed"))
     }
 }
@@ -57,10 +57,10 @@ async fn durable(receiver: oneshot::Receiver<()>) -> io::Result<()> {
         .map_err(|_stopped| io::Error::other("the log writer has stopped"))
 }
 
-fn completion(room: OwnedSemaphorePermit) -> (Completion, oneshot::Receiver<()>) {
+fn completion(permit: OwnedSemaphorePermit) -> (Completion, oneshot::Receiver<()>) {
     let (done, receiver) = oneshot::channel();
     let completion = move || {
-        drop(room);
+        drop(permit);
         // The waiting side may be gone when the node stops.
         let _ = done.send(());
     };
@@ -145,7 +145,7 @@ impl RaftLogStorage<TypeConfig> for Log {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let bytes = encode(vote).map_err(|error| corrupt("vote", &error))?;
-        let (done, receiver) = completion(self.room().await?);
+        let (done, receiver) = completion(self.queue_slot().await?);
         self.store.save_vote(bytes.into(), done)?;
         durable(receiver).await
     }
@@ -186,9 +186,9 @@ impl RaftLogStorage<TypeConfig> for Log {
             callback.io_completed(Ok(()));
             return Ok(());
         };
-        let room = self.room().await?;
+        let permit = self.queue_slot().await?;
         let done: Completion = Box::new(move || {
-            drop(room);
+            drop(permit);
             callback.io_completed(Ok(()));
         });
         Ok(self.store.append(first, encoded, done)?)
@@ -196,14 +196,14 @@ impl RaftLogStorage<TypeConfig> for Log {
 
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> Result<(), io::Error> {
         let from = last_log_id.map_or(0, |log_id| log_id.index + 1);
-        let (done, receiver) = completion(self.room().await?);
+        let (done, receiver) = completion(self.queue_slot().await?);
         self.store.truncate(from, done)?;
         durable(receiver).await
     }
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), io::Error> {
         let purged = mark(&log_id).map_err(|error| corrupt("purged log id", &error))?;
-        let (done, receiver) = completion(self.room().await?);
+        let (done, receiver) = completion(self.queue_slot().await?);
         self.store.purge(purged, done)?;
         durable(receiver).await
     }

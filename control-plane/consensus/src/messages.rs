@@ -1,4 +1,4 @@
-//! What nodes send each other, for those who want to try bytes of their own: only this crate sees openraft's types.
+//! Fuzzing entry point for peer messages, since only this crate sees openraft's types.
 
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
@@ -8,25 +8,29 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::types::{SnapshotMeta, TypeConfig, Vote, decode, encode};
 
-/// Reads `bytes` as each message of consensus and writes again what can be read.
+/// Decodes `bytes` as each consensus message type and re-encodes those that succeed.
 ///
-/// The same bytes may stand for several messages, and one message may have been written in a longer way.
+/// The same bytes may be valid for several types, and the input may be a longer, non-canonical
+/// encoding.
 #[must_use]
-pub fn reread_messages(bytes: &[u8]) -> Vec<Vec<u8>> {
-    let readings = [
-        reread::<AppendEntriesRequest<TypeConfig>>,
-        reread::<AppendEntriesResponse<TypeConfig>>,
-        reread::<VoteRequest<TypeConfig>>,
-        reread::<VoteResponse<TypeConfig>>,
-        reread::<TransferLeaderRequest<TypeConfig>>,
-        reread::<TransferLeaderResponse<TypeConfig>>,
-        // What a snapshot begins with, and the answer to it.
-        reread::<(Vote, SnapshotMeta)>,
-        reread::<SnapshotResponse<TypeConfig>>,
+pub fn reencode_messages(bytes: &[u8]) -> Vec<Vec<u8>> {
+    let codecs = [
+        reencode::<AppendEntriesRequest<TypeConfig>>,
+        reencode::<AppendEntriesResponse<TypeConfig>>,
+        reencode::<VoteRequest<TypeConfig>>,
+        reencode::<VoteResponse<TypeConfig>>,
+        reencode::<TransferLeaderRequest<TypeConfig>>,
+        reencode::<TransferLeaderResponse<TypeConfig>>,
+        // The snapshot header and its response.
+        reencode::<(Vote, SnapshotMeta)>,
+        reencode::<SnapshotResponse<TypeConfig>>,
     ];
-    readings.iter().filter_map(|reread| reread(bytes)).collect()
+    codecs
+        .iter()
+        .filter_map(|reencode| reencode(bytes))
+        .collect()
 }
 
-fn reread<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Option<Vec<u8>> {
+fn reencode<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Option<Vec<u8>> {
     encode(&decode::<T>(bytes).ok()?).ok()
 }

@@ -1,4 +1,4 @@
-//! Messages of openraft to other nodes.
+//! openraft's network layer: RPCs to other nodes.
 
 use std::{future::Future, time::Duration};
 
@@ -28,40 +28,40 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status};
 
 use crate::{
-    hearing::Hearing,
+    check_quorum::QuorumTracker,
     peers::{Lane, Peers, Transport},
-    pipeline::{Answer, Pipeline, Sent, WINDOW},
+    pipeline::{AppendResult, InFlight, Pipeline, WINDOW},
     state_machine::StateMachine,
     types::{PeerNode, TypeConfig, Vote, decode, encode},
 };
 
 /// Chunks of a snapshot read ahead of the network.
 const CHUNKS_AHEAD: usize = 4;
-/// Time a Raft snapshot may take, beyond that of its bytes: most of it to be installed.
+/// Base timeout of a Raft snapshot, on top of its transfer time. Mostly covers installation.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(600);
-/// Time a node has to write entries and say so. openraft means it to have one interval of heartbeats: from another continent
-/// nobody answers within that, and a disk may be slower, too.
+/// Time for a follower to write and acknowledge entries. openraft's default is one heartbeat
+/// interval, which is too short across continents or on a slow disk.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time after which a stream of entries is followed by the next, which connects with the certificates of its day.
+/// Age at which a replication stream is replaced, so that it picks up renewed certificates.
 const STREAM_AGE_MAX: Duration = Duration::from_secs(60);
-/// Further time for each byte of a message, in microseconds, which is enough for a line of 2 Mbit/s. A large entry that never
-/// arrived in time would keep all that follow it from being committed, and a Raft snapshot that is cut off begins anew.
+/// Extra timeout per message byte in microseconds, enough for a 2 Mbit/s link. A large entry that
+/// always timed out would block all later commits, and an interrupted Raft snapshot starts over.
 const MICROS_PER_BYTE: u64 = 4;
 
-/// Makes connections for openraft.
+/// Connection factory for openraft.
 #[derive(Debug, Clone)]
 pub(crate) struct Network {
     peers: Peers,
-    hearing: Hearing,
+    quorum: QuorumTracker,
     machine: StateMachine,
 }
 
 impl Network {
-    /// `machine` is whose Raft snapshots are sent.
-    pub(crate) fn new(peers: Peers, hearing: Hearing, machine: StateMachine) -> Self {
+    /// `machine` is the source of the Raft snapshots that are sent.
+    pub(crate) fn new(peers: Peers, quorum: QuorumTracker, machine: StateMachine) -> Self {
         Self {
             peers,
-            hearing,
+            quorum,
             machine,
         }
     }
@@ -69,7 +69,7 @@ impl Network {
     fn connection(&self, lane: Lane, target: u64, node: &PeerNode) -> Connection {
         Connection {
             peers: self.peers.clone(),
-            hearing: self.hearing.clone(),
+            quorum: self.quorum.clone(),
             machine: self.machine.clone(),
             opened: Instant::now(),
             lane,
@@ -95,20 +95,20 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     }
 }
 
-/// One node, as openraft talks to it.
+/// openraft's connection to one peer.
 #[derive(Debug)]
 pub(crate) struct Connection {
     peers: Peers,
-    hearing: Hearing,
+    quorum: QuorumTracker,
     machine: StateMachine,
-    /// When openraft began to use it: each leadership has connections of its own.
+    /// When openraft created it. Each leadership has its own connections.
     opened: Instant,
     lane: Lane,
     target: u64,
     address: String,
 }
 
-/// The calls that carry one message there and one back.
+/// The unary RPCs.
 #[derive(Debug, Clone, Copy)]
 enum Call {
     Append,
@@ -118,11 +118,11 @@ enum Call {
 }
 
 impl Connection {
-    /// Refuses to send log entries and snapshots while this leader has to be silent.
-    fn may_replicate(&self) -> Result<(), Unreachable<TypeConfig>> {
-        if self.hearing.is_lost(self.opened) {
-            let why = "no quorum answers this leader: it is silent so that another can be elected";
-            return Err(Unreachable::from_string(why));
+    /// Fails while this leader has lost its quorum, so that no entries or snapshots are sent.
+    fn check_quorum(&self) -> Result<(), Unreachable<TypeConfig>> {
+        if self.quorum.is_lost(self.opened) {
+            let reason = "the leader has lost its quorum and pauses replication so that another can be elected";
+            return Err(Unreachable::from_string(reason));
         }
         Ok(())
     }
@@ -133,22 +133,26 @@ impl Connection {
             .map_err(|error| Unreachable::from_string(error.to_string()))
     }
 
-    fn seal(&self, message: &impl Serialize) -> Result<pb::Envelope, RPCError<TypeConfig>> {
-        let payload = encode(message)
-            .map_err(|error| NetworkError::from_string(format!("unsendable message: {error}")))?;
+    fn encode_request(
+        &self,
+        message: &impl Serialize,
+    ) -> Result<pb::Envelope, RPCError<TypeConfig>> {
+        let payload = encode(message).map_err(|error| {
+            NetworkError::from_string(format!("cannot encode message: {error}"))
+        })?;
         Ok(pb::Envelope {
             stamp: self.peers.stamp_for(self.target),
             payload: payload.into(),
         })
     }
 
-    fn open<A: DeserializeOwned>(
+    fn decode_response<A: DeserializeOwned>(
         &self,
-        answer: Result<pb::Envelope, Status>,
+        response: Result<pb::Envelope, Status>,
     ) -> Result<A, RPCError<TypeConfig>> {
-        let answer = answer.map_err(|status| self.explain(&status))?;
-        decode(&answer.payload).map_err(|error| {
-            NetworkError::from_string(format!("unreadable answer: {error}")).into()
+        let response = response.map_err(|status| self.to_rpc_error(&status))?;
+        decode(&response.payload).map_err(|error| {
+            NetworkError::from_string(format!("cannot decode response: {error}")).into()
         })
     }
 
@@ -158,12 +162,12 @@ impl Connection {
         message: &Q,
         timeout: Duration,
     ) -> Result<A, RPCError<TypeConfig>> {
-        let envelope = self.seal(message)?;
+        let envelope = self.encode_request(message)?;
         let timeout = timeout + transfer_time(envelope.payload.len() as u64);
         let mut request = Request::new(envelope);
         request.set_timeout(timeout);
         let mut client = self.client()?;
-        let answer = async move {
+        let response = async move {
             match call {
                 Call::Append => client.append(request).await,
                 Call::Vote => client.vote(request).await,
@@ -171,25 +175,27 @@ impl Connection {
                 Call::Transfer => client.take_over(request).await,
             }
         };
-        // The deadline travels with the request, but a silent peer must not hold us either.
-        let answer = tokio::time::timeout(timeout, answer)
+        // The request carries the deadline, but an unresponsive peer needs a local timeout too.
+        let response = tokio::time::timeout(timeout, response)
             .await
-            .map_err(|_elapsed| Unreachable::from_string(format!("silent for {timeout:?}")))?;
-        self.open(answer.map(Response::into_inner))
+            .map_err(|_elapsed| {
+                Unreachable::from_string(format!("no response within {timeout:?}"))
+            })?;
+        self.decode_response(response.map(Response::into_inner))
     }
 
-    /// Sends messages on a stream of their own, which is opened when there is a first one.
+    /// Sends messages on a dedicated stream, opened on the first message.
     fn replicate(
         &self,
         messages: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 'static,
-    ) -> BoxStream<'_, Answer> {
+    ) -> BoxStream<'_, AppendResult> {
         let messages = messages.take_until(sleep(STREAM_AGE_MAX)).map(|message| {
-            self.may_replicate()?;
-            let envelope = self.seal(&message)?;
+            self.check_quorum()?;
+            let envelope = self.encode_request(&message)?;
             let bytes = envelope.payload.len();
-            let sent = Sent {
+            let sent = InFlight {
                 bytes,
-                patience: APPEND_TIMEOUT + transfer_time(bytes as u64),
+                timeout: APPEND_TIMEOUT + transfer_time(bytes as u64),
                 has_entries: !message.entries.is_empty(),
             };
             Ok((envelope, sent))
@@ -197,18 +203,21 @@ impl Connection {
         let (outbox, request) = mpsc::channel(WINDOW);
         let opening = async move {
             let opened = self.client()?.replicate(ReceiverStream::new(request)).await;
-            let answers = opened.map_err(|status| self.explain(&status))?.into_inner();
-            Ok(answers.map(|answer| self.open(answer)))
+            let responses = opened
+                .map_err(|status| self.to_rpc_error(&status))?
+                .into_inner();
+            Ok(responses.map(|response| self.decode_response(response)))
         };
-        let answers = opening.try_flatten_stream().boxed();
-        let confirmations = self.peers.confirmations().clone();
-        let pipeline = Pipeline::new(messages.boxed(), outbox, answers, confirmations);
-        pipeline.into_answers().boxed()
+        let responses = opening.try_flatten_stream().boxed();
+        let confirmations = self.peers.pending_reads().clone();
+        let pipeline = Pipeline::new(messages.boxed(), outbox, responses, confirmations);
+        pipeline.into_responses().boxed()
     }
 
-    /// Peers that cannot or do not want to be reached are asked again after a pause, everything else at once.
-    fn explain(&self, status: &Status) -> RPCError<TypeConfig> {
-        self.peers.heed(status);
+    /// Maps a status to an RPC error. Unreachable or rejecting peers are retried after a backoff,
+    /// other errors immediately.
+    fn to_rpc_error(&self, status: &Status) -> RPCError<TypeConfig> {
+        self.peers.check_eviction(status);
         match status.code() {
             Code::Unavailable
             | Code::DeadlineExceeded
@@ -223,9 +232,9 @@ impl Connection {
         vote: &Vote,
         snapshot: SnapshotOf<TypeConfig, RaftSnapshot>,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
-        self.may_replicate()?;
+        self.check_quorum()?;
         let header = encode(&(vote, &snapshot.meta))
-            .map_err(|error| NetworkError::from_string(format!("unsendable header: {error}")))?;
+            .map_err(|error| NetworkError::from_string(format!("cannot encode header: {error}")))?;
         let total_bytes = snapshot.snapshot.size().unwrap_or_default();
         let first = pb::SnapshotChunk {
             stamp: self.peers.stamp_for(self.target),
@@ -237,30 +246,30 @@ impl Connection {
         let stream = stream::once(async { first }).chain(ReceiverStream::new(chunks));
         let mut request = Request::new(stream);
         request.set_timeout(SNAPSHOT_TIMEOUT + transfer_time(total_bytes));
-        let answer = self.client()?.install_snapshot(request).await;
-        let answer = answer.map_err(|status| match self.explain(&status) {
+        let response = self.client()?.install_snapshot(request).await;
+        let response = response.map_err(|status| match self.to_rpc_error(&status) {
             RPCError::Unreachable(unreachable) => StreamingError::Unreachable(unreachable),
             other => StreamingError::Network(NetworkError::from_string(other.to_string())),
         })?;
-        decode(&answer.into_inner().payload).map_err(|error| {
-            NetworkError::from_string(format!("unreadable answer: {error}")).into()
+        decode(&response.into_inner().payload).map_err(|error| {
+            NetworkError::from_string(format!("cannot decode response: {error}")).into()
         })
     }
 }
 
-/// Time that a message may take beyond that of an empty one.
+/// Returns the extra timeout for a message of this size.
 fn transfer_time(bytes: u64) -> Duration {
     Duration::from_micros(bytes.saturating_mul(MICROS_PER_BYTE))
 }
 
-/// Reads a snapshot a few chunks ahead of the network. A read error ends the stream early, which the receiver refuses
-/// as incomplete; the next attempt gets a new snapshot.
+/// Reads a snapshot a few chunks ahead of the network. A read error closes the stream early, so the
+/// receiver rejects it as incomplete; the next attempt gets a rebuilt snapshot.
 fn read_ahead(snapshot: RaftSnapshot, machine: StateMachine) -> mpsc::Receiver<pb::SnapshotChunk> {
     let (sender, receiver) = mpsc::channel(CHUNKS_AHEAD);
     tasks::spawn(async move {
         let mut chunks = match snapshot.chunks() {
             Ok(chunks) => chunks,
-            Err(error) => return machine.mend_snapshot(&error).await,
+            Err(error) => return machine.rebuild_snapshot(&error).await,
         };
         loop {
             let read = tasks::blocking(move || {
@@ -273,7 +282,7 @@ fn read_ahead(snapshot: RaftSnapshot, machine: StateMachine) -> mpsc::Receiver<p
                     chunk
                 }
                 Ok((None, _)) => return,
-                Ok((Some(Err(error)), _)) => return machine.mend_snapshot(&error).await,
+                Ok((Some(Err(error)), _)) => return machine.rebuild_snapshot(&error).await,
                 Err(error) => return tracing::error!(%error, "reading a raft snapshot panicked"),
             };
             if sender.send(wire_chunk(chunk)).await.is_err() {
@@ -310,12 +319,12 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &'s mut self,
         messages: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Answer>, RPCError<TypeConfig>>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, AppendResult>, RPCError<TypeConfig>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         match self.lane {
-            // They come one by one, each as a stream of its own.
+            // Heartbeats come one at a time, each as its own stream.
             Lane::Heartbeat => stream_append_sequential(self, messages, option),
             Lane::Log | Lane::Snapshot | Lane::Request => {
                 future::ok(self.replicate(messages)).boxed()
@@ -363,7 +372,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         }
     }
 
-    /// A node that restarts should catch up soon: the default of half a second is too patient.
+    /// Shorter than the default of 500 ms, so that a restarted node catches up soon.
     fn backoff(&self) -> Option<Backoff> {
         let growing = [50, 100, 200].into_iter().chain(std::iter::repeat(300));
         Some(Backoff::new(growing.map(Duration::from_millis)))
@@ -378,7 +387,7 @@ mod tests {
     use crate::service::SNAPSHOT_BYTES_MAX;
 
     #[test]
-    fn the_largest_messages_have_time_to_cross_a_slow_line() {
+    fn timeout_covers_largest_message_on_slow_link() {
         let line_bytes_per_second = 2_000_000 / 8;
         for bytes in [TXN_BYTES_MAX as u64, SNAPSHOT_BYTES_MAX] {
             let needed = Duration::from_secs(bytes / line_bytes_per_second);

@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use crate::roster::Incarnation;
+use crate::node_registry::Incarnation;
 
 /// A member of the cluster, as others reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,10 +15,10 @@ pub struct Member {
     pub grpc_address: String,
 }
 
-/// Certificates a node shows to its peers, and the authorities it demands of them; PEM.
+/// A node's certificate for its peers and the CAs it trusts, in PEM.
 #[derive(Clone)]
 pub struct PeerTls {
-    /// Certificates of the cluster's authorities.
+    /// The cluster's CA certificates.
     pub ca_pem: String,
     /// Certificate chain of this node.
     pub cert_pem: String,
@@ -34,22 +34,23 @@ impl std::fmt::Debug for PeerTls {
     }
 }
 
-/// How patient a node is.
+/// Raft timeouts.
 ///
-/// Followers listen to their leader, and to no candidate, until it was silent for `election_max`. Then each waits for a
-/// time of its own between both bounds before it stands for election.
+/// Followers ignore candidates until their leader has been silent for `election_max`. Each then
+/// waits a random time between the two bounds before it campaigns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
     /// Interval between heartbeats of a leader.
     pub heartbeat: Duration,
-    /// Shortest time between the end of a leader's lease and an election.
+    /// Minimum time between the expiry of a leader's lease and an election.
     pub election_min: Duration,
-    /// Longest such time; also how long a leader's lease lasts.
+    /// Maximum of that time; also the duration of a leader's lease.
     pub election_max: Duration,
 }
 
 impl Timing {
-    /// For nodes of one region on disks of their own: a silent leader is replaced after 0.9 to 1.2 seconds.
+    /// For nodes in one region with dedicated disks. An unresponsive leader is replaced after 0.9
+    /// to 1.2 seconds.
     #[must_use]
     pub const fn lan() -> Self {
         Self {
@@ -59,9 +60,10 @@ impl Timing {
         }
     }
 
-    /// For voters in several regions, up to 200 ms from each other: a silent leader is replaced after 3 to 4 seconds.
+    /// For voters in several regions, up to 200 ms apart. An unresponsive leader is replaced after
+    /// 3 to 4 seconds.
     ///
-    /// A leader must hear from a majority between two heartbeats, also on a day on which the lines take twice as long.
+    /// A leader must get a quorum ack between two heartbeats, even when latency doubles.
     #[must_use]
     pub const fn wan() -> Self {
         Self {
@@ -71,7 +73,7 @@ impl Timing {
         }
     }
 
-    /// For nodes that share one busy machine: patient with whoever gets no processor for a while.
+    /// For nodes that share one busy machine. Tolerates short CPU starvation.
     #[must_use]
     pub const fn dev() -> Self {
         Self {
@@ -87,9 +89,9 @@ impl Timing {
 pub struct Options {
     /// Id of this node in the cluster.
     pub node_id: u64,
-    /// Made with the data directory; tells a node that lost it from the one it was.
+    /// Generated with the data directory. Distinguishes a wiped node from its former self.
     pub incarnation: Incarnation,
-    /// Names the cluster; messages of another one are refused.
+    /// Cluster ID. Messages from other clusters are rejected.
     pub cluster_id: String,
     /// Directory that holds `log/`, `state/` and `snapshots/`.
     pub data_dir: PathBuf,
@@ -97,12 +99,12 @@ pub struct Options {
     pub raft_address: String,
     /// `host:port` under which clients reach this node.
     pub grpc_address: String,
-    /// Certificates for the raft port, until others are given.
+    /// Initial certificates for the Raft port.
     pub tls: PeerTls,
-    /// How patient the node is.
+    /// Raft timeouts.
     pub timing: Timing,
-    /// Addresses that win over those stored in the membership, so that a cluster can restart elsewhere.
+    /// Addresses that override those in the membership, so that a cluster can restart elsewhere.
     pub peers: Vec<Member>,
-    /// Free space below which the leader refuses writes.
+    /// Free disk space below which the leader rejects writes.
     pub reserve_bytes: u64,
 }

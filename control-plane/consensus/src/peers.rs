@@ -25,21 +25,21 @@ use tower::{ServiceExt as _, util::BoxCloneSyncService};
 
 use crate::{
     error::Error,
+    node_registry::{self, EvictionReason, Incarnation, NodeRegistry, StampRejection},
     options::{Options, PeerTls},
-    read_index::Confirmations,
-    roster::{self, Dismissal, Incarnation, Refusal, Roster},
+    read_index::PendingReads,
     state_machine::AppliedBatch,
 };
 
-/// An open connection: takes requests of the raft service and gives their responses.
+/// A connection that carries Raft service requests.
 pub type Transport = BoxCloneSyncService<http::Request<Body>, http::Response<Body>, Status>;
 
 /// Opens connections to the raft ports of other nodes.
 pub trait Connect: Send + Sync {
-    /// A connection to `host:port`. Whether somebody is there shows when it is used.
+    /// Returns a lazy connection to `host:port`.
     ///
     /// # Errors
-    /// When the address or the certificates make no sense.
+    /// Fails if the address or the certificates are invalid.
     fn connect(&self, address: &str) -> Result<Transport, Error>;
 }
 
@@ -48,16 +48,16 @@ pub(crate) const MESSAGE_BYTES_MAX: usize = tidegate_state::TXN_BYTES_MAX + (1 <
 /// Time to open a connection to a node of the same cluster.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Kinds of traffic that must not wait for each other; each has a connection of its own.
+/// Traffic classes. Each has its own connection, to avoid head-of-line blocking.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Lane {
     /// Log entries, votes.
     Log,
-    /// Proof of life; late ones cost the leader its lease.
+    /// Heartbeats. Late ones cost the leader its lease.
     Heartbeat,
     /// Raft snapshots, which take minutes.
     Snapshot,
-    /// What clients of this node ask of the leader.
+    /// Client requests forwarded to the leader.
     Request,
 }
 
@@ -72,12 +72,12 @@ struct Shared {
     node_id: u64,
     incarnation: Incarnation,
     connect: Mutex<Arc<dyn Connect>>,
-    /// Addresses given at start, which win over those in the membership.
-    given: HashMap<u64, String>,
+    /// Addresses configured at startup, which override those in the membership.
+    address_overrides: HashMap<u64, String>,
     transports: Mutex<HashMap<(Lane, String), Transport>>,
-    roster: RwLock<Arc<Roster>>,
-    dismissal: watch::Sender<Option<Dismissal>>,
-    confirmations: Confirmations,
+    registry: RwLock<Arc<NodeRegistry>>,
+    eviction: watch::Sender<Option<EvictionReason>>,
+    pending_reads: PendingReads,
 }
 
 impl fmt::Debug for Shared {
@@ -92,7 +92,7 @@ impl fmt::Debug for Shared {
 
 impl Peers {
     pub(crate) fn new(options: &Options, connect: Arc<dyn Connect>) -> Self {
-        let given = options
+        let address_overrides = options
             .peers
             .iter()
             .map(|peer| (peer.id, peer.raft_address.clone()));
@@ -102,35 +102,35 @@ impl Peers {
                 node_id: options.node_id,
                 incarnation: options.incarnation,
                 connect: Mutex::new(connect),
-                given: given.collect(),
+                address_overrides: address_overrides.collect(),
                 transports: Mutex::default(),
-                roster: RwLock::default(),
-                dismissal: watch::Sender::new(None),
-                confirmations: Confirmations::default(),
+                registry: RwLock::default(),
+                eviction: watch::Sender::new(None),
+                pending_reads: PendingReads::default(),
             }),
         }
     }
 
-    /// Connects with other certificates from now on. What is under way ends on the connections it has.
+    /// Uses new certificates for future connections. In-flight requests finish on the old ones.
     pub(crate) fn renew_tls(&self, tls: &PeerTls) {
         *self.shared.connect.lock() = Arc::new(TlsConnect::new(tls));
         self.shared.transports.lock().clear();
     }
 
-    /// Marks an answer as coming from this node of this cluster.
+    /// Returns the stamp that identifies this node and cluster in a response.
     pub(crate) fn stamp(&self) -> Option<ClusterStamp> {
         Some(ClusterStamp {
             cluster_id: self.shared.cluster_id.clone(),
             from_node: self.shared.node_id,
-            epoch: self.shared.roster.read().epoch(),
+            epoch: self.shared.registry.read().epoch(),
             to_incarnation: Bytes::new(),
             to_node: 0,
         })
     }
 
-    /// Marks a message to a node, which takes it only if it is who it was.
+    /// Returns the stamp for a request to `node`, which accepts it only if its incarnation matches.
     pub(crate) fn stamp_for(&self, node: u64) -> Option<ClusterStamp> {
-        let to_incarnation = self.shared.roster.read().incarnation(node);
+        let to_incarnation = self.shared.registry.read().incarnation(node);
         self.stamp().map(|stamp| ClusterStamp {
             to_incarnation,
             to_node: node,
@@ -138,74 +138,83 @@ impl Peers {
         })
     }
 
-    /// Follows what the replicated state says about the nodes.
-    pub(crate) fn learn(&self, roster: Roster) {
-        *self.shared.roster.write() = Arc::new(roster);
+    /// Replaces the node registry.
+    pub(crate) fn set_registry(&self, registry: NodeRegistry) {
+        *self.shared.registry.write() = Arc::new(registry);
     }
 
-    /// Judges who sent a message; `is_member` tells whether a node is one, as far as this node knows.
+    /// Checks the sender of a message. `is_member` reports membership as known to this node.
     pub(crate) fn admit(
         &self,
         stamp: &ClusterStamp,
         is_member: impl FnOnce(u64) -> bool,
     ) -> Result<(), Status> {
-        let roster = Arc::clone(&self.shared.roster.read());
-        let judged = roster.judge(
+        let registry = Arc::clone(&self.shared.registry.read());
+        let checked = registry.check_stamp(
             stamp,
             &self.shared.cluster_id,
             self.shared.node_id,
             &self.shared.incarnation,
             || is_member(stamp.from_node),
         );
-        judged.map_err(|refusal| {
+        checked.map_err(|rejection| {
             let from = stamp.from_node;
-            match refusal {
-                // The sender repeats it until the cluster removes the node that was here before.
-                Refusal::Misdirected => tracing::debug!(from, "message for another node refused"),
-                _ => tracing::warn!(from, ?refusal, "message of a node refused"),
+            match rejection {
+                // The sender retries until the cluster removes the previous node at this address.
+                StampRejection::WrongNode => {
+                    tracing::debug!(from, "rejected a message addressed to another node")
+                }
+                _ => tracing::warn!(from, ?rejection, "rejected a message from a node"),
             }
-            // A node that calls itself has a wrong address of another. That says nothing about its own disk.
-            if refusal == Refusal::Mistaken && stamp.from_node != self.shared.node_id {
-                self.dismiss(Dismissal::Wiped);
+            // A node that calls itself has a wrong address for a peer, which says nothing about its
+            // own disk.
+            if rejection == StampRejection::WrongIncarnation
+                && stamp.from_node != self.shared.node_id
+            {
+                self.evict(EvictionReason::Wiped);
             }
-            refusal.status()
+            rejection.status()
         })
     }
 
-    /// Notes that this node has to stop.
-    pub(crate) fn dismiss(&self, dismissal: Dismissal) {
-        self.shared.dismissal.send_if_modified(|known| {
-            let is_new = known.is_none();
-            known.get_or_insert(dismissal);
+    /// Marks this node as evicted. The first reason wins.
+    pub(crate) fn evict(&self, eviction: EvictionReason) {
+        self.shared.eviction.send_if_modified(|current| {
+            let is_new = current.is_none();
+            current.get_or_insert(eviction);
             is_new
         });
     }
 
-    /// Takes a refusal by a peer to heart if it says that this node has to stop.
-    pub(crate) fn heed(&self, status: &Status) {
-        if let Some(dismissal) = roster::dismissal_in(status) {
-            self.dismiss(dismissal);
+    /// Evicts this node if a peer's rejection carries an eviction reason.
+    pub(crate) fn check_eviction(&self, status: &Status) {
+        if let Some(eviction) = node_registry::eviction_in(status) {
+            self.evict(eviction);
         }
     }
 
-    /// Follows whether this node has to stop.
-    pub(crate) fn dismissal(&self) -> watch::Receiver<Option<Dismissal>> {
-        self.shared.dismissal.subscribe()
+    /// Watches for this node's eviction.
+    pub(crate) fn eviction(&self) -> watch::Receiver<Option<EvictionReason>> {
+        self.shared.eviction.subscribe()
     }
 
-    /// Whether reads wait for their word that this node leads.
-    pub(crate) fn confirmations(&self) -> &Confirmations {
-        &self.shared.confirmations
+    /// Returns the counter of reads that await leadership confirmation.
+    pub(crate) fn pending_reads(&self) -> &PendingReads {
+        &self.shared.pending_reads
     }
 
-    /// A client of a node; connecting happens when it is used.
+    /// Returns a client for a node. It connects on first use.
     pub(crate) fn client(
         &self,
         lane: Lane,
         node: u64,
         address: &str,
     ) -> Result<RaftServiceClient<Transport>, Error> {
-        let address = self.shared.given.get(&node).map_or(address, String::as_str);
+        let address = self
+            .shared
+            .address_overrides
+            .get(&node)
+            .map_or(address, String::as_str);
         let mut transports = self.shared.transports.lock();
         let transport = match transports.entry((lane, address.to_owned())) {
             Entry::Occupied(open) => open.get().clone(),
@@ -250,27 +259,27 @@ impl Connect for TlsConnect {
     }
 }
 
-/// Keeps what is known of the nodes in step with the replicated state.
-pub(crate) async fn follow_roster(
+/// Keeps the node registry in sync with the replicated state.
+pub(crate) async fn sync_registry(
     peers: Peers,
     state: StateDb,
     mut events: broadcast::Receiver<Arc<AppliedBatch>>,
 ) {
-    let concerns = |batch: &AppliedBatch| {
+    let affects_registry = |batch: &AppliedBatch| {
         let kinds = [ResourceKind::Node, ResourceKind::Cluster];
         batch.reset || batch.events.iter().any(|event| kinds.contains(&event.kind))
     };
-    // What was applied before these events began counts, too.
+    // Starts stale, to cover entries applied before the subscription.
     let mut is_stale = true;
     loop {
         if is_stale {
-            match Roster::read(&state) {
-                Ok(roster) => peers.learn(roster),
-                Err(error) => tracing::error!(%error, "records of nodes cannot be read"),
+            match NodeRegistry::read(&state) {
+                Ok(registry) => peers.set_registry(registry),
+                Err(error) => tracing::error!(%error, "cannot read node records"),
             }
         }
         is_stale = match events.recv().await {
-            Ok(batch) => concerns(&batch),
+            Ok(batch) => affects_registry(&batch),
             Err(RecvError::Lagged(_)) => true,
             Err(RecvError::Closed) => return,
         };

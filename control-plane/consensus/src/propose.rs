@@ -1,4 +1,4 @@
-//! Getting a transaction committed, from any node.
+//! Commits a transaction from any node.
 
 use std::{future::Future, time::Duration};
 
@@ -13,49 +13,49 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::{
     admission::admit,
+    disk_reserve::DiskReserve,
     error::ProposeError,
     forward::{Forwarder, Leader},
     leadership::Leadership,
-    space::Space,
     state_machine::StateMachine,
     status::Status,
     types::{Command, TypeConfig},
 };
 
-/// Pause before the leader is looked for again.
-const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// Delay before looking for the leader again.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Time the first attempt may take, so that a leader that hangs does not eat the whole deadline. Doubles with every
-/// attempt that ends without an outcome, so that a log that is merely slow is not flooded with repetitions.
+/// Timeout of the first attempt, so that a hung leader does not use up the whole deadline. Doubles
+/// with each attempt that times out, so that a slow log is not flooded with retries.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How one attempt on one node ended.
+/// Outcome of one attempt on one node.
 #[derive(Debug)]
 pub(crate) enum Attempt {
     /// Committed and applied; the encoded reply.
     Done(Bytes),
-    /// This node does not lead; the one it believes does.
+    /// This node is not the leader; carries a leader hint.
     NotLeader(Option<u64>),
     /// May or may not have happened; a retry with the same idempotency key is safe.
     Unknown(String),
-    /// The leader does not take this transaction, now or later.
-    Refused(String),
-    /// The leader has no room for it now.
+    /// The leader rejects this transaction permanently.
+    Rejected(String),
+    /// The leader's disk is nearly full.
     DiskFull(String),
     /// The node is stopping.
     Stopped,
 }
 
-/// Proposes on this node, which may find that it does not lead, or not under this leadership.
-pub(crate) async fn on_this_node(
+/// Proposes on this node, which may not be the leader or may hold a different leadership.
+pub(crate) async fn propose_local(
     raft: &Raft<TypeConfig, StateMachine>,
-    space: &Space,
+    reserve: &DiskReserve,
     txn: Bytes,
     under: Option<Leadership>,
     deadline: Instant,
 ) -> Attempt {
-    // A follower's disk says nothing about the leader's.
-    if let Err(full) = space.check()
+    // A follower's free disk space is no indication of the leader's.
+    if let Err(full) = reserve.check()
         && raft.is_leader()
     {
         return Attempt::DiskFull(full.to_string());
@@ -63,15 +63,19 @@ pub(crate) async fn on_this_node(
     let write = async {
         let (responder, done) = ProgressResponder::complete_only();
         let mut write = raft.write(Command(txn)).responder(responder);
-        // Consensus takes writes together that name the same leadership: all do, whether or not they care.
-        let present = || Some(raft.as_leader().ok()?.to_committed_leader_id());
-        if let Some(leader) = under.map(|Leadership(leader)| leader).or_else(present) {
+        // openraft batches writes that name the same leader, so every write names one, even if it
+        // is not bound.
+        let current_leader = || Some(raft.as_leader().ok()?.to_committed_leader_id());
+        if let Some(leader) = under
+            .map(|Leadership(leader)| leader)
+            .or_else(current_leader)
+        {
             write = write.with_leader(leader);
         }
         write.await?;
         done.await.map_err(|_dropped| Fatal::Stopped)
     };
-    match before(deadline, write).await {
+    match with_deadline(deadline, write).await {
         None => Attempt::Unknown("not committed in time".to_owned()),
         Some(Ok(Ok(written))) => Attempt::Done(written.data.0),
         Some(Ok(Err(ClientWriteError::ForwardToLeader(forward)))) => {
@@ -82,12 +86,12 @@ pub(crate) async fn on_this_node(
     }
 }
 
-/// Proposes until it is committed, refused by its own preconditions, or the deadline passes.
+/// Proposes until the transaction is committed, is rejected, or the deadline passes.
 ///
-/// Every attempt carries the same idempotency key, so it happens once, whatever was lost on the way.
-pub(crate) async fn until_done(
+/// Every attempt carries the same idempotency key, so it applies once even if messages are lost.
+pub(crate) async fn propose_with_retry(
     raft: &Raft<TypeConfig, StateMachine>,
-    space: &Space,
+    reserve: &DiskReserve,
     forwarder: &Forwarder,
     status: impl Fn() -> Status,
     txn: &Txn,
@@ -95,15 +99,15 @@ pub(crate) async fn until_done(
 ) -> Result<Reply, ProposeError> {
     let encoded = Bytes::from(txn.encode());
     admit(txn, encoded.len())?;
-    let mut patience = ATTEMPT_TIMEOUT;
-    let mut may_have_happened = false;
+    let mut attempt_timeout = ATTEMPT_TIMEOUT;
+    let mut may_have_committed = false;
     let mut hint = None;
     while Instant::now() < deadline {
-        let known = status();
-        let attempt_deadline = deadline.min(Instant::now() + patience);
-        let target = hint.take().or(known.leader_id).unwrap_or(known.node_id);
-        let attempt = match known.members.iter().find(|member| member.id == target) {
-            Some(member) if target != known.node_id => {
+        let current = status();
+        let attempt_deadline = deadline.min(Instant::now() + attempt_timeout);
+        let target = hint.take().or(current.leader_id).unwrap_or(current.node_id);
+        let attempt = match current.members.iter().find(|member| member.id == target) {
+            Some(member) if target != current.node_id => {
                 let leader = Leader {
                     node: target,
                     address: member.raft_address.clone(),
@@ -112,44 +116,48 @@ pub(crate) async fn until_done(
                 let forwarded = forwarder.propose(leader, encoded.clone(), attempt_deadline);
                 forwarded.await
             }
-            _ => on_this_node(raft, space, encoded.clone(), None, attempt_deadline).await,
+            _ => propose_local(raft, reserve, encoded.clone(), None, attempt_deadline).await,
         };
         match attempt {
             Attempt::Done(reply) => return Ok(Reply::decode(&reply)?),
             Attempt::NotLeader(Some(leader)) if leader != target => hint = Some(leader),
-            Attempt::NotLeader(_) => pause(deadline).await,
-            Attempt::Unknown(why) => {
-                tracing::debug!(why, target, "proposal without an outcome, retrying");
-                may_have_happened = true;
-                // One that fails at once needs no more time. A dead leader is asked dozens of times before there is a new
-                // one, and whoever hangs then must not hold up the write.
+            Attempt::NotLeader(_) => retry_delay(deadline).await,
+            Attempt::Unknown(reason) => {
+                tracing::debug!(reason, target, "proposal outcome unknown, retrying");
+                may_have_committed = true;
+                // Only a timeout extends the timeout. A dead leader fails fast dozens of times
+                // before a new one is elected, and a node that hangs after that must not hold up
+                // the write.
                 if Instant::now() >= attempt_deadline {
-                    patience =
-                        (patience * 2).min(deadline.saturating_duration_since(Instant::now()));
+                    attempt_timeout = (attempt_timeout * 2)
+                        .min(deadline.saturating_duration_since(Instant::now()));
                 }
-                pause(deadline).await;
+                retry_delay(deadline).await;
             }
-            // That this attempt did nothing says nothing about those before it.
-            Attempt::Refused(_) | Attempt::DiskFull(_) | Attempt::Stopped if may_have_happened => {
+            // This attempt had no effect, but an earlier one may have.
+            Attempt::Rejected(_) | Attempt::DiskFull(_) | Attempt::Stopped
+                if may_have_committed =>
+            {
                 return Err(ProposeError::Timeout);
             }
-            Attempt::Refused(why) => return Err(ProposeError::Refused(why)),
-            Attempt::DiskFull(why) => return Err(ProposeError::DiskFull(why)),
+            Attempt::Rejected(reason) => return Err(ProposeError::Rejected(reason)),
+            Attempt::DiskFull(reason) => return Err(ProposeError::DiskFull(reason)),
             Attempt::Stopped => return Err(ProposeError::Shutdown),
         }
     }
-    Err(if may_have_happened {
+    Err(if may_have_committed {
         ProposeError::Timeout
     } else {
         ProposeError::NoLeader
     })
 }
 
-/// Proposes once, under one leadership. `None` if that has ended: nothing happened.
+/// Proposes once, bound to a leadership. Returns `None`, with nothing written, if leadership has
+/// changed.
 pub(crate) async fn under(
     leadership: Leadership,
     raft: &Raft<TypeConfig, StateMachine>,
-    space: &Space,
+    reserve: &DiskReserve,
     forwarder: &Forwarder,
     txn: &Txn,
     deadline: Instant,
@@ -159,7 +167,7 @@ pub(crate) async fn under(
     let deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
     let under = Some(leadership);
     let attempt = if leadership.node() == *raft.node_id() {
-        on_this_node(raft, space, encoded, under, deadline).await
+        propose_local(raft, reserve, encoded, under, deadline).await
     } else {
         let Some(address) = leadership.address(raft) else {
             return Ok(None);
@@ -175,18 +183,18 @@ pub(crate) async fn under(
         Attempt::Done(reply) => Ok(Some(Reply::decode(&reply)?)),
         Attempt::NotLeader(_) => Ok(None),
         Attempt::Unknown(_) => Err(ProposeError::Timeout),
-        Attempt::Refused(why) => Err(ProposeError::Refused(why)),
-        Attempt::DiskFull(why) => Err(ProposeError::DiskFull(why)),
+        Attempt::Rejected(reason) => Err(ProposeError::Rejected(reason)),
+        Attempt::DiskFull(reason) => Err(ProposeError::DiskFull(reason)),
         Attempt::Stopped => Err(ProposeError::Shutdown),
     }
 }
 
 /// The output of `future`, or `None` once the deadline has passed.
-pub(crate) async fn before<F: Future>(deadline: Instant, future: F) -> Option<F::Output> {
+pub(crate) async fn with_deadline<F: Future>(deadline: Instant, future: F) -> Option<F::Output> {
     timeout_at(deadline, future).await.ok()
 }
 
-/// Waits a little, never past the deadline.
-pub(crate) async fn pause(deadline: Instant) {
-    sleep_until(deadline.min(Instant::now() + RETRY_PAUSE)).await;
+/// Sleeps for the retry delay, but not past the deadline.
+pub(crate) async fn retry_delay(deadline: Instant) {
+    sleep_until(deadline.min(Instant::now() + RETRY_DELAY)).await;
 }

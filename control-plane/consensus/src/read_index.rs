@@ -1,7 +1,7 @@
 //! Linearizable reads on any node (Raft dissertation §6.4, ReadIndex).
 //!
-//! Readers that arrive while a confirmation is under way wait for the next one, which serves all of them: the cost does
-//! not grow with the number of readers.
+//! Readers that arrive during a confirmation share the next one, so the cost does not grow with the
+//! number of readers.
 
 use std::{
     sync::{
@@ -25,115 +25,117 @@ use tonic::Request;
 use crate::{
     error::ReadError,
     peers::{Lane, Peers},
-    propose::{before, pause},
+    propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
-    status::{Status, answer_of},
+    status::{Status, unless_deposed},
     types::TypeConfig,
 };
 
-/// Readers that may wait for one confirmation.
+/// Maximum readers waiting for one confirmation.
 pub(crate) const WAITING_MAX: usize = 16_384;
-/// Time one confirmation may take before the leader is looked for again.
+/// Timeout of one confirmation, after which the leader is looked up again.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Someone who waits for an index; the sender is dropped when it cannot be confirmed.
-pub(crate) type Waiting = oneshot::Sender<Result<u64, ReadError>>;
+/// A reader waiting for an index. The sender is dropped if it cannot be confirmed.
+pub(crate) type Waiter = oneshot::Sender<Result<u64, ReadError>>;
 
-/// What one node answers.
+/// Result of a read-index request to one node.
 #[derive(Debug)]
-pub(crate) enum Confirmed {
-    /// Everything up to this index was committed before the question.
+pub(crate) enum ReadIndexOutcome {
+    /// Everything up to this index was committed before the request.
     Index(u64),
-    /// This node does not lead; the one it believes does.
+    /// This node is not the leader; carries a leader hint.
     NotLeader(Option<u64>),
-    /// No quorum answered.
+    /// No quorum responded.
     Failed(String),
 }
 
-/// Whether this node waits for its peers to confirm that it leads. Clones share it.
+/// Counts the reads that await leadership confirmation from a quorum. Clones share it.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Confirmations(Arc<AtomicUsize>);
+pub(crate) struct PendingReads(Arc<AtomicUsize>);
 
-/// One confirmation that is waited for, until this is dropped.
+/// Counts as one pending read until dropped.
 #[derive(Debug)]
-pub(crate) struct Awaited(Arc<AtomicUsize>);
+pub(crate) struct PendingReadGuard(Arc<AtomicUsize>);
 
-impl Confirmations {
-    pub(crate) fn await_one(&self) -> Awaited {
+impl PendingReads {
+    pub(crate) fn register(&self) -> PendingReadGuard {
         self.0.fetch_add(1, Ordering::SeqCst);
-        Awaited(Arc::clone(&self.0))
+        PendingReadGuard(Arc::clone(&self.0))
     }
 
-    pub(crate) fn are_awaited(&self) -> bool {
+    pub(crate) fn has_pending(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0
     }
 }
 
-impl Drop for Awaited {
+impl Drop for PendingReadGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
 /// Confirms on this node, if it leads.
-pub(crate) async fn on_this_node(
+pub(crate) async fn confirm_local(
     raft: &Raft<TypeConfig, StateMachine>,
     peers: &Peers,
     deadline: Instant,
-) -> Confirmed {
-    let _awaited = peers.confirmations().await_one();
-    match before(deadline, raft.get_read_log_id(ReadPolicy::ReadIndex)).await {
-        None => Confirmed::Failed("no quorum in time".to_owned()),
-        Some(Ok((read, _applied))) => Confirmed::Index(read.log_id().index),
+) -> ReadIndexOutcome {
+    let _guard = peers.pending_reads().register();
+    match with_deadline(deadline, raft.get_read_log_id(ReadPolicy::ReadIndex)).await {
+        None => ReadIndexOutcome::Failed("no quorum in time".to_owned()),
+        Some(Ok((read, _applied))) => ReadIndexOutcome::Index(read.log_id().index),
         Some(Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward)))) => {
-            Confirmed::NotLeader(forward.leader_id)
+            ReadIndexOutcome::NotLeader(forward.leader_id)
         }
-        Some(Err(error)) => Confirmed::Failed(error.to_string()),
+        Some(Err(error)) => ReadIndexOutcome::Failed(error.to_string()),
     }
 }
 
-async fn on_other_node(
+async fn confirm_remote(
     peers: &Peers,
     node: u64,
     address: &str,
-    news: watch::Receiver<Status>,
+    status_changes: watch::Receiver<Status>,
     deadline: Instant,
-) -> Confirmed {
+) -> ReadIndexOutcome {
     let mut client = match peers.client(Lane::Request, node, address) {
         Ok(client) => client,
-        Err(error) => return Confirmed::Failed(error.to_string()),
+        Err(error) => return ReadIndexOutcome::Failed(error.to_string()),
     };
     let mut request = Request::new(ReadIndexRequest {
         stamp: peers.stamp_for(node),
         term: 0,
     });
     request.set_timeout(deadline.saturating_duration_since(Instant::now()));
-    let answer = answer_of(node, news, client.read_index(request));
-    match before(deadline, answer).await.flatten() {
-        None => Confirmed::Failed("no answer from the leader in time".to_owned()),
+    let response = unless_deposed(node, status_changes, client.read_index(request));
+    match with_deadline(deadline, response).await.flatten() {
+        None => ReadIndexOutcome::Failed("no response from the leader in time".to_owned()),
         Some(Err(status)) => {
-            peers.heed(&status);
-            Confirmed::Failed(status.to_string())
+            peers.check_eviction(&status);
+            ReadIndexOutcome::Failed(status.to_string())
         }
-        Some(Ok(answer)) => match answer.into_inner().kind {
-            Some(read_index_reply::Kind::Index(index)) => Confirmed::Index(index),
-            Some(read_index_reply::Kind::NotLeader(0)) => Confirmed::NotLeader(None),
-            Some(read_index_reply::Kind::NotLeader(node)) => Confirmed::NotLeader(Some(node)),
-            Some(read_index_reply::Kind::Failed(why)) => Confirmed::Failed(why),
-            None => Confirmed::Failed("an answer of an unknown kind".to_owned()),
+        Some(Ok(response)) => match response.into_inner().kind {
+            Some(read_index_reply::Kind::Index(index)) => ReadIndexOutcome::Index(index),
+            Some(read_index_reply::Kind::NotLeader(0)) => ReadIndexOutcome::NotLeader(None),
+            Some(read_index_reply::Kind::NotLeader(node)) => {
+                ReadIndexOutcome::NotLeader(Some(node))
+            }
+            Some(read_index_reply::Kind::Failed(reason)) => ReadIndexOutcome::Failed(reason),
+            None => ReadIndexOutcome::Failed("unknown response kind".to_owned()),
         },
     }
 }
 
-/// Answers readers, all that wait at once with one confirmation. `news` are those of `status`.
+/// Serves readers with one confirmation per batch. `status_changes` tracks `status`.
 pub(crate) async fn serve(
     raft: Raft<TypeConfig, StateMachine>,
     peers: Peers,
     status: impl Fn() -> Status,
-    news: watch::Receiver<Status>,
-    mut readers: mpsc::Receiver<Waiting>,
+    status_changes: watch::Receiver<Status>,
+    mut readers: mpsc::Receiver<Waiter>,
 ) {
-    let mut waiting: Vec<Waiting> = Vec::new();
+    let mut waiting: Vec<Waiter> = Vec::new();
     let mut hint = None;
     loop {
         if waiting.is_empty() && readers.recv_many(&mut waiting, WAITING_MAX).await == 0 {
@@ -142,27 +144,34 @@ pub(crate) async fn serve(
         while let Ok(reader) = readers.try_recv() {
             waiting.push(reader);
         }
-        let known = status();
+        let current = status();
         let deadline = Instant::now() + ROUND_TIMEOUT;
-        let target = hint.take().or(known.leader_id).unwrap_or(known.node_id);
-        let confirmed = match known.members.iter().find(|member| member.id == target) {
-            Some(member) if target != known.node_id => {
-                on_other_node(&peers, target, &member.raft_address, news.clone(), deadline).await
+        let target = hint.take().or(current.leader_id).unwrap_or(current.node_id);
+        let outcome = match current.members.iter().find(|member| member.id == target) {
+            Some(member) if target != current.node_id => {
+                confirm_remote(
+                    &peers,
+                    target,
+                    &member.raft_address,
+                    status_changes.clone(),
+                    deadline,
+                )
+                .await
             }
-            _ => on_this_node(&raft, &peers, deadline).await,
+            _ => confirm_local(&raft, &peers, deadline).await,
         };
-        match confirmed {
-            Confirmed::Index(index) => {
+        match outcome {
+            ReadIndexOutcome::Index(index) => {
                 for reader in waiting.drain(..) {
-                    // A reader that gave up is nobody's loss.
+                    // The reader may have given up.
                     let _ = reader.send(Ok(index));
                 }
             }
-            Confirmed::NotLeader(Some(leader)) if leader != target => hint = Some(leader),
-            Confirmed::NotLeader(_) => pause(deadline).await,
-            Confirmed::Failed(why) => {
-                tracing::debug!(why, target, "read index not confirmed, retrying");
-                pause(deadline).await;
+            ReadIndexOutcome::NotLeader(Some(leader)) if leader != target => hint = Some(leader),
+            ReadIndexOutcome::NotLeader(_) => retry_delay(deadline).await,
+            ReadIndexOutcome::Failed(reason) => {
+                tracing::debug!(reason, target, "read index not confirmed, retrying");
+                retry_delay(deadline).await;
             }
         }
         waiting.retain(|reader| !reader.is_closed());

@@ -1,7 +1,9 @@
-//! Replicas that should be equal, compared: damage that no checksum finds, and releases that apply an entry differently.
+//! Replica consistency check. Detects corruption that checksums miss, and releases that apply an
+//! entry differently.
 //!
-//! An entry in the log makes every node hash its state as of that entry. Each then asks the voters for theirs; a node
-//! that stands against a majority has diverged and leaves. How often the entry comes is bounded by what hashing costs.
+//! A log entry makes every node hash its state at that index and fetch the voters' digests. A node
+//! that disagrees with a majority has diverged and is evicted. The check rate is bounded by the
+//! cost of hashing.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -23,135 +25,139 @@ use tonic::Request;
 
 use crate::{
     handle::Consensus,
+    node_registry::EvictionReason,
     options::Member,
     peers::{Lane, Peers},
-    roster::Dismissal,
     status::Status,
 };
 
-/// Applied entries between two checks, at least.
-const ENTRIES: u64 = 1_000;
-/// Time between two checks, at least; and as many times what the last one took, so that they cost a hundredth of a core.
-const INTERVAL: Duration = Duration::from_secs(10);
-const SHARE: u32 = 100;
-/// How often the leader looks whether a check is due.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Digests kept for peers that are slower.
-const KEPT: usize = 4;
-/// How long slower peers are waited for.
-const PATIENCE: Duration = Duration::from_secs(120);
-/// Time one answer may take, and the pause before the next question.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Minimum applied entries between two checks.
+const ENTRIES_MIN: u64 = 1_000;
+/// Minimum time between two checks. The interval is also at least `COST_FACTOR` times the last
+/// check's duration, which caps the cost at 1 % of a core.
+const INTERVAL_MIN: Duration = Duration::from_secs(10);
+const COST_FACTOR: u32 = 100;
+/// How often the leader polls whether a check is due.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Number of digests retained for slower peers.
+const DIGESTS_MAX: usize = 4;
+/// Maximum time to wait for slower peers.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(120);
+/// Timeout of one request, and the delay before the next.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A state that is to be hashed, as of a log index.
-pub(crate) type Due = (u64, StateView);
+/// A log index and the state snapshot to hash.
+pub(crate) type CheckRequest = (u64, StateView);
 
 /// Digests of this node, by log index.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Digests {
-    kept: Arc<Mutex<VecDeque<(u64, Hash)>>>,
+    recent: Arc<Mutex<VecDeque<(u64, Hash)>>>,
 }
 
 impl Digests {
-    pub(crate) fn of(&self, index: u64) -> Option<Hash> {
-        let kept = self.kept.lock();
-        kept.iter()
+    pub(crate) fn get(&self, index: u64) -> Option<Hash> {
+        let recent = self.recent.lock();
+        recent
+            .iter()
             .find(|(at, _)| *at == index)
             .map(|(_, digest)| *digest)
     }
 
-    fn keep(&self, index: u64, digest: Hash) {
-        let mut kept = self.kept.lock();
-        kept.push_back((index, digest));
-        if kept.len() > KEPT {
-            kept.pop_front();
+    fn insert(&self, index: u64, digest: Hash) {
+        let mut recent = self.recent.lock();
+        recent.push_back((index, digest));
+        if recent.len() > DIGESTS_MAX {
+            recent.pop_front();
         }
     }
 }
 
-/// What the answers of the voters mean to one node.
+/// Result of comparing this node's digest with the voters'.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
     /// A majority has the same state.
     Same,
     /// A majority has another one.
     Diverged,
-    /// Nobody can tell yet.
-    Open,
+    /// No majority yet.
+    Undecided,
 }
 
-/// Judges `own` by the digests of the voters that answered, of `voters` in all.
-fn judge(own: Hash, answers: &BTreeMap<u64, Hash>, voters: usize) -> Verdict {
+/// Compares `own` with the digests received so far, out of `voters` in total.
+fn verdict_of(own: Hash, responses: &BTreeMap<u64, Hash>, voters: usize) -> Verdict {
     let mut counts = BTreeMap::<Hash, usize>::new();
-    for digest in answers.values() {
+    for digest in responses.values() {
         *counts.entry(*digest).or_default() += 1;
     }
     let majority = counts.into_iter().find(|(_, count)| *count > voters / 2);
     match majority {
         Some((digest, _)) if digest == own => Verdict::Same,
         Some(_) => Verdict::Diverged,
-        None => Verdict::Open,
+        None => Verdict::Undecided,
     }
 }
 
-/// Hashes what is due and compares it, one after the other.
+/// Hashes and compares requested states, one at a time.
 pub(crate) async fn run(
-    mut due: mpsc::Receiver<Due>,
+    mut requests: mpsc::Receiver<CheckRequest>,
     digests: Digests,
     peers: Peers,
     status: impl Fn() -> Status,
 ) {
-    while let Some((index, view)) = due.recv().await {
-        let begun = Instant::now();
+    while let Some((index, view)) = requests.recv().await {
+        let started = Instant::now();
         let own = match blocking(move || view.digest()).await {
             Ok(Ok(digest)) => digest,
             Ok(Err(error)) => {
-                tracing::error!(%error, "the state cannot be hashed");
+                tracing::error!(%error, "cannot hash the state");
                 continue;
             }
             Err(_panicked) => continue,
         };
-        digests.keep(index, own);
-        tracing::debug!(index, took = ?begun.elapsed(), "state hashed");
+        digests.insert(index, own);
+        tracing::debug!(index, took = ?started.elapsed(), "state hashed");
         match compare(&peers, &status, index, own).await {
             Verdict::Same => {}
-            Verdict::Open => tracing::info!(index, "no majority to compare the state with"),
+            Verdict::Undecided => tracing::info!(index, "no majority to compare the state with"),
             Verdict::Diverged => {
                 tracing::error!(
                     alarm = "STATE_DIVERGED",
                     index,
                     "this node's state has diverged"
                 );
-                peers.dismiss(Dismissal::Diverged);
+                peers.evict(EvictionReason::Diverged);
             }
         }
     }
 }
 
 async fn compare(peers: &Peers, status: &impl Fn() -> Status, index: u64, own: Hash) -> Verdict {
-    let deadline = Instant::now() + PATIENCE;
-    let mut answers = BTreeMap::new();
+    let deadline = Instant::now() + CHECK_TIMEOUT;
+    let mut responses = BTreeMap::new();
     loop {
-        let known = status();
-        if known.voters.contains(&known.node_id) {
-            answers.insert(known.node_id, own);
+        let current = status();
+        if current.voters.contains(&current.node_id) {
+            responses.insert(current.node_id, own);
         }
-        answers.retain(|id, _| known.voters.contains(id));
-        let silent = known.members.iter().filter(|member| {
-            known.voters.contains(&member.id) && !answers.contains_key(&member.id)
+        responses.retain(|id, _| current.voters.contains(id));
+        let missing = current.members.iter().filter(|member| {
+            current.voters.contains(&member.id) && !responses.contains_key(&member.id)
         });
-        let asked: Vec<_> = silent.map(|member| ask(peers, member, index)).collect();
-        let told: Vec<_> = stream::iter(asked).buffer_unordered(8).collect().await;
-        answers.extend(told.into_iter().flatten());
-        let verdict = judge(own, &answers, known.voters.len());
-        if verdict != Verdict::Open || Instant::now() >= deadline {
+        let fetches: Vec<_> = missing
+            .map(|member| fetch_digest(peers, member, index))
+            .collect();
+        let fetched: Vec<_> = stream::iter(fetches).buffer_unordered(8).collect().await;
+        responses.extend(fetched.into_iter().flatten());
+        let verdict = verdict_of(own, &responses, current.voters.len());
+        if verdict != Verdict::Undecided || Instant::now() >= deadline {
             return verdict;
         }
-        sleep(ANSWER_TIMEOUT).await;
+        sleep(RESPONSE_TIMEOUT).await;
     }
 }
 
-async fn ask(peers: &Peers, member: &Member, index: u64) -> Option<(u64, Hash)> {
+async fn fetch_digest(peers: &Peers, member: &Member, index: u64) -> Option<(u64, Hash)> {
     let mut client = peers
         .client(Lane::Request, member.id, &member.raft_address)
         .ok()?;
@@ -159,41 +165,41 @@ async fn ask(peers: &Peers, member: &Member, index: u64) -> Option<(u64, Hash)> 
         stamp: peers.stamp_for(member.id),
         index,
     });
-    request.set_timeout(ANSWER_TIMEOUT);
-    let answer = tokio::time::timeout(ANSWER_TIMEOUT, client.compare_state(request));
-    let digest = answer.await.ok()?.ok()?.into_inner().digest;
+    request.set_timeout(RESPONSE_TIMEOUT);
+    let response = tokio::time::timeout(RESPONSE_TIMEOUT, client.compare_state(request));
+    let digest = response.await.ok()?.ok()?.into_inner().digest;
     Some((member.id, Hash::try_from(digest.as_ref()).ok()?))
 }
 
-/// Puts a check into the log whenever one is due, while this node leads.
+/// Proposes a check whenever one is due, while this node leads.
 pub(crate) async fn schedule(consensus: Consensus) {
-    let (mut last_index, mut pause) = (0, INTERVAL);
+    let (mut last_index, mut pause) = (0, INTERVAL_MIN);
     let mut last = Instant::now();
     loop {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         let status = consensus.status();
         let is_due =
-            status.applied.saturating_sub(last_index) >= ENTRIES && last.elapsed() >= pause;
+            status.applied.saturating_sub(last_index) >= ENTRIES_MIN && last.elapsed() >= pause;
         if !status.is_leader || !is_due {
             continue;
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         if let Some(index) = consensus.check_replicas().await {
-            // The leader hashes as long as anybody else does.
-            while consensus.digest_at(index).is_none() && begun.elapsed() < PATIENCE {
-                sleep(LOOK_EVERY).await;
+            // The leader's hashing time stands in for that of the other nodes.
+            while consensus.digest_at(index).is_none() && started.elapsed() < CHECK_TIMEOUT {
+                sleep(POLL_INTERVAL).await;
             }
             last_index = index;
-            pause = INTERVAL.max(begun.elapsed().saturating_sub(LOOK_EVERY) * SHARE);
+            pause = INTERVAL_MIN.max(started.elapsed().saturating_sub(POLL_INTERVAL) * COST_FACTOR);
         }
         last = Instant::now();
     }
 }
 
 impl Consensus {
-    /// Makes all nodes compare their states now; gives the log index they do it at.
+    /// Makes all nodes compare their states now, and returns the log index of the check.
     ///
-    /// `None` if the cluster is at a feature level that has no such entry, or nobody took it.
+    /// Returns `None` if the cluster's feature level lacks this entry or the proposal failed.
     pub async fn check_replicas(&self) -> Option<u64> {
         let level = query::feature_level(&self.state()).ok()?;
         if level < level::NODE_RECORDS {
@@ -204,7 +210,7 @@ impl Consensus {
             ops: vec![CheckState {}.into()],
             ..Txn::default()
         };
-        match self.propose(txn, PATIENCE).await {
+        match self.propose(txn, CHECK_TIMEOUT).await {
             Ok(tidegate_state::Reply::Done { revision, .. }) => Some(revision),
             _ => None,
         }
@@ -216,18 +222,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_majority_of_all_voters_convicts() {
+    fn divergence_needs_majority_of_all_voters() {
         let (a, b) = ([1; 32], [2; 32]);
-        let check = |own, answers: &[Hash], voters, expected| {
-            let answers = (1..).zip(answers.iter().copied()).collect();
-            assert_eq!(judge(own, &answers, voters), expected, "{answers:?}");
+        let check = |own, responses: &[Hash], voters, expected| {
+            let responses = (1..).zip(responses.iter().copied()).collect();
+            assert_eq!(
+                verdict_of(own, &responses, voters),
+                expected,
+                "{responses:?}"
+            );
         };
         check(a, &[a, a, b], 3, Verdict::Same);
         check(b, &[a, a, b], 3, Verdict::Diverged);
-        check(b, &[a, b], 3, Verdict::Open);
+        check(b, &[a, b], 3, Verdict::Undecided);
         check(b, &[a, a], 3, Verdict::Diverged);
-        check(a, &[a, b], 2, Verdict::Open);
+        check(a, &[a, b], 2, Verdict::Undecided);
         check(a, &[a], 1, Verdict::Same);
-        check(b, &[a, a, b, b], 5, Verdict::Open);
+        check(b, &[a, a, b, b], 5, Verdict::Undecided);
     }
 }

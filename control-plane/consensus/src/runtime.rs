@@ -1,4 +1,5 @@
-//! What openraft runs on: tokio. In a simulation, its tasks and its chance are those of the simulated process.
+//! openraft's async runtime: tokio. In a simulation, tasks and randomness come from the simulated
+//! process.
 
 use std::{convert::Infallible, fmt, future::Future, sync::Arc, time::Duration};
 
@@ -13,25 +14,25 @@ use tidegate_telemetry::{
 #[derive(Debug)]
 pub(crate) struct Runtime(TokioRuntime);
 
-/// Where openraft's random numbers come from; they spread elections.
-pub(crate) enum Chance {
+/// Source of openraft's random numbers, which randomise election timeouts.
+pub(crate) enum Rng {
     Thread(<TokioRuntime as AsyncRuntime>::ThreadLocalRng),
     Simulated(Arc<dyn Process>),
 }
 
-impl fmt::Debug for Chance {
+impl fmt::Debug for Rng {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Chance").finish_non_exhaustive()
+        formatter.debug_struct("Rng").finish_non_exhaustive()
     }
 }
 
-impl TryRng for Chance {
+impl TryRng for Rng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
         Ok(match self {
             Self::Thread(rng) => rng.next_u32(),
-            // The upper half: the better one of most generators.
+            // The upper bits have better quality in most generators.
             Self::Simulated(process) => (process.random() >> 32) as u32,
         })
     }
@@ -64,7 +65,7 @@ impl AsyncRuntime for Runtime {
     type TimeoutError = <TokioRuntime as AsyncRuntime>::TimeoutError;
     type Timeout<R, T: Future<Output = R> + OptionalSend> =
         <TokioRuntime as AsyncRuntime>::Timeout<R, T>;
-    type ThreadLocalRng = Chance;
+    type ThreadLocalRng = Rng;
     type Mpsc = <TokioRuntime as AsyncRuntime>::Mpsc;
     type Watch = <TokioRuntime as AsyncRuntime>::Watch;
     type Oneshot = <TokioRuntime as AsyncRuntime>::Oneshot;
@@ -104,10 +105,10 @@ impl AsyncRuntime for Runtime {
         TokioRuntime::is_panic(error)
     }
 
-    fn thread_rng() -> Chance {
+    fn thread_rng() -> Rng {
         match simulation::current() {
-            Some(process) => Chance::Simulated(process),
-            None => Chance::Thread(TokioRuntime::thread_rng()),
+            Some(process) => Rng::Simulated(process),
+            None => Rng::Thread(TokioRuntime::thread_rng()),
         }
     }
 

@@ -1,6 +1,6 @@
-//! What this node answers to its peers on the raft port.
+//! The peer service on the Raft port.
 //!
-//! A message from another cluster is refused before consensus sees it.
+//! Messages from another cluster are rejected before they reach consensus.
 
 use std::{sync::Arc, time::Duration};
 
@@ -26,15 +26,15 @@ use tonic::{Request, Response, Status, Streaming, async_trait};
 
 use crate::{
     admission::admit,
+    disk_reserve::{DiskReserve, NearlyFull},
     forward::TXNS_MAX,
     leadership::Leadership,
     members::{self, Outcome},
+    node_registry::EvictionReason,
     peers::Peers,
     propose::{self, Attempt},
-    read_index::{self, Confirmed},
+    read_index::{self, ReadIndexOutcome},
     replica_check::Digests,
-    roster::Dismissal,
-    space::{NearlyFull, Space},
     state_machine::StateMachine,
     transfer,
     types::{SnapshotMeta, TypeConfig, Vote, decode, encode},
@@ -44,32 +44,33 @@ use crate::{
 const FORWARD_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 /// Time to confirm leadership for a reader on another node.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
-/// Largest Raft snapshot taken from a peer: the size limit of a node's store.
+/// Largest Raft snapshot accepted from a peer: the size limit of a node's store.
 pub(crate) const SNAPSHOT_BYTES_MAX: u64 = 50 << 30;
 
-/// A peer that sends nothing of a snapshot for this long has given up or hangs.
+/// Timeout between snapshot chunks, after which the sender counts as gone or hung.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Pause before a Raft snapshot is refused for want of room: its sender would be back at once.
-const NO_ROOM_PAUSE: Duration = Duration::from_secs(10);
+/// Delay before rejecting a Raft snapshot for lack of space, since the sender would retry
+/// immediately.
+const NO_SPACE_DELAY: Duration = Duration::from_secs(10);
 
 /// The service behind [`crate::Consensus::raft_service`].
 #[derive(Debug, Clone)]
 pub struct RaftEndpoint {
     pub(crate) raft: Raft<TypeConfig, StateMachine>,
-    /// Index up to which this node has applied the log; whoever was acknowledged stands before it.
+    /// This node's applied index. On the leader it covers every acknowledged write.
     pub(crate) applied: watch::Receiver<u64>,
     pub(crate) peers: Peers,
     pub(crate) snapshots: SnapshotStore,
     pub(crate) incoming: Arc<Semaphore>,
-    pub(crate) space: Arc<Space>,
+    pub(crate) reserve: Arc<DiskReserve>,
     pub(crate) digests: Digests,
     pub(crate) tasks: Tasks,
 }
 
 impl RaftEndpoint {
     fn check(&self, stamp: Option<&pb::ClusterStamp>) -> Result<(), Status> {
-        let stamp = stamp.ok_or_else(|| Status::invalid_argument("a message without a stamp"))?;
+        let stamp = stamp.ok_or_else(|| Status::invalid_argument("missing cluster stamp"))?;
         self.peers.admit(stamp, |node| self.has_member(node))
     }
 
@@ -80,40 +81,43 @@ impl RaftEndpoint {
         membership.get_node(&node).is_some()
     }
 
-    /// Proposes a transaction that another node has made.
+    /// Proposes a forwarded transaction.
     async fn propose(&self, txn: Bytes, under: Option<Leadership>, deadline: Instant) -> Attempt {
         let admitted = match Txn::decode(&txn) {
             Ok(decoded) => admit(&decoded, txn.len()).map_err(|error| error.to_string()),
-            Err(error) => Err(format!("unreadable transaction: {error}")),
+            Err(error) => Err(format!("cannot decode transaction: {error}")),
         };
-        if let Err(why) = admitted {
-            return Attempt::Refused(why);
+        if let Err(reason) = admitted {
+            return Attempt::Rejected(reason);
         }
-        propose::on_this_node(&self.raft, &*self.space, txn, under, deadline).await
+        propose::propose_local(&self.raft, &*self.reserve, txn, under, deadline).await
     }
 
-    fn open<T: DeserializeOwned>(&self, envelope: &pb::Envelope) -> Result<T, Status> {
+    fn decode_request<T: DeserializeOwned>(&self, envelope: &pb::Envelope) -> Result<T, Status> {
         self.check(envelope.stamp.as_ref())?;
         decode(&envelope.payload)
-            .map_err(|error| Status::invalid_argument(format!("unreadable message: {error}")))
+            .map_err(|error| Status::invalid_argument(format!("cannot decode message: {error}")))
     }
 
-    /// Opens a message of the leader, unless it has entries for which there is no room.
-    fn open_append(
+    /// Decodes an append request, rejecting it if it has entries and the disk is nearly full.
+    fn decode_append(
         &self,
         envelope: &pb::Envelope,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
-        let message: AppendEntriesRequest<TypeConfig> = self.open(envelope)?;
-        // Heartbeats still come through: this node goes on reading, and the leader tries again.
+        let message: AppendEntriesRequest<TypeConfig> = self.decode_request(envelope)?;
+        // Heartbeats still pass, so this node keeps serving reads while the leader retries.
         if !message.entries.is_empty() {
-            self.space.check_follower(0).map_err(no_room)?;
+            self.reserve.check_follower(0).map_err(no_space)?;
         }
         Ok(message)
     }
 
-    fn seal<T: Serialize>(&self, answer: &T) -> Result<Response<pb::Envelope>, Status> {
-        let payload = encode(answer)
-            .map_err(|error| Status::internal(format!("unsendable answer: {error}")))?;
+    fn encode_response<T: Serialize>(
+        &self,
+        response: &T,
+    ) -> Result<Response<pb::Envelope>, Status> {
+        let payload = encode(response)
+            .map_err(|error| Status::internal(format!("cannot encode response: {error}")))?;
         Ok(Response::new(pb::Envelope {
             stamp: self.peers.stamp(),
             payload: payload.into(),
@@ -121,22 +125,25 @@ impl RaftEndpoint {
     }
 }
 
-/// Consensus that cannot answer is on its way down.
+/// Consensus only fails to respond when it is shutting down.
 fn stopped(error: impl std::fmt::Display) -> Status {
-    Status::unavailable(format!("consensus does not answer: {error}"))
+    Status::unavailable(format!("consensus is unavailable: {error}"))
 }
 
-/// The sender asks again after a pause.
-#[expect(clippy::needless_pass_by_value, reason = "the shape map_err asks for")]
-fn no_room(full: NearlyFull) -> Status {
+/// `Unavailable` makes the sender retry after a backoff.
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "signature required by map_err"
+)]
+fn no_space(full: NearlyFull) -> Status {
     Status::unavailable(full.to_string())
 }
 
-/// Tells the operator, too: only a snapshot brings this node up to the others.
-async fn no_room_for_snapshot(full: NearlyFull) -> Status {
-    tracing::error!(alarm = "SNAPSHOT_NO_ROOM", %full, "this node stays behind until a raft snapshot fits");
-    sleep(NO_ROOM_PAUSE).await;
-    no_room(full)
+/// Also raises an alarm, since this node can only catch up through a snapshot.
+async fn no_space_for_snapshot(full: NearlyFull) -> Status {
+    tracing::error!(alarm = "SNAPSHOT_NO_ROOM", %full, "not enough disk space for a raft snapshot; this node cannot catch up");
+    sleep(NO_SPACE_DELAY).await;
+    no_space(full)
 }
 
 #[async_trait]
@@ -147,46 +154,46 @@ impl RaftService for RaftEndpoint {
         &self,
         request: Request<pb::Envelope>,
     ) -> Result<Response<pb::Envelope>, Status> {
-        let message = self.open_append(request.get_ref())?;
-        self.seal(&self.raft.append_entries(message).await.map_err(stopped)?)
+        let message = self.decode_append(request.get_ref())?;
+        self.encode_response(&self.raft.append_entries(message).await.map_err(stopped)?)
     }
 
     async fn replicate(
         &self,
         request: Request<Streaming<pb::Envelope>>,
     ) -> Result<Response<Self::ReplicateStream>, Status> {
-        let (opening, sealing) = (self.clone(), self.clone());
-        // A node that stops does not wait for its leader to end the stream.
+        let (decoder, encoder) = (self.clone(), self.clone());
+        // A stopping node does not wait for the leader to close the stream.
         let stopping = self.tasks.cancelled().cancelled_owned();
         let envelopes = request.into_inner().take_until(stopping);
-        let messages = envelopes.map(move |envelope| opening.open_append(&envelope?));
-        let (messages, refusal) = until_refused(messages.boxed());
-        let answers = self.raft.stream_append(messages).map(move |answer| {
-            let sealed = sealing.seal(&answer.map_err(stopped)?);
-            sealed.map(Response::into_inner)
+        let messages = envelopes.map(move |envelope| decoder.decode_append(&envelope?));
+        let (messages, rejection) = until_rejected(messages.boxed());
+        let responses = self.raft.stream_append(messages).map(move |response| {
+            let encoded = encoder.encode_response(&response.map_err(stopped)?);
+            encoded.map(Response::into_inner)
         });
-        Ok(Response::new(answers.chain(refusal.map(Err)).boxed()))
+        Ok(Response::new(responses.chain(rejection.map(Err)).boxed()))
     }
 
     async fn vote(&self, request: Request<pb::Envelope>) -> Result<Response<pb::Envelope>, Status> {
-        let message = self.open(request.get_ref())?;
-        self.seal(&self.raft.vote(message).await.map_err(stopped)?)
+        let message = self.decode_request(request.get_ref())?;
+        self.encode_response(&self.raft.vote(message).await.map_err(stopped)?)
     }
 
     async fn pre_vote(
         &self,
         request: Request<pb::Envelope>,
     ) -> Result<Response<pb::Envelope>, Status> {
-        let message = self.open(request.get_ref())?;
-        self.seal(&self.raft.pre_vote(message).await.map_err(stopped)?)
+        let message = self.decode_request(request.get_ref())?;
+        self.encode_response(&self.raft.pre_vote(message).await.map_err(stopped)?)
     }
 
     async fn take_over(
         &self,
         request: Request<pb::Envelope>,
     ) -> Result<Response<pb::Envelope>, Status> {
-        let message = self.open(request.get_ref())?;
-        self.seal(
+        let message = self.decode_request(request.get_ref())?;
+        self.encode_response(
             &self
                 .raft
                 .handle_transfer_leader(message)
@@ -201,51 +208,53 @@ impl RaftService for RaftEndpoint {
     ) -> Result<Response<pb::Envelope>, Status> {
         let mut chunks = request.into_inner();
         let first = next_chunk(&mut chunks).await?;
-        let first = first.ok_or_else(|| Status::invalid_argument("an empty snapshot stream"))?;
+        let first = first.ok_or_else(|| Status::invalid_argument("empty snapshot stream"))?;
         self.check(first.stamp.as_ref())?;
-        // One transfer fills the disk at most once over, and two at once would only slow each other down. The sender
-        // takes this answer for a node out of reach and comes back after a pause.
+        // One transfer at a time bounds disk use, and two would only slow each other down. The
+        // sender treats this status as unreachable and retries after a backoff.
         let _only = self
             .incoming
             .try_acquire()
-            .map_err(|_taken| Status::unavailable("another snapshot is coming in"))?;
+            .map_err(|_taken| Status::unavailable("another snapshot is being received"))?;
         let (vote, meta): (Vote, SnapshotMeta) = decode(&first.header)
-            .map_err(|error| Status::invalid_argument(format!("unreadable header: {error}")))?;
+            .map_err(|error| Status::invalid_argument(format!("cannot decode header: {error}")))?;
 
         // Once as a file, and at most once more as tables.
         let needed = first.total_bytes.saturating_mul(2);
-        if let Err(full) = self.space.check_follower(needed) {
-            return Err(no_room_for_snapshot(full).await);
+        if let Err(full) = self.reserve.check_follower(needed) {
+            return Err(no_space_for_snapshot(full).await);
         }
         let mut incoming = self
             .snapshots
             .receive(SNAPSHOT_BYTES_MAX)
-            .map_err(refused)?;
+            .map_err(rejected)?;
         while let Some(chunk) = next_chunk(&mut chunks).await? {
             if chunk.data.len() > SNAPSHOT_CHUNK_BYTES_MAX {
-                return Err(Status::invalid_argument("a snapshot chunk over the limit"));
+                return Err(Status::invalid_argument(
+                    "snapshot chunk exceeds the size limit",
+                ));
             }
             let hash = <[u8; 32]>::try_from(chunk.hash.as_ref())
-                .map_err(|_length| Status::invalid_argument("a chunk hash has 32 bytes"))?;
+                .map_err(|_length| Status::invalid_argument("chunk hash is not 32 bytes"))?;
             let chunk = SnapshotChunk {
                 data: chunk.data,
                 hash,
             };
-            // Writing goes to disk; heartbeats must not wait for it.
+            // Disk writes must not block heartbeats.
             incoming = blocking(move || incoming.push(&chunk).map(|()| incoming))
                 .await
                 .map_err(stopped)?
-                .map_err(refused)?;
+                .map_err(rejected)?;
         }
         let snapshot = blocking(move || incoming.finish())
             .await
             .map_err(stopped)?
-            .map_err(refused)?;
+            .map_err(rejected)?;
         let installed = self
             .raft
             .install_full_snapshot(vote, Snapshot { meta, snapshot })
             .await;
-        self.seal(&installed.map_err(stopped)?)
+        self.encode_response(&installed.map_err(stopped)?)
     }
 
     async fn forward(
@@ -255,12 +264,12 @@ impl RaftService for RaftEndpoint {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
         if request.txns.len() > TXNS_MAX {
-            let why = format!("more than {TXNS_MAX} transactions in a message");
-            return Err(Status::invalid_argument(why));
+            let reason = format!("more than {TXNS_MAX} transactions in a message");
+            return Err(Status::invalid_argument(reason));
         }
         let timeout = Duration::from_millis(request.deadline_ms.into()).min(FORWARD_TIMEOUT_MAX);
         let deadline = Instant::now() + timeout;
-        let under = Leadership::named(request.term, *self.raft.node_id());
+        let under = Leadership::from_term(request.term, *self.raft.node_id());
         let txns = request.txns.into_iter();
         let attempts = join_all(txns.map(|txn| self.propose(txn, under, deadline))).await;
         let outcomes = attempts.into_iter().map(Into::into).collect();
@@ -273,20 +282,20 @@ impl RaftService for RaftEndpoint {
     ) -> Result<Response<pb::ReadIndexReply>, Status> {
         self.check(request.get_ref().stamp.as_ref())?;
         let deadline = Instant::now() + READ_TIMEOUT;
-        let confirmed = match Leadership::named(request.get_ref().term, *self.raft.node_id()) {
-            None => read_index::on_this_node(&self.raft, &self.peers, deadline).await,
-            // Who relies on it proves the leadership by committing under it.
-            under if under == Leadership::of(&self.raft) => {
-                Confirmed::Index(*self.applied.borrow())
+        let confirmed = match Leadership::from_term(request.get_ref().term, *self.raft.node_id()) {
+            None => read_index::confirm_local(&self.raft, &self.peers, deadline).await,
+            // The caller confirms the leadership by committing under it.
+            under if under == Leadership::local(&self.raft) => {
+                ReadIndexOutcome::Index(*self.applied.borrow())
             }
-            Some(_over) => Confirmed::NotLeader(None),
+            Some(_over) => ReadIndexOutcome::NotLeader(None),
         };
         let kind = match confirmed {
-            Confirmed::Index(index) => read_index_reply::Kind::Index(index),
-            Confirmed::NotLeader(leader) => {
+            ReadIndexOutcome::Index(index) => read_index_reply::Kind::Index(index),
+            ReadIndexOutcome::NotLeader(leader) => {
                 read_index_reply::Kind::NotLeader(leader.unwrap_or_default())
             }
-            Confirmed::Failed(why) => read_index_reply::Kind::Failed(why),
+            ReadIndexOutcome::Failed(reason) => read_index_reply::Kind::Failed(reason),
         };
         Ok(Response::new(pb::ReadIndexReply { kind: Some(kind) }))
     }
@@ -297,11 +306,11 @@ impl RaftService for RaftEndpoint {
     ) -> Result<Response<pb::TransferLeaderReply>, Status> {
         self.check(request.get_ref().stamp.as_ref())?;
         let to = request.get_ref().to_node;
-        match transfer::on_leader(&self.raft, Some(to).filter(|to| *to != 0)).await {
+        match transfer::transfer_local(&self.raft, Some(to).filter(|to| *to != 0)).await {
             Outcome::Done => Ok(Response::new(pb::TransferLeaderReply {})),
-            Outcome::NotLeader(_) => Err(Status::unavailable("this node does not lead")),
-            Outcome::Refused(why) => Err(Status::failed_precondition(why)),
-            Outcome::Unknown(why) => Err(stopped(why)),
+            Outcome::NotLeader(_) => Err(Status::unavailable("this node is not the leader")),
+            Outcome::Rejected(reason) => Err(Status::failed_precondition(reason)),
+            Outcome::Unknown(reason) => Err(stopped(reason)),
         }
     }
 
@@ -312,10 +321,10 @@ impl RaftService for RaftEndpoint {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
         let change = members::from_wire(&request)
-            .ok_or_else(|| Status::invalid_argument("a change of an unknown kind"))?;
+            .ok_or_else(|| Status::invalid_argument("unknown membership change kind"))?;
         let timeout = Duration::from_millis(request.deadline_ms.into()).min(FORWARD_TIMEOUT_MAX);
         let deadline = Instant::now() + timeout;
-        let outcome = members::on_leader(&self.raft, &self.tasks, change, deadline).await;
+        let outcome = members::change_local(&self.raft, &self.tasks, change, deadline).await;
         let kind = Some(outcome.into());
         Ok(Response::new(pb::ChangeMembersReply { kind }))
     }
@@ -325,7 +334,7 @@ impl RaftService for RaftEndpoint {
         request: Request<pb::CompareStateRequest>,
     ) -> Result<Response<pb::CompareStateReply>, Status> {
         self.check(request.get_ref().stamp.as_ref())?;
-        let digest = self.digests.of(request.get_ref().index);
+        let digest = self.digests.get(request.get_ref().index);
         let digest = digest.map(|digest| Bytes::copy_from_slice(&digest));
         Ok(Response::new(pb::CompareStateReply {
             digest: digest.unwrap_or_default(),
@@ -337,37 +346,38 @@ impl RaftService for RaftEndpoint {
         request: Request<pb::DismissRequest>,
     ) -> Result<Response<pb::DismissReply>, Status> {
         self.check(request.get_ref().stamp.as_ref())?;
-        self.peers.dismiss(Dismissal::Removed);
+        self.peers.evict(EvictionReason::Removed);
         Ok(Response::new(pb::DismissReply {}))
     }
 }
 
-/// Splits messages into those before the first that is refused, and that refusal, which is to follow their answers.
-fn until_refused<T>(
+/// Splits a stream into the messages before the first rejection, and that rejection, which is sent
+/// after their responses.
+fn until_rejected<T>(
     messages: impl Stream<Item = Result<T, Status>> + Unpin,
 ) -> (impl Stream<Item = T>, impl Stream<Item = Status>) {
-    let (refuse, refusal) = oneshot::channel();
-    let taken = stream::unfold((messages, refuse), |(mut messages, refuse)| async move {
+    let (reject, rejection) = oneshot::channel();
+    let accepted = stream::unfold((messages, reject), |(mut messages, reject)| async move {
         match messages.next().await? {
-            Ok(message) => Some((message, (messages, refuse))),
+            Ok(message) => Some((message, (messages, reject))),
             Err(status) => {
-                // The sender may have left.
-                let _ = refuse.send(status);
+                // The receiver may have been dropped.
+                let _ = reject.send(status);
                 None
             }
         }
     });
-    (taken, refusal.map(stream::iter).flatten_stream())
+    (accepted, rejection.map(stream::iter).flatten_stream())
 }
 
-/// The next piece of a snapshot; a stream that falls silent is an error.
+/// Returns the next snapshot chunk, or an error on timeout.
 async fn next_chunk(
     chunks: &mut (impl Stream<Item = Result<pb::SnapshotChunk, Status>> + Unpin),
 ) -> Result<Option<pb::SnapshotChunk>, Status> {
     match timeout(CHUNK_TIMEOUT, chunks.next()).await {
         Ok(chunk) => chunk.transpose(),
         Err(_elapsed) => {
-            tracing::warn!("raft snapshot given up: its sender fell silent");
+            tracing::warn!("raft snapshot aborted: the sender timed out");
             Err(Status::deadline_exceeded(format!(
                 "no chunk for {CHUNK_TIMEOUT:?}"
             )))
@@ -375,9 +385,12 @@ async fn next_chunk(
     }
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "the shape map_err asks for")]
-fn refused(error: tidegate_storage::Error) -> Status {
-    tracing::warn!(%error, "raft snapshot refused");
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "signature required by map_err"
+)]
+fn rejected(error: tidegate_storage::Error) -> Status {
+    tracing::warn!(%error, "raft snapshot rejected");
     Status::data_loss(error.to_string())
 }
 
@@ -388,25 +401,25 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn nothing_is_taken_after_a_refused_message() {
+    async fn stops_after_rejected_message() {
         let messages = [Ok(1), Err(Status::unavailable("no room")), Ok(3)];
-        let (taken, refusal) = until_refused(stream::iter(messages));
-        assert_eq!(taken.collect::<Vec<_>>().await, [1]);
-        let codes = refusal.map(|status| status.code()).collect::<Vec<_>>();
+        let (accepted, rejection) = until_rejected(stream::iter(messages));
+        assert_eq!(accepted.collect::<Vec<_>>().await, [1]);
+        let codes = rejection.map(|status| status.code()).collect::<Vec<_>>();
         assert_eq!(codes.await, [tonic::Code::Unavailable]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_snapshot_that_does_not_fit_is_refused_now_and_then_and_not_all_the_time() {
-        let space = Space::new(1, PathBuf::new(), 0, Arc::new(|| Ok(99)));
-        let begun = Instant::now();
-        let refused = no_room_for_snapshot(space.check_follower(100).unwrap_err()).await;
-        assert_eq!(refused.code(), tonic::Code::Unavailable);
-        assert!(begun.elapsed() >= NO_ROOM_PAUSE);
+    async fn delays_rejection_of_oversized_snapshot() {
+        let reserve = DiskReserve::new(1, PathBuf::new(), 0, Arc::new(|| Ok(99)));
+        let started = Instant::now();
+        let rejected = no_space_for_snapshot(reserve.check_follower(100).unwrap_err()).await;
+        assert_eq!(rejected.code(), tonic::Code::Unavailable);
+        assert!(started.elapsed() >= NO_SPACE_DELAY);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_snapshot_stream_may_pause_but_not_fall_silent() {
+    async fn snapshot_stream_times_out_between_chunks() {
         let chunk = || Ok(pb::SnapshotChunk::default());
         let slow = stream::once(async move {
             sleep(CHUNK_TIMEOUT - Duration::from_millis(1)).await;

@@ -13,7 +13,7 @@ use openraft::{
 };
 use tidegate_state::{Event, Op, Overlay, ReadAhead, Txn, apply};
 use tidegate_storage::{
-    Commit, Error as StorageError, RaftSnapshot, SnapshotStore, StateDb, end_process,
+    Commit, Error as StorageError, RaftSnapshot, SnapshotStore, StateDb, abort_process,
 };
 use tidegate_telemetry::tasks::blocking;
 use tokio::{
@@ -23,27 +23,28 @@ use tokio::{
 
 use crate::{
     admission::check_state,
+    disk_reserve::DiskReserve,
     error::{Error, corrupt},
-    replica_check::Due,
-    space::Space,
+    replica_check::CheckRequest,
     types::{
         Entry, LogId, Outcome, SnapshotMeta, StoredMembership, TypeConfig, decode, encode, mark,
     },
 };
 
-/// Entries applied in one batch at most, so that a long replay neither holds all replies back nor fills memory.
+/// Maximum entries per batch, so that a long replay neither delays all replies nor fills memory.
 const BATCH_ENTRIES_MAX: usize = 512;
-/// Most bytes of transactions in one batch. Their writes take several times as much memory.
+/// Maximum transaction bytes per batch. Their writes take several times as much memory.
 const BATCH_BYTES_MAX: usize = 4 << 20;
-/// Pause before a Raft snapshot that did not fit on the disk is tried again: it may have filled the room in vain.
-const ROOM_PAUSE: Duration = Duration::from_secs(300);
+/// Delay before retrying a Raft snapshot that did not fit, since each attempt may fill the free
+/// space in vain.
+const NO_SPACE_DELAY: Duration = Duration::from_secs(300);
 
 /// What a batch of entries changed, in the order of the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AppliedBatch {
     /// Log index of the last entry of the batch.
     pub index: u64,
-    /// What changed; empty for a reset, and when nothing did.
+    /// The changes. Empty for a reset or if nothing changed.
     pub events: Vec<Event>,
     /// True when the whole state was replaced: what was derived from it must be rebuilt.
     pub reset: bool,
@@ -56,18 +57,18 @@ pub(crate) struct StateMachine {
     snapshots: SnapshotStore,
     events: broadcast::Sender<Arc<AppliedBatch>>,
     applied: watch::Sender<u64>,
-    checks: mpsc::Sender<Due>,
-    space: Arc<Space>,
+    checks: mpsc::Sender<CheckRequest>,
+    reserve: Arc<DiskReserve>,
 }
 
 impl StateMachine {
     pub(crate) fn new(
         state: StateDb,
         snapshots: SnapshotStore,
-        space: Arc<Space>,
+        reserve: Arc<DiskReserve>,
         events: broadcast::Sender<Arc<AppliedBatch>>,
         applied: watch::Sender<u64>,
-        checks: mpsc::Sender<Due>,
+        checks: mpsc::Sender<CheckRequest>,
     ) -> Self {
         Self {
             state,
@@ -75,49 +76,51 @@ impl StateMachine {
             events,
             applied,
             checks,
-            space,
+            reserve,
         }
     }
 
-    /// Makes a new Raft snapshot in place of one that cannot be read: nodes that need it would be kept out for ever.
-    pub(crate) async fn mend_snapshot(&self, damage: &StorageError) {
-        tracing::error!(alarm = "SNAPSHOT_DAMAGED", %damage, "the raft snapshot is made anew");
-        let (snapshots, room) = (self.snapshots.clone(), self.space.room());
-        if let Ok(Err(error)) = blocking(move || snapshots.mend(room)).await {
-            tracing::error!(%error, "no new raft snapshot");
+    /// Rebuilds an unreadable Raft snapshot. Otherwise nodes that need it could never catch up.
+    pub(crate) async fn rebuild_snapshot(&self, corruption: &StorageError) {
+        tracing::error!(alarm = "SNAPSHOT_DAMAGED", %corruption, "rebuilding the corrupt raft snapshot");
+        let (snapshots, headroom) = (self.snapshots.clone(), self.reserve.headroom());
+        if let Ok(Err(error)) = blocking(move || snapshots.rebuild(headroom)).await {
+            tracing::error!(%error, "cannot rebuild the raft snapshot");
         }
     }
 
-    /// Makes a Raft snapshot of the state if neither the log, which ends at `logged`, nor the last snapshot reaches as far.
+    /// Builds a Raft snapshot if the state is ahead of both the log, which ends at `log_end`, and
+    /// the last snapshot.
     ///
-    /// A leader applies what a majority of the others has made durable, and may die before its own log has it. That log goes
-    /// on behind the state then, and nodes that need what it lacks need a snapshot instead.
-    pub(crate) async fn cover_state(&self, logged: u64) -> Result<(), Error> {
+    /// A leader applies what a majority of the others has made durable, and may crash before its
+    /// own log has it. Its log then resumes after the state, and followers that need the gap need a
+    /// snapshot instead.
+    pub(crate) async fn snapshot_if_ahead_of_log(&self, log_end: u64) -> Result<(), Error> {
         let applied = self.state.applied()?.map_or(0, |mark| mark.index);
-        // One that cannot be read is made anew when it is needed.
+        // An unreadable snapshot is rebuilt when it is needed.
         let last = self.snapshots.current().ok().flatten();
         let covered = last.and_then(|last| last.applied().map(|mark| mark.index));
-        if applied <= logged.max(covered.unwrap_or_default()) {
+        if applied <= log_end.max(covered.unwrap_or_default()) {
             return Ok(());
         }
         tracing::info!(
             applied,
-            logged,
-            "the state is ahead of the log: it is written to a raft snapshot"
+            log_end,
+            "the state is ahead of the log; building a raft snapshot"
         );
         let (snapshots, view) = (self.snapshots.clone(), self.state.snapshot());
-        // Even into the reserve of the disk: without it this node cannot take part.
+        // May use the disk reserve: the node cannot start without this snapshot.
         let built = blocking(move || snapshots.build(&view, u64::MAX)).await;
         built.map_err(|panicked| Error::Stopped(panicked.to_string()))??;
         Ok(())
     }
 
-    /// Applies and commits entries that follow each other, up to the first after which the state is to be hashed; gives
-    /// an outcome for each it took. Runs on a blocking thread.
+    /// Applies and commits consecutive entries, stopping after the first state check. Returns one
+    /// outcome per entry consumed. Runs on a blocking thread.
     fn commit(&self, entries: &[Entry]) -> io::Result<(Vec<Outcome>, AppliedBatch)> {
         let mut last = None;
-        let mut is_checked = false;
-        // Nobody else writes, so what is read stays what it is without being pinned.
+        let mut has_state_check = false;
+        // This is the only writer, so reads are stable without a snapshot.
         let state = ReadAhead::new(&self.state);
         let mut overlay = Overlay::new(&state);
         let mut membership = None;
@@ -135,19 +138,19 @@ impl StateMachine {
                 }
                 EntryPayload::Normal(command) => {
                     let index = entry.log_id.index;
-                    // What cannot be understood here was understood by the quorum that accepted it. Skipping it
-                    // would make this node diverge for good.
+                    // A quorum accepted this entry. Skipping it would make this node diverge
+                    // permanently.
                     let txn = Txn::decode(&command.0)
-                        .unwrap_or_else(|error| end_process("decoding a log entry", &error));
+                        .unwrap_or_else(|error| abort_process("decoding a log entry", &error));
                     let applied = apply(&overlay, index, &txn)
-                        .unwrap_or_else(|error| end_process("applying a log entry", &error));
-                    is_checked = txn.ops.iter().any(|op| matches!(op, Op::CheckState(_)));
+                        .unwrap_or_else(|error| abort_process("applying a log entry", &error));
+                    has_state_check = txn.ops.iter().any(|op| matches!(op, Op::CheckState(_)));
                     overlay.absorb(applied.writes);
                     events.extend(applied.events);
                     Outcome(applied.reply.encode().into())
                 }
             });
-            if is_checked {
+            if has_state_check {
                 break;
             }
         }
@@ -159,10 +162,10 @@ impl StateMachine {
             membership: membership.as_deref(),
         };
         if let Err(error) = self.state.commit(commit) {
-            end_process("writing the state", &error);
+            abort_process("writing the state", &error);
         }
-        if is_checked {
-            // A check that comes while the last one runs is left out: the next will do.
+        if has_state_check {
+            // Skip the check if the previous one is still running.
             let _ = self.checks.try_send((applied.index, self.state.snapshot()));
         }
         Ok((
@@ -175,10 +178,11 @@ impl StateMachine {
         ))
     }
 
-    /// Tells waiting readers and followers of events; nobody listening is fine.
+    /// Notifies waiting readers and event subscribers, if any.
     ///
-    /// A batch without events is told too: who read a state that is ahead of the events waits for its index.
-    fn announce(&self, batch: AppliedBatch) {
+    /// Empty batches are sent too: a subscriber that read a state ahead of the events waits for
+    /// that index.
+    fn notify(&self, batch: AppliedBatch) {
         let index = batch.index;
         let _ = self.events.send(Arc::new(batch));
         self.applied.send_replace(index);
@@ -196,7 +200,7 @@ impl StateMachine {
                 .await
                 .map_err(|error| io::Error::other(format!("applying panicked: {error}")))??;
             from += outcomes.len();
-            self.announce(batch);
+            self.notify(batch);
             for (outcome, responder) in outcomes.into_iter().zip(responders.by_ref()) {
                 if let Some(responder) = responder {
                     responder.send(outcome);
@@ -281,17 +285,17 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         if described.meta.last_log_id != meta.last_log_id {
             return Err(io::Error::new(
                 io::ErrorKind::InvalidData,
-                "the snapshot is not the one that was announced",
+                "the snapshot does not match its header",
             ));
         }
         let snapshots = self.snapshots.clone();
         blocking(move || snapshots.install(described.snapshot))
             .await
             .map_err(|error| io::Error::other(format!("installing panicked: {error}")))??;
-        // The others may have left this release behind while the node was away.
+        // The cluster may have moved to a newer feature level while this node was away.
         check_state(&self.state).map_err(io::Error::other)?;
         let index = meta.last_log_id.map_or(0, |log_id| log_id.index);
-        self.announce(AppliedBatch {
+        self.notify(AppliedBatch {
             index,
             events: Vec::new(),
             reset: true,
@@ -303,8 +307,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         &mut self,
     ) -> Result<Option<SnapshotOf<TypeConfig, RaftSnapshot>>, io::Error> {
         let current = match self.snapshots.current() {
-            Err(damage @ StorageError::Corrupt { .. }) => {
-                self.mend_snapshot(&damage).await;
+            Err(corruption @ StorageError::Corrupt { .. }) => {
+                self.rebuild_snapshot(&corruption).await;
                 self.snapshots.current()
             }
             current => current,
@@ -316,17 +320,17 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
     type SnapshotData = RaftSnapshot;
 
-    /// Waits for as long as the disk has no room: to openraft an error here is the end of this node, and nodes with equal
-    /// disks would all come to it at the same entry. The log keeps what it has until then.
+    /// Waits until the disk has space. openraft treats an error here as fatal, and nodes with equal
+    /// disks would all fail at the same entry. The log is not purged meanwhile.
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<TypeConfig, RaftSnapshot>, io::Error> {
-        // The next one takes about as much.
+        // Estimate the size from the last snapshot.
         let last = self.snapshots.current().ok().flatten();
         let needed = last.map_or(Ok(0), |last| last.size())?;
         loop {
-            let room = self.space.room();
-            if room >= needed {
+            let headroom = self.reserve.headroom();
+            if headroom >= needed {
                 let (snapshots, view) = (self.snapshots.clone(), self.state.snapshot());
-                let built = blocking(move || snapshots.build(&view, room))
+                let built = blocking(move || snapshots.build(&view, headroom))
                     .await
                     .map_err(|error| io::Error::other(format!("building panicked: {error}")))?;
                 match built {
@@ -337,10 +341,10 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
             tracing::error!(
                 alarm = "SNAPSHOT_NO_ROOM",
                 last_mib = needed >> 20,
-                room_mib = room >> 20,
-                "no room beyond the reserve of the disk for a raft snapshot: the log grows until there is"
+                room_mib = headroom >> 20,
+                "not enough disk space beyond the reserve for a raft snapshot; the log grows until there is"
             );
-            sleep(ROOM_PAUSE).await;
+            sleep(NO_SPACE_DELAY).await;
         }
     }
 }

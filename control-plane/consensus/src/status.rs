@@ -1,4 +1,4 @@
-//! What a node knows about itself and the cluster.
+//! A node's view of itself and the cluster.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,10 +14,10 @@ use crate::{
     types::{TypeConfig, voters},
 };
 
-/// Time in which a leader that was replaced, and does not hang, answers all the same.
-const LAST_WORD: Duration = Duration::from_millis(100);
+/// Grace period in which a deposed but responsive leader can still respond.
+const DEPOSED_GRACE: Duration = Duration::from_millis(100);
 
-/// One moment of a node.
+/// A snapshot of a node's Raft status.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Status {
     /// This node.
@@ -34,19 +34,19 @@ pub struct Status {
     pub committed: u64,
     /// Index up to which entries are applied and readable.
     pub applied: u64,
-    /// All members; voters and learners.
+    /// All members, voters and learners.
     pub members: Vec<Member>,
     /// Ids of the voters among them.
     pub voters: BTreeSet<u64>,
-    /// True while a change of voters is under way, or was cut off.
+    /// True during a joint configuration: a voter change is in progress or was interrupted.
     pub is_joint: bool,
     /// Index known to be replicated to each node; known on the leader only.
     pub matched: BTreeMap<u64, u64>,
 }
 
 impl Status {
-    /// Condenses what openraft says; `applied` is what readers can see already.
-    pub(crate) fn of(metrics: &RaftMetrics<TypeConfig>, applied: u64) -> Self {
+    /// Summarises openraft's metrics. `applied` is the index visible to readers.
+    pub(crate) fn from_metrics(metrics: &RaftMetrics<TypeConfig>, applied: u64) -> Self {
         let membership = metrics.membership_config.membership();
         let members = membership.nodes().map(|(id, node)| Member {
             id: *id,
@@ -74,29 +74,30 @@ impl Status {
     }
 }
 
-/// Waits for the answer of a node that leads; `None` soon after this node hears that another one leads by now.
+/// Waits for a leader's response. Returns `None` shortly after this node learns of a new leader.
 ///
-/// A leader that hangs keeps its connections: whoever asked it would wait until the time is up.
-pub(crate) async fn answer_of<F: Future>(
+/// A hung leader keeps its connections open, so the caller would otherwise wait for the full
+/// timeout.
+pub(crate) async fn unless_deposed<F: Future>(
     leader: u64,
     mut status: watch::Receiver<Status>,
-    answer: F,
+    response: F,
 ) -> Option<F::Output> {
     let term = status.borrow().term;
     let is_replaced = |now: &Status| {
-        let is_other = now.leader_id.is_some_and(|known| known != leader);
+        let is_other = now.leader_id.is_some_and(|current| current != leader);
         is_other && now.term > term
     };
     let replaced = async {
         if status.wait_for(is_replaced).await.is_err() {
-            // This node is stopping, and hears no more.
+            // This node is stopping and gets no more updates.
             pending::<()>().await;
         }
-        sleep(LAST_WORD).await;
+        sleep(DEPOSED_GRACE).await;
     };
     tokio::select! {
         biased;
-        answer = answer => Some(answer),
+        response = response => Some(response),
         () = replaced => None,
     }
 }
@@ -110,20 +111,20 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn nobody_waits_for_a_leader_that_was_replaced() {
+    async fn stops_waiting_for_deposed_leader() {
         let status = |term, leader_id| Status {
             term,
             leader_id,
             ..Status::default()
         };
-        let (known, receiver) = watch::channel(status(3, Some(1)));
-        let mut answer = pin!(answer_of(1, receiver, pending::<()>()));
-        assert!(poll!(&mut answer).is_pending());
+        let (current, receiver) = watch::channel(status(3, Some(1)));
+        let mut response = pin!(unless_deposed(1, receiver, pending::<()>()));
+        assert!(poll!(&mut response).is_pending());
         for still in [status(4, None), status(5, Some(1))] {
-            known.send_replace(still);
-            assert!(poll!(&mut answer).is_pending());
+            current.send_replace(still);
+            assert!(poll!(&mut response).is_pending());
         }
-        known.send_replace(status(6, Some(2)));
-        assert_eq!(answer.await, None);
+        current.send_replace(status(6, Some(2)));
+        assert_eq!(response.await, None);
     }
 }

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tidegate_storage::{LogLimits, Storage};
 use tokio::sync::{broadcast, mpsc, watch};
 
-use crate::{log::Log, space::Space, state_machine::StateMachine, types::TypeConfig};
+use crate::{disk_reserve::DiskReserve, log::Log, state_machine::StateMachine, types::TypeConfig};
 
 struct Builder;
 
@@ -27,11 +27,11 @@ impl StoreBuilder<TypeConfig, Log, StateMachine, TempDir> for Builder {
         let (events, _) = broadcast::channel(16);
         let (applied, _) = watch::channel(0);
         let (checks, _) = mpsc::channel(1);
-        let space = Space::new(1, directory.path().to_owned(), 0, storage.free_bytes);
+        let reserve = DiskReserve::new(1, directory.path().to_owned(), 0, storage.free_bytes);
         let machine = StateMachine::new(
             storage.state,
             storage.snapshots,
-            Arc::new(space),
+            Arc::new(reserve),
             events,
             applied,
             checks,

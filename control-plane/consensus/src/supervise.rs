@@ -1,10 +1,10 @@
-//! Watches over consensus: publishes the status, ends the process when consensus is dead, takes Raft snapshots and
-//! purges the log behind them.
+//! Consensus supervisor: publishes the status, exits the process if consensus dies, takes Raft
+//! snapshots and purges the log.
 
 use std::{sync::Arc, time::Duration};
 
 use openraft::{Raft, RaftMetrics, async_runtime::WatchReceiver as _};
-use tidegate_storage::{LogReader, SnapshotStore, StateDb, end_process};
+use tidegate_storage::{LogReader, SnapshotStore, StateDb, abort_process};
 use tidegate_telemetry::tasks::blocking;
 use tokio::{
     sync::watch,
@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{state_machine::StateMachine, status::Status, types::TypeConfig};
 
-/// Up to this size Raft snapshots and log cost so little that nothing is saved on them.
+/// Size up to which Raft snapshots and log are too cheap to economise on.
 const SMALL_BYTES: u64 = 64 << 20;
 
 /// When the log is replaced by a Raft snapshot.
@@ -36,20 +36,23 @@ impl Default for Compaction {
 }
 
 impl Compaction {
-    /// Whether a new snapshot is due, `entries` and `log_bytes` after the last one, which has `last_bytes`.
+    /// Returns whether a new snapshot is due, `entries` and `log_bytes` after the last one of size
+    /// `last_bytes`.
     ///
-    /// After a large one, the log first has to grow to the same size. So the cost of all snapshots is proportional to what
-    /// was written, however large the state is.
+    /// After a large snapshot the log must first grow to the same size, so total snapshot cost
+    /// stays proportional to the bytes written, however large the state is.
     fn is_due(self, entries: u64, log_bytes: u64, last_bytes: u64) -> bool {
         let is_small = last_bytes <= SMALL_BYTES;
         log_bytes >= last_bytes.max(SMALL_BYTES) || is_small && entries >= self.snapshot_entries
     }
 
-    /// How many of the `entries` behind a snapshot of `bytes` to keep. `size` tells the bytes of that many, without those written
-    /// last. More than the snapshot has are not worth keeping: a node that lacks them gets the snapshot instead.
+    /// Returns how many of the `entries` covered by a snapshot of `bytes` to retain. `size` gives
+    /// the bytes of that many entries, excluding the latest writes. Retaining more than the
+    /// snapshot's size is pointless: a node that lacks them gets the snapshot instead.
     ///
-    /// With a large snapshot more entries are kept, so that a node that restarts under load can catch up without it.
-    fn kept(self, entries: u64, bytes: u64, size: impl Fn(u64) -> u64) -> u64 {
+    /// With a large snapshot more entries are retained, so that a node restarting under load can
+    /// catch up without it.
+    fn entries_to_keep(self, entries: u64, bytes: u64, size: impl Fn(u64) -> u64) -> u64 {
         let mut kept = self.kept_entries;
         while kept > 0 && size(kept) > bytes.max(SMALL_BYTES) {
             kept /= 2;
@@ -63,23 +66,24 @@ impl Compaction {
     }
 }
 
-/// How often it is asked whether a snapshot is due.
+/// Interval between checks whether a snapshot is due.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Pause after the status was told: under load it changes thousands of times a second, and nobody needs every one.
-const STATUS_PAUSE: Duration = Duration::from_millis(20);
+/// Minimum interval between status updates. Under load the status changes thousands of times a
+/// second.
+const STATUS_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Why a node that should run does not.
+/// Why consensus stopped unexpectedly.
 #[derive(Debug, thiserror::Error)]
-enum Dead {
+enum ConsensusFailure {
     #[error("consensus failed: {0}")]
     Failed(String),
     #[error("the consensus task is gone")]
     Gone,
 }
 
-/// Runs until the node stops; anything else that ends consensus ends the process.
-pub(crate) async fn watch_over(
+/// Runs until shutdown. If consensus stops for any other reason, exits the process.
+pub(crate) async fn supervise(
     raft: Raft<TypeConfig, StateMachine>,
     mut applied: watch::Receiver<u64>,
     status: Arc<watch::Sender<Status>>,
@@ -92,12 +96,15 @@ pub(crate) async fn watch_over(
             if stopping.is_cancelled() {
                 return;
             }
-            end_process("running consensus", &Dead::Failed(fatal.to_string()));
+            abort_process(
+                "running consensus",
+                &ConsensusFailure::Failed(fatal.to_string()),
+            );
         }
-        let now = Status::of(&seen, *applied.borrow_and_update());
-        status.send_if_modified(|known| {
-            let changed = *known != now;
-            *known = now;
+        let now = Status::from_metrics(&seen, *applied.borrow_and_update());
+        status.send_if_modified(|current| {
+            let changed = *current != now;
+            *current = now;
             changed
         });
         tokio::select! {
@@ -105,12 +112,12 @@ pub(crate) async fn watch_over(
             () = stopping.cancelled() => return,
             changed = metrics.changed() => {
                 if changed.is_err() && !stopping.is_cancelled() {
-                    end_process("running consensus", &Dead::Gone);
+                    abort_process("running consensus", &ConsensusFailure::Gone);
                 }
             }
             _ = applied.changed() => {}
         }
-        sleep(STATUS_PAUSE).await;
+        sleep(STATUS_INTERVAL).await;
     }
 }
 
@@ -151,11 +158,12 @@ pub(crate) async fn maintain(
         let covered = snapshot.min(applied);
         let behind = |kept| size(covered.saturating_sub(kept), covered);
         let entries = covered.saturating_sub(purged);
-        let target = covered.saturating_sub(compaction.kept(entries, last_bytes, behind));
+        let target =
+            covered.saturating_sub(compaction.entries_to_keep(entries, last_bytes, behind));
         if target <= purged {
             continue;
         }
-        // The state is written without fsync; the log may only lose what the state has for good.
+        // The state is written without fsync, so sync it before purging the entries that it covers.
         let durable = blocking({
             let state = state.clone();
             move || state.sync()
@@ -169,8 +177,8 @@ pub(crate) async fn maintain(
                 }
             }
             Ok(Ok(None)) => {}
-            Ok(Err(error)) => end_process("syncing the state", &error),
-            Err(_panicked) => end_process("syncing the state", &Dead::Gone),
+            Ok(Err(error)) => abort_process("syncing the state", &error),
+            Err(_panicked) => abort_process("syncing the state", &ConsensusFailure::Gone),
         }
     }
 }
@@ -180,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn snapshots_cost_in_proportion_to_what_is_written() {
+    fn snapshot_cost_is_proportional_to_writes() {
         let compaction = Compaction::default();
         // A million entries of a KiB that all stay in the state.
         let (mut snapshots, mut last, mut written) = (0, 0, 0);
@@ -196,12 +204,12 @@ mod tests {
     }
 
     #[test]
-    fn as_much_of_the_log_is_kept_as_a_snapshot_is_worth() {
+    fn retained_log_scales_with_snapshot_size() {
         let compaction = Compaction::default();
         let log = |entries: u64, entry_bytes: u64| entries.min(1_000_000) * entry_bytes;
         let kept = |snapshot_bytes, entry_bytes| {
             let size = |entries| log(entries, entry_bytes);
-            compaction.kept(1_000_000, snapshot_bytes, size)
+            compaction.entries_to_keep(1_000_000, snapshot_bytes, size)
         };
         assert_eq!(kept(SMALL_BYTES, 1 << 10), compaction.kept_entries);
         for (entry_bytes, expected) in [
@@ -217,6 +225,6 @@ mod tests {
         }
         // The disk does not know the size of the newest ones yet.
         let on_disk = |entries| log(entries, 1 << 10).saturating_sub(64 << 20);
-        assert!(compaction.kept(1_000_000, 1 << 30, on_disk) >= 131_072);
+        assert!(compaction.entries_to_keep(1_000_000, 1 << 30, on_disk) >= 131_072);
     }
 }

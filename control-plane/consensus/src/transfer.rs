@@ -1,4 +1,5 @@
-//! Moving leadership on request. The leader alone knows who is alive and how far, so it chooses.
+//! Leadership transfer. The leader picks the successor, since only it knows each voter's liveness
+//! and progress.
 
 use std::time::Duration;
 
@@ -12,53 +13,57 @@ use crate::{
     members::{Outcome, alive, successor},
     options::Member,
     peers::{Lane, Peers},
-    propose::{before, pause},
+    propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
     types::TypeConfig,
 };
 
-/// Who is to lead must have answered as lately: until it does, or another election ends, nothing can be written.
-pub(crate) const PRESENT: Duration = Duration::from_secs(1);
+/// The successor must have acknowledged this recently, since writes stall until it takes over or
+/// another election finishes.
+pub(crate) const LIVENESS_WINDOW: Duration = Duration::from_secs(1);
 
-/// Gives leadership away, if this node has it: to `wanted`, or to the most advanced voter that is alive.
+/// If this node leads, transfers leadership to `target` or to the most up-to-date live voter.
 ///
-/// [`Outcome::Done`] means that the other was told to take over, or that this node is `wanted`.
-pub(crate) async fn on_leader(
+/// [`Outcome::Done`] means that the transfer was triggered, or that this node is `target`.
+pub(crate) async fn transfer_local(
     raft: &Raft<TypeConfig, StateMachine>,
-    wanted: Option<u64>,
+    target: Option<u64>,
 ) -> Outcome {
-    // A leader that was just elected has heard of nobody yet.
-    let deadline = Instant::now() + PRESENT;
+    // A newly elected leader has no acks yet.
+    let deadline = Instant::now() + LIVENESS_WINDOW;
     let to = loop {
-        let (status, present) = {
+        let (status, live) = {
             let metrics = raft.metrics();
             let metrics = metrics.borrow_watched();
-            (Status::of(&metrics, 0), alive(&metrics, PRESENT))
+            (
+                Status::from_metrics(&metrics, 0),
+                alive(&metrics, LIVENESS_WINDOW),
+            )
         };
         if !status.is_leader {
             return Outcome::NotLeader(status.leader_id);
         }
-        match successor(&status, &present, wanted) {
+        match successor(&status, &live, target) {
             Ok(to) if to == status.node_id => return Outcome::Done,
             Ok(to) => break to,
-            Err(refused) if Instant::now() >= deadline => {
-                return Outcome::Refused(refused.to_string());
+            Err(rejection) if Instant::now() >= deadline => {
+                return Outcome::Rejected(rejection.to_string());
             }
-            Err(_refused) => pause(deadline).await,
+            Err(_rejection) => retry_delay(deadline).await,
         }
     };
-    tracing::info!(to, "leadership is handed over");
+    tracing::info!(to, "transferring leadership");
     match raft.trigger().transfer_leader(to).await {
         Ok(()) => Outcome::Done,
         Err(fatal) => Outcome::Unknown(fatal.to_string()),
     }
 }
 
-async fn on_other_node(
+async fn transfer_remote(
     peers: &Peers,
     leader: &Member,
-    wanted: Option<u64>,
+    target: Option<u64>,
     deadline: Instant,
 ) -> Outcome {
     let mut client = match peers.client(Lane::Request, leader.id, &leader.raft_address) {
@@ -67,58 +72,61 @@ async fn on_other_node(
     };
     let mut request = Request::new(TransferLeaderRequest {
         stamp: peers.stamp_for(leader.id),
-        to_node: wanted.unwrap_or_default(),
+        to_node: target.unwrap_or_default(),
     });
     request.set_timeout(deadline.saturating_duration_since(Instant::now()));
-    match before(deadline, client.transfer_leader(request)).await {
-        None => Outcome::Unknown("no answer from the leader in time".to_owned()),
+    match with_deadline(deadline, client.transfer_leader(request)).await {
+        None => Outcome::Unknown("no response from the leader in time".to_owned()),
         Some(Ok(_)) => Outcome::Done,
         Some(Err(status)) => {
-            peers.heed(&status);
+            peers.check_eviction(&status);
             match status.code() {
                 Code::Unavailable => Outcome::NotLeader(None),
-                Code::FailedPrecondition => Outcome::Refused(status.message().to_owned()),
+                Code::FailedPrecondition => Outcome::Rejected(status.message().to_owned()),
                 _ => Outcome::Unknown(status.to_string()),
             }
         }
     }
 }
 
-/// Asks the leader, whoever that is, once to give leadership away, and waits until another node leads.
-pub(crate) async fn until_moved(
+/// Requests one transfer from the current leader and waits until another node leads.
+pub(crate) async fn transfer_and_wait(
     raft: &Raft<TypeConfig, StateMachine>,
     peers: &Peers,
     mut status: watch::Receiver<Status>,
-    wanted: Option<u64>,
+    target: Option<u64>,
     deadline: Instant,
 ) -> Result<(), Error> {
-    let failed = |why: String| Err(Error::Transfer(why));
+    let failed = |reason: String| Err(Error::Transfer(reason));
     let old = loop {
-        let known = status.borrow_and_update().clone();
-        let leader = known.members.iter().find(|m| Some(m.id) == known.leader_id);
+        let current = status.borrow_and_update().clone();
+        let leader = current
+            .members
+            .iter()
+            .find(|m| Some(m.id) == current.leader_id);
         let outcome = match leader {
             None => Outcome::NotLeader(None),
-            Some(leader) if leader.id == known.node_id => on_leader(raft, wanted).await,
-            Some(leader) => on_other_node(peers, leader, wanted, deadline).await,
+            Some(leader) if leader.id == current.node_id => transfer_local(raft, target).await,
+            Some(leader) => transfer_remote(peers, leader, target, deadline).await,
         };
         match (outcome, leader) {
             (Outcome::Done, Some(leader)) => break leader.id,
-            (Outcome::Refused(why) | Outcome::Unknown(why), _) => return failed(why),
-            _ if Instant::now() >= deadline => return failed("no node leads".to_owned()),
-            _ => pause(deadline).await,
+            (Outcome::Rejected(reason) | Outcome::Unknown(reason), _) => return failed(reason),
+            _ if Instant::now() >= deadline => return failed("there is no leader".to_owned()),
+            _ => retry_delay(deadline).await,
         }
     };
-    if wanted == Some(old) {
+    if target == Some(old) {
         return Ok(());
     }
     let is_moved = |now: &Status| now.leader_id.is_some_and(|leader| leader != old);
-    let new = match before(deadline, status.wait_for(is_moved)).await {
+    let new = match with_deadline(deadline, status.wait_for(is_moved)).await {
         Some(Ok(now)) => now.leader_id,
         Some(Err(_stopped)) => return failed("this node is stopping".to_owned()),
         None => return failed("no other node took over in time".to_owned()),
     };
-    match (wanted, new) {
-        (Some(wanted), Some(new)) if wanted != new => {
+    match (target, new) {
+        (Some(target), Some(new)) if target != new => {
             failed(format!("node {new} was elected instead"))
         }
         _ => Ok(()),

@@ -1,11 +1,11 @@
-//! The types openraft is put together from, and their bytes.
+//! openraft's type configuration and its encoding.
 
 use std::{collections::BTreeSet, fmt};
 
 use bytes::Bytes;
 use openraft::type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, StoredMembershipOf, VoteOf};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use tidegate_storage::LogMark;
+use tidegate_storage::LogPosition;
 
 use crate::runtime::Runtime;
 
@@ -35,11 +35,11 @@ impl fmt::Display for Command {
     }
 }
 
-/// An encoded reply; empty for entries that are no transactions.
+/// An encoded reply; empty for entries that are not transactions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Outcome(pub Bytes);
 
-/// How a node is reached.
+/// A node's addresses.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PeerNode {
     pub raft_address: String,
@@ -59,9 +59,9 @@ pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, postcard::E
     }
 }
 
-/// The position of an entry, as storage keeps it.
-pub(crate) fn mark(log_id: &LogId) -> Result<LogMark, postcard::Error> {
-    Ok(LogMark {
+/// Converts a log ID to its stored form.
+pub(crate) fn mark(log_id: &LogId) -> Result<LogPosition, postcard::Error> {
+    Ok(LogPosition {
         index: log_id.index,
         id: encode(log_id)?.into(),
     })

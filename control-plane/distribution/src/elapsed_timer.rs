@@ -1,21 +1,22 @@
-//! What has been so for too long, by the time that has really passed: clocks may be set.
+//! Tracks how long a condition has held, by the monotonic clock, since wall clocks can be set.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use tokio::time::Instant;
 
-/// Names that something is the case with, and since when this process has seen it.
+/// Names for which a condition holds, with the time this process first observed it.
 #[derive(Debug, Default)]
-pub(crate) struct Overdue {
+pub(crate) struct ElapsedTimer {
     since: BTreeMap<String, Instant>,
 }
 
-impl Overdue {
-    /// Takes all names that it is so with now, and gives those that it has been so with for `patience`.
-    pub(crate) fn look(
+impl ElapsedTimer {
+    /// Records the names for which the condition holds now; returns those for which it has held for
+    /// `timeout`.
+    pub(crate) fn observe(
         &mut self,
         names: impl IntoIterator<Item = String>,
-        patience: Duration,
+        timeout: Duration,
         now: Instant,
     ) -> Vec<String> {
         let since = names.into_iter().map(|name| {
@@ -26,7 +27,7 @@ impl Overdue {
         let overdue = self
             .since
             .iter()
-            .filter(|(_, since)| now.saturating_duration_since(**since) >= patience);
+            .filter(|(_, since)| now.saturating_duration_since(**since) >= timeout);
         overdue.map(|(name, _)| name.clone()).collect()
     }
 }
@@ -36,20 +37,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_time_begins_anew_after_a_look_at_which_all_was_well() {
+    fn timer_resets_when_condition_clears() {
         const HOUR: Duration = Duration::from_secs(3600);
-        let mut overdue = Overdue::default();
+        let mut overdue = ElapsedTimer::default();
         let start = Instant::now();
-        let mut look = |names: &[&str], hours: u32| {
+        let mut observe = |names: &[&str], hours: u32| {
             let names = names.iter().map(|name| (*name).to_owned());
-            overdue.look(names, 24 * HOUR, start + hours * HOUR)
+            overdue.observe(names, 24 * HOUR, start + hours * HOUR)
         };
-        assert!(look(&["b"], 0).is_empty());
-        assert!(look(&["b"], 23).is_empty());
-        assert_eq!(look(&["b"], 24), ["b"]);
-        assert!(look(&["a"], 25).is_empty());
-        assert!(look(&["a", "b"], 26).is_empty());
-        assert_eq!(look(&["a", "b"], 49), ["a"]);
-        assert_eq!(look(&["a", "b"], 50), ["a", "b"]);
+        assert!(observe(&["b"], 0).is_empty());
+        assert!(observe(&["b"], 23).is_empty());
+        assert_eq!(observe(&["b"], 24), ["b"]);
+        assert!(observe(&["a"], 25).is_empty());
+        assert!(observe(&["a", "b"], 26).is_empty());
+        assert_eq!(observe(&["a", "b"], 49), ["a"]);
+        assert_eq!(observe(&["a", "b"], 50), ["a", "b"]);
     }
 }

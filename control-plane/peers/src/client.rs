@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream};
 use parking_lot::Mutex;
-use tidegate_control_auth::tls::{Material, Tls};
+use tidegate_control_auth::tls::{Tls, TlsMaterial};
 use tidegate_proto::raft::v1::{
     ClusterStamp, DescribeNodeRequest, NodeDescription, peer_service_client::PeerServiceClient,
 };
@@ -14,25 +14,25 @@ use tonic::{
     transport::{Channel, Endpoint},
 };
 
-use crate::Facts;
+use crate::NodeContext;
 
-/// A peer that does not answer within this time is left out of a listing.
-pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Peers asked at the same time.
-pub const ASKED_AT_ONCE: usize = 8;
+/// Timeout of a peer request. A slower peer is left out of listings.
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum number of peers queried concurrently.
+pub const CONCURRENCY_MAX: usize = 8;
 
-/// The other nodes of the cluster.
+/// Client for the other nodes of the cluster.
 pub struct Peers {
-    own: Arc<Facts>,
+    local: Arc<NodeContext>,
     stamp: ClusterStamp,
     tls: Tls,
     channels: Mutex<Channels>,
 }
 
-/// Open connections, and the certificates they were made with.
+/// Open channels, and the certificates that they were created with.
 #[derive(Default)]
 struct Channels {
-    material: Option<Arc<Material>>,
+    material: Option<Arc<TlsMaterial>>,
     open: BTreeMap<String, Channel>,
 }
 
@@ -46,34 +46,34 @@ impl std::fmt::Debug for Peers {
 }
 
 impl Peers {
-    /// Reaches peers at the addresses of the membership.
-    pub fn new(own: Arc<Facts>, tls: Tls) -> Self {
+    /// Creates a client that uses the addresses in the Raft membership.
+    pub fn new(local: Arc<NodeContext>, tls: Tls) -> Self {
         let stamp = ClusterStamp {
-            cluster_id: own.cluster_id.clone(),
-            from_node: own.node_id,
+            cluster_id: local.cluster_id.clone(),
+            from_node: local.node_id,
             ..ClusterStamp::default()
         };
         Self {
-            own,
+            local,
             stamp,
             tls,
             channels: Mutex::default(),
         }
     }
 
-    /// How this node is.
-    pub fn own(&self) -> Described {
-        Described {
-            node: self.own.describe(),
+    /// Returns the status of this node.
+    pub fn local(&self) -> PeerStatus {
+        PeerStatus {
+            node: self.local.describe(),
             clock_ahead_ms: 0,
         }
     }
 
     /// Returns the ids of all members but this node.
     pub fn other_members(&self) -> Vec<u64> {
-        let members = self.own.consensus.status().members.into_iter();
+        let members = self.local.consensus.status().members.into_iter();
         let ids = members.map(|member| member.id);
-        ids.filter(|id| *id != self.own.node_id).collect()
+        ids.filter(|id| *id != self.local.node_id).collect()
     }
 
     /// Returns a client for a member, and the stamp that identifies this node.
@@ -81,9 +81,9 @@ impl Peers {
     /// # Errors
     /// Fails if `node` is not a member, or if its address is invalid.
     pub fn member(&self, node: u64) -> Result<(PeerServiceClient<Channel>, ClusterStamp), Status> {
-        let members = self.own.consensus.status().members;
+        let members = self.local.consensus.status().members;
         let member = members.into_iter().find(|member| member.id == node);
-        let member = member.ok_or_else(|| Status::unavailable("it is no member"))?;
+        let member = member.ok_or_else(|| Status::unavailable("it is not a member"))?;
         let channel = self.channel(&member.raft_address)?;
         Ok((PeerServiceClient::new(channel), self.stamp.clone()))
     }
@@ -92,49 +92,51 @@ impl Peers {
     ///
     /// # Errors
     /// Fails if the node is unreachable or does not respond in time.
-    pub async fn describe(&self, address: &str) -> Result<Described, Status> {
+    pub async fn describe(&self, address: &str) -> Result<PeerStatus, Status> {
         let mut client = PeerServiceClient::new(self.channel(address)?);
         let mut request = Request::new(DescribeNodeRequest {
             stamp: Some(self.stamp.clone()),
         });
-        request.set_timeout(ANSWER_TIMEOUT);
-        let asked_ms = now_ms();
-        let answer = tokio::time::timeout(ANSWER_TIMEOUT, client.describe_node(request)).await;
-        let node = answer
-            .map_err(|_elapsed| Status::unavailable(format!("silent for {ANSWER_TIMEOUT:?}")))??
+        request.set_timeout(REQUEST_TIMEOUT);
+        let sent_ms = now_ms();
+        let response = tokio::time::timeout(REQUEST_TIMEOUT, client.describe_node(request)).await;
+        let node = response
+            .map_err(|_elapsed| {
+                Status::unavailable(format!("no response within {REQUEST_TIMEOUT:?}"))
+            })??
             .into_inner();
-        // Its clock was read about half-way between question and answer.
-        let clock_ahead_ms = difference(node.time_ms, asked_ms.midpoint(now_ms()));
-        Ok(Described {
+        // Assume that its clock was read halfway through the round trip.
+        let clock_ahead_ms = clock_offset_ms(node.time_ms, sent_ms.midpoint(now_ms()));
+        Ok(PeerStatus {
             node,
             clock_ahead_ms,
         })
     }
 
-    /// Asks every member how it is; those that do not answer in time are missing.
-    pub async fn describe_members(&self) -> BTreeMap<u64, Described> {
-        let members = self.own.consensus.status().members;
-        let asked = members.into_iter().map(|member| async move {
-            if member.id == self.own.node_id {
-                return Some((member.id, self.own()));
+    /// Queries the status of every member. Those that do not respond in time are omitted.
+    pub async fn describe_members(&self) -> BTreeMap<u64, PeerStatus> {
+        let members = self.local.consensus.status().members;
+        let requests = members.into_iter().map(|member| async move {
+            if member.id == self.local.node_id {
+                return Some((member.id, self.local()));
             }
             match self.describe(&member.raft_address).await {
-                // Somebody else at the address of a member is not that member.
-                Ok(described) if described.node.node_id == member.id => {
-                    Some((member.id, described))
+                // A different node at a member's address does not count as that member.
+                Ok(peer_status) if peer_status.node.node_id == member.id => {
+                    Some((member.id, peer_status))
                 }
                 Ok(_) => None,
                 Err(error) => {
-                    tracing::debug!(node = member.id, %error, "member does not say how it is");
+                    tracing::debug!(node = member.id, %error, "cannot query member status");
                     None
                 }
             }
         });
-        let answers: Vec<_> = stream::iter(asked)
-            .buffer_unordered(ASKED_AT_ONCE)
+        let responses: Vec<_> = stream::iter(requests)
+            .buffer_unordered(CONCURRENCY_MAX)
             .collect()
             .await;
-        answers.into_iter().flatten().collect()
+        responses.into_iter().flatten().collect()
     }
 
     fn channel(&self, address: &str) -> Result<Channel, Status> {
@@ -142,7 +144,7 @@ impl Peers {
         let material = self.tls.current();
         let known = channels.material.as_ref();
         if !known.is_some_and(|known| Arc::ptr_eq(known, &material)) {
-            // What is under way ends on the connections it has.
+            // In-flight calls finish on their existing connections.
             channels.open.clear();
         } else if let Some(channel) = channels.open.get(address) {
             return Ok(channel.clone());
@@ -150,7 +152,7 @@ impl Peers {
         let channel = Endpoint::from_shared(format!("https://{address}"))
             .and_then(|endpoint| endpoint.tls_config(material.client_config()))
             .map_err(|error| Status::internal(error.to_string()))?
-            .connect_timeout(ANSWER_TIMEOUT)
+            .connect_timeout(REQUEST_TIMEOUT)
             .tcp_nodelay(true)
             .connect_lazy();
         channels.open.insert(address.to_owned(), channel.clone());
@@ -159,14 +161,14 @@ impl Peers {
     }
 }
 
-/// How a node is, and how far its clock is from this node's.
+/// Status of a node, and the offset of its clock from this node's.
 #[derive(Debug, Clone)]
-pub struct Described {
+pub struct PeerStatus {
     pub node: NodeDescription,
     pub clock_ahead_ms: i64,
 }
 
-fn difference(theirs_ms: u64, ours_ms: u64) -> i64 {
-    let apart = i64::try_from(theirs_ms.abs_diff(ours_ms)).unwrap_or(i64::MAX);
-    if theirs_ms < ours_ms { -apart } else { apart }
+fn clock_offset_ms(theirs_ms: u64, ours_ms: u64) -> i64 {
+    let offset = i64::try_from(theirs_ms.abs_diff(ours_ms)).unwrap_or(i64::MAX);
+    if theirs_ms < ours_ms { -offset } else { offset }
 }

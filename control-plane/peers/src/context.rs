@@ -1,4 +1,4 @@
-//! What a node says about itself when a peer asks.
+//! Local information that a node reports to its peers.
 
 use std::{
     path::PathBuf,
@@ -12,9 +12,9 @@ use tidegate_proto::raft::v1::NodeDescription;
 use tidegate_state::level;
 use tidegate_telemetry::clock::now_ms;
 
-/// What is known of this node without asking anybody.
+/// Identity, settings and handles of this node.
 #[derive(Debug)]
-pub struct Facts {
+pub struct NodeContext {
     pub node_id: u64,
     pub cluster_id: String,
     pub incarnation: Incarnation,
@@ -24,12 +24,12 @@ pub struct Facts {
     pub tls: Tls,
     pub grpc_port: u16,
     pub consensus: Consensus,
-    /// What stands for this process while it can own counters of quotas; else 0.
-    pub quota_life: AtomicU64,
+    /// Boot ID of this process while it can own quota counters; otherwise 0.
+    pub quota_boot_id: AtomicU64,
 }
 
-impl Facts {
-    /// The node as of now.
+impl NodeContext {
+    /// Returns the node's current status.
     pub fn describe(&self) -> NodeDescription {
         let status = self.consensus.status();
         NodeDescription {
@@ -41,24 +41,24 @@ impl Facts {
             feature_level: level::SUPPORTED,
             initialized: self.consensus.is_initialized(),
             applied: status.applied,
-            // A file system that does not tell has room, as far as anybody knows.
+            // If the file system does not report free space, assume that there is enough.
             disk_free_bytes: tidegate_storage::free_bytes(&self.data_dir).unwrap_or(u64::MAX),
             disk_reserve_bytes: self.disk_reserve_bytes,
             snapshot_bytes: self.consensus.snapshot_bytes(),
             time_ms: now_ms(),
-            certificate_ends_ms: self.tls.ends_ms(),
+            certificate_ends_ms: self.tls.expires_ms(),
             grpc_port: self.grpc_port.into(),
-            quota_life: self.quota_life.load(Ordering::Relaxed),
+            quota_life: self.quota_boot_id.load(Ordering::Relaxed),
         }
     }
 
     /// Whether this node can own counters of quotas.
     pub fn is_quota_candidate(&self) -> bool {
-        self.quota_life.load(Ordering::Relaxed) != 0
+        self.quota_boot_id.load(Ordering::Relaxed) != 0
     }
 
-    /// Changes whether this node can own counters of quotas.
-    pub fn announce_quotas(&self, life: u64) {
-        self.quota_life.store(life, Ordering::Relaxed);
+    /// Sets the boot ID under which this node can own quota counters; 0 withdraws it.
+    pub fn set_quota_boot_id(&self, boot_id: u64) {
+        self.quota_boot_id.store(boot_id, Ordering::Relaxed);
     }
 }

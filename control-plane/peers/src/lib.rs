@@ -1,6 +1,6 @@
 //! What the nodes of the control plane exchange outside the Raft log.
 //!
-//! [`Facts`] describes this node. [`Peers`] keeps the mutual-TLS channels to the others, on which the edge registry, the
+//! [`NodeContext`] describes this node. [`Peers`] keeps the mutual-TLS channels to the others, on which the edge registry, the
 //! quota owners and the admin services send their own requests. The crate does not know those requests.
 
 mod client;
@@ -8,7 +8,7 @@ mod context;
 mod scope;
 
 pub use self::{
-    client::{ANSWER_TIMEOUT, ASKED_AT_ONCE, Described, Peers},
-    context::Facts,
-    scope::Scope,
+    client::{CONCURRENCY_MAX, PeerStatus, Peers, REQUEST_TIMEOUT},
+    context::NodeContext,
+    scope::AddressScope,
 };

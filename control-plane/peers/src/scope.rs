@@ -1,27 +1,27 @@
-//! Who can use an address that nodes are known by.
+//! Reachability of node addresses.
 
 use std::net::IpAddr;
 
-/// How far an address reaches, the nearest first.
+/// Where an address is reachable from, narrowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Scope {
-    /// Nobody is there: it says where to listen.
+pub enum AddressScope {
+    /// A wildcard listen address, which cannot be dialled.
     Unspecified,
-    /// Only this machine finds the node there.
-    Machine,
-    /// Others find it there, as far as the address says.
+    /// Reachable from this machine only.
+    Loopback,
+    /// Reachable from other machines, as far as the address shows.
     Network,
 }
 
-impl Scope {
+impl AddressScope {
     /// The scope of `host:port`.
     pub fn of(address: &str) -> Self {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
         let host = host.trim_matches(['[', ']']);
         match host.parse::<IpAddr>() {
             Ok(ip) if ip.is_unspecified() => Self::Unspecified,
-            Ok(ip) if ip.is_loopback() => Self::Machine,
-            Err(_) if host.eq_ignore_ascii_case("localhost") => Self::Machine,
+            Ok(ip) if ip.is_loopback() => Self::Loopback,
+            Err(_) if host.eq_ignore_ascii_case("localhost") => Self::Loopback,
             Ok(_) | Err(_) => Self::Network,
         }
     }
@@ -32,17 +32,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_says_who_finds_somebody_there() {
+    fn classifies_addresses() {
         for (address, expected) in [
-            ("0.0.0.0:7401", Scope::Unspecified),
-            ("[::]:7401", Scope::Unspecified),
-            ("127.0.0.1:7401", Scope::Machine),
-            ("[::1]:7401", Scope::Machine),
-            ("localhost:7401", Scope::Machine),
-            ("10.0.0.1:7401", Scope::Network),
-            ("node-1.example.com:7401", Scope::Network),
+            ("0.0.0.0:7401", AddressScope::Unspecified),
+            ("[::]:7401", AddressScope::Unspecified),
+            ("127.0.0.1:7401", AddressScope::Loopback),
+            ("[::1]:7401", AddressScope::Loopback),
+            ("localhost:7401", AddressScope::Loopback),
+            ("10.0.0.1:7401", AddressScope::Network),
+            ("node-1.example.com:7401", AddressScope::Network),
         ] {
-            assert_eq!(Scope::of(address), expected, "{address}");
+            assert_eq!(AddressScope::of(address), expected, "{address}");
         }
     }
 }

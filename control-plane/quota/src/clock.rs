@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Milliseconds since the process began, as the books count them.
+/// Milliseconds since the process started, the time base of the shard states.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Clock(Instant);
 

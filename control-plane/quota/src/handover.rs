@@ -1,7 +1,8 @@
-//! Hands exact counts to the next owners, before a change of owners and when this node stops.
+//! Hands exact counts over to the next owners, before an owner change and at shutdown.
 //!
-//! The owner closes the shards first, so that it gives no more tokens of them in this epoch. Only then is it safe to lower
-//! their marks: a write that comes late is either still true, or rejected because the epoch is over.
+//! The owner closes the shards first, so that it grants no more of their tokens in this epoch. Only
+//! then is it safe to lower their marks: a late write is either still correct, or rejected because
+//! the epoch is over.
 
 use std::{sync::Arc, time::Duration};
 
@@ -20,19 +21,21 @@ use tidegate_state::{
 use tidegate_telemetry::{clock::now_ms, tasks::blocking};
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::{Quotas, marks::AT_ONCE};
+use crate::{Quotas, high_water::BATCH_MAX};
 
-/// Longest handover. Closed shards have no owner meanwhile; marks that are not written by then stay as high as they were.
+/// Timeout of a handover. Closed shards have no owner meanwhile; marks not written by then keep
+/// their higher values.
 const HANDOVER_TIMEOUT: Duration = Duration::from_millis(1500);
-/// Time after which shards that are still closed show that the leader's change of owners has failed.
+/// If shards are still closed after this time, the leader's owner change has failed.
 const CLOSED_MAX: Duration = Duration::from_secs(2);
-/// Most accounts that are stored with a window. Of more, only the exact sum is.
+/// Maximum number of accounts stored with a window. With more, only the exact sum is stored.
 const ACCOUNTS_MAX: usize = 4096;
-/// Size from which a log entry takes no further marks.
+/// Size at which a log entry takes no further marks.
 const ENTRY_BYTES: usize = 512 * 1024;
 
 impl Quotas {
-    /// Lets the `current` owners of an epoch hand over what the `next` ones will own. Waits only for a bounded time.
+    /// Asks the `current` owners of an epoch to hand over the shards that move to the `next` ones.
+    /// Waits for a bounded time.
     pub(crate) async fn request_handover(
         self: &Arc<Self>,
         epoch: u64,
@@ -40,7 +43,7 @@ impl Quotas {
         next: &[u64],
     ) {
         let request = async |node_id: u64| {
-            if node_id == self.facts.node_id {
+            if node_id == self.context.node_id {
                 self.hand_over(epoch, next.to_vec()).await;
             } else if let Ok((mut client, stamp)) = self.peers.member(node_id) {
                 let request = HandOverQuotasRequest {
@@ -58,7 +61,7 @@ impl Quotas {
         let _ = timeout(HANDOVER_TIMEOUT, requests).await;
     }
 
-    /// Hands over all shards; the node gives no tokens after that.
+    /// Hands over all shards. The node grants no tokens afterwards.
     pub async fn hand_over_all(self: &Arc<Self>) {
         let epoch = self.owners.borrow().epoch;
         self.hand_over(epoch, Vec::new()).await;
@@ -67,16 +70,17 @@ impl Quotas {
     /// Closes the shards that this node owns in `epoch` and not among the `next` owners, and stores their exact counts.
     pub async fn hand_over(self: &Arc<Self>, epoch: u64, next: Vec<u64>) {
         let level = query::feature_level(&self.consensus().state());
-        let own = Some(self.facts.node_id);
+        let own = Some(self.context.node_id);
         let lost = Shard::all().filter(|shard| shard.owner(&next) != own);
         let lost: Vec<Shard> = lost
-            .filter(|shard| self.shelf.owns(*shard, epoch))
+            .filter(|shard| self.owned_shards.owns(*shard, epoch))
             .collect();
         if lost.is_empty() || !level.is_ok_and(|level| level >= level::EXACT_QUOTA_MARKS) {
             return;
         }
         let deadline = Instant::now() + HANDOVER_TIMEOUT;
-        // While nothing can be written, as with a full disk, no new epoch would open the shards again.
+        // Probe first: if nothing can be written, as with a full disk, no new epoch would reopen
+        // the shards.
         let probe = self.set_marks(epoch, Vec::new(), deadline).await;
         if !matches!(probe, Ok(Reply::Done { .. })) {
             return;
@@ -86,7 +90,7 @@ impl Quotas {
         };
         *self.closed.lock() = Some((epoch, Instant::now()));
         let quotas = Arc::clone(self);
-        let marks = blocking(move || quotas.shelf.close(&lost, epoch)).await;
+        let marks = blocking(move || quotas.owned_shards.close(&lost, epoch)).await;
         for entry in entries(marks.unwrap_or_default()) {
             let written = self.set_marks(epoch, entry, deadline).await;
             if !matches!(written, Ok(Reply::Done { .. })) {
@@ -99,10 +103,11 @@ impl Quotas {
         }
     }
 
-    /// Whether shards were closed for a change of owners that has not come. Only a new epoch opens them again.
+    /// Returns whether shards were closed for an owner change that has not happened. Only a new
+    /// epoch reopens them.
     pub(crate) fn is_handover_overdue(&self, epoch: u64) -> bool {
         let closed = *self.closed.lock();
-        let is_running = self.facts.is_quota_candidate();
+        let is_running = self.context.is_quota_candidate();
         is_running && closed.is_some_and(|(of, at)| of == epoch && at.elapsed() > CLOSED_MAX)
     }
 
@@ -119,8 +124,8 @@ impl Quotas {
             ops: vec![SetQuotaMarks { epoch, marks }.into()],
             ..Txn::default()
         };
-        let left = deadline.saturating_duration_since(Instant::now());
-        self.consensus().propose(txn, left).await
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        self.consensus().propose(txn, remaining).await
     }
 }
 
@@ -131,7 +136,7 @@ fn entries(marks: Vec<QuotaMark>) -> Vec<Vec<QuotaMark>> {
     for mark in marks {
         let size = mark.encoded_len();
         match entries.last_mut() {
-            Some(entry) if entry.len() < AT_ONCE && bytes < ENTRY_BYTES => {
+            Some(entry) if entry.len() < BATCH_MAX && bytes < ENTRY_BYTES => {
                 bytes += size;
                 entry.push(mark);
             }
@@ -185,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accounts_are_continued_by_the_next_epoch_only() {
+    fn accounts_resume_only_in_next_epoch() {
         let handover = Handover {
             number: 7,
             limit: 20,
@@ -209,7 +214,7 @@ mod tests {
             };
             Vec::from_iter(entries(vec![mark; count]).iter().map(Vec::len))
         };
-        assert_eq!(lengths(AT_ONCE + 1, 1), [AT_ONCE, 1]);
+        assert_eq!(lengths(BATCH_MAX + 1, 1), [BATCH_MAX, 1]);
         assert_eq!(lengths(5, ENTRY_BYTES / 2), [2, 2, 1]);
     }
 }

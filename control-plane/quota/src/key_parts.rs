@@ -1,18 +1,19 @@
-//! The ids in the key of a counter, and the counters that belong to a name.
+//! Parses the IDs in counter keys, and filters counters by name.
 
 use std::collections::HashSet;
 
 use tidegate_state::{Applications, Collection as _, ReadError, StateReader, query};
 
-/// Subscriptions that are read at a time.
+/// Page size when reading subscriptions.
 const PAGE: usize = 500;
 
-/// A key as policies make it: `plan/subscription:rest`. On a plan without keys the subscription is an address.
+/// A counter key as policies build it: `plan/subscription:rest`. On a keyless plan, the
+/// subscription is an address.
 #[derive(Debug, PartialEq, Eq)]
 pub struct KeyParts<'a> {
     pub plan: &'a str,
     pub subscription: Option<&'a str>,
-    /// Begins with its colon.
+    /// Includes the leading colon.
     pub rest: &'a str,
 }
 

@@ -1,30 +1,28 @@
-//! Distributed quotas: this node's part as an owner of counters. What tokens are, and why no window lets too many through,
-//! is told and decided in `tidegate-quota`; here are locks, streams, proposals and time.
+//! Distributed quotas: this node's role as an owner of counters. The token protocol and its safety
+//! argument are in `tidegate-quota`; this module adds locks, streams, proposals and time.
 //!
-//! ```text
-//!  edge ──► stream ──► shelf ──► grants ──► edge
-//!                        │ ▲
-//!            reservations▼ │ what is durable
-//!                       marks ──► consensus ──► tenure: which shards are on the shelf
-//!                                     ▲
-//!                                  naming: who owns counters, while this node leads
-//! ```
+//! - `stream` passes reports from edges to `owned_shards`, and grants go back through
+//!   `grant_senders`.
+//! - `high_water` writes reservations through consensus and tells `owned_shards` when they are
+//!   durable.
+//! - `ownership` follows the replicated owner list and opens or closes shards.
+//! - `shard_assignment` maintains that list while this node is the leader.
 
 mod clock;
-mod confirmation;
+mod grant_senders;
 mod handover;
+mod high_water;
 mod key_parts;
 mod listing;
-mod marks;
-mod naming;
-mod outlets;
+mod owned_shards;
+mod ownership;
+mod ownership_lease;
 mod peers;
 mod quotas;
 mod reset;
-mod shelf;
+mod shard_assignment;
 mod stream;
 mod tenant;
-mod tenure;
 
 pub use self::{
     key_parts::KeyParts,

@@ -1,23 +1,23 @@
-//! What operators see of the counters that this node owns.
+//! Lists and describes the counters that this node owns.
 
 use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
 
 use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, QuotaEdge,
 };
-use tidegate_quota::{CounterId, owner::Line};
+use tidegate_quota::{CounterId, owner::CounterSummary};
 use tidegate_state::{ReadError, query};
 use tidegate_telemetry::tasks::blocking;
 
 use crate::{Quotas, key_parts::KeyFilter, tenant::Tenant};
 
-/// Counters listed if the request does not say how many.
-const LISTED: usize = 100;
-const LISTED_MAX: usize = 1000;
+/// Default and maximum number of counters listed.
+const LIMIT_DEFAULT: usize = 100;
+const LIMIT_MAX: usize = 1000;
 
 impl Quotas {
-    /// Counters of an environment that this node owns, those with the least left first.
-    pub(crate) async fn list_own(
+    /// Lists this node's counters of an environment, fullest first.
+    pub(crate) async fn list_local(
         self: &Arc<Self>,
         request: ListQuotasRequest,
     ) -> Result<ListQuotasResponse, ReadError> {
@@ -25,7 +25,8 @@ impl Quotas {
             return Ok(ListQuotasResponse::default());
         };
         let quotas = Arc::clone(self);
-        // Millions of them, one lock after the other: not for the threads that serve connections.
+        // Scanning millions of counters, lock by lock, is too slow for the runtime's worker
+        // threads.
         let listed = blocking(move || quotas.scan(&tenant, &request)).await;
         listed.unwrap_or_else(|_panic| Ok(ListQuotasResponse::default()))
     }
@@ -40,19 +41,19 @@ impl Quotas {
             &request.environment,
             &request.text,
         )?;
-        let limit = listed(request);
+        let limit = list_limit(request);
         let mut total = 0;
         let mut fullest: BinaryHeap<Reverse<Ranked>> = BinaryHeap::with_capacity(limit + 1);
-        self.shelf.for_each(|line, key| {
-            if line.tenant != tenant.id || !filter.matches(key) {
+        self.owned_shards.for_each(|summary, key| {
+            if summary.tenant != tenant.id || !filter.matches(key) {
                 return;
             }
             total += 1;
-            let rank = rank(line.spent, line.limit);
+            let rank = rank(summary.spent, summary.limit);
             let is_listed = fullest.len() < limit
                 || fullest.peek().is_some_and(|Reverse(last)| last.rank < rank);
             if is_listed {
-                let quota = self.render(line, key, &request.environment);
+                let quota = self.render(summary, key, &request.environment);
                 fullest.push(Reverse(Ranked { rank, quota }));
                 if fullest.len() > limit {
                     fullest.pop();
@@ -67,33 +68,38 @@ impl Quotas {
         })
     }
 
-    /// One counter with all who hold tokens; `None` if this node does not own it or no window runs.
-    pub(crate) fn get_own(&self, request: &GetQuotaRequest) -> Result<Option<Quota>, ReadError> {
+    /// Describes one counter and the edges that hold its tokens; `None` if this node does not own
+    /// it or it has no active window.
+    pub(crate) fn get_local(&self, request: &GetQuotaRequest) -> Result<Option<Quota>, ReadError> {
         let Some(tenant) = self.tenant(&request.environment)? else {
             return Ok(None);
         };
         let counter = tenant.find(&request.key);
-        let Some((statement, key)) = self.shelf.statement(tenant.id, counter) else {
+        let Some((detail, key)) = self.owned_shards.detail(tenant.id, counter) else {
             return Ok(None);
         };
-        let edges = statement.holdings.iter().map(|holding| QuotaEdge {
+        let edges = detail.allocations.iter().map(|allocation| QuotaEdge {
             id: self
-                .outlets
-                .name(holding.edge)
+                .grant_senders
+                .name(allocation.edge)
                 .map_or_else(String::new, |name| name.as_ref().to_owned()),
-            granted: holding.granted,
-            used: holding.used,
-            returned: holding.returned,
+            granted: allocation.granted,
+            used: allocation.used,
+            returned: allocation.returned,
         });
         Ok(Some(Quota {
-            used: statement.holdings.iter().map(|holding| holding.used).sum(),
-            gone: statement.gone,
+            used: detail
+                .allocations
+                .iter()
+                .map(|allocation| allocation.used)
+                .sum(),
+            gone: detail.gone,
             edges: edges.collect(),
-            ..self.render(&statement.line, &key, &request.environment)
+            ..self.render(&detail.summary, &key, &request.environment)
         }))
     }
 
-    /// The counter a request names, as the books know it; `None` if there is no such environment.
+    /// Resolves the counter ID of a request; `None` if the environment does not exist.
     pub(crate) fn counter(
         &self,
         request: &GetQuotaRequest,
@@ -107,35 +113,35 @@ impl Quotas {
         Ok(environment.map(|environment| Tenant::of(&environment.value)))
     }
 
-    fn render(&self, line: &Line, key: &str, environment: &str) -> Quota {
+    fn render(&self, summary: &CounterSummary, key: &str, environment: &str) -> Quota {
         Quota {
             key: key.to_owned(),
-            id: line.counter.to_string(),
+            id: summary.counter.to_string(),
             environment: environment.to_owned(),
-            limit: line.limit,
-            spent: line.spent,
-            remaining_ms: line.remaining_ms,
-            node_id: self.facts.node_id,
-            edge_count: u32::try_from(line.edges).unwrap_or(u32::MAX),
+            limit: summary.limit,
+            spent: summary.spent,
+            remaining_ms: summary.remaining_ms,
+            node_id: self.context.node_id,
+            edge_count: u32::try_from(summary.edges).unwrap_or(u32::MAX),
             ..Quota::default()
         }
     }
 }
 
-/// How many counters a request wants.
-pub(crate) fn listed(request: &ListQuotasRequest) -> usize {
+/// Applies the default and the maximum to the requested limit.
+pub(crate) fn list_limit(request: &ListQuotasRequest) -> usize {
     match usize::try_from(request.limit).unwrap_or(usize::MAX) {
-        0 => LISTED,
-        limit => limit.min(LISTED_MAX),
+        0 => LIMIT_DEFAULT,
+        limit => limit.min(LIMIT_MAX),
     }
 }
 
-/// Higher for a counter with a smaller part left.
+/// Ranks a counter by the spent fraction of its limit.
 pub(crate) fn rank(spent: u64, limit: u64) -> u128 {
     (u128::from(spent) << 64) / u128::from(limit.max(1))
 }
 
-/// A counter in the order of the list.
+/// A counter ordered by rank.
 struct Ranked {
     rank: u128,
     quota: Quota,

@@ -1,4 +1,4 @@
-//! Counters of the whole cluster: each owner tells of its own.
+//! Cluster-wide counter queries, forwarded to the owners.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,11 +16,11 @@ use tonic::{Code, Request, Response, Status, transport::Channel};
 
 use crate::{
     Quotas,
-    listing::{listed, rank},
+    listing::{list_limit, rank},
 };
 
-/// An owner that does not answer within this time is left out.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout of a request to an owner. A slower owner is left out of listings.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Quotas {
     /// Lists the counters of an environment on all reachable owners, fullest first.
@@ -31,29 +31,30 @@ impl Quotas {
         self: &Arc<Self>,
         request: &ListQuotasRequest,
     ) -> Result<ListQuotasResponse, ReadError> {
-        let own = self.facts.node_id;
+        let own = self.context.node_id;
         let owners = Arc::clone(&self.owners.borrow());
         let others = owners.owners.iter().map(|owner| owner.node_id);
         let others = others.filter(|node_id| *node_id != own);
-        let asked = others
+        let requests = others
             .map(|node_id| async move { (node_id, self.list_of(node_id, request.clone()).await) });
-        let (of_own, of_others) = tokio::join!(self.list_own(request.clone()), join_all(asked));
+        let (of_own, of_others) =
+            tokio::join!(self.list_local(request.clone()), join_all(requests));
         let mut all = of_own?;
-        for (node_id, answer) in of_others {
-            match answer {
+        for (node_id, response) in of_others {
+            match response {
                 Ok(theirs) => {
                     all.quotas.extend(theirs.quotas);
                     all.total += theirs.total;
                 }
                 Err(error) => {
-                    tracing::debug!(node_id, %error, "owner does not list its counters");
+                    tracing::debug!(node_id, %error, "cannot list the counters of an owner");
                     all.silent_nodes.push(node_id);
                 }
             }
         }
         let fullest_first = |quota: &Quota| std::cmp::Reverse(rank(quota.spent, quota.limit));
         all.quotas.sort_by_key(fullest_first);
-        all.quotas.truncate(listed(request));
+        all.quotas.truncate(list_limit(request));
         Ok(all)
     }
 
@@ -67,46 +68,46 @@ impl Quotas {
             stamp: Some(stamp),
             request: Some(request),
         };
-        answered(client.list_quotas(timed(request))).await
+        with_timeout(client.list_quotas(timed(request))).await
     }
 
-    /// One counter; `None` if no window of it runs.
+    /// Returns one counter; `None` if it has no active window.
     ///
     /// # Errors
-    /// When this node's state cannot be read, or the owner does not answer.
+    /// Fails if this node's state cannot be read, or the owner does not respond.
     pub async fn get(&self, request: GetQuotaRequest) -> Result<Option<Quota>, GetError> {
         let Some(node_id) = self.owner(&request)? else {
             return Ok(None);
         };
-        if node_id == self.facts.node_id {
-            return Ok(self.get_own(&request)?);
+        if node_id == self.context.node_id {
+            return Ok(self.get_local(&request)?);
         }
         let response = async {
             let (mut client, request) = self.forward(node_id, request)?;
-            answered(client.get_quota(request)).await
+            with_timeout(client.get_quota(request)).await
         };
-        found(response.await).map_err(|source| GetError::Silent { node_id, source })
+        found(response.await).map_err(|source| GetError::OwnerUnreachable { node_id, source })
     }
 
-    /// Sets a counter to zero and returns it as it was before; `None` if no window of it runs.
+    /// Resets a counter and returns its previous state; `None` if it has no active window.
     ///
     /// # Errors
-    /// When this node's state cannot be read, or the owner does not confirm the reset.
+    /// Fails if this node's state cannot be read, or the owner does not confirm the reset.
     pub async fn reset(&self, request: GetQuotaRequest) -> Result<Option<Quota>, GetError> {
         let Some(node_id) = self.owner(&request)? else {
             return Ok(None);
         };
         let response = async {
-            if node_id == self.facts.node_id {
-                return self.reset_own(request).await;
+            if node_id == self.context.node_id {
+                return self.reset_local(request).await;
             }
             let (mut client, request) = self.forward(node_id, request)?;
-            answered(client.reset_quota(request)).await
+            with_timeout(client.reset_quota(request)).await
         };
         found(response.await).map_err(|source| GetError::NotReset { node_id, source })
     }
 
-    /// The node that owns the counter of a request, if any does.
+    /// Returns the node that owns the counter of a request, if any.
     fn owner(&self, request: &GetQuotaRequest) -> Result<Option<u64>, ReadError> {
         let owners = Arc::clone(&self.owners.borrow());
         let nodes: Vec<u64> = owners.owners.iter().map(|owner| owner.node_id).collect();
@@ -131,11 +132,11 @@ impl Quotas {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub async fn answer_list(
+    pub async fn serve_list(
         self: &Arc<Self>,
         request: Option<ListQuotasRequest>,
     ) -> Result<ListQuotasResponse, Status> {
-        let listed = self.list_own(request.unwrap_or_default()).await;
+        let listed = self.list_local(request.unwrap_or_default()).await;
         listed.map_err(|error| unreadable(&error))
     }
 
@@ -143,23 +144,26 @@ impl Quotas {
     ///
     /// # Errors
     /// Fails with `NOT_FOUND` if this node has no such counter.
-    pub fn answer_get(&self, request: Option<GetQuotaRequest>) -> Result<Quota, Status> {
-        let found = self.get_own(&request.unwrap_or_default());
+    pub fn serve_get(&self, request: Option<GetQuotaRequest>) -> Result<Quota, Status> {
+        let found = self.get_local(&request.unwrap_or_default());
         let found = found.map_err(|error| unreadable(&error))?;
-        found.ok_or_else(|| Status::not_found("no window of this counter runs here"))
+        found.ok_or_else(|| Status::not_found("this counter has no active window on this node"))
     }
 }
 
 fn timed<T>(request: T) -> Request<T> {
     let mut request = Request::new(request);
-    request.set_timeout(ANSWER_TIMEOUT);
+    request.set_timeout(REQUEST_TIMEOUT);
     request
 }
 
-async fn answered<T>(call: impl Future<Output = Result<Response<T>, Status>>) -> Result<T, Status> {
-    let answer = timeout(ANSWER_TIMEOUT, call).await;
-    let answer = answer.map_err(|_elapsed| Status::unavailable("it does not answer in time"))?;
-    answer.map(Response::into_inner)
+async fn with_timeout<T>(
+    call: impl Future<Output = Result<Response<T>, Status>>,
+) -> Result<T, Status> {
+    let response = timeout(REQUEST_TIMEOUT, call).await;
+    let response =
+        response.map_err(|_elapsed| Status::unavailable("it did not respond in time"))?;
+    response.map(Response::into_inner)
 }
 
 fn found(response: Result<Quota, Status>) -> Result<Option<Quota>, Status> {
@@ -170,17 +174,17 @@ fn found(response: Result<Quota, Status>) -> Result<Option<Quota>, Status> {
 }
 
 pub(crate) fn unreadable(error: &ReadError) -> Status {
-    tracing::error!(%error, "counters cannot be listed");
-    Status::internal("the state of this node cannot be read")
+    tracing::error!(%error, "cannot list counters");
+    Status::internal("cannot read the state of this node")
 }
 
-/// Why a counter cannot be shown or reset.
+/// Error reading or resetting a counter.
 #[derive(Debug, thiserror::Error)]
 pub enum GetError {
     #[error(transparent)]
     State(#[from] ReadError),
-    #[error("node {node_id}, which owns the counter, does not answer")]
-    Silent {
+    #[error("node {node_id}, which owns the counter, does not respond")]
+    OwnerUnreachable {
         node_id: u64,
         #[source]
         source: Status,

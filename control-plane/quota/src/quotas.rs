@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use tidegate_consensus::Consensus;
-use tidegate_control_peers::{Facts, Peers};
+use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_quota::{EdgeId, Grant};
 use tidegate_state::QuotaOwnersRecord;
 use tidegate_telemetry::tasks::Tasks;
@@ -18,103 +18,108 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock::Clock,
-    confirmation::Confirmation,
-    marks::Marks,
-    naming,
-    outlets::Outlets,
-    shelf::{Outcome, Reservation, Shelf},
-    tenure,
+    grant_senders::GrantSenders,
+    high_water::MarkWriter,
+    owned_shards::{Outcome, Reservation, ShardTable},
+    ownership,
+    ownership_lease::OwnershipLease,
+    shard_assignment,
 };
 
-/// Marks that may wait to be written; those beyond are asked for again.
+/// Maximum number of marks waiting to be written. Further ones are dropped and requested again.
 const RESERVATIONS_MAX: usize = 65_536;
 
-/// What this node knows of quotas. One per process: what it gave away dies with it.
+/// Quota state of this node. There is one per process, and its record of granted tokens is lost
+/// with it.
 #[derive(Debug)]
 pub struct Quotas {
-    pub(crate) shelf: Shelf,
-    pub(crate) outlets: Outlets,
-    pub(crate) confirmation: Confirmation,
+    pub(crate) owned_shards: ShardTable,
+    pub(crate) grant_senders: GrantSenders,
+    pub(crate) ownership_lease: OwnershipLease,
     pub(crate) reservations: mpsc::Sender<Reservation>,
-    /// Held while marks are written, so that a lower one never crosses a higher one.
+    /// Held while marks are written, so that a lower mark never overtakes a higher one.
     pub(crate) mark_writer: tokio::sync::Mutex<()>,
     /// The epoch in which shards were last closed for a handover, and when.
     pub(crate) closed: parking_lot::Mutex<Option<(u64, Instant)>>,
-    /// Follows the replicated state once the shelf does.
+    /// The replicated owner list, published after the shard table has applied it.
     pub(crate) owners: watch::Receiver<Arc<QuotaOwnersRecord>>,
-    pub(crate) facts: Arc<Facts>,
+    pub(crate) context: Arc<NodeContext>,
     pub(crate) peers: Arc<Peers>,
-    /// What other nodes know this process by.
-    pub(crate) life: u64,
+    /// Random ID by which other nodes know this process.
+    pub(crate) boot_id: u64,
     pub(crate) reports: AtomicU64,
-    pub(crate) marks: AtomicU64,
+    pub(crate) marks_written: AtomicU64,
 }
 
-/// What this node does as an owner, for metrics.
+/// Owner activity of this node, for metrics.
 #[derive(Debug)]
 pub struct Activity {
-    /// Changes of owners since the cluster began.
+    /// Owner changes since the cluster was created.
     pub changes: u64,
     pub shards: u64,
-    /// Reports booked and marks written since this process began.
+    /// Reports processed and marks written since this process started.
     pub reports: u64,
-    pub marks: u64,
+    pub marks_written: u64,
 }
 
 impl Quotas {
-    /// Begins to follow who owns counters, and names owners whenever this node leads.
-    pub fn start(facts: Arc<Facts>, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
+    /// Starts following shard ownership, and assigning owners while this node is the leader.
+    pub fn start(context: Arc<NodeContext>, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
         let clock = Clock::start();
-        let consensus = facts.consensus.clone();
-        let (reservations, waiting) = mpsc::channel(RESERVATIONS_MAX);
+        let consensus = context.consensus.clone();
+        let (reservations, queue) = mpsc::channel(RESERVATIONS_MAX);
         let (publish, owners) = watch::channel(Arc::default());
         let quotas = Arc::new(Self {
-            shelf: Shelf::new(clock),
-            outlets: Outlets::default(),
-            confirmation: Confirmation::start(consensus.clone(), clock, tasks),
+            owned_shards: ShardTable::new(clock),
+            grant_senders: GrantSenders::default(),
+            ownership_lease: OwnershipLease::start(consensus.clone(), clock, tasks),
             reservations,
             mark_writer: tokio::sync::Mutex::default(),
             closed: parking_lot::Mutex::default(),
             owners,
-            facts,
+            context,
             peers,
-            life: rand::random_range(1..=u64::MAX),
+            boot_id: rand::random_range(1..=u64::MAX),
             reports: AtomicU64::new(0),
-            marks: AtomicU64::new(0),
+            marks_written: AtomicU64::new(0),
         });
-        let marks = Marks::new(consensus, Arc::clone(&quotas));
-        tasks.spawn("quota marks", marks.write(waiting));
-        tasks.spawn("quota tenure", tenure::follow(Arc::clone(&quotas), publish));
-        tasks.spawn("quota owners", naming::run(Arc::clone(&quotas)));
+        let mark_writer_task = MarkWriter::new(consensus, Arc::clone(&quotas));
+        tasks.spawn("quota marks", mark_writer_task.write(queue));
+        tasks.spawn(
+            "quota ownership",
+            ownership::follow(Arc::clone(&quotas), publish),
+        );
+        tasks.spawn("quota owners", shard_assignment::run(Arc::clone(&quotas)));
         quotas
     }
 
-    /// What this node does as an owner.
+    /// Returns the owner activity of this node.
     pub fn activity(&self) -> Activity {
         Activity {
             changes: self.owners.borrow().epoch,
-            shards: self.shelf.shards(),
+            shards: self.owned_shards.shard_count(),
             reports: self.reports.load(Ordering::Relaxed),
-            marks: self.marks.load(Ordering::Relaxed),
+            marks_written: self.marks_written.load(Ordering::Relaxed),
         }
     }
 
     pub(crate) fn consensus(&self) -> &Consensus {
-        &self.facts.consensus
+        &self.context.consensus
     }
 
-    /// Lets the leader name this node an owner, until it leaves.
-    pub(crate) async fn stand(self: Arc<Self>, leaving: CancellationToken) {
-        self.facts.announce_quotas(self.life);
+    /// Offers this node as an owner until `leaving` is cancelled.
+    pub(crate) async fn offer_ownership(self: Arc<Self>, leaving: CancellationToken) {
+        self.context.set_quota_boot_id(self.boot_id);
         leaving.cancelled().await;
-        self.facts.announce_quotas(0);
+        self.context.set_quota_boot_id(0);
     }
 
-    /// Performs what an input led to. Returns the grants for `own`, whose stream the caller holds.
-    pub(crate) fn settle(&self, outcome: Outcome, own: Option<EdgeId>) -> Vec<Grant> {
+    /// Queues the reservations and sends the grants of an outcome. Returns the grants for `own`,
+    /// whose stream the caller holds.
+    pub(crate) fn dispatch(&self, outcome: Outcome, own: Option<EdgeId>) -> Vec<Grant> {
         for reservation in outcome.reservations {
             if self.reservations.try_send(reservation).is_err() {
-                tracing::debug!("more marks wait than can be written; they are asked for again");
+                tracing::debug!("quota mark queue is full; the marks will be requested again");
                 break;
             }
         }
@@ -123,20 +128,20 @@ impl Quotas {
             .into_iter()
             .partition(|(edge, _)| Some(*edge) == own);
         if !others.is_empty() {
-            self.outlets.send(others);
+            self.grant_senders.send(others);
         }
         own.into_iter().map(|(_, grant)| grant).collect()
     }
 
-    /// Returns once others own what this node owned, or nobody else could.
-    pub(crate) async fn relieved(&self) {
-        let own = self.facts.node_id;
+    /// Waits until this node's shards have other owners, or no other owner exists.
+    pub(crate) async fn await_reassignment(&self) {
+        let own = self.context.node_id;
         let mut owners = self.owners.clone();
-        let is_relieved = |owners: &Arc<QuotaOwnersRecord>| {
+        let is_reassigned = |owners: &Arc<QuotaOwnersRecord>| {
             let owners = &owners.owners;
             owners.len() < 2 || owners.iter().all(|owner| owner.node_id != own)
         };
-        // Closed only when the node has stopped.
-        let _ = owners.wait_for(is_relieved).await;
+        // The channel closes only when the node has stopped.
+        let _ = owners.wait_for(is_reassigned).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Sets a counter that this node owns to zero.
+//! Resets a counter that this node owns.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use tonic::Status;
 
 use crate::{Quotas, peers::unreadable};
 
-/// Time the marks have to be written; less than the node that forwards the request waits.
+/// Timeout for writing the marks, shorter than that of a forwarding node.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(1800);
 
 impl Quotas {
@@ -18,26 +18,29 @@ impl Quotas {
     ///
     /// # Errors
     /// Fails if this node has no such counter, or if the reset cannot be committed.
-    pub async fn reset_own(&self, request: GetQuotaRequest) -> Result<Quota, Status> {
+    pub async fn reset_local(&self, request: GetQuotaRequest) -> Result<Quota, Status> {
         let deadline = Instant::now() + WRITE_TIMEOUT;
-        // A mark that was acknowledged after the reset, but written before it, would let tokens go without any mark.
+        // Without the lock, a mark written before the reset but acknowledged after it would release
+        // tokens that no mark covers.
         let _writing = self.mark_writer.lock().await;
         let tenant = self
             .tenant(&request.environment)
             .map_err(|error| unreadable(&error))?;
         let tenant = tenant.ok_or_else(|| Status::not_found("no such environment"))?;
         let counter = tenant.find(&request.key);
-        let before = self.answer_get(Some(request))?;
+        let before = self.serve_get(Some(request))?;
         let moved = || Status::unavailable("the counter is moving to another node");
-        let (epoch, marks) = self.shelf.zero_marks(counter).ok_or_else(moved)?;
+        let (epoch, marks) = self.owned_shards.zero_marks(counter).ok_or_else(moved)?;
         match self.set_marks(epoch, marks, deadline).await {
             Ok(Reply::Done { .. }) => {}
             Ok(Reply::Rejected { .. } | Reply::Conflict { .. }) => return Err(moved()),
             Err(error) => return Err(Status::unavailable(error.to_string())),
         }
-        self.shelf.reset(counter);
-        // Edges that reject a client do so without a request to the owner, which may have no account of them any more.
-        self.outlets.broadcast(tenant.id, Grant::reset(counter));
+        self.owned_shards.reset(counter);
+        // Edges reject an exhausted client without contacting the owner, which may no longer have
+        // an account for them.
+        self.grant_senders
+            .broadcast(tenant.id, Grant::reset(counter));
         Ok(before)
     }
 }

@@ -1,4 +1,4 @@
-//! The streams of edges: reports in, grants and owners out.
+//! Quota streams of edges: reports in, grants and owner lists out.
 
 use std::{
     pin::Pin,
@@ -22,28 +22,28 @@ use tokio_stream::{Stream, wrappers::ReceiverStream};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::{Quotas, confirmation::Confirmed, shelf::Outcome, tenant::Tenant};
+use crate::{Quotas, owned_shards::Outcome, ownership_lease::Confirmed, tenant::Tenant};
 
-/// Streams one node serves at a time: one for each edge.
+/// Maximum concurrent streams per node, one per edge.
 pub(crate) const STREAMS_MAX: usize = 20_000;
-/// Reports or grants in one message.
+/// Maximum reports or grants per message.
 const BATCH_MAX: usize = 1000;
-/// Largest message: 1,000 reports with keys have 400 KB.
+/// Maximum message size. 1,000 reports with keys take 400 KB.
 const MESSAGE_BYTES_MAX: usize = 1024 * 1024;
-/// Longest key that is kept, in bytes.
+/// Maximum length of a stored key in bytes.
 const KEY_BYTES_MAX: usize = 256;
-/// Tokens beyond which no number of a report is believed: sums of them never overflow. 280 TB, if tokens are bytes.
+/// Cap on every token count in a report, so that sums cannot overflow. 280 TB, if tokens are bytes.
 const TOKENS_MAX: u64 = 1 << 48;
-/// Time an edge has for its first message, and to take one.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Longest time a node that leaves waits for others to own its counters.
-const RELIEF_MAX: Duration = Duration::from_secs(4);
-/// Messages between a stream and its connection.
+/// Timeout for an edge's first message, and for each send to it.
+const IO_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum time that a stopping node waits for its shards to be reassigned.
+const REASSIGNMENT_TIMEOUT: Duration = Duration::from_secs(4);
+/// Messages buffered between a stream and its connection.
 const OUTBOX_MESSAGES: usize = 16;
 
 type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 
-/// What the service works with.
+/// Dependencies of the service.
 #[derive(Debug)]
 pub struct QuotaParts {
     pub quotas: Arc<Quotas>,
@@ -52,7 +52,7 @@ pub struct QuotaParts {
     pub drain: CancellationToken,
 }
 
-/// The service for edges on this node.
+/// The quota service for edges.
 #[derive(Clone, Debug)]
 pub struct QuotaEndpoint {
     parts: Arc<QuotaParts>,
@@ -60,10 +60,10 @@ pub struct QuotaEndpoint {
     tasks: Tasks,
 }
 
-/// Makes the service; from then on the node can own counters.
+/// Creates the service and offers this node as an owner of counters.
 pub fn service(parts: QuotaParts, tasks: &Tasks) -> QuotaServiceServer<QuotaEndpoint> {
-    let standing = Arc::clone(&parts.quotas).stand(parts.drain.clone());
-    tasks.spawn("quota candidacy", standing);
+    let candidacy = Arc::clone(&parts.quotas).offer_ownership(parts.drain.clone());
+    tasks.spawn("quota candidacy", candidacy);
     QuotaServiceServer::new(QuotaEndpoint {
         parts: Arc::new(parts),
         streams: Arc::new(Semaphore::new(STREAMS_MAX)),
@@ -80,23 +80,25 @@ impl QuotaService for QuotaEndpoint {
         &self,
         request: Request<Streaming<EdgeMessage>>,
     ) -> Result<Response<Self::StreamStream>, Status> {
-        // Only a service mounted without the gate gets here without one.
+        // It is missing only if the service is mounted without the authentication layer.
         let identity = request.extensions().get::<EdgeIdentity>().cloned();
         let identity = identity.ok_or_else(|| Status::unauthenticated("no identity"))?;
         let permit = Arc::clone(&self.streams)
             .try_acquire_owned()
-            .map_err(|_full| Status::resource_exhausted("this node serves all the edges it can"))?;
+            .map_err(|_full| {
+                Status::resource_exhausted("this node has reached its limit of edges")
+            })?;
         let (outbox, messages) = mpsc::channel(OUTBOX_MESSAGES);
         let parts = Arc::clone(&self.parts);
         let inbound = request.into_inner();
         self.tasks.spawn("quota stream", async move {
-            if let Err(why) = serve(&parts, &identity, inbound, &outbox).await {
+            if let Err(status) = serve(&parts, &identity, inbound, &outbox).await {
                 tracing::debug!(
                     identity = identity.id,
-                    why = why.message(),
+                    why = status.message(),
                     "quota stream closed"
                 );
-                let _ = timeout(PATIENCE, outbox.send(Err(why))).await;
+                let _ = timeout(IO_TIMEOUT, outbox.send(Err(status))).await;
             }
             drop(permit);
         });
@@ -104,7 +106,7 @@ impl QuotaService for QuotaEndpoint {
     }
 }
 
-/// Serves one stream until the edge ends it. An error is what the edge is told.
+/// Serves one stream until the edge closes it. An error is sent to the edge.
 async fn serve(
     parts: &QuotaParts,
     identity: &EdgeIdentity,
@@ -112,50 +114,50 @@ async fn serve(
     outbox: &Outbox,
 ) -> Result<(), Status> {
     let quotas = &*parts.quotas;
-    let desk = Desk::open(quotas, identity, &first(&mut inbound).await?)?;
+    let session = EdgeSession::open(quotas, identity, &read_hello(&mut inbound).await?)?;
     let mut grants = quotas
-        .outlets
-        .connect(desk.edge, &identity.name, desk.tenant.id);
+        .grant_senders
+        .connect(session.edge, &identity.name, session.tenant.id);
     let mut owners = quotas.owners.clone();
-    let ended = parts.access.ended(identity);
-    let leaving = async {
+    let invalidated = parts.access.invalidated(identity);
+    let shutdown = async {
         parts.drain.cancelled().await;
-        let _ = timeout(RELIEF_MAX, quotas.relieved()).await;
+        let _ = timeout(REASSIGNMENT_TIMEOUT, quotas.await_reassignment()).await;
     };
-    tokio::pin!(ended, leaving);
+    tokio::pin!(invalidated, shutdown);
     owners.mark_changed();
     loop {
         tokio::select! {
-            // Owners before all else: an edge that knows them asks the right node.
+            // Owner changes come first, so that the edge reports to the right node.
             biased;
             changed = owners.changed() => {
                 if changed.is_err() {
-                    return Err(Status::unavailable("the node stops"));
+                    return Err(Status::unavailable("the node is shutting down"));
                 }
                 let newest = Arc::clone(&owners.borrow_and_update());
-                send(outbox, node_message::Kind::Owners(desk.owners(&newest))).await?;
+                send(outbox, node_message::Kind::Owners(session.owners(&newest))).await?;
             }
-            why = &mut ended => return Err(why),
-            () = &mut leaving => return Err(Status::unavailable("the node stops")),
+            why = &mut invalidated => return Err(why),
+            () = &mut shutdown => return Err(Status::unavailable("the node is shutting down")),
             waited = grants.recv() => match waited {
-                Some(grants) => desk.grant(outbox, grants).await?,
+                Some(grants) => session.send_grants(outbox, grants).await?,
                 None => return Err(Status::aborted("the edge has opened another stream")),
             },
             message = inbound.message() => match message? {
                 None => return Ok(()),
                 Some(EdgeMessage { kind: Some(edge_message::Kind::Reports(reports)) }) => {
-                    let grants = desk.book(reports.reports).await?;
-                    desk.grant(outbox, grants).await?;
+                    let grants = session.apply_reports(reports.reports).await?;
+                    session.send_grants(outbox, grants).await?;
                 }
-                // Nothing that a newer edge could not do without.
+                // Unknown messages from a newer edge are optional.
                 Some(EdgeMessage { kind: Some(edge_message::Kind::Hello(_)) | None }) => {}
             },
         }
     }
 }
 
-async fn first(inbound: &mut Streaming<EdgeMessage>) -> Result<Hello, Status> {
-    let message = timeout(PATIENCE, inbound.message()).await;
+async fn read_hello(inbound: &mut Streaming<EdgeMessage>) -> Result<Hello, Status> {
+    let message = timeout(IO_TIMEOUT, inbound.message()).await;
     match message {
         Ok(Ok(Some(EdgeMessage {
             kind: Some(edge_message::Kind::Hello(hello)),
@@ -167,25 +169,27 @@ async fn first(inbound: &mut Streaming<EdgeMessage>) -> Result<Hello, Status> {
 
 async fn send(outbox: &Outbox, kind: node_message::Kind) -> Result<(), Status> {
     let message = NodeMessage { kind: Some(kind) };
-    match timeout(PATIENCE, outbox.send(Ok(message))).await {
+    match timeout(IO_TIMEOUT, outbox.send(Ok(message))).await {
         Ok(Ok(())) => Ok(()),
-        Ok(Err(_)) | Err(_) => Err(Status::deadline_exceeded("the edge takes no messages")),
+        Ok(Err(_)) | Err(_) => Err(Status::deadline_exceeded(
+            "the edge is not reading its stream",
+        )),
     }
 }
 
-/// One edge before the books.
-struct Desk<'a> {
+/// Context of one edge's stream.
+struct EdgeSession<'a> {
     quotas: &'a Quotas,
     edge: EdgeId,
     tenant: Tenant,
 }
 
-impl<'a> Desk<'a> {
-    /// An edge speaks for itself only, in the environment that its token was for.
+impl<'a> EdgeSession<'a> {
+    /// Validates `hello`. An edge may report only for itself, in the environment of its token.
     fn open(quotas: &'a Quotas, identity: &EdgeIdentity, hello: &Hello) -> Result<Self, Status> {
         if hello.edge_id != identity.name {
             let message = format!(
-                "the edge calls itself {:?}, its certificate says {:?}",
+                "the edge ID {:?} does not match its certificate, which is for {:?}",
                 tidegate_sync::limits::shorten(&hello.edge_id),
                 identity.name
             );
@@ -196,8 +200,8 @@ impl<'a> Desk<'a> {
         }
         let environment = query::environment(&quotas.consensus().state(), &identity.environment)
             .map_err(|error| {
-                tracing::error!(%error, "an environment cannot be read");
-                Status::internal("the state of this node cannot be read")
+                tracing::error!(%error, "cannot read environment");
+                Status::internal("cannot read the state of this node")
             })?
             .ok_or_else(|| Status::unavailable("this node does not know the environment yet"))?;
         Ok(Self {
@@ -207,8 +211,8 @@ impl<'a> Desk<'a> {
         })
     }
 
-    /// Books reports and returns what the edge gets at once.
-    async fn book(&self, reports: Vec<Report>) -> Result<Vec<Grant>, Status> {
+    /// Applies reports and returns the immediate grants for this edge.
+    async fn apply_reports(&self, reports: Vec<Report>) -> Result<Vec<Grant>, Status> {
         if reports.len() > BATCH_MAX {
             let message = format!("reports: expected at most {BATCH_MAX}");
             return Err(Status::invalid_argument(message));
@@ -221,23 +225,23 @@ impl<'a> Desk<'a> {
         let mut outcome = Outcome::default();
         self.report(&long, None, &mut outcome);
         if !short.is_empty() {
-            let confirmed = self.quotas.confirmation.get().await;
+            let confirmed = self.quotas.ownership_lease.get().await;
             self.report(&short, confirmed, &mut outcome);
         }
-        Ok(self.quotas.settle(outcome, Some(self.edge)))
+        Ok(self.quotas.dispatch(outcome, Some(self.edge)))
     }
 
     fn report(&self, reports: &[Report], confirmed: Option<Confirmed>, outcome: &mut Outcome) {
         for report in reports {
             let key = &report.key[..report.key.floor_char_boundary(KEY_BYTES_MAX)];
-            let report = self.read(report);
+            let report = self.decode_report(report);
             self.quotas
-                .shelf
+                .owned_shards
                 .report(self.edge, report, key, confirmed, outcome);
         }
     }
 
-    fn read(&self, report: &Report) -> tidegate_quota::Report {
+    fn decode_report(&self, report: &Report) -> tidegate_quota::Report {
         let Report {
             counter_high,
             counter_low,
@@ -264,15 +268,15 @@ impl<'a> Desk<'a> {
         }
     }
 
-    async fn grant(&self, outbox: &Outbox, grants: Vec<Grant>) -> Result<(), Status> {
+    async fn send_grants(&self, outbox: &Outbox, grants: Vec<Grant>) -> Result<(), Status> {
         for batch in grants.chunks(BATCH_MAX) {
-            let grants = batch.iter().map(|grant| self.write(grant)).collect();
+            let grants = batch.iter().map(|grant| self.encode_grant(grant)).collect();
             send(outbox, node_message::Kind::Grants(Grants { grants })).await?;
         }
         Ok(())
     }
 
-    fn write(&self, grant: &Grant) -> tidegate_proto::quota::v1::Grant {
+    fn encode_grant(&self, grant: &Grant) -> tidegate_proto::quota::v1::Grant {
         let CounterId(counter) = self.tenant.mask(grant.counter);
         #[expect(
             clippy::cast_possible_truncation,
@@ -290,11 +294,12 @@ impl<'a> Desk<'a> {
             remaining_ms: grant.remaining_ms,
             others: grant.others,
             retry_ms: grant.retry_ms,
-            crowded: grant.is_crowded,
+            crowded: grant.is_over_capacity,
         }
     }
 
-    /// The owners with their addresses. One without is still an owner: others must not be taken for it.
+    /// Returns the owners with their addresses. An owner without an address stays in the list, so
+    /// that its shards do not map to other nodes.
     fn owners(&self, owners: &QuotaOwnersRecord) -> Owners {
         let members = self.quotas.consensus().status().members;
         let url = |node_id| {
@@ -303,21 +308,22 @@ impl<'a> Desk<'a> {
                 format!("https://{}", member.grpc_address)
             })
         };
-        let named = owners.owners.iter().map(|owner| Owner {
+        let entries = owners.owners.iter().map(|owner| Owner {
             node_id: owner.node_id,
             url: url(owner.node_id),
         });
         Owners {
             epoch: owners.epoch,
-            owners: named.collect(),
+            owners: entries.collect(),
         }
     }
 }
 
-/// Names one life of an edge. The name is from its certificate, so no edge can be another one.
-fn edge_id(name: &str, life: u64) -> EdgeId {
+/// Derives the ID of one edge process. The name comes from its certificate, so edges cannot
+/// impersonate each other.
+fn edge_id(name: &str, boot_id: u64) -> EdgeId {
     let mut hasher = blake3::Hasher::new();
-    hasher.update(&life.to_be_bytes());
+    hasher.update(&boot_id.to_be_bytes());
     hasher.update(name.as_bytes());
     let [b0, b1, b2, b3, b4, b5, b6, b7, ..] = *hasher.finalize().as_bytes();
     EdgeId(u64::from_be_bytes([b0, b1, b2, b3, b4, b5, b6, b7]))

@@ -1,23 +1,25 @@
-//! What sets the counters of one environment apart from those of others.
+//! Isolates the counters of one environment from those of others.
 
-use tidegate_quota::{CounterId, Names, TenantId};
+use tidegate_quota::{CounterHasher, CounterId, TenantId};
 use tidegate_state::EnvironmentRecord;
 
-/// The part of a counter's name that says its shard: the same for an edge and its owner.
+/// Bits of a counter ID that select its shard. They are not masked, so an edge and its owner agree
+/// on them.
 const SHARD_BITS: u128 = 0xfff << 116;
 
-/// Digits that stand for a counter.
+/// Length of a counter ID in hexadecimal digits.
 const ID_DIGITS: usize = 32;
 
-/// An environment as a user of counters.
+/// An environment as a tenant of counters.
 ///
-/// Operators see names of counters, and edges are believed what they say. The books therefore know each counter under its name
-/// masked by a secret of the environment: edges of another one meet it under no name that they can say.
+/// Operators can see counter IDs, and edge reports are trusted. So owners store each counter under
+/// its ID masked with a secret of the environment, and edges of another environment cannot address
+/// it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Tenant {
     pub(crate) id: TenantId,
     mask: u128,
-    names: Names,
+    names: CounterHasher,
 }
 
 impl Tenant {
@@ -31,19 +33,19 @@ impl Tenant {
         Self {
             id: TenantId(u64::from_be_bytes([id0, id1, id2, id3, id4, id5, id6, id7])),
             mask: u128::from_be_bytes(mask) & !SHARD_BITS,
-            names: Names::new(&environment.api_key_pepper),
+            names: CounterHasher::new(&environment.api_key_pepper),
         }
     }
 
-    /// The counter that an operator means, as the books know it: by its key, or by the id that a list showed.
+    /// Resolves a key, or an ID from a listing, to the masked counter ID.
     pub(crate) fn find(&self, text: &str) -> CounterId {
         let id = (text.len() == ID_DIGITS)
             .then(|| u128::from_str_radix(text, 16).ok())
             .flatten();
-        id.map_or_else(|| self.mask(self.names.of(text)), CounterId)
+        id.map_or_else(|| self.mask(self.names.counter_id(text)), CounterId)
     }
 
-    /// From the name that edges use to that of the books, and back.
+    /// Converts between the ID that edges use and the masked one, in either direction.
     pub(crate) fn mask(&self, counter: CounterId) -> CounterId {
         CounterId(counter.0 ^ self.mask)
     }
@@ -56,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn environments_have_counters_of_their_own_in_the_same_shards() {
+    fn environments_are_isolated_but_share_shards() {
         let tenant = |pepper: u8| {
             Tenant::of(&EnvironmentRecord {
                 id: "e".to_owned(),
@@ -66,7 +68,7 @@ mod tests {
         let (one, other) = (tenant(1), tenant(2));
         assert_ne!(one.id, other.id);
         for key in ["a", "b", "c"] {
-            let counter = one.names.of(key);
+            let counter = one.names.counter_id(key);
             assert_ne!(one.find(key), other.find(key));
             assert_ne!(one.mask(counter), other.mask(counter));
             assert_eq!(Shard::of(one.mask(counter)), Shard::of(counter));

@@ -1,4 +1,4 @@
-//! Who asks, and the way from here to the operator API.
+//! Caller credentials and the operator API client.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -20,20 +20,20 @@ use tonic::{
 };
 use tower::util::BoxCloneSyncService;
 
-use crate::input::wrong;
+use crate::input::invalid_field;
 
-/// The services of the gRPC port behind their gate, called within the process.
+/// The gRPC services behind their authentication layer, called in process.
 pub type AdminApi = BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>;
 
-/// Header that makes a write happen once, however often it is sent.
+/// Header that makes a write idempotent.
 pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// What an idempotency key looks like.
+/// Format of an idempotency key.
 pub(crate) const IDEMPOTENCY_KEY_PATTERN: &str = "^[!-~]{1,128}$";
-/// What `If-Match` looks like: one strong etag, or `*`, which any version matches (RFC 9110 §13.1.1).
+/// Format of `If-Match`: one strong etag, or `*` for any version (RFC 9110 §13.1.1).
 pub(crate) const IF_MATCH_PATTERN: &str = r#"^(\*|"[!#-~]+")$"#;
-/// Time one call may take; what a request does is a handful of them.
-const CALL_TIME: Duration = Duration::from_secs(10);
-/// Largest answer: a page of documents, or an export with pictures.
+/// Timeout of one gRPC call. A request makes only a few.
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum gRPC message size: a page of documents, or an export with pictures.
 const MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 type Client = InterceptedService<AdminApi, Credentials>;
@@ -42,18 +42,18 @@ type Client = InterceptedService<AdminApi, Credentials>;
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
     client: Client,
-    /// The environment that the path names.
+    /// Environment from the request path.
     pub environment: String,
-    /// Empty when the client gives none.
+    /// Empty if the client sent none.
     pub idempotency_key: String,
-    /// Etag that what is changed must have; empty for any.
+    /// Etag the modified resource must have; empty for any.
     pub if_match: String,
     /// Path and query of the request.
     pub target: String,
 }
 
 impl Caller {
-    /// Reads who calls and what the headers ask for.
+    /// Parses the credentials, idempotency key and precondition from the headers.
     pub(crate) fn new(
         admin: AdminApi,
         headers: &HeaderMap,
@@ -65,10 +65,10 @@ impl Caller {
         };
         let idempotency_key = text(headers, &IDEMPOTENCY_KEY)?;
         if idempotency_key
-            .is_some_and(|key| !(1..=128).contains(&key.len()) || key.contains(is_blank))
+            .is_some_and(|key| !(1..=128).contains(&key.len()) || key.contains(is_whitespace))
         {
-            let expected = "expected 1 to 128 visible characters without blanks";
-            return Err(wrong(IDEMPOTENCY_KEY.as_str(), expected));
+            let expected = "expected 1 to 128 visible characters without whitespace";
+            return Err(invalid_field(IDEMPOTENCY_KEY.as_str(), expected));
         }
         Ok(Self {
             client: InterceptedService::new(admin, credentials),
@@ -82,7 +82,8 @@ impl Caller {
         })
     }
 
-    /// Fails unless the caller has a valid token. Asked before a body is read, so that strangers cost little.
+    /// Fails unless the caller has a valid token. Runs before the body is read, so unauthenticated
+    /// requests are cheap.
     pub(crate) async fn authenticate(&self) -> Result<(), Problem> {
         let mut tokens = TokenServiceClient::new(self.client.clone());
         tokens.who_am_i(WhoAmIRequest {}).await?;
@@ -106,7 +107,7 @@ impl Caller {
     }
 }
 
-/// Gives every call the token of the client, and an end.
+/// Adds the client's token and a timeout to every call.
 #[derive(Clone, Debug)]
 pub(crate) struct Credentials {
     authorization: Option<MetadataValue<Ascii>>,
@@ -118,25 +119,27 @@ impl Interceptor for Credentials {
             let metadata = request.metadata_mut();
             metadata.insert("authorization", authorization.clone());
         }
-        request.set_timeout(CALL_TIME);
+        request.set_timeout(CALL_TIMEOUT);
         Ok(request)
     }
 }
 
-/// The credentials as the operator API takes them. A password of basic authentication is a token, whatever the name is:
-/// many tools know nothing else.
+/// Converts the credentials to a bearer token. With basic authentication, which is all that many
+/// tools support, the password is the token and the user name is ignored.
 fn authorization(headers: &HeaderMap) -> Result<Option<MetadataValue<Ascii>>, Problem> {
-    let Some(given) = text(headers, &header::AUTHORIZATION)? else {
+    let Some(header_value) = text(headers, &header::AUTHORIZATION)? else {
         return Ok(None);
     };
-    let value = match given.split_once(' ') {
+    let value = match header_value.split_once(' ') {
         Some((scheme, encoded)) if scheme.eq_ignore_ascii_case("basic") => {
-            let token = password(encoded.trim()).ok_or_else(unreadable)?;
+            let token = password(encoded.trim()).ok_or_else(malformed_credentials)?;
             format!("Bearer {token}")
         }
-        _ => given.to_owned(),
+        _ => header_value.to_owned(),
     };
-    let value = value.parse().map_err(|_not_visible| unreadable())?;
+    let value = value
+        .parse()
+        .map_err(|_not_visible| malformed_credentials())?;
     Ok(Some(value))
 }
 
@@ -145,12 +148,12 @@ fn password(encoded: &str) -> Option<String> {
     Some(decoded.split_once(':')?.1.to_owned())
 }
 
-fn unreadable() -> Problem {
+fn malformed_credentials() -> Problem {
     let message = "expected a bearer token, or basic authentication with a token as password";
     Problem::new(ErrorKind::Unauthenticated, "TOKEN_INVALID", message)
 }
 
-/// The only value of a header, as text.
+/// Returns the single value of a header as text.
 fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a str>, Problem> {
     let mut values = headers.get_all(name).iter();
     let Some(value) = values.next() else {
@@ -160,12 +163,12 @@ fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a str>
         Ok(text) if values.next().is_none() => Ok(Some(text)),
         _ => {
             let expected = "expected one value of visible ASCII characters";
-            Err(wrong(name.as_str(), expected))
+            Err(invalid_field(name.as_str(), expected))
         }
     }
 }
 
-fn is_blank(c: char) -> bool {
+fn is_whitespace(c: char) -> bool {
     matches!(c, ' ' | '\t')
 }
 
@@ -178,12 +181,12 @@ fn etag(value: &str) -> Result<String, Problem> {
         .strip_prefix('"')
         .and_then(|rest| rest.strip_suffix('"'));
     match inner {
-        Some(tag) if !tag.is_empty() && !tag.contains(|c| c == '"' || is_blank(c)) => {
+        Some(tag) if !tag.is_empty() && !tag.contains(|c| c == '"' || is_whitespace(c)) => {
             Ok(tag.to_owned())
         }
         _ => {
-            let expected = "expected one strong etag in quotes, as an answer gave it, or *";
-            Err(wrong(header::IF_MATCH.as_str(), expected))
+            let expected = "expected one strong etag in quotes, as returned in a response, or *";
+            Err(invalid_field(header::IF_MATCH.as_str(), expected))
         }
     }
 }
@@ -201,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_may_come_as_the_password_of_any_user() {
+    fn accepts_token_as_basic_password() {
         let encoded = STANDARD.encode("anybody:tok:en");
         let read = authorization(&header_of(&format!("Basic {encoded}"))).unwrap();
         assert_eq!(read.unwrap(), "Bearer tok:en");
@@ -215,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn an_etag_is_strong_and_quoted() {
+    fn requires_strong_quoted_etag() {
         assert_eq!(etag("\"1a\"").unwrap(), "1a");
         assert_eq!(etag("*").unwrap(), "");
         for wrong in ["1a", "W/\"1a\"", "\"1\", \"2\"", "\"a b\"", "\"\"", "\""] {

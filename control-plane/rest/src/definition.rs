@@ -1,17 +1,17 @@
-//! API definitions and plans as management writes them. They stay JSON from the client to the model, which alone knows
-//! what is right; the schemas here are for people and for requests that are wrong at first sight.
+//! API and plan definitions in the management API's format. They stay JSON until the model
+//! validates them; the schemas here serve as documentation and reject obviously invalid requests.
 
 use std::borrow::Cow;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-use tidegate_model::document::{ExportFacts, Spelling, export};
+use tidegate_model::document::{DocumentFormat, ExportInfo, export};
 use tidegate_wire::problem::Problem;
 
-use crate::{answer::internal, input::Part};
+use crate::{input::RequestPart, response::internal};
 
-/// Members that a client may send back as it got them, and that nobody sets this way.
+/// Read-only fields. A client may send them back; they are ignored.
 const READ_ONLY: &[&str] = &[
     "_links",
     "createdAt",
@@ -22,69 +22,69 @@ const READ_ONLY: &[&str] = &[
     "state",
     "updatedAt",
 ];
-/// Prefix of members that are kept for exports and mean nothing to clients.
-const OWN_PREFIX: &str = "x-tidegate";
+/// Prefix of internal fields that are kept only for exports.
+const INTERNAL_PREFIX: &str = "x-tidegate";
 
-pub(crate) type Members = Map<String, Value>;
+pub(crate) type Fields = Map<String, Value>;
 
-/// The definition of an API in an answer.
+/// An API definition in a response.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(crate) struct ApiDefinition(pub Members);
+pub(crate) struct ApiDefinition(pub Fields);
 
 /// The definition of an API in a request.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct NewApiDefinition(Members);
+pub(crate) struct NewApiDefinition(Fields);
 
-impl Part for NewApiDefinition {}
+impl RequestPart for NewApiDefinition {}
 
 impl NewApiDefinition {
-    /// What the client says of the API, without what only answers say.
-    pub(crate) fn into_members(self) -> Members {
-        let mut members = self.0;
-        members.retain(|name, _| !READ_ONLY.contains(&name.as_str()));
-        members
+    /// Returns the fields without the read-only ones.
+    pub(crate) fn into_fields(self) -> Fields {
+        let mut fields = self.0;
+        fields.retain(|name, _| !READ_ONLY.contains(&name.as_str()));
+        fields
     }
 }
 
-/// The definition of a plan in an answer.
+/// A plan definition in a response.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(crate) struct PlanDefinition(pub Members);
+pub(crate) struct PlanDefinition(pub Fields);
 
-/// The definition of a plan in a request. When it replaces a plan, the kind of security stays what it is.
+/// A plan definition in a request. Replacing a plan does not change its security type.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct NewPlanDefinition(pub Members);
+pub(crate) struct NewPlanDefinition(pub Fields);
 
-impl Part for NewPlanDefinition {}
+impl RequestPart for NewPlanDefinition {}
 
-/// A canonical document as management writes it: the definition, and its plans.
+/// A canonical document in the management API's format: the definition and its plans.
 #[derive(Debug)]
-pub(crate) struct Managed {
-    pub api: Members,
-    pub plans: Vec<Members>,
+pub(crate) struct ManagementDocument {
+    pub api: Fields,
+    pub plans: Vec<Fields>,
 }
 
-impl Managed {
+impl ManagementDocument {
     /// Reads the canonical document of an API.
     pub(crate) fn of(canonical: &[u8]) -> Result<Self, Problem> {
         let canonical: Value =
             serde_json::from_slice(canonical).map_err(|error| internal(&error))?;
-        let envelope = export(&canonical, Spelling::Envelope, &ExportFacts::default());
-        let mut envelope: Members =
+        let envelope = export(&canonical, DocumentFormat::Envelope, &ExportInfo::default());
+        let mut envelope: Fields =
             serde_json::from_str(&envelope).map_err(|error| internal(&error))?;
         let Some(Value::Object(mut api)) = envelope.remove("api") else {
             return Err(internal(&"an export has no API"));
         };
-        api.retain(|name, _| is_said(name));
+        api.retain(|name, _| is_user_field(name));
         let plans = match envelope.remove("plans") {
             Some(Value::Array(plans)) => plans,
             _ => Vec::new(),
         };
         let plans = plans.into_iter().filter_map(|plan| match plan {
-            Value::Object(members) => Some(members),
+            Value::Object(fields) => Some(fields),
             _ => None,
         });
         Ok(Self {
@@ -94,28 +94,25 @@ impl Managed {
     }
 }
 
-/// True for a member that people say of an API, and not Tidegate.
-pub(crate) fn is_said(name: &str) -> bool {
-    !READ_ONLY.contains(&name) && !name.starts_with(OWN_PREFIX)
+/// Returns whether an API field is set by users rather than by Tidegate.
+pub(crate) fn is_user_field(name: &str) -> bool {
+    !READ_ONLY.contains(&name) && !name.starts_with(INTERNAL_PREFIX)
 }
 
-/// Text of a member; empty if it is none.
-pub(crate) fn text<'a>(members: &'a Members, name: &str) -> &'a str {
-    members
-        .get(name)
-        .and_then(Value::as_str)
-        .unwrap_or_default()
+/// Returns a string field, or an empty string if there is none.
+pub(crate) fn text<'a>(fields: &'a Fields, name: &str) -> &'a str {
+    fields.get(name).and_then(Value::as_str).unwrap_or_default()
 }
 
 fn list(items: &Value, description: &str) -> Value {
     json!({"type": "array", "items": items, "description": description})
 }
 
-fn text_of(description: &str) -> Value {
+fn string_schema(description: &str) -> Value {
     json!({"type": "string", "description": description})
 }
 
-fn texts_of(description: &str) -> Value {
+fn string_list_schema(description: &str) -> Value {
     list(&json!({"type": "string"}), description)
 }
 
@@ -123,11 +120,11 @@ fn step() -> Value {
     json!({
         "type": "object", "required": ["policy"],
         "properties": {
-            "policy": text_of("Id of the policy"),
+            "policy": string_schema("Policy ID"),
             "name": {"type": "string"},
             "enabled": {"type": "boolean"},
-            "condition": text_of("Expression on the request"),
-            "configuration": {"description": "What the policy makes of it"},
+            "condition": string_schema("Expression on the request"),
+            "configuration": {"description": "Policy configuration"},
         },
     })
 }
@@ -142,15 +139,15 @@ fn flows() -> Value {
             "selectors": list(
                 &json!({
                     "type": "object", "required": ["type"],
-                    "properties": {"type": text_of("HTTP, CHANNEL or CONDITION")},
+                    "properties": {"type": string_schema("HTTP, CHANNEL or CONDITION")},
                 }),
-                "Which requests the flow is for",
+                "Requests that the flow applies to",
             ),
             "request": steps("Steps before the endpoint"),
             "response": steps("Steps after the endpoint"),
         },
     });
-    list(&flow, "Steps for chosen requests")
+    list(&flow, "Steps applied to matching requests")
 }
 
 fn listeners() -> Value {
@@ -165,13 +162,13 @@ fn listeners() -> Value {
                 }),
                 "Of an HTTP listener",
             ),
-            "hosts": texts_of("Of a TCP listener"),
+            "hosts": string_list_schema("Of a TCP listener"),
             "entrypoints": list(
                 &json!({
                     "type": "object", "required": ["type"],
-                    "properties": {"type": text_of("Such as http-proxy")},
+                    "properties": {"type": string_schema("Such as http-proxy")},
                 }),
-                "How callers talk to the API",
+                "Protocols that clients use to call the API",
             ),
         },
     });
@@ -183,7 +180,7 @@ fn endpoint_groups() -> Value {
         "type": "object", "required": ["type"],
         "properties": {
             "name": {"type": "string"},
-            "type": text_of("Such as http-proxy"),
+            "type": string_schema("Such as http-proxy"),
             "weight": {"type": "integer"},
             "inheritConfiguration": {"type": "boolean"},
             "configuration": {"description": "Such as the target"},
@@ -193,30 +190,30 @@ fn endpoint_groups() -> Value {
         "type": "object", "required": ["type"],
         "properties": {
             "name": {"type": "string"},
-            "type": text_of("Such as http-proxy"),
+            "type": string_schema("Such as http-proxy"),
             "loadBalancer": {"type": "object"},
-            "sharedConfiguration": {"description": "What endpoints inherit"},
-            "endpoints": list(&endpoint, "Servers that answer"),
+            "sharedConfiguration": {"description": "Configuration inherited by the endpoints"},
+            "endpoints": list(&endpoint, "Upstream servers"),
         },
     });
     list(&group, "Where requests go; the first group is the default")
 }
 
-/// Members of an API that more than its model knows about. Others are kept as they are.
+/// API fields that are used outside the model. Other fields are passed through.
 fn api_properties() -> Value {
     json!({
-        "id": {"type": "string", "minLength": 1, "description": "Chosen by the creator, or made"},
-        "crossId": text_of("The same API in other environments"),
+        "id": {"type": "string", "minLength": 1, "description": "Chosen by the client, or generated"},
+        "crossId": string_schema("The same API in other environments"),
         "name": {"type": "string", "minLength": 1, "maxLength": 512},
         "description": {"type": ["string", "null"]},
-        "apiVersion": text_of("Free text"),
+        "apiVersion": string_schema("Free text"),
         "definitionVersion": {"const": "V4"},
         "type": {"enum": ["PROXY", "MESSAGE", "NATIVE"]},
-        "tags": texts_of("Sharding tags: which edges serve the API"),
-        "labels": texts_of("For finding"),
-        "groups": texts_of("Groups of people"),
-        "categories": texts_of("Categories of the portal"),
-        "visibility": text_of("PUBLIC or PRIVATE"),
+        "tags": string_list_schema("Sharding tags: which edges serve the API"),
+        "labels": string_list_schema("Labels for searching"),
+        "groups": string_list_schema("User groups"),
+        "categories": string_list_schema("Categories of the portal"),
+        "visibility": string_schema("PUBLIC or PRIVATE"),
         "listeners": listeners(),
         "endpointGroups": endpoint_groups(),
         "flows": flows(),
@@ -226,7 +223,7 @@ fn api_properties() -> Value {
                 "properties": {
                     "key": {"type": "string"},
                     "value": {"type": "string"},
-                    "encryptable": {"type": "boolean", "writeOnly": true, "description": "Asks for encryption"},
+                    "encryptable": {"type": "boolean", "writeOnly": true, "description": "Encrypts the value"},
                 },
             }),
             "Values that expressions read",
@@ -236,7 +233,7 @@ fn api_properties() -> Value {
                 "type": "object", "required": ["name", "type"],
                 "properties": {"name": {"type": "string"}, "type": {"type": "string"}},
             }),
-            "What policies use by name",
+            "Resources that policies refer to by name",
         ),
         "responseTemplates": {"type": "object"},
         "services": {"type": "object"},
@@ -248,7 +245,7 @@ fn api_properties() -> Value {
 
 fn plan_properties() -> Value {
     json!({
-        "crossId": text_of("The same plan in other environments"),
+        "crossId": string_schema("The same plan in other environments"),
         "name": {"type": "string", "minLength": 1, "maxLength": 512},
         "description": {"type": ["string", "null"]},
         "definitionVersion": {"const": "V4"},
@@ -260,14 +257,14 @@ fn plan_properties() -> Value {
                 "configuration": {"type": ["object", "null"]},
             },
         },
-        "validation": {"enum": ["AUTO", "MANUAL"], "description": "Whether somebody accepts subscriptions"},
+        "validation": {"enum": ["AUTO", "MANUAL"], "description": "Whether subscriptions need manual approval"},
         "selectionRule": {"type": ["string", "null"], "description": "Expression that chooses the plan"},
-        "tags": texts_of("Sharding tags: which edges have the plan"),
+        "tags": string_list_schema("Sharding tags: which edges have the plan"),
         "flows": flows(),
     })
 }
 
-/// The least that makes an API, for readers of the document.
+/// Minimal API definition, used as an example in the OpenAPI document.
 pub(crate) fn api_example(name: &str) -> Value {
     let target = json!({"target": format!("https://{name}.example.com")});
     json!({
@@ -283,7 +280,7 @@ pub(crate) fn api_example(name: &str) -> Value {
     })
 }
 
-/// The same for a plan.
+/// Minimal plan definition, used as an example in the OpenAPI document.
 pub(crate) fn plan_example() -> Value {
     json!({"name": "Gold", "security": {"type": "API_KEY"}, "validation": "AUTO"})
 }

@@ -1,4 +1,4 @@
-//! What requests bring, held to the schemas that the document shows before it becomes a value.
+//! Request parameters and bodies, validated against the OpenAPI schemas before deserialization.
 
 use std::time::Duration;
 
@@ -14,31 +14,31 @@ use tidegate_schema_errors::explain;
 use tidegate_wire::problem::{Problem, ProblemDetail};
 use tokio::time::timeout;
 
-use crate::{answer::internal, server::BODY_TIME};
+use crate::{response::internal, server::BODY_TIMEOUT};
 
-/// Wrong places that one answer names.
+/// Maximum number of violations in one response.
 const DETAILS_MAX: usize = 20;
-/// Bytes of a refused body that are read and thrown away, and the time for it.
+/// Size and time limits for draining a rejected body.
 const DISCARDED_BYTES_MAX: usize = 8 * 1024 * 1024;
-const DISCARD_TIME: Duration = Duration::from_secs(5);
-/// Most characters of what is said of one place.
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum length of one violation message, in characters.
 const DETAIL_CHARS_MAX: usize = 300;
 
 /// A group of parameters, or a body.
-pub(crate) trait Part: DeserializeOwned + JsonSchema + Send + 'static {
-    /// Whether a request has it.
+pub(crate) trait RequestPart: DeserializeOwned + JsonSchema + Send + 'static {
+    /// Whether the part is required.
     const PRESENCE: Presence = Presence::Required;
-    /// The largest body, in bytes.
+    /// Maximum body size in bytes.
     const BYTES_MAX: usize = SOURCE_BYTES_MAX;
 }
 
-/// Whether a request has a body.
+/// Whether a request needs a body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
     Required,
-    /// One that is missing is an empty object.
+    /// A missing body counts as an empty object.
     Optional,
-    /// One that is there is not looked at.
+    /// Any body is ignored.
     Ignored,
 }
 
@@ -46,26 +46,26 @@ pub(crate) enum Presence {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 pub(crate) struct Nothing {}
 
-impl Part for Nothing {
+impl RequestPart for Nothing {
     const PRESENCE: Presence = Presence::Ignored;
 }
 
-/// What a handler gets of a request.
+/// Parsed input of a handler.
 #[derive(Debug)]
-pub(crate) struct Given<P, Q = Nothing, B = Nothing> {
+pub(crate) struct Input<P, Q = Nothing, B = Nothing> {
     pub path: P,
     pub query: Q,
     pub body: B,
 }
 
-/// Checks one part of a request against the schema of its type.
+/// Validates one part of a request against the schema of its type.
 #[derive(Debug)]
-pub(crate) struct Check {
+pub(crate) struct PartValidator {
     schema: Value,
     validator: Validator,
 }
 
-impl Check {
+impl PartValidator {
     /// Compiles the schema of `T`.
     pub(crate) fn of<T: JsonSchema>() -> Result<Self, jsonschema::ValidationError<'static>> {
         let schema = SchemaGenerator::default().into_root_schema_for::<T>();
@@ -75,17 +75,17 @@ impl Check {
         Ok(Self { schema, validator })
     }
 
-    /// Turns text parameters into a value. An array takes a list with commas, or several parameters of one name; an empty
-    /// list is as good as none.
-    pub(crate) fn parameters<T: Part>(
+    /// Parses text parameters. An array is a comma-separated list or a repeated parameter; an empty
+    /// list counts as absent.
+    pub(crate) fn parameters<T: RequestPart>(
         &self,
-        given: impl Iterator<Item = (String, String)>,
+        pairs: impl Iterator<Item = (String, String)>,
     ) -> Result<T, Problem> {
-        let mut members = Map::new();
-        for (name, text) in given {
+        let mut fields = Map::new();
+        for (name, text) in pairs {
             let kind = self.schema["properties"][&name]["type"].as_str();
             if kind != Some("array") {
-                if members.insert(name.clone(), typed(kind, text)).is_some() {
+                if fields.insert(name.clone(), typed(kind, text)).is_some() {
                     return Err(invalid(vec![detail(&name, "given more than once")]));
                 }
                 continue;
@@ -93,25 +93,25 @@ impl Check {
             if text.is_empty() {
                 continue;
             }
-            let items = members
+            let items = fields
                 .entry(name)
                 .or_insert_with(|| Value::Array(Vec::new()));
             if let Value::Array(items) = items {
                 items.extend(text.split(',').map(Value::from));
             }
         }
-        self.value(Value::Object(members))
+        self.value(Value::Object(fields))
     }
 
-    /// Turns JSON into a value.
-    pub(crate) fn value<T: Part>(&self, value: Value) -> Result<T, Problem> {
+    /// Validates and deserializes JSON.
+    pub(crate) fn value<T: RequestPart>(&self, value: Value) -> Result<T, Problem> {
         let errors = self.validator.iter_errors(&value);
         let details: Vec<_> = errors
             .flat_map(|error| explain(&error))
             .take(DETAILS_MAX)
             .map(|cause| {
                 detail(
-                    &place(&cause.pointer),
+                    &field_path(&cause.pointer),
                     &format!("expected {}", cause.problem.expected()),
                 )
             })
@@ -123,23 +123,26 @@ impl Check {
     }
 }
 
-/// The JSON body of a request; an empty object when one is missing that may be.
-pub(crate) async fn body<B: Part>(headers: &HeaderMap, mut body: Body) -> Result<Value, Problem> {
+/// Reads the JSON body. A missing optional body is an empty object.
+pub(crate) async fn body<B: RequestPart>(
+    headers: &HeaderMap,
+    mut body: Body,
+) -> Result<Value, Problem> {
     if B::PRESENCE == Presence::Ignored {
         discard(body).await;
         return Ok(Value::Object(Map::new()));
     }
-    let bytes = match timeout(BODY_TIME, collect(&mut body, B::BYTES_MAX)).await {
+    let bytes = match timeout(BODY_TIMEOUT, collect(&mut body, B::BYTES_MAX)).await {
         Ok(Ok(Some(bytes))) => bytes,
         Ok(Ok(None)) => {
             discard(body).await;
-            let message = format!("a body has at most {} bytes", B::BYTES_MAX);
+            let message = format!("request body exceeds {} bytes", B::BYTES_MAX);
             let status = StatusCode::PAYLOAD_TOO_LARGE;
             return Err(Problem::of_http(status, "TOO_LARGE", message));
         }
-        Ok(Err(error)) => return Err(wrong("", &error.to_string())),
+        Ok(Err(error)) => return Err(invalid_field("", &error.to_string())),
         Err(_elapsed) => {
-            let message = "the body did not arrive in time";
+            let message = "timed out reading the request body";
             let status = StatusCode::REQUEST_TIMEOUT;
             return Err(Problem::of_http(status, "TIMEOUT", message));
         }
@@ -148,16 +151,16 @@ pub(crate) async fn body<B: Part>(headers: &HeaderMap, mut body: Body) -> Result
         return Ok(Value::Object(Map::new()));
     }
     if !is_json(headers) {
-        let message = "the body is application/json";
+        let message = "content type must be application/json";
         let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
         return Err(Problem::of_http(status, "MEDIA_TYPE", message));
     }
-    // Scripts send files as they are.
-    let text = text::decode(&bytes).map_err(|error| wrong("", &error.to_string()))?;
-    serde_json::from_str(&text).map_err(|error| wrong("", &format!("no JSON: {error}")))
+    // Scripts upload files in their original encoding.
+    let text = text::decode(&bytes).map_err(|error| invalid_field("", &error.to_string()))?;
+    serde_json::from_str(&text).map_err(|error| invalid_field("", &format!("no JSON: {error}")))
 }
 
-/// The bytes of a body; `None` when there are more than a body may have.
+/// Reads a body; returns `None` if it exceeds `bytes_max`.
 async fn collect(body: &mut Body, bytes_max: usize) -> Result<Option<Vec<u8>>, axum::Error> {
     let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {
@@ -172,20 +175,20 @@ async fn collect(body: &mut Body, bytes_max: usize) -> Result<Option<Vec<u8>>, a
     Ok(Some(bytes))
 }
 
-/// Reads what is left of a body that nobody wants: a client that is still sending may not see an answer otherwise.
+/// Drains an unused body. Otherwise a client that is still sending may miss the response.
 pub(crate) async fn discard(mut body: Body) {
     let rest = async {
-        let mut left = DISCARDED_BYTES_MAX;
+        let mut remaining = DISCARDED_BYTES_MAX;
         while let Some(Ok(frame)) = body.frame().await {
             let size = frame.data_ref().map_or(0, |data| data.len());
-            match left.checked_sub(size) {
-                Some(less) => left = less,
+            match remaining.checked_sub(size) {
+                Some(less) => remaining = less,
                 None => return,
             }
         }
     };
-    // Whoever is slower than that is cut off.
-    let _ = timeout(DISCARD_TIME, rest).await;
+    // Slower clients are cut off.
+    let _ = timeout(DISCARD_TIMEOUT, rest).await;
 }
 
 fn is_json(headers: &HeaderMap) -> bool {
@@ -200,7 +203,8 @@ fn is_json(headers: &HeaderMap) -> bool {
         || (essence.starts_with("application/") && essence.ends_with("+json"))
 }
 
-/// A parameter as its schema has it; what does not read as that stays text, which the schema refuses.
+/// Converts a parameter to its schema type. If that fails it stays a string, which the schema then
+/// rejects.
 fn typed(kind: Option<&str>, text: String) -> Value {
     let parsed = match kind {
         Some("integer") => text.parse::<i64>().ok().map(Value::from),
@@ -210,20 +214,20 @@ fn typed(kind: Option<&str>, text: String) -> Value {
     parsed.unwrap_or(Value::String(text))
 }
 
-/// `listeners[0].type` for `/listeners/0/type`.
-fn place(pointer: &str) -> String {
-    let mut place = String::new();
+/// Converts `/listeners/0/type` to `listeners[0].type`.
+fn field_path(pointer: &str) -> String {
+    let mut field_path = String::new();
     for part in pointer.split('/').skip(1) {
         if part.bytes().all(|byte| byte.is_ascii_digit()) {
-            place.push_str(&format!("[{part}]"));
+            field_path.push_str(&format!("[{part}]"));
             continue;
         }
-        if !place.is_empty() {
-            place.push('.');
+        if !field_path.is_empty() {
+            field_path.push('.');
         }
-        place.push_str(&part.replace("~1", "/").replace("~0", "~"));
+        field_path.push_str(&part.replace("~1", "/").replace("~0", "~"));
     }
-    place
+    field_path
 }
 
 fn detail(location: &str, message: &str) -> ProblemDetail {
@@ -233,7 +237,7 @@ fn detail(location: &str, message: &str) -> ProblemDetail {
     }
 }
 
-/// The answer to a request that breaks its schema in these places.
+/// Returns the error for a request with these schema violations.
 pub(crate) fn invalid(details: Vec<ProblemDetail>) -> Problem {
     let message = match details.as_slice() {
         [only] if only.location.is_empty() => only.message.clone(),
@@ -246,13 +250,13 @@ pub(crate) fn invalid(details: Vec<ProblemDetail>) -> Problem {
     }
 }
 
-/// The answer to a request with one wrong place.
-pub(crate) fn wrong(location: &str, message: &str) -> Problem {
+/// Returns the error for a request with one invalid field.
+pub(crate) fn invalid_field(location: &str, message: &str) -> Problem {
     invalid(vec![detail(location, message)])
 }
 
-/// Reads an answer of the operator API that is a JSON document.
-pub(crate) fn stored(bytes: &[u8]) -> Result<Value, Problem> {
+/// Parses a JSON document returned by the operator API.
+pub(crate) fn parse_document(bytes: &[u8]) -> Result<Value, Problem> {
     serde_json::from_slice(bytes).map_err(|error| internal(&error))
 }
 
@@ -272,17 +276,17 @@ mod tests {
         wide: bool,
     }
 
-    impl Part for Filter {}
+    impl RequestPart for Filter {}
 
     fn read(pairs: &[(&str, &str)]) -> Result<Filter, Problem> {
         let pairs = pairs
             .iter()
             .map(|(a, b)| ((*a).to_owned(), (*b).to_owned()));
-        Check::of::<Filter>().unwrap().parameters(pairs)
+        PartValidator::of::<Filter>().unwrap().parameters(pairs)
     }
 
     #[test]
-    fn parameters_have_the_types_of_their_schema() {
+    fn parses_parameters_by_schema_type() {
         let read = read(&[
             ("perPage", "5"),
             ("statuses", "A,B"),
@@ -301,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_parameters_are_named() {
+    fn reports_invalid_parameters() {
         for (pairs, location) in [
             (&[("perPage", "0")][..], "perPage"),
             (&[("perPage", "")], "perPage"),
@@ -315,12 +319,12 @@ mod tests {
     }
 
     #[test]
-    fn places_are_written_as_everywhere_else() {
+    fn formats_field_paths() {
         assert_eq!(
-            place("/listeners/0/paths/12/path"),
+            field_path("/listeners/0/paths/12/path"),
             "listeners[0].paths[12].path"
         );
-        assert_eq!(place("/a~1b/c~0d"), "a/b.c~d");
-        assert_eq!(place(""), "");
+        assert_eq!(field_path("/a~1b/c~0d"), "a/b.c~d");
+        assert_eq!(field_path(""), "");
     }
 }

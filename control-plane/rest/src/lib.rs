@@ -1,27 +1,27 @@
-//! The REST management API of a node: routes that clients of Gravitee's management API v2 know, and an OpenAPI document
-//! that is made of the same list.
+//! REST management API of a node: routes compatible with Gravitee's management API v2, and an
+//! OpenAPI document generated from the same list.
 //!
-//! It is a client of the gRPC operator API within the process. Every request becomes calls of `tidegate.admin.v1` with
-//! the caller's own token, so that rules, permissions and limits are those of that API, and none can be added here.
+//! It is an in-process client of the gRPC operator API. Every request becomes calls to
+//! `tidegate.admin.v1` with the caller's own token, so rules, permissions and limits are those of
+//! that API and none can be added here.
 //!
-//! ```text
-//! server ── axum ──► operation ──► check against the schemas ──► routes::… ──► gRPC calls
-//!                       └────────► openapi
-//! ```
+//! A request passes from `server` through axum to `operation`, which validates it against the
+//! schemas, then to a handler in `routes`, which makes the gRPC calls. `openapi` describes the same
+//! operations.
 
 #![warn(missing_docs)]
 
-mod answer;
 mod caller;
 mod definition;
 mod input;
-mod moment;
 mod openapi;
 mod operation;
 mod page;
+mod response;
 mod router;
 mod routes;
 mod server;
+mod timestamp;
 
 pub use caller::AdminApi;
 pub use router::{InvalidOrigins, Origins, RouterError, router};

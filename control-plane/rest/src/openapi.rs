@@ -1,4 +1,4 @@
-//! The OpenAPI 3.1 document, made of the operations that are served.
+//! Generates the OpenAPI 3.1 document from the served operations.
 
 use schemars::{Schema, SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value, json};
@@ -32,12 +32,12 @@ pub(crate) fn document(groups: &[(&'static str, Vec<Operation>)]) -> Value {
         "info": {
             "title": "Tidegate management API",
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "Routes and JSON are those of Gravitee's management API v2, as far as they go.",
+            "description": "A subset of the routes and JSON of Gravitee's management API v2.",
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
         "servers": [
             {"url": "/management/v2"},
-            {"url": "/management/v2/organizations/DEFAULT", "description": "The same with its organisation"},
+            {"url": "/management/v2/organizations/DEFAULT", "description": "The same API, prefixed with the organisation"},
         ],
         "security": [{"token": []}, {"tokenAsPassword": []}],
         "tags": groups.iter().map(|(tag, _)| json!({"name": tag})).collect::<Vec<_>>(),
@@ -46,14 +46,14 @@ pub(crate) fn document(groups: &[(&'static str, Vec<Operation>)]) -> Value {
             "schemas": generator.take_definitions(true),
             "parameters": parameters(),
             "responses": {"Problem": {
-                "description": "The request was refused or failed",
+                "description": "The request was rejected or failed",
                 "content": {"application/json": {"schema": problem}},
             }},
             "securitySchemes": {
                 "token": {"type": "http", "scheme": "bearer"},
                 "tokenAsPassword": {
                     "type": "http", "scheme": "basic",
-                    "description": "Any name, and a token as password",
+                    "description": "Any user name, with a token as the password",
                 },
             },
         },
@@ -63,17 +63,17 @@ pub(crate) fn document(groups: &[(&'static str, Vec<Operation>)]) -> Value {
 fn parameters() -> Value {
     json!({
         "Environment": {
-            "name": "envId", "in": "path", "required": true, "description": "Id of the environment",
+            "name": "envId", "in": "path", "required": true, "description": "Environment ID",
             "schema": {"type": "string", "pattern": "^[A-Za-z0-9._-]{1,64}$", "examples": ["DEFAULT"]},
         },
         "IfMatch": {
             "name": "If-Match", "in": "header",
-            "description": "Refuses with 412 unless what is stored has this etag",
+            "description": "Fails with 412 unless the stored resource has this etag",
             "schema": {"type": "string", "pattern": IF_MATCH_PATTERN},
         },
         "IdempotencyKey": {
             "name": "Idempotency-Key", "in": "header",
-            "description": "A request that is repeated with the same key is done once and answered the same",
+            "description": "A request repeated with the same key is executed once and gets the same response",
             "schema": {"type": "string", "pattern": IDEMPOTENCY_KEY_PATTERN},
         },
     })
@@ -85,12 +85,12 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
         query,
         body,
         status,
-        answer,
+        response,
         has_etag,
     } = (operation.describe)(generator);
     let mut parameters = vec![json!({"$ref": "#/components/parameters/Environment"})];
-    parameters.extend(members(&path, "path"));
-    parameters.extend(members(&query, "query"));
+    parameters.extend(schema_parameters(&path, "path"));
+    parameters.extend(schema_parameters(&query, "query"));
     if operation.takes_etag {
         parameters.push(json!({"$ref": "#/components/parameters/IfMatch"}));
     }
@@ -98,12 +98,12 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
         parameters.push(json!({"$ref": "#/components/parameters/IdempotencyKey"}));
     }
     let mut success = json!({"description": "Done"});
-    if let Some((media_type, schema)) = answer {
+    if let Some((media_type, schema)) = response {
         success["content"] = json!({media_type: {"schema": schema}});
     }
     if has_etag {
         success["headers"] = json!({"ETag": {
-            "description": "Names the content, for If-Match", "schema": {"type": "string"},
+            "description": "Version of the resource, for If-Match", "schema": {"type": "string"},
         }});
     }
     let mut described = json!({
@@ -125,8 +125,8 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
     described
 }
 
-/// The members of an object schema as parameters.
-fn members(schema: &Schema, place: &str) -> Vec<Value> {
+/// Converts the properties of an object schema to parameters.
+fn schema_parameters(schema: &Schema, location: &str) -> Vec<Value> {
     let properties = schema.get("properties").and_then(Value::as_object);
     let required = schema.get("required").and_then(Value::as_array);
     let is_required = |name: &str| {
@@ -136,9 +136,9 @@ fn members(schema: &Schema, place: &str) -> Vec<Value> {
         let mut schema = schema.clone();
         let description = schema
             .as_object_mut()
-            .and_then(|members| members.remove("description"));
+            .and_then(|schema_parameters| schema_parameters.remove("description"));
         let mut parameter = json!({
-            "name": name, "in": place, "required": is_required(name), "schema": schema,
+            "name": name, "in": location, "required": is_required(name), "schema": schema,
         });
         if let Some(description) = description {
             parameter["description"] = description;

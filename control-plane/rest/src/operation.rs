@@ -1,4 +1,4 @@
-//! One operation of the API: what the router serves and the document describes, both from the types of its handler.
+//! A REST operation. Its route and OpenAPI description are both derived from the handler's types.
 
 use std::{future::Future, sync::Arc};
 
@@ -10,9 +10,9 @@ use tidegate_wire::problem::Problem;
 use url::form_urlencoded;
 
 use crate::{
-    answer::Answer,
     caller::Caller,
-    input::{self, Check, Given, Part, Presence, wrong},
+    input::{self, Input, PartValidator, Presence, RequestPart, invalid_field},
+    response::ApiResponse,
 };
 
 /// A method and a path below an environment, such as `/apis/{apiId}`.
@@ -27,7 +27,7 @@ type Run = dyn Fn(Caller, PathValues, Request) -> BoxFuture<'static, Result<Resp
 /// An operation that is served.
 #[derive(Clone)]
 pub(crate) struct Operation {
-    /// Name of the operation in the document.
+    /// OpenAPI `operationId`.
     pub id: &'static str,
     pub route: Route,
     /// One sentence.
@@ -38,7 +38,7 @@ pub(crate) struct Operation {
     run: Arc<Run>,
 }
 
-/// What the types of a handler say.
+/// Schemas derived from a handler's types.
 #[derive(Debug)]
 pub(crate) struct Description {
     pub path: Schema,
@@ -46,12 +46,12 @@ pub(crate) struct Description {
     pub body: Option<(Presence, Schema)>,
     pub status: u16,
     /// Media type and schema.
-    pub answer: Option<(&'static str, Schema)>,
+    pub response: Option<(&'static str, Schema)>,
     pub has_etag: bool,
 }
 
 impl Operation {
-    /// Makes the operation that `handler` does.
+    /// Creates an operation served by `handler`.
     ///
     /// # Errors
     /// Fails if a schema of its input cannot be compiled.
@@ -62,31 +62,35 @@ impl Operation {
         handler: F,
     ) -> Result<Self, jsonschema::ValidationError<'static>>
     where
-        P: Part,
-        Q: Part,
-        B: Part,
-        A: Answer + 'static,
-        F: Fn(Caller, Given<P, Q, B>) -> W + Copy + Send + Sync + 'static,
+        P: RequestPart,
+        Q: RequestPart,
+        B: RequestPart,
+        A: ApiResponse + 'static,
+        F: Fn(Caller, Input<P, Q, B>) -> W + Copy + Send + Sync + 'static,
         W: Future<Output = Result<A, Problem>> + Send + 'static,
     {
-        let checks = Arc::new((Check::of::<P>()?, Check::of::<Q>()?, Check::of::<B>()?));
+        let validators = Arc::new((
+            PartValidator::of::<P>()?,
+            PartValidator::of::<Q>()?,
+            PartValidator::of::<B>()?,
+        ));
         let run = move |caller: Caller, path: PathValues, request: Request| {
-            let checks = Arc::clone(&checks);
-            let answer = async move {
-                let (of_path, of_query, of_body) = &*checks;
+            let validators = Arc::clone(&validators);
+            let response = async move {
+                let (path_validator, query_validator, body_validator) = &*validators;
                 let (parts, body) = request.into_parts();
-                // Read first: a client that is refused while it sends may not see why.
+                // Read the body first: a client rejected while still sending may miss the error.
                 let body = input::body::<B>(&parts.headers, body).await?;
-                let path = of_path.parameters(path.into_iter())?;
+                let path = path_validator.parameters(path.into_iter())?;
                 let query = parts.uri.query().unwrap_or_default();
                 let query = form_urlencoded::parse(query.as_bytes()).into_owned();
-                let query = of_query.parameters(query)?;
-                let body = of_body.value(body)?;
-                handler(caller, Given { path, query, body })
+                let query = query_validator.parameters(query)?;
+                let body = body_validator.value(body)?;
+                handler(caller, Input { path, query, body })
                     .await?
                     .into_response()
             };
-            Box::pin(answer) as BoxFuture<'static, _>
+            Box::pin(response) as BoxFuture<'static, _>
         };
         Ok(Self {
             id,
@@ -98,7 +102,7 @@ impl Operation {
         })
     }
 
-    /// The same operation, conditional by `If-Match`.
+    /// Enables `If-Match` for this operation.
     pub(crate) fn conditional(self) -> Self {
         Self {
             takes_etag: true,
@@ -106,18 +110,18 @@ impl Operation {
         }
     }
 
-    /// Refuses a caller who is unknown or wants what this operation does not do.
+    /// Rejects unauthenticated callers and unsupported preconditions.
     pub(crate) async fn admit(&self, caller: &Caller, headers: &HeaderMap) -> Result<(), Problem> {
         if !self.takes_etag && headers.contains_key(header::IF_MATCH) {
-            // Doing it anyway would break what the client relies on.
+            // Ignoring the precondition would break a guarantee that the client relies on.
             let message = "this operation is not conditional";
-            return Err(wrong(header::IF_MATCH.as_str(), message));
+            return Err(invalid_field(header::IF_MATCH.as_str(), message));
         }
         caller.authenticate().await
     }
 
-    /// Answers a request of a caller that was admitted.
-    pub(crate) async fn answer(
+    /// Handles the request of an admitted caller.
+    pub(crate) async fn handle(
         &self,
         caller: Caller,
         path: PathValues,
@@ -127,14 +131,16 @@ impl Operation {
     }
 }
 
-fn describe<P: Part, Q: Part, B: Part, A: Answer>(generator: &mut SchemaGenerator) -> Description {
+fn describe<P: RequestPart, Q: RequestPart, B: RequestPart, A: ApiResponse>(
+    generator: &mut SchemaGenerator,
+) -> Description {
     Description {
         path: P::json_schema(generator),
         query: Q::json_schema(generator),
         body: (B::PRESENCE != Presence::Ignored)
             .then(|| (B::PRESENCE, generator.subschema_for::<B>())),
         status: A::STATUS.as_u16(),
-        answer: A::content(generator),
+        response: A::content(generator),
         has_etag: A::HAS_ETAG,
     }
 }

@@ -1,15 +1,15 @@
-//! Pages of lists, by number.
+//! Pagination by page number.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
 
-use crate::{answer::Entity, caller::Caller, input::Part};
+use crate::{caller::Caller, input::RequestPart, response::Entity};
 
-/// Most entries of a page; a client that asks for more gets these, and is told so.
+/// Maximum page size. Larger requests are clamped, and the response reports the actual size.
 const PER_PAGE_MAX: u32 = 500;
 
-/// Which page of a list is wanted.
+/// Pagination parameters.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Paging {
@@ -17,7 +17,7 @@ pub(crate) struct Paging {
     #[serde(default = "first")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub page: u32,
-    /// Entries of a page. At most 500 come at once.
+    /// Page size. At most 500 entries are returned.
     #[serde(default = "ten")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub per_page: u32,
@@ -31,20 +31,20 @@ const fn ten() -> u32 {
     10
 }
 
-impl Part for Paging {}
+impl RequestPart for Paging {}
 
 impl Paging {
-    /// Entries of a page.
+    /// Returns the effective page size.
     pub(crate) fn size(self) -> u32 {
         self.per_page.min(PER_PAGE_MAX)
     }
 
-    /// Entries before the page.
+    /// Returns the number of entries before the page.
     pub(crate) fn skip(self) -> u32 {
         (self.page - 1).saturating_mul(self.size())
     }
 
-    /// The page of a list that is here as a whole.
+    /// Returns this page of a complete list, and the total count.
     pub(crate) fn of<T>(self, all: Vec<T>) -> (Vec<T>, u32) {
         let total = u32::try_from(all.len()).unwrap_or(u32::MAX);
         let number = |n: u32| usize::try_from(n).unwrap_or(usize::MAX);
@@ -65,17 +65,17 @@ pub(crate) struct Page<T> {
     links: Links,
 }
 
-/// Where a page is in its list.
+/// Position of a page in its list.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Pagination {
     page: u32,
     per_page: u32,
-    /// Pages of the list.
+    /// Total number of pages.
     page_count: u32,
-    /// Entries of this page.
+    /// Number of entries on this page.
     page_items_count: usize,
-    /// Entries of the list.
+    /// Total number of entries.
     total_count: u32,
 }
 
@@ -119,7 +119,7 @@ impl<T> Page<T> {
     }
 }
 
-/// The same request for another page.
+/// Returns the request target for another page.
 fn link(target: &str, page: u32, per_page: u32) -> String {
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let others = form_urlencoded::parse(query.as_bytes())
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_is_cut_out_of_the_whole() {
+    fn slices_page_from_list() {
         let paging = |page, per_page| Paging { page, per_page };
         assert_eq!(paging(2, 2).of(vec![1, 2, 3]), (vec![3], 3));
         assert_eq!(paging(1_000_000, 1_000_000).of(vec![1]), (vec![], 1));
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_keeps_the_rest_of_the_request() {
+    fn link_preserves_other_parameters() {
         let target = "/apis?statuses=A%2CB&page=3&perPage=9999";
         assert_eq!(
             link(target, 4, 500),

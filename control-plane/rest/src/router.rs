@@ -1,4 +1,4 @@
-//! Which request goes to which operation, and what every answer has in common.
+//! Request routing, CORS and CSRF protection.
 
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 
@@ -15,22 +15,21 @@ use tidegate_wire::problem::Problem;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use crate::{
-    answer,
     caller::{AdminApi, Caller, IDEMPOTENCY_KEY},
-    input::{discard, wrong},
+    input::{discard, invalid_field},
     openapi,
     operation::{Operation, PathValues},
-    routes,
+    response, routes,
 };
 
-/// Where the environments are.
+/// Base paths of the environments.
 const BASES: [&str; 2] = ["/management/v2", "/management/v2/organizations/{orgId}"];
 /// The only organisation.
 const ORGANIZATION: &str = "DEFAULT";
-/// Most origins that may be allowed.
+/// Maximum number of allowed origins.
 const ORIGINS_MAX: usize = 100;
 
-/// Web pages of which origins may call the API from a browser.
+/// Origins allowed to call the API from a browser.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origins(Vec<HeaderValue>);
 
@@ -41,7 +40,7 @@ impl fmt::Display for Origins {
     }
 }
 
-/// Text that names no origins.
+/// Error parsing a list of origins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("expected origins such as https://console.example.com, separated by commas")]
 pub struct InvalidOrigins;
@@ -59,7 +58,7 @@ impl FromStr for Origins {
     }
 }
 
-/// Browsers compare origins as text (RFC 6454 §6.2), so only their own spelling is any use.
+/// Browsers compare origins as strings (RFC 6454 §6.2), so only the canonical form is accepted.
 fn origin(text: &str) -> Result<HeaderValue, InvalidOrigins> {
     let parsed = url::Url::parse(text).map_err(|_no_url| InvalidOrigins)?;
     if !matches!(parsed.scheme(), "http" | "https") || parsed.origin().ascii_serialization() != text
@@ -69,10 +68,10 @@ fn origin(text: &str) -> Result<HeaderValue, InvalidOrigins> {
     HeaderValue::from_str(text).map_err(|_not_visible| InvalidOrigins)
 }
 
-/// Why there is no router.
+/// Error building the router.
 #[derive(Debug, thiserror::Error)]
 pub enum RouterError {
-    /// A type describes itself wrongly.
+    /// A type has an invalid schema.
     #[error("a schema of the REST API cannot be compiled")]
     Schema(#[from] jsonschema::ValidationError<'static>),
     /// An operation has a method that is not routed.
@@ -80,10 +79,10 @@ pub enum RouterError {
     Method(Method),
 }
 
-/// Makes the API over the services of the gRPC port; `origins` are those that browsers may call it from.
+/// Builds the REST router on top of the gRPC services. `origins` may call it from a browser.
 ///
 /// # Errors
-/// Fails if an operation is described wrongly, which a test would have found.
+/// Fails if an operation has an invalid description, which the tests rule out.
 pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, RouterError> {
     let groups = routes::all()?;
     let document = Arc::<str>::from(openapi::document(&groups).to_string());
@@ -93,7 +92,10 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
         let filter = MethodFilter::try_from(method.clone())
             .map_err(|_unknown| RouterError::Method(method))?;
         let served = methods.remove(path).unwrap_or_default();
-        methods.insert(path, with(served, filter, admin.clone(), operation));
+        methods.insert(
+            path,
+            add_operation(served, filter, admin.clone(), operation),
+        );
     }
     let mut router = Router::new();
     for (path, served) in methods {
@@ -112,14 +114,14 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
     let router = router
         .route("/openapi.json", show.clone())
         .route("/management/v2/openapi.json", show)
-        .fallback(unknown)
+        .fallback(unknown_path)
         .method_not_allowed_fallback(not_allowed);
     let named = origins.cloned();
     let router = router.layer(middleware::from_fn(move |request: Request, next: Next| {
-        let is_forged = is_forged(&request, named.as_ref());
+        let is_cross_site_write = is_cross_site_write(&request, named.as_ref());
         async move {
-            match is_forged {
-                true => foreign(request).await,
+            match is_cross_site_write {
+                true => reject_origin(request).await,
                 false => next.run(request).await,
             }
         }
@@ -130,8 +132,8 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
     })
 }
 
-/// Adds an operation to those of its path.
-fn with(
+/// Adds an operation to the method router of its path.
+fn add_operation(
     served: MethodRouter,
     filter: MethodFilter,
     admin: AdminApi,
@@ -141,8 +143,8 @@ fn with(
     served.on(filter, move |path: PathParameters, request: Request| {
         let (admin, operation) = (admin.clone(), Arc::clone(&operation));
         async move {
-            let answered = serve(admin, &operation, path, request).await;
-            answered.unwrap_or_else(|problem| answer::problem(&problem))
+            let result = serve(admin, &operation, path, request).await;
+            result.unwrap_or_else(|problem| response::problem(&problem))
         }
     })
 }
@@ -159,7 +161,7 @@ async fn serve(
     match admit(admin, operation, path, &parts).await {
         Ok((caller, values)) => {
             let request = Request::from_parts(parts, body);
-            operation.answer(caller, values, request).await
+            operation.handle(caller, values, request).await
         }
         Err(problem) => {
             discard(body).await;
@@ -168,14 +170,14 @@ async fn serve(
     }
 }
 
-/// Finds out who calls and what the path names, before anything of the body is kept.
+/// Authenticates the caller and parses the path before any of the body is buffered.
 async fn admit(
     admin: AdminApi,
     operation: &Operation,
     path: PathParameters,
     parts: &Parts,
 ) -> Result<(Caller, PathValues), Problem> {
-    let path = path.map_err(|error| wrong("", &error.to_string()))?;
+    let path = path.map_err(|error| invalid_field("", &error.to_string()))?;
     let mut environment = String::new();
     let mut values = PathValues::new();
     for (name, value) in &path {
@@ -200,38 +202,38 @@ async fn admit(
     Ok((caller, values))
 }
 
-/// Whether a page of another origin has a browser send a write. It would see no answer, but a browser adds the password
-/// that somebody once gave it for this node.
-fn is_forged(request: &Request, named: Option<&Origins>) -> bool {
+/// Detects a cross-site write (CSRF). The page could not read the response, but the browser would
+/// attach the password it has cached for this node.
+fn is_cross_site_write(request: &Request, named: Option<&Origins>) -> bool {
     let site = request.headers().get("sec-fetch-site");
-    let is_foreign = site.is_some_and(|site| site != "same-origin" && site != "none");
+    let is_cross_site = site.is_some_and(|site| site != "same-origin" && site != "none");
     let origin = request.headers().get(header::ORIGIN);
-    let is_named = origin
+    let is_allowed = origin
         .zip(named)
         .is_some_and(|(origin, named)| named.0.contains(origin));
-    !request.method().is_safe() && is_foreign && !is_named
+    !request.method().is_safe() && is_cross_site && !is_allowed
 }
 
-async fn foreign(request: Request) -> Response {
+async fn reject_origin(request: Request) -> Response {
     discard(request.into_body()).await;
-    let message = "pages of this origin may not call the API: see --rest-origins";
+    let message = "this origin is not allowed to call the API: see --rest-origins";
     let kind = ErrorKind::PermissionDenied;
-    answer::problem(&Problem::new(kind, "ORIGIN_NOT_ALLOWED", message))
+    response::problem(&Problem::new(kind, "ORIGIN_NOT_ALLOWED", message))
 }
 
-async fn unknown(request: Request) -> Response {
-    let message = format!("{} is no path of this API", request.uri().path());
+async fn unknown_path(request: Request) -> Response {
+    let message = format!("unknown path {}", request.uri().path());
     discard(request.into_body()).await;
-    answer::problem(&Problem::new(ErrorKind::NotFound, "PATH_UNKNOWN", message))
+    response::problem(&Problem::new(ErrorKind::NotFound, "PATH_UNKNOWN", message))
 }
 
 async fn not_allowed(request: Request) -> Response {
     discard(request.into_body()).await;
     let (status, message) = (
         StatusCode::METHOD_NOT_ALLOWED,
-        "the path has other methods: see Allow",
+        "method not allowed for this path: see the Allow header",
     );
-    answer::problem(&Problem::of_http(status, "METHOD_NOT_ALLOWED", message))
+    response::problem(&Problem::of_http(status, "METHOD_NOT_ALLOWED", message))
 }
 
 fn cors(origins: &Origins) -> CorsLayer {
@@ -259,29 +261,29 @@ mod tests {
 
     use super::*;
 
-    /// A router over services that know nobody.
-    fn alone(origins: Option<&Origins>) -> Router {
-        let refusing = tower::service_fn(|_: http::Request<tonic::body::Body>| async {
+    /// A router whose services reject every token.
+    fn rejecting_router(origins: Option<&Origins>) -> Router {
+        let rejecting = tower::service_fn(|_: http::Request<tonic::body::Body>| async {
             Ok(tonic::Status::unauthenticated("nobody").into_http())
         });
-        router(&AdminApi::new(refusing), origins).unwrap()
+        router(&AdminApi::new(rejecting), origins).unwrap()
     }
 
-    async fn ask(router: &Router, method: &str, path: &str) -> Response {
+    async fn send(router: &Router, method: &str, path: &str) -> Response {
         let request = Request::builder().method(method).uri(path);
         let request = request.body(Body::empty()).unwrap();
         router.clone().oneshot(request).await.unwrap()
     }
 
     async fn document(router: &Router) -> Value {
-        let shown = ask(router, "GET", "/openapi.json").await;
+        let shown = send(router, "GET", "/openapi.json").await;
         let bytes = shown.into_body().collect().await.unwrap().to_bytes();
         serde_json::from_slice(&bytes).unwrap()
     }
 
     #[tokio::test]
     async fn every_documented_operation_is_served_and_no_other() {
-        let router = alone(None);
+        let router = rejecting_router(None);
         let document = document(&router).await;
         let mut ids = BTreeSet::new();
         for (path, methods) in document["paths"].as_object().unwrap() {
@@ -293,15 +295,15 @@ mod tests {
                         Some(_) => StatusCode::UNAUTHORIZED,
                         None => StatusCode::METHOD_NOT_ALLOWED,
                     };
-                    let answer = ask(&router, method, &format!("{server}{concrete}")).await;
-                    assert_eq!(answer.status(), expected, "{method} {path}");
+                    let response = send(&router, method, &format!("{server}{concrete}")).await;
+                    assert_eq!(response.status(), expected, "{method} {path}");
                 }
             }
             for method in methods.as_object().unwrap().values() {
                 assert!(ids.insert(method["operationId"].to_string()), "{method}");
                 let placeholders = path.matches('{').count();
                 let parameters = method["parameters"].as_array().unwrap();
-                // The environment is described once for all.
+                // The environment parameter is shared by all operations.
                 let named = parameters.iter().filter(|one| one["in"] == "path").count();
                 assert_eq!(named + 1, placeholders, "{path}");
             }
@@ -310,8 +312,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn every_reference_of_the_document_leads_somewhere() {
-        let document = document(&alone(None)).await;
+    async fn all_references_resolve() {
+        let document = document(&rejecting_router(None)).await;
         let mut open = vec![&document];
         let mut references = 0;
         while let Some(value) = open.pop() {
@@ -332,20 +334,23 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nobody_is_let_in_from_a_browser_unless_named() {
+    async fn cors_allows_only_listed_origins() {
         let origins: Origins = "https://a.example.com, http://localhost:3000"
             .parse()
             .unwrap();
         assert_eq!(origins.to_string().parse().as_ref(), Ok(&origins));
-        for (router, expected) in [(alone(None), false), (alone(Some(&origins)), true)] {
+        for (router, expected) in [
+            (rejecting_router(None), false),
+            (rejecting_router(Some(&origins)), true),
+        ] {
             let request = Request::builder()
                 .uri("/openapi.json")
                 .header(header::ORIGIN, "http://localhost:3000");
-            let answer = router
+            let response = router
                 .oneshot(request.body(Body::empty()).unwrap())
                 .await
                 .unwrap();
-            let allowed = answer
+            let allowed = response
                 .headers()
                 .contains_key(header::ACCESS_CONTROL_ALLOW_ORIGIN);
             assert_eq!(allowed, expected);
@@ -353,14 +358,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn other_pages_write_nothing_with_a_password_that_a_browser_knows() {
+    async fn rejects_cross_site_writes() {
         let named: Origins = "https://console.example.com".parse().unwrap();
-        let router = alone(Some(&named));
+        let router = rejecting_router(Some(&named));
         for (method, site, origin, expected) in [
             ("POST", "cross-site", "https://evil.example.com", 403),
             ("POST", "same-site", "null", 403),
             ("DELETE", "cross-site", "https://evil.example.com", 403),
-            // These get as far as the services, which know nobody.
+            // These reach the services, which reject the token.
             ("GET", "cross-site", "https://evil.example.com", 401),
             ("POST", "cross-site", "https://console.example.com", 401),
             ("POST", "same-origin", "https://node.example.com", 401),
@@ -376,13 +381,13 @@ mod tests {
                 .header("sec-fetch-site", site)
                 .header(header::ORIGIN, origin);
             let request = request.body(Body::empty()).unwrap();
-            let answer = router.clone().oneshot(request).await.unwrap();
-            assert_eq!(answer.status(), expected, "{method} {site} {origin}");
+            let response = router.clone().oneshot(request).await.unwrap();
+            assert_eq!(response.status(), expected, "{method} {site} {origin}");
         }
     }
 
     #[test]
-    fn origins_are_written_as_browsers_write_them() {
+    fn requires_canonical_origins() {
         for wrong in [
             "",
             "*",

@@ -1,4 +1,4 @@
-//! The port: TLS, HTTP/1.1 and HTTP/2, and what one client may cost.
+//! REST listener: TLS, HTTP/1.1 and HTTP/2, and per-client limits.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,29 +18,30 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
-/// Connections at a time; more wait in the backlog.
+/// Maximum concurrent connections; further ones wait in the backlog.
 const CONNECTIONS_MAX: u32 = 1024;
-/// Time for a TLS handshake.
-const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
-/// Time for the head of a request, counted from the end of the one before it: an idle connection ends with it.
-const HEAD_TIME: Duration = Duration::from_secs(60);
-/// Time for the body of a request.
-pub(crate) const BODY_TIME: Duration = Duration::from_secs(30);
-/// Bytes of the head of a request.
+/// TLS handshake timeout.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout for a request head, counted from the end of the previous request. It is also the idle
+/// timeout.
+const HEAD_TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout for a request body.
+pub(crate) const BODY_TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum size of a request head.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
-/// Requests of one HTTP/2 connection at a time.
+/// Maximum concurrent streams per HTTP/2 connection.
 const STREAMS_MAX: u32 = 100;
-/// Time requests in progress get to be answered when the node leaves.
-const DRAIN_TIME: Duration = Duration::from_secs(5);
-/// Time tasks of connections get to end once they are cancelled.
-const CLOSE_TIME: Duration = Duration::from_secs(1);
-/// Pause after a connection that could not be taken, usually for want of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Time that in-flight requests get to finish at shutdown.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time that connection tasks get to exit after cancellation.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Backoff after a failed accept, usually caused by running out of file descriptors.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
-/// Serves `router` on `listener` until `drain`. Then requests in progress are answered; this returns when their
-/// connections have ended, or after some seconds.
+/// Serves `router` on `listener` until `drain` is cancelled. Then finishes in-flight requests and
+/// returns when their connections have closed, or after a timeout.
 ///
-/// `tls` is the side of the server; its protocols are set here.
+/// The ALPN protocols of `tls` are set here.
 pub async fn serve(
     listener: TcpListener,
     mut tls: ServerConfig,
@@ -65,19 +66,19 @@ pub async fn serve(
                     tasks.spawn("rest_connection", connection);
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "rest connection was not accepted");
-                    sleep(ACCEPT_PAUSE).await;
+                    tracing::warn!(%error, "cannot accept rest connection");
+                    sleep(ACCEPT_BACKOFF).await;
                 }
             }
         }
     };
     drain.run_until_cancelled(accept).await;
     // All slots are free once no connection is left.
-    let left = slots.acquire_many(CONNECTIONS_MAX);
-    if timeout(DRAIN_TIME, left).await.is_err() {
-        tracing::warn!("rest connections did not end in time");
+    let drained = slots.acquire_many(CONNECTIONS_MAX);
+    if timeout(DRAIN_TIMEOUT, drained).await.is_err() {
+        tracing::warn!("timed out draining rest connections");
     }
-    tasks.stop(CLOSE_TIME).await;
+    tasks.stop(CLOSE_TIMEOUT).await;
 }
 
 async fn connection(
@@ -87,36 +88,36 @@ async fn connection(
     drain: CancellationToken,
     _slot: OwnedSemaphorePermit,
 ) {
-    // Only delays answers if it fails.
+    // A failure only adds latency.
     let _ = stream.set_nodelay(true);
-    let stream = match timeout(HANDSHAKE_TIME, acceptor.accept(stream)).await {
+    let stream = match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => stream,
         Ok(Err(error)) => return tracing::debug!(%error, "rest handshake failed"),
-        Err(_elapsed) => return tracing::debug!("rest handshake took too long"),
+        Err(_elapsed) => return tracing::debug!("rest handshake timed out"),
     };
     let mut builder = auto::Builder::new(TokioExecutor::new());
     builder
         .http1()
         .timer(TokioTimer::new())
-        .header_read_timeout(HEAD_TIME)
+        .header_read_timeout(HEAD_TIMEOUT)
         .max_buf_size(HEAD_BYTES_MAX);
     builder
         .http2()
         .timer(TokioTimer::new())
-        .keep_alive_interval(HEAD_TIME)
+        .keep_alive_interval(HEAD_TIMEOUT)
         .max_concurrent_streams(STREAMS_MAX)
         .max_header_list_size(u32::try_from(HEAD_BYTES_MAX).unwrap_or(u32::MAX));
     let service = TowerToHyperService::new(router);
     let serving = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(serving);
-    let ended = tokio::select! {
-        ended = serving.as_mut() => ended,
+    let result = tokio::select! {
+        result = serving.as_mut() => result,
         () = drain.cancelled() => {
             serving.as_mut().graceful_shutdown();
             serving.await
         }
     };
-    if let Err(error) = ended {
-        tracing::debug!(%error, "rest connection ended");
+    if let Err(error) = result {
+        tracing::debug!(%error, "rest connection failed");
     }
 }

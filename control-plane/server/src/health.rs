@@ -1,5 +1,5 @@
-//! Whether this node can answer now, which takes a leader that a majority follows: for clients, load balancers and the
-//! service manager.
+//! Health checks for clients, load balancers and the service manager. A node is ready if it can
+//! reach a leader that has a quorum.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use axum::{
 };
 use http::{StatusCode, header};
 use tidegate_consensus::{Consensus, ReadError};
-use tidegate_control_distribution::sync::Alone;
+use tidegate_control_distribution::sync::IsolatedSince;
 use tidegate_rest::AdminApi;
 use tidegate_telemetry::{service_manager, tasks::Tasks};
 use tokio::{sync::watch, time::Instant};
@@ -26,46 +26,47 @@ use tonic_health::{
     server::health_reporter,
 };
 
-/// Pause between two looks; each costs the leader one round of heartbeats, whoever else reads.
+/// Interval between checks. Each costs the leader one heartbeat round, shared with other reads.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Time a majority gets to answer. Callers that have a choice should not wait for one that is slower.
-const PATIENCE: Duration = Duration::from_secs(2);
-/// How long a start waits for other nodes. Whoever started this one may have to go on, and start those.
+/// Timeout for the quorum to respond. Callers with a choice of nodes should avoid a slower one.
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum time that start-up waits for other nodes. The caller that started this node may need to
+/// go on and start them.
 const START_MAX: Duration = Duration::from_secs(30);
 
-/// Makes the service, which follows what this node can do until `drain`.
+/// Creates the health service and keeps it updated until `drain`.
 ///
-/// The leader that a node knows of says nothing: cut off from the others, it goes on believing in it.
+/// Knowing a leader is not enough: a partitioned node keeps its last known leader.
 pub(crate) async fn service(
     consensus: &Consensus,
     tasks: &Tasks,
     drain: &CancellationToken,
-) -> (HealthServer<impl Health>, Alone) {
+) -> (HealthServer<impl Health>, IsolatedSince) {
     let (reporter, service) = health_reporter();
     reporter
         .set_service_status("", ServingStatus::NotServing)
         .await;
     let (consensus, drain) = (consensus.clone(), drain.clone());
-    let (alone_since, alone) = watch::channel(None);
+    let (isolated_since, isolated) = watch::channel(None);
     tasks.spawn("health", async move {
-        let begun = Instant::now();
-        let mut told = None;
+        let started = Instant::now();
+        let mut reported = None;
         let follow = async {
             loop {
                 let before = consensus.status().applied;
-                let confirmed = consensus.read_index(PATIENCE).await;
+                let confirmed = consensus.read_index(QUORUM_TIMEOUT).await;
                 let status = match confirmed {
                     Ok(_) => ServingStatus::Serving,
                     Err(_) => ServingStatus::NotServing,
                 };
                 reporter.set_service_status("", status).await;
-                let is_alone = is_alone(&confirmed, consensus.status().applied > before);
-                alone_since.send_if_modified(|since| note(since, is_alone));
-                if let Some(standing) = standing(&confirmed, begun.elapsed())
-                    && told != Some(standing)
+                let is_isolated = is_isolated(&confirmed, consensus.status().applied > before);
+                isolated_since.send_if_modified(|since| record_isolation(since, is_isolated));
+                if let Some(ready_status) = ready_status(&confirmed, started.elapsed())
+                    && reported != Some(ready_status)
                 {
-                    service_manager::ready(standing);
-                    told = Some(standing);
+                    service_manager::ready(ready_status);
+                    reported = Some(ready_status);
                 }
                 tokio::time::sleep(INTERVAL).await;
             }
@@ -75,30 +76,30 @@ pub(crate) async fn service(
             .set_service_status("", ServingStatus::NotServing)
             .await;
     });
-    (service, alone)
+    (service, isolated)
 }
 
-/// Whether nothing new reaches this node. One that is behind and catches up is not alone: under a load that it cannot keep up
-/// with, others cannot either, and its edges would only add to that.
-fn is_alone(confirmed: &Result<u64, ReadError>, catches_up: bool) -> bool {
+/// Returns whether this node receives no updates. A lagging node that is catching up is not
+/// isolated: under such load the other nodes lag too, and moving its edges would only add to it.
+fn is_isolated(confirmed: &Result<u64, ReadError>, is_catching_up: bool) -> bool {
     match confirmed {
         Ok(_) => false,
-        Err(ReadError::Timeout) => !catches_up,
+        Err(ReadError::Timeout) => !is_catching_up,
         Err(ReadError::NoLeader | ReadError::Shutdown) => true,
     }
 }
 
-/// Notes whether this node is alone; true if that is new.
-fn note(since: &mut Option<Instant>, is_alone: bool) -> bool {
-    let is_new = since.is_some() != is_alone;
-    if is_new {
-        *since = is_alone.then(Instant::now);
+/// Records whether this node is isolated; returns whether that changed.
+fn record_isolation(since: &mut Option<Instant>, is_isolated: bool) -> bool {
+    let changed = since.is_some() != is_isolated;
+    if changed {
+        *since = is_isolated.then(Instant::now);
     }
-    is_new
+    changed
 }
 
-/// What the service manager is told, once the start is over.
-pub(crate) fn standing(
+/// Returns the status for the service manager, or `None` while start-up is incomplete.
+pub(crate) fn ready_status(
     confirmed: &Result<u64, ReadError>,
     since_start: Duration,
 ) -> Option<&'static str> {
@@ -107,15 +108,17 @@ pub(crate) fn standing(
         Err(ReadError::NoLeader) if since_start >= START_MAX => {
             Some("waiting for a majority of the voters")
         }
-        // Behind the others: the next node is not to be stopped before this one has caught up.
+        // Still lagging: a rolling restart must not stop the next node before this one has caught
+        // up.
         Err(ReadError::Timeout | ReadError::NoLeader | ReadError::Shutdown) => None,
     }
 }
 
-/// Serves `/health/live` and `/health/ready` to those who speak no gRPC and have no token: load balancers, orchestrators.
+/// Serves `/health/live` and `/health/ready` over plain REST, without a token, for load balancers
+/// and orchestrators.
 pub(crate) fn router(services: AdminApi) -> Router {
     let router = Router::new()
-        .route("/health/live", get(|| async { answer(true) }))
+        .route("/health/live", get(|| async { health_response(true) }))
         .route("/health/ready", get(ready));
     router.with_state(services)
 }
@@ -124,11 +127,11 @@ async fn ready(State(services): State<AdminApi>) -> Response {
     let mut health = HealthClient::new(services);
     let checked = health.check(HealthCheckRequest::default()).await;
     let serving = health_check_response::ServingStatus::Serving;
-    answer(checked.is_ok_and(|checked| checked.get_ref().status() == serving))
+    health_response(checked.is_ok_and(|checked| checked.get_ref().status() == serving))
 }
 
-/// What edges answer too.
-fn answer(is_up: bool) -> Response {
+/// Builds the response, in the same format as on edges.
+fn health_response(is_up: bool) -> Response {
     let (status, body) = match is_up {
         true => (StatusCode::OK, r#"{"status":"UP"}"#),
         false => (StatusCode::SERVICE_UNAVAILABLE, r#"{"status":"DOWN"}"#),
@@ -142,8 +145,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_start_ends_when_the_node_has_caught_up_or_only_others_are_missing() {
-        let is_over = |confirmed, since_start| standing(&confirmed, since_start).is_some();
+    fn ready_when_caught_up_or_waiting_for_quorum() {
+        let is_over = |confirmed, since_start| ready_status(&confirmed, since_start).is_some();
         assert!(is_over(Ok(7), Duration::ZERO));
         assert!(!is_over(Err(ReadError::NoLeader), Duration::ZERO));
         assert!(is_over(Err(ReadError::NoLeader), START_MAX));
@@ -151,10 +154,10 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_catches_up_keeps_its_edges() {
-        assert!(!is_alone(&Ok(7), false));
-        assert!(!is_alone(&Err(ReadError::Timeout), true));
-        assert!(is_alone(&Err(ReadError::Timeout), false), "it hangs");
-        assert!(is_alone(&Err(ReadError::NoLeader), true));
+    fn catching_up_is_not_isolation() {
+        assert!(!is_isolated(&Ok(7), false));
+        assert!(!is_isolated(&Err(ReadError::Timeout), true));
+        assert!(is_isolated(&Err(ReadError::Timeout), false), "it hangs");
+        assert!(is_isolated(&Err(ReadError::NoLeader), true));
     }
 }

@@ -1,7 +1,8 @@
-//! The other side: how this node gets into a cluster, once, by the token of its join bundle.
+//! Client side of joining: how this node enters a cluster, once, with the token in its join bundle.
 //!
-//! What nodes share comes over TLS, from a node that the authorities in the bundle vouch for; nobody else sees the token.
-//! Then this node can talk to the others, and has a part in nothing before `tidegate cluster add`.
+//! The cluster secrets arrive over TLS from a node verified against the bundle's CAs, so no one
+//! else sees the token. This node can then talk to the others, but is not a member until
+//! `tidegate cluster add`.
 
 use std::{fs, path::PathBuf, time::Duration};
 
@@ -26,16 +27,17 @@ use crate::{
     node::{NodeError, NodeFile},
 };
 
-/// The key this node joins with. It is gone when the node has joined: from then on nodes certify themselves.
+/// File of the key used for joining. It is deleted afterwards, since nodes issue their own
+/// certificates.
 const KEY_FILE: &str = "join.key";
-/// Time one node has to connect, and again to answer.
+/// Timeout for connecting to one node, and again for its response.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Pause after nobody answered.
-const PAUSE: Duration = Duration::from_secs(2);
+/// Delay after a round in which no node responded.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
 
-/// Why this node does not get into its cluster.
+/// Error joining a cluster.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum EnterError {
+pub(crate) enum JoinClusterError {
     #[error(transparent)]
     Config(#[from] ConfigError),
     #[error(transparent)]
@@ -46,22 +48,22 @@ pub(crate) enum EnterError {
     ClusterFile(#[from] ClusterFileError),
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
-    #[error("cannot make a key, or {KEY_FILE} is damaged")]
+    #[error("cannot generate a key, or {KEY_FILE} is corrupt")]
     Key(#[from] rcgen::Error),
-    #[error("the cluster refuses this node: {0}")]
-    Refused(String),
-    #[error("{} holds the secrets of another cluster; take it away, or name another file (--cluster-key)", .0.display())]
+    #[error("the cluster rejected this node: {0}")]
+    Rejected(String),
+    #[error("{} holds the secrets of another cluster; remove it, or name another file (--cluster-key)", .0.display())]
     OtherCluster(PathBuf),
-    #[error("a node of the cluster gave an answer that this release does not understand")]
-    Answer,
+    #[error("a node of the cluster sent a response that this release does not understand")]
+    InvalidResponse,
 }
 
-/// Joins the cluster of the join bundle, unless the data directory belongs to a node already.
+/// Joins the cluster of the join bundle, unless the data directory already belongs to a node.
 ///
-/// Waits as long as nobody answers; a refusal is final.
-pub(crate) async fn enter(config: &mut Config) -> Result<(), EnterError> {
-    let joins = config.placement.node_id == 0;
-    let Some(source) = config.placement.join.as_ref().filter(|_| joins) else {
+/// Retries until a node responds; a rejection is final.
+pub(crate) async fn join_cluster(config: &mut Config) -> Result<(), JoinClusterError> {
+    let must_join = config.membership.node_id == 0;
+    let Some(source) = config.membership.join.as_ref().filter(|_| must_join) else {
         return Ok(());
     };
     let bundle = source.read()?;
@@ -71,29 +73,29 @@ pub(crate) async fn enter(config: &mut Config) -> Result<(), EnterError> {
         token: bundle.token.clone(),
         request: tidegate_identity::request(&key, "node")?.into(),
     };
-    let given = loop {
-        if let Some(given) = ask_all(&bundle, &request).await? {
-            break given;
+    let credentials = loop {
+        if let Some(credentials) = try_all(&bundle, &request).await? {
+            break credentials;
         }
-        service_manager::ready("waiting for a node of the cluster to answer");
-        tokio::time::sleep(PAUSE).await;
+        service_manager::ready("waiting for a node of the cluster to respond");
+        tokio::time::sleep(RETRY_DELAY).await;
     };
-    keep(config, &given)?;
-    config.placement.node_id = given.node_id;
+    store_credentials(config, &credentials)?;
+    config.membership.node_id = credentials.node_id;
     if let Err(error) = fs::remove_file(key_file) {
-        tracing::debug!(%error, "the key for joining is left, and of no use");
+        tracing::debug!(%error, "cannot remove the obsolete join key");
     }
     let NodeCredentials {
         node_id,
         cluster_id,
         ..
-    } = given;
+    } = credentials;
     tracing::info!(node_id, cluster_id, "joined");
     Ok(())
 }
 
-/// The key of a try before this one, or a new one: the same key gets the same number.
-fn key(path: &std::path::Path) -> Result<KeyPair, EnterError> {
+/// Reuses the key of an earlier attempt or generates one. The same key gets the same node ID.
+fn key(path: &std::path::Path) -> Result<KeyPair, JoinClusterError> {
     if let Some(pem) = private_file::read(path)? {
         return Ok(KeyPair::from_pem(&String::from_utf8_lossy(&pem))?);
     }
@@ -102,16 +104,16 @@ fn key(path: &std::path::Path) -> Result<KeyPair, EnterError> {
     Ok(key)
 }
 
-/// Asks the nodes of the bundle in turn; `None` if none of them answers.
-async fn ask_all(
+/// Tries the nodes of the bundle in turn; returns `None` if none responds.
+async fn try_all(
     bundle: &JoinBundle,
     request: &JoinNodeRequest,
-) -> Result<Option<NodeCredentials>, EnterError> {
+) -> Result<Option<NodeCredentials>, JoinClusterError> {
     for url in &bundle.control {
-        match ask(bundle, url, request).await {
-            Ok(given) => return Ok(Some(given)),
+        match request_join(bundle, url, request).await {
+            Ok(credentials) => return Ok(Some(credentials)),
             Err(status) if is_final(&status) => {
-                return Err(EnterError::Refused(status.message().to_owned()));
+                return Err(JoinClusterError::Rejected(status.message().to_owned()));
             }
             Err(status) => tracing::warn!(url, %status, "not joined yet"),
         }
@@ -119,8 +121,8 @@ async fn ask_all(
     Ok(None)
 }
 
-/// The token goes to a node that shows a certificate of the cluster, and to nobody else.
-async fn ask(
+/// Sends the join request. The token goes only to a node with a certificate of the cluster.
+async fn request_join(
     bundle: &JoinBundle,
     url: &str,
     request: &JoinNodeRequest,
@@ -132,16 +134,17 @@ async fn ask(
         let endpoint = Endpoint::from_shared(url.to_owned())?.tls_config(tls)?;
         endpoint.timeout(TIMEOUT).connect().await
     };
-    // The endpoint's own timeout ends with TCP, which the kernel of a node that hangs still answers.
+    // The endpoint's own timeout covers only the TCP handshake, which the kernel of a hung node
+    // still completes.
     let channel = tokio::time::timeout(TIMEOUT, connecting)
         .await
-        .map_err(|_elapsed| Status::deadline_exceeded("the node does not answer"))?
+        .map_err(|_elapsed| Status::deadline_exceeded("the node does not respond"))?
         .map_err(|error| Status::from_error(error.into()))?;
     let mut client = JoinServiceClient::new(channel);
     Ok(client.join_node(request.clone()).await?.into_inner())
 }
 
-/// True if every node would say the same.
+/// Returns whether every node would return the same error.
 fn is_final(status: &Status) -> bool {
     matches!(
         status.code(),
@@ -154,18 +157,21 @@ fn is_final(status: &Status) -> bool {
     )
 }
 
-/// Writes what this node needs from now on.
-fn keep(config: &Config, given: &NodeCredentials) -> Result<(), EnterError> {
-    let secrets = ClusterFile::decode(&given.secrets).filter(|_| given.node_id != 0);
-    let secrets = secrets.ok_or(EnterError::Answer)?;
+/// Stores the credentials that this node needs from now on.
+fn store_credentials(
+    config: &Config,
+    credentials: &NodeCredentials,
+) -> Result<(), JoinClusterError> {
+    let secrets = ClusterFile::decode(&credentials.secrets).filter(|_| credentials.node_id != 0);
+    let secrets = secrets.ok_or(JoinClusterError::InvalidResponse)?;
     let path = &config.keys.cluster_key;
     let before = ClusterFile::read(path)?;
     if before.is_some_and(|before| before.key.public_key() != secrets.key.public_key()) {
-        return Err(EnterError::OtherCluster(path.clone()));
+        return Err(JoinClusterError::OtherCluster(path.clone()));
     }
     secrets.write(path)?;
-    bootstrap::keep_cluster_id(&config.data_dir, &given.cluster_id)?;
-    // Last: a directory that belongs to a node has everything.
-    NodeFile::open(&config.data_dir, given.node_id)?;
+    bootstrap::store_cluster_id(&config.data_dir, &credentials.cluster_id)?;
+    // Written last, so that a directory with a node file is complete.
+    NodeFile::open(&config.data_dir, credentials.node_id)?;
     Ok(())
 }

@@ -26,10 +26,10 @@ use self::config::{Config, RawConfig};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Open files that a node needs: up to a thousand for each of its two databases, and one for each of some edges.
+/// Open files needed by a node: up to a thousand for each of its two databases, plus one per edge.
 const FILES_MIN: u64 = 4_096;
-/// What is logged unless told otherwise. openraft tells every step of its state at `info`, and at `warn` every message to a
-/// member that is down, which would be a million lines a day.
+/// Default log filter. openraft logs every state change at `info`, and every message to a member
+/// that is down at `warn`: a million lines a day.
 const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,openraft::replication=error,\
                           openraft::engine::handler::replication_handler=error";
 /// Released log targets, and where their modules are now. `tidegate_control` itself is a prefix of all of them.
@@ -64,32 +64,33 @@ const LOG_ALIASES: &[(&str, &str)] = &[
     name = "tidegate-control",
     version,
     args_conflicts_with_subcommands = true,
-    after_help = "To begin a cluster: tidegate-control --bootstrap\n\
-                  To see all settings in effect, with defaults: tidegate-control --check-config\n\
-                  To log more: TIDEGATE_LOG=debug in the environment"
+    after_help = "To create a cluster: tidegate-control --bootstrap\nTo see all settings in effect, with \
+     defaults: tidegate-control --check-config\nTo log more: TIDEGATE_LOG=debug in the \
+     environment"
 )]
 struct Arguments {
     #[command(subcommand)]
     task: Option<Task>,
     #[command(flatten)]
     settings: RawConfig,
-    /// TOML file with the same settings; flags and variables win over it.
+    /// TOML file with the same settings; flags and environment variables override it.
     #[arg(long, env = "TIDEGATE_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Prints the settings in effect and ends; secrets are never part of them.
+    /// Prints the effective settings, without secrets, and exits.
     #[arg(long)]
     check_config: bool,
-    /// Ends this process when the one that started it ends.
+    /// Exits when the parent process exits.
     #[arg(long, hide = true)]
     parent_bound: bool,
 }
 
-/// What the program does instead of running a node.
+/// Subcommands that run instead of a node.
 #[derive(Debug, clap::Subcommand)]
 enum Task {
-    /// Makes the node of a data directory a cluster of its own, after the other voters were lost for good
+    /// Turns a node's data directory into a single-node cluster after the other voters are
+    /// permanently lost
     Recover(Box<recovery::RecoverArguments>),
-    /// Makes a cluster of one node from a backup, in an empty data directory
+    /// Creates a single-node cluster from a backup, in an empty data directory
     Restore(Box<recovery::RestoreArguments>),
 }
 
@@ -98,7 +99,7 @@ fn main() -> ExitCode {
     match start(arguments) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Logging may not be up yet, so the reason goes to standard error directly.
+            // Logging may not be initialised yet, so write to standard error directly.
             let _ = writeln!(io::stderr().lock(), "tidegate-control: {error:#}");
             ExitCode::FAILURE
         }
@@ -107,7 +108,7 @@ fn main() -> ExitCode {
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {
     if let Some(task) = arguments.task {
-        return perform(task);
+        return run_task(task);
     }
     let config = Config::load(arguments.settings, arguments.config.as_deref())?;
     if arguments.check_config {
@@ -125,7 +126,7 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
     runtime()?.block_on(startup::run(config))
 }
 
-fn perform(task: Task) -> anyhow::Result<()> {
+fn run_task(task: Task) -> anyhow::Result<()> {
     tidegate_telemetry::init_with_aliases(LogFormat::default(), "warn", LOG_ALIASES)?;
     let runtime = runtime()?;
     match task {
@@ -135,7 +136,7 @@ fn perform(task: Task) -> anyhow::Result<()> {
 }
 
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    // An error means that a provider is installed already, which is as good.
+    // An error only means that a provider is already installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -151,19 +152,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_well_formed() {
+    fn command_line_is_valid() {
         Arguments::command().debug_assert();
     }
 
     #[test]
-    fn a_port_alone_is_no_address() {
+    fn rejects_bare_port() {
         let parsed = Arguments::try_parse_from(["tidegate-control", "--grpc", "7400"]);
-        let refused = parsed.unwrap_err().to_string();
-        assert!(refused.contains("such as 127.0.0.1:7400"), "{refused}");
+        let rejection = parsed.unwrap_err().to_string();
+        assert!(rejection.contains("such as 127.0.0.1:7400"), "{rejection}");
     }
 
     #[test]
-    fn the_released_command_line_is_kept() -> anyhow::Result<()> {
+    fn released_command_line_is_compatible() -> anyhow::Result<()> {
         released::check(
             "tidegate-control",
             released::command_line(Arguments::command()),

@@ -1,5 +1,5 @@
-//! Metrics of this node in the text format of Prometheus, for tokens that may read. Everything is read when it is asked
-//! for.
+//! Prometheus metrics of this node, for tokens with read access. Values are collected on each
+//! scrape.
 
 use std::sync::Arc;
 
@@ -20,14 +20,14 @@ use prometheus_client::{
     registry::Registry,
 };
 use tidegate_consensus::Consensus;
-use tidegate_control_admin::lasting_join_tokens;
+use tidegate_control_admin::long_lived_join_tokens;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_quota::Quotas;
 use tidegate_state::ReadError;
 use tidegate_telemetry::names;
 
-/// What the metrics are read from.
+/// Sources of the metrics.
 #[derive(Debug)]
 pub(crate) struct Sources {
     pub(crate) authenticator: Authenticator,
@@ -51,7 +51,7 @@ async fn show(State(sources): State<Arc<Sources>>, headers: HeaderMap) -> Respon
     let registry = match registry(&sources) {
         Ok(registry) => registry,
         Err(error) => {
-            tracing::error!(%error, "metrics cannot be read");
+            tracing::error!(%error, "cannot collect metrics");
             return StatusCode::INTERNAL_SERVER_ERROR.into_response();
         }
     };
@@ -84,13 +84,13 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
         ),
         (
             names::CONTROL_RAFT_LEADER,
-            "Whether this node leads",
+            "Whether this node is the leader",
             status.is_leader.into(),
         ),
         (names::CONTROL_EDGES, "Edges connected", connected as u64),
         (
             names::CONTROL_QUOTA_SHARDS,
-            "Shards of counters owned",
+            "Counter shards owned",
             activity.shards,
         ),
     ] {
@@ -99,27 +99,31 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
     for (name, help, value) in [
         (
             names::CONTROL_QUOTA_OWNER_CHANGES,
-            "Changes of owners",
+            "Shard owner changes",
             activity.changes,
         ),
         (
             names::CONTROL_QUOTA_REPORTS,
-            "Reports of edges",
+            "Usage reports received from edges",
             activity.reports,
         ),
-        (names::CONTROL_QUOTA_MARKS, "Marks written", activity.marks),
+        (
+            names::CONTROL_QUOTA_MARKS,
+            "High-water marks written",
+            activity.marks_written,
+        ),
     ] {
         registry.register(name, help, ConstCounter::new(value));
     }
     let expiry = Family::<[(&str, String); 1], Gauge>::default();
-    for token in lasting_join_tokens(&consensus.state())? {
+    for token in long_lived_join_tokens(&consensus.state())? {
         let seconds = token.expires_ms.unwrap_or_default() / 1000;
         let seconds = i64::try_from(seconds).unwrap_or(i64::MAX);
         expiry.get_or_create(&[("token", token.id)]).set(seconds);
     }
     registry.register(
         names::CONTROL_JOIN_TOKEN_EXPIRY,
-        "Expiry of long-lived join tokens, since 1970",
+        "Expiry of long-lived join tokens, in Unix time",
         expiry,
     );
     Ok(registry)

@@ -3,9 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use tidegate_control_distribution::edges::{
-    ANSWER_BYTES_MAX, AskError, EdgeDirectory, QUESTION_BYTES_MAX,
+    EdgeDirectory, QUERY_BYTES_MAX, QueryError, RESPONSE_BYTES_MAX,
 };
-use tidegate_control_peers::Facts;
+use tidegate_control_peers::NodeContext;
 use tidegate_control_quota::Quotas;
 use tidegate_proto::{
     admin::v1::{ListQuotasResponse, Quota},
@@ -21,45 +21,46 @@ use tidegate_proto::{
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-/// Answers peers with the edges and counters of this node.
+/// Serves this node's edges and counters to peers.
 #[derive(Debug, Clone)]
 pub(crate) struct PeerEndpoint {
-    facts: Arc<Facts>,
+    context: Arc<NodeContext>,
     directory: Arc<EdgeDirectory>,
     quotas: Arc<Quotas>,
 }
 
-/// The service to mount on the port between nodes.
+/// Returns the service to mount on the peer port.
 pub(crate) fn service(
-    facts: &Arc<Facts>,
+    context: &Arc<NodeContext>,
     directory: &Arc<EdgeDirectory>,
     quotas: &Arc<Quotas>,
 ) -> PeerServiceServer<PeerEndpoint> {
     let endpoint = PeerEndpoint {
-        facts: Arc::clone(facts),
+        context: Arc::clone(context),
         directory: Arc::clone(directory),
         quotas: Arc::clone(quotas),
     };
     PeerServiceServer::new(endpoint)
-        .max_encoding_message_size(ANSWER_BYTES_MAX)
-        .max_decoding_message_size(QUESTION_BYTES_MAX)
+        .max_encoding_message_size(RESPONSE_BYTES_MAX)
+        .max_decoding_message_size(QUERY_BYTES_MAX)
 }
 
 impl PeerEndpoint {
     fn check(&self, stamp: Option<&ClusterStamp>) -> Result<(), Status> {
-        let stamp = stamp.ok_or_else(|| Status::invalid_argument("a message without a stamp"))?;
-        self.facts.consensus.admit(stamp)
+        let stamp =
+            stamp.ok_or_else(|| Status::invalid_argument("message has no cluster stamp"))?;
+        self.context.consensus.admit(stamp)
     }
 }
 
 #[tonic::async_trait]
 impl PeerService for PeerEndpoint {
-    /// Answers nodes of other clusters, too: who is to be added has to learn what is wrong with it.
+    /// Also responds to nodes of other clusters, so that adding a node can report the mismatch.
     async fn describe_node(
         &self,
         _request: Request<DescribeNodeRequest>,
     ) -> Result<Response<NodeDescription>, Status> {
-        Ok(Response::new(self.facts.describe()))
+        Ok(Response::new(self.context.describe()))
     }
 
     async fn list_edges(
@@ -78,7 +79,7 @@ impl PeerService for PeerEndpoint {
     ) -> Result<Response<ListQuotasResponse>, Status> {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
-        let listed = self.quotas.answer_list(request.request).await?;
+        let listed = self.quotas.serve_list(request.request).await?;
         Ok(Response::new(listed))
     }
 
@@ -88,7 +89,7 @@ impl PeerService for PeerEndpoint {
     ) -> Result<Response<Quota>, Status> {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
-        Ok(Response::new(self.quotas.answer_get(request.request)?))
+        Ok(Response::new(self.quotas.serve_get(request.request)?))
     }
 
     async fn reset_quota(
@@ -97,7 +98,7 @@ impl PeerService for PeerEndpoint {
     ) -> Result<Response<Quota>, Status> {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
-        let before = self.quotas.reset_own(request.request.unwrap_or_default());
+        let before = self.quotas.reset_local(request.request.unwrap_or_default());
         Ok(Response::new(before.await?))
     }
 
@@ -119,22 +120,22 @@ impl PeerService for PeerEndpoint {
     ) -> Result<Response<AskPeerEdgeReply>, Status> {
         let request = request.into_inner();
         self.check(request.stamp.as_ref())?;
-        let question = request.ask.and_then(|ask| ask.kind);
+        let query = request.ask.and_then(|ask| ask.kind);
         let deadline = Instant::now() + Duration::from_millis(request.deadline_ms.into());
-        let answered = match question {
-            Some(question) => {
+        let result = match query {
+            Some(query) => {
                 let directory = &self.directory;
                 directory
-                    .ask_own(&request.edge_id, question, deadline)
+                    .query_local(&request.edge_id, query, deadline)
                     .await
             }
-            // A newer node asks what this one does not know.
-            None => Err(AskError::Unsupported),
+            // A newer node sent a query that this one does not support.
+            None => Err(QueryError::Unsupported),
         };
-        let kind = match answered {
-            Ok(answer) => AskReply::Answer(Answer {
+        let kind = match result {
+            Ok(response) => AskReply::Answer(Answer {
                 id: 0,
-                kind: Some(answer),
+                kind: Some(response),
             }),
             Err(error) => AskReply::Failed(error.code().to_owned()),
         };

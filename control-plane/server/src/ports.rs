@@ -1,4 +1,5 @@
-//! The ports of a node: bound early, so that their numbers are known, served when all is ready.
+//! Listeners of a node. They are bound early so that their ports are known, and served once the
+//! node is ready.
 
 use std::{
     future::Future,
@@ -16,19 +17,20 @@ use tonic::transport::Server;
 
 use crate::config::{Config, RestPort};
 
-/// Connections the kernel may hold until they are accepted: all edges may come back at once, and one that finds no room tries
-/// again after one second, then two, then four. Linux cuts this to `net.core.somaxconn`.
+/// Listen backlog. All edges may reconnect at once, and a dropped SYN is retried only after one
+/// second, then two, then four. Linux caps this at `net.core.somaxconn`.
 const BACKLOG: u32 = 4096;
-/// Interval of HTTP/2 pings on idle connections; a dead peer is noticed within this plus the next.
+/// Interval of HTTP/2 pings on idle connections. A dead peer is detected within this plus
+/// `PING_TIMEOUT`.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
-/// Time a peer has to answer a ping.
+/// Timeout for a ping response.
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
-/// Streams of one connection; an edge or an operator needs a handful, a peer somewhat more.
+/// Maximum streams per connection. Edges and operators need a few, peers somewhat more.
 const STREAMS_PER_CONNECTION_MAX: u32 = 256;
-/// Bytes of all headers of one call.
+/// Maximum total header size of one call.
 const HEADER_BYTES_MAX: u32 = 16 * 1024;
 
-/// Why a port cannot be opened.
+/// Error binding a port.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {address} ({port})")]
 pub(crate) struct BindError {
@@ -38,7 +40,7 @@ pub(crate) struct BindError {
     source: io::Error,
 }
 
-/// All listeners with the addresses they got.
+/// All listeners and their bound addresses.
 #[derive(Debug)]
 pub(crate) struct Ports {
     pub grpc: TcpListener,
@@ -63,7 +65,7 @@ impl Ports {
         let (raft, raft_address) = bind("raft", config.raft).await?;
         let (rest, rest_address) = bind_rest(&config.rest).await?;
         let addresses = Addresses {
-            id: config.placement.node_id,
+            id: config.membership.node_id,
             grpc: grpc_address,
             raft: raft_address,
             rest: rest_address,
@@ -77,11 +79,11 @@ impl Ports {
     }
 }
 
-/// Nobody who named no port is kept from a control plane by somebody else's use of the usual one.
+/// Binds the REST port. If `--rest` is not set and the default port is taken, binds a free port.
 async fn bind_rest(port: &RestPort) -> Result<(TcpListener, SocketAddr), BindError> {
     match bind("rest", port.address).await {
-        Err(error) if !port.is_given => {
-            tracing::warn!(%error, "the usual port of the REST API is taken: using a free one");
+        Err(error) if !port.is_explicit => {
+            tracing::warn!(%error, "default REST port is in use; using a free port");
             bind("rest", SocketAddr::new(port.address.ip(), 0)).await
         }
         bound => bound,
@@ -112,7 +114,7 @@ async fn bind(
 }
 
 impl Addresses {
-    /// Writes `endpoints.json`, from which scripts learn the chosen ports.
+    /// Writes `endpoints.json`, from which scripts read the bound ports.
     pub(crate) fn write(&self, data_dir: &Path) -> Result<(), FileError> {
         let json = serde_json::json!({
             "id": self.id, "grpc": self.grpc.to_string(), "raft": self.raft.to_string(),
@@ -125,7 +127,7 @@ impl Addresses {
     }
 }
 
-/// Tells scripts and people that the node serves, and where.
+/// Prints the ready line and logs the bound addresses.
 pub(crate) fn announce(config: &Config, addresses: &Addresses) -> anyhow::Result<()> {
     addresses.write(&config.data_dir)?;
     let line = serde_json::json!({
@@ -148,7 +150,7 @@ pub(crate) fn announce(config: &Config, addresses: &Addresses) -> anyhow::Result
     Ok(())
 }
 
-/// A server with the limits both ports share.
+/// Returns a server with the limits shared by both gRPC ports.
 pub(crate) fn server() -> Server {
     Server::builder()
         .http2_keepalive_interval(Some(PING_INTERVAL))

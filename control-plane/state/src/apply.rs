@@ -1,25 +1,25 @@
-//! One transaction on one state.
+//! Applies one transaction to a state.
 
 use crate::{
     Event, Precondition, ReadError, Reply, ResourceKind, StateReader, Txn, Write,
     bounds::Bounds,
-    draft::{Draft, decode_stored},
     event_log, idempotency, key, level, op,
     rejection::{OpError, Rejection, code},
+    txn_overlay::{TxnOverlay, decode_stored},
 };
 
-/// What a transaction comes to. Commit `writes` together with the applied index.
+/// Result of applying a transaction. Commit `writes` together with the applied index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
     /// Changes of the state, each key once, ordered by table and key.
     pub writes: Vec<Write>,
-    /// What the proposer is told.
+    /// The reply to the proposer.
     pub reply: Reply,
     /// What changed, in order; empty unless the reply is a first `Done`.
     pub events: Vec<Event>,
 }
 
-/// Why a replica cannot go on. Never an answer to a proposer.
+/// A fatal error that stops the replica. Never sent to a proposer.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     /// The state cannot be read.
@@ -35,16 +35,18 @@ pub enum ApplyError {
     },
 }
 
-/// Operations and preconditions that one transaction may have, each.
+/// Maximum operations per transaction, and likewise preconditions.
 const PARTS_MAX: usize = 4096;
 
-/// Applies one transaction that stands at `index` of the log.
+/// Applies the transaction at log `index`.
 ///
-/// Pure: the same state, index and transaction give the same result on every node. A conflict or rejection writes
-/// nothing but the idempotency record; a duplicate writes nothing and replies what the first one was replied.
+/// Pure: the same state, index and transaction give the same result on every node. A conflict or
+/// rejection writes only the idempotency record. A duplicate writes nothing and returns the
+/// original reply.
 ///
 /// # Errors
-/// Only when the replica must stop: its state is unreadable, or the transaction is of a newer release.
+/// Only when the replica must stop: its state is unreadable, or the transaction is from a newer
+/// release.
 pub fn apply(reader: &dyn StateReader, index: u64, txn: &Txn) -> Result<Applied, ApplyError> {
     apply_within(reader, index, txn, &Bounds::REPLICATED)
 }
@@ -63,24 +65,24 @@ pub(crate) fn apply_within(
             events: Vec::new(),
         });
     }
-    let (mut draft, reply) = match attempt(reader, index, txn, bounds)? {
-        Attempt::Done(draft) => {
-            let numbers = draft.numbers.clone();
+    let (mut overlay, reply) = match attempt(reader, index, txn, bounds)? {
+        Attempt::Done(overlay) => {
+            let numbers = overlay.numbers.clone();
             (
-                draft,
+                overlay,
                 Reply::Done {
                     revision: index,
                     numbers,
                     duplicate: false,
-                    answer: txn.answer.clone(),
+                    response: txn.response.clone(),
                 },
             )
         }
-        Attempt::Refused(reply) => (Draft::new(reader, index, txn, bounds), reply),
+        Attempt::Rejected(reply) => (TxnOverlay::new(reader, index, txn, bounds), reply),
     };
-    event_log::record(&mut draft)?;
-    idempotency::remember(&mut draft, txn, &reply)?;
-    let (writes, events) = draft.into_parts();
+    event_log::record(&mut overlay)?;
+    idempotency::store(&mut overlay, txn, &reply)?;
+    let (writes, events) = overlay.into_parts();
     Ok(Applied {
         writes,
         reply,
@@ -89,8 +91,8 @@ pub(crate) fn apply_within(
 }
 
 enum Attempt<'a> {
-    Done(Draft<'a>),
-    Refused(Reply),
+    Done(TxnOverlay<'a>),
+    Rejected(Reply),
 }
 
 fn attempt<'a>(
@@ -102,7 +104,7 @@ fn attempt<'a>(
     if txn.ops.len() > PARTS_MAX || txn.preconditions.len() > PARTS_MAX {
         let message = format!("more than {PARTS_MAX} operations or preconditions");
         let (code, path) = (code::LIMIT.to_owned(), "ops".to_owned());
-        return Ok(Attempt::Refused(Reply::Rejected {
+        return Ok(Attempt::Rejected(Reply::Rejected {
             code,
             message,
             path,
@@ -111,7 +113,7 @@ fn attempt<'a>(
     for precondition in &txn.preconditions {
         let actual = revision_of(reader, precondition)?;
         if actual != precondition.revision {
-            return Ok(Attempt::Refused(Reply::Conflict {
+            return Ok(Attempt::Rejected(Reply::Conflict {
                 kind: precondition.kind,
                 environment: precondition.environment.clone(),
                 id: precondition.id.clone(),
@@ -120,19 +122,19 @@ fn attempt<'a>(
             }));
         }
     }
-    let mut draft = Draft::new(reader, index, txn, bounds);
+    let mut overlay = TxnOverlay::new(reader, index, txn, bounds);
     for (position, op) in txn.ops.iter().enumerate() {
         let outcome =
-            level::check_cluster(draft.state(), op).and_then(|()| op::run(&mut draft, op));
+            level::check_cluster(overlay.state(), op).and_then(|()| op::run(&mut overlay, op));
         match outcome {
             Ok(()) => {}
             Err(OpError::Fatal(error)) => return Err(error),
             Err(OpError::Rejected(rejection)) => {
-                return Ok(Attempt::Refused(rejected(position, rejection)));
+                return Ok(Attempt::Rejected(rejected(position, rejection)));
             }
         }
     }
-    Ok(Attempt::Done(draft))
+    Ok(Attempt::Done(overlay))
 }
 
 fn revision_of(reader: &dyn StateReader, precondition: &Precondition) -> Result<u64, ReadError> {
@@ -142,7 +144,7 @@ fn revision_of(reader: &dyn StateReader, precondition: &Precondition) -> Result<
         id,
         ..
     } = precondition;
-    // An environment names itself; both fields are accepted for it.
+    // An environment may be named in either field.
     let id = if *kind == ResourceKind::Environment && id.is_empty() {
         environment
     } else {

@@ -1,4 +1,5 @@
-//! How much the state keeps. Part of the replicated rules: a change needs a new feature level.
+//! Retention limits of the state. They are part of the replicated rules, so a change needs a new
+//! feature level.
 
 /// Results of transactions kept for replay, newest first. At 1,000 writes a second a retry has 100 s.
 pub const IDEMPOTENCY_RECORDS_MAX: u64 = 100_000;
@@ -6,14 +7,15 @@ pub const IDEMPOTENCY_RECORDS_MAX: u64 = 100_000;
 pub const EVENTS_MAX: u64 = 100_000;
 /// Deployments kept per API. Older ones disappear from history; the live one is always the newest.
 pub const DEPLOYMENTS_PER_API_MAX: u64 = 500;
-/// Refusals kept per deployment: the newest of each edge, the newest edges.
-pub const REFUSALS_PER_DEPLOYMENT_MAX: usize = 32;
+/// Edge rejections retained per deployment: the latest one of each of the most recent edges.
+pub const REJECTIONS_PER_DEPLOYMENT_MAX: usize = 32;
 /// Views per environment. Each tag set of an edge is one.
 pub const VIEWS_PER_ENVIRONMENT_MAX: usize = 1_000;
-/// Marks of quotas per tenant: of each counter one or two, for as long as its window lasts. About 200 bytes each.
+/// Quota high-water marks per tenant: one or two per counter while its window lasts. About 200
+/// bytes each.
 pub const QUOTA_MARKS_PER_TENANT_MAX: u64 = 1_000_000;
-/// Time for which a mark outlives its window, in milliseconds: clocks of nodes may differ.
-const QUOTA_MARK_KEPT_MS: u64 = 10_000;
+/// How long a mark outlives its window, in milliseconds, to allow for clock skew between nodes.
+const QUOTA_MARK_RETENTION_MS: u64 = 10_000;
 
 /// Entries one transaction removes beyond those it adds, should a bound shrink; keeps each batch small.
 pub(crate) const PRUNE_BATCH: u64 = 64;
@@ -27,7 +29,7 @@ pub(crate) struct Bounds {
     pub(crate) events: u64,
     pub(crate) deployments_per_api: u64,
     pub(crate) quota_marks_per_tenant: u64,
-    pub(crate) quota_mark_kept_ms: u64,
+    pub(crate) quota_mark_retention_ms: u64,
 }
 
 impl Bounds {
@@ -36,6 +38,6 @@ impl Bounds {
         events: EVENTS_MAX,
         deployments_per_api: DEPLOYMENTS_PER_API_MAX,
         quota_marks_per_tenant: QUOTA_MARKS_PER_TENANT_MAX,
-        quota_mark_kept_ms: QUOTA_MARK_KEPT_MS,
+        quota_mark_retention_ms: QUOTA_MARK_RETENTION_MS,
     };
 }

@@ -29,12 +29,12 @@ pub fn digest(reader: &dyn StateReader) -> Result<Hash, ReadError> {
     Ok(digest.finish())
 }
 
-/// The hash of a state whose entries come one by one: tables as in [`Table::ALL`], keys in order.
+/// Incremental state hash. Entries must be added in [`Table::ALL`] order, then key order.
 #[derive(Debug, Clone)]
 pub struct Digest {
     hasher: blake3::Hasher,
     current: Option<Table>,
-    /// Tables that have not begun. Each counts by its name, also if it is empty.
+    /// Tables not started yet. Each name is hashed even if the table is empty.
     rest: slice::Iter<'static, Table>,
 }
 
@@ -73,7 +73,7 @@ impl Digest {
     }
 }
 
-/// Length first, so that moving a byte from one part to the next gives another digest.
+/// Hashes the length first, so that moving a byte from one part to the next changes the digest.
 pub(crate) fn hash_part(hasher: &mut blake3::Hasher, part: &[u8]) {
     let length = u64::try_from(part.len()).unwrap_or(u64::MAX);
     hasher.update(&length.to_be_bytes());

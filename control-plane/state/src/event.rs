@@ -30,7 +30,7 @@ pub struct Event {
     pub published: Option<PublishedView>,
 }
 
-/// A change of one object that views are made of, with what decides which views it is in.
+/// A change of one live object, with the data that decides which views contain it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LiveChange {
     /// Environment of the object.
@@ -47,7 +47,7 @@ pub struct LiveChange {
     pub tags: Vec<String>,
     /// Sharding tags of each plan of that API.
     pub plan_tags: Vec<Vec<String>>,
-    /// True for what is in every view of the environment.
+    /// True if the object is in every view of the environment.
     pub is_everywhere: bool,
 }
 

@@ -3,17 +3,18 @@
 use bytes::Bytes;
 
 use crate::{
-    ReadError, ResourceKind, StateReader, Table, bounded_log::BoundedLog, draft::Draft, key,
+    ReadError, ResourceKind, StateReader, Table, bounded_log::BoundedLog, key,
+    txn_overlay::TxnOverlay,
 };
 
 /// Stores the events of the transaction and drops the oldest beyond the bound.
-pub(crate) fn record(draft: &mut Draft<'_>) -> Result<(), ReadError> {
-    let log = log(draft.bounds.events);
-    let index = draft.index;
+pub(crate) fn record(overlay: &mut TxnOverlay<'_>) -> Result<(), ReadError> {
+    let log = log(overlay.bounds.events);
+    let index = overlay.index;
     let entries: Vec<_> = (0_u32..)
-        // Live objects follow from the other changes and are no resource of their own to a watcher.
+        // Live objects are derived from other changes and are not resources to a watcher.
         .zip(
-            draft
+            overlay
                 .events
                 .iter()
                 .filter(|event| event.kind != ResourceKind::Live),
@@ -21,12 +22,12 @@ pub(crate) fn record(draft: &mut Draft<'_>) -> Result<(), ReadError> {
         .map(|(position, event)| (key::event(index, position), event.encode()))
         .collect();
     if !entries.is_empty() {
-        log.append(draft, entries)?;
+        log.append(overlay, entries)?;
     }
     Ok(())
 }
 
-/// Key of the last event that is gone.
+/// Returns the key of the last pruned event.
 pub(crate) fn pruned_key(reader: &dyn StateReader) -> Result<Option<Bytes>, ReadError> {
     // The bound plays no part in reading.
     log(0).pruned(reader)

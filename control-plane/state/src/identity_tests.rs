@@ -1,4 +1,4 @@
-//! Joining and revoking: what a token grants, how often, and that nothing revoked comes back.
+//! Joining and revocation: what a token grants, how often, and that revoked identities stay out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::{
     Txn, apply::apply_within, bounds::Bounds, code, level, op, query,
 };
 
-const MADE_MS: u64 = 10;
+const CREATED_MS: u64 = 10;
 const EXPIRES_MS: u64 = 1_000;
 
 #[derive(Default)]
@@ -20,7 +20,7 @@ struct Node {
 }
 
 impl Node {
-    /// Applies one operation at a time; gives the code if it is rejected.
+    /// Applies one operation at `time_ms`. Returns the code if it is rejected.
     fn run(&mut self, time_ms: u64, op: impl Into<Op>) -> Result<u64, String> {
         self.index += 1;
         let txn = Txn {
@@ -76,9 +76,9 @@ fn rejected(code: &str) -> Result<u64, String> {
 }
 
 #[test]
-fn an_edge_gets_what_its_token_grants_and_may_ask_again() {
+fn join_copies_token_grants_and_is_idempotent() {
     let mut node = Node::default();
-    node.run(MADE_MS, token(1, Role::Edge, MADE_MS, Some(1)))
+    node.run(CREATED_MS, token(1, Role::Edge, CREATED_MS, Some(1)))
         .unwrap();
     node.run(20, join(1, "a", 1)).unwrap();
     let identity = node.identity("edge/a");
@@ -88,18 +88,18 @@ fn an_edge_gets_what_its_token_grants_and_may_ask_again() {
         (&*identity.region, &*identity.environment),
         ("fra", "DEFAULT")
     );
-    // The answer was lost; the time has passed meanwhile.
+    // The response was lost, and the token has expired since.
     assert!(node.run(EXPIRES_MS, join(1, "a", 1)).is_ok());
     assert_eq!(node.run(20, join(1, "b", 2)), rejected(code::TOKEN_USED_UP));
     assert_eq!(node.run(20, join(1, "a", 2)), rejected(code::NAME_TAKEN));
 }
 
 #[test]
-fn a_token_fits_its_kind_and_time_only() {
+fn rejects_wrong_kind_or_expired_token() {
     let mut node = Node::default();
-    node.run(MADE_MS, token(1, Role::Admin, MADE_MS, None))
+    node.run(CREATED_MS, token(1, Role::Admin, CREATED_MS, None))
         .unwrap();
-    node.run(MADE_MS, token(2, Role::Edge, MADE_MS, None))
+    node.run(CREATED_MS, token(2, Role::Edge, CREATED_MS, None))
         .unwrap();
     assert_eq!(node.run(20, join(1, "a", 1)), rejected(code::TOKEN_UNFIT));
     assert_eq!(node.run(20, join(9, "a", 1)), rejected(code::NOT_FOUND));
@@ -110,9 +110,9 @@ fn a_token_fits_its_kind_and_time_only() {
 }
 
 #[test]
-fn a_node_is_called_by_the_index_of_its_joining() {
+fn node_id_is_join_log_index() {
     let mut node = Node::default();
-    node.run(MADE_MS, token(1, Role::Node, MADE_MS, None))
+    node.run(CREATED_MS, token(1, Role::Node, CREATED_MS, None))
         .unwrap();
     assert_eq!(node.run(20, join(1, "7", 1)), rejected(code::INVALID));
     let index = node.run(20, join(1, "", 1)).unwrap();
@@ -122,9 +122,9 @@ fn a_node_is_called_by_the_index_of_its_joining() {
 }
 
 #[test]
-fn what_was_revoked_needs_a_token_made_later() {
+fn rejoin_after_revocation_needs_newer_token() {
     let mut node = Node::default();
-    node.run(MADE_MS, token(1, Role::Edge, MADE_MS, None))
+    node.run(CREATED_MS, token(1, Role::Edge, CREATED_MS, None))
         .unwrap();
     assert_eq!(node.run(20, revoke("edge/a")), rejected(code::NOT_FOUND));
     node.run(20, join(1, "a", 1)).unwrap();
@@ -140,7 +140,7 @@ fn what_was_revoked_needs_a_token_made_later() {
 }
 
 #[test]
-fn who_is_gone_for_long_is_forgotten_and_the_name_is_free() {
+fn prunes_long_unseen_identities() {
     let mut node = Node::default();
     let cluster = op::PutCluster {
         cluster_id: "c".into(),
@@ -148,7 +148,7 @@ fn who_is_gone_for_long_is_forgotten_and_the_name_is_free() {
         epoch: 1,
     };
     node.run(1, cluster).unwrap();
-    node.run(MADE_MS, token(1, Role::Edge, MADE_MS, None))
+    node.run(CREATED_MS, token(1, Role::Edge, CREATED_MS, None))
         .unwrap();
     node.run(20, join(1, "early", 1)).unwrap();
     assert_eq!(node.identity("edge/early").seen_ms, None, "an older level");
@@ -175,7 +175,7 @@ fn who_is_gone_for_long_is_forgotten_and_the_name_is_free() {
     };
     assert_eq!(left(600, 30), "edge/back edge/early edge/gone edge/revoked");
     assert_eq!(left(600, 400), "edge/back edge/early edge/revoked");
-    // Its token has ended meanwhile, and nobody else was seen again.
+    // Its token has expired since, and no other identity was seen again.
     assert_eq!(left(EXPIRES_MS, 600), "edge/early");
     node.run(EXPIRES_MS, token(2, Role::Edge, EXPIRES_MS, None))
         .unwrap();
@@ -183,7 +183,7 @@ fn who_is_gone_for_long_is_forgotten_and_the_name_is_free() {
 }
 
 #[test]
-fn the_newest_authority_issues_and_the_one_before_ends() {
+fn newest_ca_issues_and_previous_expires() {
     let mut node = Node::default();
     let authority = |number, cross: &'static [u8]| op::PutAuthority {
         record: AuthorityRecord {
@@ -211,19 +211,19 @@ fn the_newest_authority_issues_and_the_one_before_ends() {
     assert!(newest.trusted_until_ms.is_none() && !newest.key.is_empty());
     for old in older {
         assert_eq!(old.trusted_until_ms, Some(99));
-        assert!(old.key.is_empty(), "nobody can steal it any more");
+        assert!(old.key.is_empty(), "the private key is erased");
     }
 }
 
 #[test]
-fn a_signing_key_never_changes_and_can_be_forgotten() {
+fn signing_key_is_immutable_and_removable() {
     let mut node = Node::default();
     let put = |id: &str, key: &'static [u8], forgotten: &[&str]| op::PutSigningKey {
         record: SigningKeyRecord {
             id: id.into(),
             key: Bytes::from_static(key),
         },
-        forgotten: forgotten.iter().copied().map(String::from).collect(),
+        removed_ids: forgotten.iter().copied().map(String::from).collect(),
     };
     node.run(1, put("a", b"one", &[])).unwrap();
     node.run(1, put("a", b"one", &[])).unwrap();
@@ -252,9 +252,9 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
 
-    /// Token 1 lets in one, token 2 lets in two, token 3 is made in the middle of it all and lets in any number.
+    /// Token 1 has one use and token 2 has two. Token 3 is unlimited and created midway.
     #[test]
-    fn tokens_let_in_no_more_than_they_say_and_nothing_revoked_comes_back(
+    fn token_uses_and_revocations_hold(
         steps in vec(step(), 1..60),
     ) {
         let mut node = Node::default();

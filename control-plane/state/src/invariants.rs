@@ -1,4 +1,4 @@
-//! What must hold in every state, checked by building it again from the resources alone.
+//! State invariants, checked by rebuilding the derived data from the resources alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::{
     query::{self, Record, Resource},
 };
 
-/// Demands all invariants of a state.
+/// Asserts all invariants of a state.
 pub(crate) fn check(state: &MemoryState, environments: &[&str]) {
     let mut indexes = BTreeMap::new();
     let mut references = BTreeMap::new();
@@ -39,7 +39,7 @@ pub(crate) fn check(state: &MemoryState, environments: &[&str]) {
     check_quotas(state);
 }
 
-/// Each mark of a quota is found by its end, and counted for its tenant.
+/// Each quota mark is indexed by its window end and counted for its tenant.
 fn check_quotas(state: &MemoryState) {
     let mut expected = BTreeMap::new();
     let mut counts = BTreeMap::<_, u64>::new();
@@ -163,7 +163,7 @@ fn check_environment(
         .scan(Table::Deployment, &prefix, None, usize::MAX)
         .unwrap()
     {
-        let stored = crate::draft::decode_stored(Table::Deployment, &bytes).unwrap();
+        let stored = crate::txn_overlay::decode_stored(Table::Deployment, &bytes).unwrap();
         let deployment: DeploymentRecord = prost::Message::decode(stored.value).unwrap();
         rebuild.refer(&deployment.object_hash);
         rebuild.refer(&deployment.document_hash);
@@ -220,7 +220,7 @@ fn check_api(state: &MemoryState, api: &ApiRecord, rebuild: &mut Rebuild<'_>) {
     );
 }
 
-/// A claim covers all that begin with it, and nobody else has any of those.
+/// A claim covers all claims that it is a prefix of, and no other API holds any of those.
 fn check_claims(apis: &[Resource<ApiRecord>]) {
     let claims = || {
         let apis = apis.iter().map(|api| &api.value);
@@ -284,7 +284,8 @@ fn check_subscription(record: &SubscriptionRecord, rebuild: &mut Rebuild<'_>) {
     }
 }
 
-/// A subscription's object is live exactly when it has one and its API is live, under the API's facts.
+/// A subscription's object is live exactly when it exists and its API is live, and it has the API's
+/// tags.
 fn check_live(
     state: &MemoryState,
     environment: &str,

@@ -52,7 +52,7 @@ pub enum Index {
     AssetUse = 13,
     /// (Shared policy group id, id of an API that is deployed with it) → nothing.
     AssetLiveUse = 14,
-    /// Object kind and id of what is fetched from elsewhere → nothing.
+    /// Object kind and ID of an externally fetched value → nothing.
     Feed = 15,
     /// `<kind>/<name>` of a document → document id.
     DocumentName = 16,
@@ -217,9 +217,9 @@ pub fn idempotency_order(index: u64) -> Bytes {
 /// Prefix of all [`idempotency_order`] keys.
 pub(crate) const IDEMPOTENCY_ORDER_PREFIX: &[u8] = &[IDEMPOTENCY_ORDER];
 
-/// Begins the key of every mark in [`Table::Meta`].
+/// Key prefix of quota marks in [`Table::Meta`].
 pub(crate) const QUOTA_MARK: &[u8] = b"quota-mark\0";
-/// Begins the keys that order marks by their end.
+/// Prefix of the keys that order marks by window end.
 pub(crate) const QUOTA_END: &[u8] = b"quota-end\0";
 
 /// Key of a mark.

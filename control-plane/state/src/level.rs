@@ -12,27 +12,28 @@ use crate::{
 
 /// The highest feature level of this release.
 ///
-/// 1: the first release. 2: nodes have records, replicas compare their states. 3: edges that are gone are forgotten, nodes
-/// own counters of quotas. 4: API keys of native APIs work with SCRAM, edges follow through relays. 5: see the
+/// 1: the first release. 2: node records and replica checks. 3: pruning of departed edges, and
+/// quota counters owned by nodes. 4: SCRAM for API keys of native APIs, and relays. 5: see the
 /// constants of that level below.
 pub const SUPPORTED: u32 = 5;
 
-/// Level from which on nodes have records and replicas compare their states.
+/// Level that introduces node records and replica checks.
 pub const NODE_RECORDS: u32 = 2;
 
-/// Level from which on it is noted when edges were seen, and those that are gone are forgotten.
+/// Level that introduces last-seen times of edges and the pruning of departed ones.
 pub const SEEN_IDENTITIES: u32 = 3;
 
-/// Level from which on nodes own counters of quotas.
+/// Level that introduces quota counters owned by nodes.
 pub const QUOTAS: u32 = 3;
 
-/// Level from which on API keys have what SCRAM needs of them.
+/// Level that introduces SCRAM credentials for API keys.
 pub const SCRAM_KEYS: u32 = 4;
 
-/// Level from which on tokens let in relays. Nodes below it would not keep that of a token: whoever makes one looks first.
+/// Level that introduces join tokens for relays. Older nodes would drop that field, so the proposer
+/// must check the level first.
 pub const RELAYS: u32 = 4;
 
-/// Level from which on marks of quotas can be lowered: for a handover between owners, and for a reset.
+/// Level from which quota marks can be lowered, for an owner handover or a reset.
 pub const EXACT_QUOTA_MARKS: u32 = 5;
 
 /// Level from which on an API records closed plans that were removed, and plans that a rollback closed.
@@ -44,7 +45,7 @@ pub const FALLBACKS: u32 = 5;
 /// Level from which [`Documents`](crate::Documents) can be written. Each kind of them may need a higher one.
 pub const DOCUMENTS: u32 = 5;
 
-/// Level at which an operation, or what it says, was introduced.
+/// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
         Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {
@@ -72,7 +73,7 @@ pub fn required(op: &Op) -> u32 {
         | Op::RegisterView(_)
         | Op::UnregisterView(_)
         | Op::PublishView(_)
-        | Op::RecordRefusal(_)
+        | Op::RecordRejection(_)
         | Op::SetFeatureLevel(_)
         | Op::PutAsset(_)
         | Op::DeleteAsset(_)

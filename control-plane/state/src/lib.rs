@@ -16,7 +16,6 @@ mod bounded_log;
 mod bounds;
 mod collection;
 mod digest;
-mod draft;
 mod event;
 mod event_log;
 mod idempotency;
@@ -33,11 +32,12 @@ mod rejection;
 mod reply;
 mod table;
 mod txn;
+mod txn_overlay;
 
 pub use apply::{Applied, ApplyError, apply};
 pub use bounds::{
     DEPLOYMENTS_PER_API_MAX, EVENTS_MAX, IDEMPOTENCY_RECORDS_MAX, QUOTA_MARKS_PER_TENANT_MAX,
-    REFUSALS_PER_DEPLOYMENT_MAX, VIEWS_PER_ENVIRONMENT_MAX,
+    REJECTIONS_PER_DEPLOYMENT_MAX, VIEWS_PER_ENVIRONMENT_MAX,
 };
 pub use collection::{Applications, Collection, Documents, NamedRecord};
 pub use digest::{Digest, Hash, digest};
@@ -50,8 +50,8 @@ pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersR
 pub use read_ahead::ReadAhead;
 pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AuthorityRecord, ClusterRecord,
-    DeploymentRecord, EnvironmentRecord, FeedRecord, IdentityRecord, KeyRecord, KeysetRecord,
-    LiveRecord, ManifestRecord, NodeRecord, Refusal, Role, SigningKeyRecord, Stored,
+    DeploymentRecord, EdgeRejection, EnvironmentRecord, FeedRecord, IdentityRecord, KeyRecord,
+    KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord, Stored,
     SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord, ViewRecord,
 };
 pub use rejection::code;

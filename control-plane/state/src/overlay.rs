@@ -35,7 +35,7 @@ impl<R: StateReader> Overlay<R> {
         }
     }
 
-    /// Gives all pending writes, each key once, ordered by table and key.
+    /// Returns all pending writes, each key once, ordered by table and key.
     pub fn into_writes(self) -> Vec<Write> {
         let count = self.pending.values().map(BTreeMap::len).sum();
         let mut writes = Vec::with_capacity(count);

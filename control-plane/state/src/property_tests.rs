@@ -1,4 +1,4 @@
-//! Random logs: every replica comes to the same bytes, and the invariants hold after each entry.
+//! Random logs: every replica reaches the same bytes, and the invariants hold after each entry.
 
 use bytes::Bytes;
 use proptest::{collection::vec, option, prelude::*};
@@ -15,7 +15,7 @@ const BOUNDS: Bounds = Bounds {
     events: 7,
     deployments_per_api: 2,
     quota_marks_per_tenant: 3,
-    quota_mark_kept_ms: 1,
+    quota_mark_retention_ms: 1,
 };
 const ENVIRONMENTS: [&str; 2] = ["dev", "prod"];
 /// Some cover others.
@@ -222,7 +222,7 @@ fn other_op() -> impl Strategy<Value = Op> {
         }),
         (environment(), name("api"), name("edge")).prop_map(|(environment, api_id, edge_id)| {
             let object_hash = Bytes::from_static(&[1; 32]);
-            op::RecordRefusal {
+            op::RecordRejection {
                 environment,
                 api_id,
                 edge_id,
@@ -234,7 +234,7 @@ fn other_op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// Tokens, those who join with them, and keys; few of each, so that they meet.
+/// Tokens, joins and keys; few of each, so that they collide.
 fn identity_op() -> impl Strategy<Value = Op> {
     let key_hash = |key: u8| Bytes::copy_from_slice(&[key; 32]);
     prop_oneof![
@@ -279,7 +279,7 @@ fn identity_op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// Owners and marks; few counters, epochs and times, so that they meet.
+/// Owners and marks; few counters, epochs and times, so that they collide.
 fn quota_op() -> impl Strategy<Value = Op> {
     let mark = (0..3_u8, 0..2_u64, 0..2_u64, 0..9_u64, 0..5_u64).prop_map(
         |(counter, window, tenant, up_to, ends_ms)| QuotaMark {
@@ -295,7 +295,7 @@ fn quota_op() -> impl Strategy<Value = Op> {
     );
     prop_oneof![
         1 => (1..4_u64).prop_map(|epoch| {
-            let owner = QuotaOwner { node_id: epoch, life: 1 };
+            let owner = QuotaOwner { node_id: epoch, instance_id: 1 };
             op::PutQuotaOwners { epoch, owners: vec![owner] }.into()
         }),
         3 => (1..4_u64, vec(mark, 0..4))
@@ -343,7 +343,7 @@ fn any_txn() -> impl Strategy<Value = Txn> {
 }
 
 /// Two environments, and some APIs and applications, so that random operations find something.
-fn beginning() -> Txn {
+fn seed_txn() -> Txn {
     let cluster = op::PutCluster {
         cluster_id: "c".to_owned(),
         trust_domain: "c".to_owned(),
@@ -401,7 +401,7 @@ fn beginning() -> Txn {
 
 fn numbered(log: &[Txn]) -> Vec<(u64, Txn)> {
     (1..)
-        .zip(std::iter::once(beginning()).chain(log.iter().cloned()))
+        .zip(std::iter::once(seed_txn()).chain(log.iter().cloned()))
         .collect()
 }
 
@@ -409,7 +409,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 128, ..ProptestConfig::default() })]
 
     #[test]
-    fn one_by_one_and_in_batches_come_to_the_same_state(
+    fn batched_apply_equals_sequential(
         log in vec(any_txn(), 1..30),
         batch_size in 1..9_usize,
     ) {
@@ -442,7 +442,7 @@ proptest! {
     }
 
     #[test]
-    fn invariants_hold_after_every_entry_and_refusals_change_nothing(
+    fn invariants_hold_and_rejections_change_nothing(
         log in vec(any_txn(), 1..40),
     ) {
         let mut state = MemoryState::new();
@@ -465,7 +465,7 @@ proptest! {
     #[test]
     fn transactions_and_replies_survive_encoding(txn in any_txn(), numbers in vec(any::<u64>(), 0..4)) {
         prop_assert_eq!(&Txn::decode(&txn.encode()).unwrap(), &txn);
-        let reply = Reply::Done { revision: 7, numbers, duplicate: true, answer: txn.answer.clone() };
+        let reply = Reply::Done { revision: 7, numbers, duplicate: true, response: txn.response.clone() };
         prop_assert_eq!(Reply::decode(&reply.encode()).unwrap(), reply);
     }
 

@@ -1,8 +1,8 @@
-//! What is stored of quotas: see [`op::MarkQuotas`](crate::op::MarkQuotas).
+//! Stored quota state; see [`op::MarkQuotas`](crate::op::MarkQuotas).
 
 use bytes::Bytes;
 
-/// Who owns the counters of quotas, each its part by rendezvous hashing.
+/// The owners of quota counters, which are assigned by rendezvous hashing.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct QuotaOwnersRecord {
     /// 1 for the first owners; grows by one with every change.
@@ -13,18 +13,18 @@ pub struct QuotaOwnersRecord {
     pub owners: Vec<QuotaOwner>,
 }
 
-/// One life of a node that owns counters. What it gave away is known to that life alone.
+/// One process run of a node that owns counters. Only that process knows what it granted.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct QuotaOwner {
     /// Id of the node.
     #[prost(uint64, tag = "1")]
     pub node_id: u64,
-    /// Drawn when its process started; never 0.
+    /// Random ID chosen at process start; never 0.
     #[prost(fixed64, tag = "2")]
-    pub life: u64,
+    pub instance_id: u64,
 }
 
-/// How many tokens of one window its owner may have given away.
+/// High-water mark: how many tokens of one window its owner may have granted.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct QuotaMark {
     /// The counter: 16 bytes, big-endian.
@@ -33,7 +33,7 @@ pub struct QuotaMark {
     /// The window; grows with each window of a counter.
     #[prost(uint64, tag = "2")]
     pub window: u64,
-    /// Who shares a bound on the number of marks with it.
+    /// The tenant whose limit on the number of marks it counts against.
     #[prost(fixed64, tag = "3")]
     pub tenant: u64,
     /// Tokens below this may be in use. Only [`SetQuotaMarks`](crate::op::SetQuotaMarks) lowers it.
@@ -48,7 +48,7 @@ pub struct QuotaMark {
     /// The part of the tenant that uses the counter.
     #[prost(fixed64, tag = "7")]
     pub group: u64,
-    /// Who holds the tokens below `up_to`, if the last owner closed the window in order.
+    /// The holders of the tokens below `up_to`, if the last owner closed the window cleanly.
     #[prost(message, optional, tag = "8")]
     pub handover: Option<QuotaHandover>,
 }
@@ -62,7 +62,7 @@ pub struct QuotaHandover {
     /// The number under which edges know the window.
     #[prost(uint64, tag = "2")]
     pub number: u64,
-    /// Most tokens in the window.
+    /// Maximum tokens in the window.
     #[prost(uint64, tag = "3")]
     pub limit: u64,
     /// Key of the counter, for operators; may be empty.
@@ -82,16 +82,16 @@ pub struct QuotaAccount {
     /// The edge's number for the account.
     #[prost(uint64, tag = "2")]
     pub number: u64,
-    /// Tokens it was given.
+    /// Tokens granted to it.
     #[prost(uint64, tag = "3")]
     pub granted: u64,
     /// Tokens it used.
     #[prost(uint64, tag = "4")]
     pub used: u64,
-    /// Tokens it gave back.
+    /// Tokens it returned.
     #[prost(uint64, tag = "5")]
     pub returned: u64,
-    /// Tokens it used without being given them.
+    /// Tokens it used without a grant.
     #[prost(uint64, tag = "6")]
     pub overdrawn: u64,
 }

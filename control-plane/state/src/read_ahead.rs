@@ -1,5 +1,5 @@
-//! Reads ahead for sequential scans. Rules that delete the oldest entries do so with every transaction, and finding the place
-//! takes a store far longer than reading a few more entries.
+//! Read-ahead for sequential scans. Rules that prune the oldest entries scan on every transaction,
+//! and a seek costs the store far more than reading a few more entries.
 
 use std::{
     cell::RefCell,
@@ -11,21 +11,21 @@ use bytes::Bytes;
 use crate::{ReadError, StateReader, Table};
 
 /// Entries read ahead once a table is scanned sequentially.
-const AHEAD: usize = 256;
+const READ_AHEAD_ENTRIES: usize = 256;
 
 /// Wraps the reader of a state that does not change meanwhile.
 #[derive(Debug)]
 pub struct ReadAhead<R> {
     base: R,
-    places: RefCell<BTreeMap<Table, Place>>,
+    cursors: RefCell<BTreeMap<Table, Cursor>>,
 }
 
-/// Where the last scan of a table ended.
+/// Position after the last scan of a table.
 #[derive(Debug)]
-struct Place {
+struct Cursor {
     prefix: Bytes,
     last: Bytes,
-    /// Entries behind `last` that were read ahead.
+    /// Prefetched entries after `last`.
     next: VecDeque<(Bytes, Bytes)>,
 }
 
@@ -34,7 +34,7 @@ impl<R: StateReader> ReadAhead<R> {
     pub fn new(base: R) -> ReadAhead<R> {
         ReadAhead {
             base,
-            places: RefCell::default(),
+            cursors: RefCell::default(),
         }
     }
 }
@@ -51,32 +51,33 @@ impl<R: StateReader> StateReader for ReadAhead<R> {
         after: Option<&[u8]>,
         limit: usize,
     ) -> Result<Vec<(Bytes, Bytes)>, ReadError> {
-        let mut places = self.places.borrow_mut();
-        let place = places.remove(&table);
-        let place = place.filter(|place| place.prefix == prefix && after == Some(&*place.last));
-        let (found, next) = match place {
+        let mut cursors = self.cursors.borrow_mut();
+        let cursor = cursors.remove(&table);
+        let cursor =
+            cursor.filter(|cursor| cursor.prefix == prefix && after == Some(&*cursor.last));
+        let (found, next) = match cursor {
             None => {
                 let found = self.base.scan(table, prefix, after, limit)?;
                 (found, VecDeque::new())
             }
-            Some(Place { last, mut next, .. }) => {
+            Some(Cursor { last, mut next, .. }) => {
                 let missing = limit.saturating_sub(next.len());
                 if missing > 0 {
-                    let known = next.back().map_or(&last, |(key, _)| key).clone();
-                    let more = missing.saturating_add(AHEAD);
-                    next.extend(self.base.scan(table, prefix, Some(&known), more)?);
+                    let resume_after = next.back().map_or(&last, |(key, _)| key).clone();
+                    let more = missing.saturating_add(READ_AHEAD_ENTRIES);
+                    next.extend(self.base.scan(table, prefix, Some(&resume_after), more)?);
                 }
                 let count = limit.min(next.len());
                 (next.drain(..count).collect(), next)
             }
         };
         if let Some((last, _)) = found.last() {
-            let place = Place {
+            let cursor = Cursor {
                 prefix: Bytes::copy_from_slice(prefix),
                 last: last.clone(),
                 next,
             };
-            places.insert(table, place);
+            cursors.insert(table, cursor);
         }
         Ok(found)
     }

@@ -39,11 +39,12 @@ pub struct ApiRecord {
     /// Whether edges serve it.
     #[prost(bool, tag = "4")]
     pub started: bool,
-    /// Number of the newest deployment, 0 when never deployed. Kept by the rules; what a `PutApi` says is ignored.
+    /// Number of the newest deployment, 0 if never deployed. Maintained by the state machine; the
+    /// value in a `PutApi` is ignored.
     #[prost(uint64, tag = "5")]
     pub deployed_number: u64,
-    /// Listener claims in the spelling of the caller: each ends in a slash and covers all that begin with it, in the
-    /// environment.
+    /// Listener claims as the caller spells them. Each ends in a slash and covers all claims in the
+    /// environment that it is a prefix of.
     #[prost(string, repeated, tag = "6")]
     pub claims: Vec<String>,
     /// Ids of all plans, each unique in the environment.
@@ -55,10 +56,10 @@ pub struct ApiRecord {
     /// Ids of the shared policy groups that steps of the draft name and that exist, each once.
     #[prost(string, repeated, tag = "9")]
     pub groups: Vec<String>,
-    /// Ids of the shared policy groups it is deployed with. Kept by the rules.
+    /// IDs of the shared policy groups it is deployed with. Maintained by the state machine.
     #[prost(string, repeated, tag = "10")]
     pub deployed_groups: Vec<String>,
-    /// Whether properties are fetched for what is deployed. Kept by the rules.
+    /// Whether the deployed version has dynamic properties. Maintained by the state machine.
     #[prost(bool, tag = "11")]
     pub has_feed: bool,
     /// Closed plans that were removed from the draft, oldest first: JSON with the fields that identify each. Needs
@@ -70,7 +71,7 @@ pub struct ApiRecord {
     pub rolled_back_plan_ids: Vec<String>,
 }
 
-/// What an asset is.
+/// The kind of an asset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
 pub enum AssetKind {
@@ -84,8 +85,9 @@ pub enum AssetKind {
     Organization = 3,
 }
 
-/// Begins what stands for an asset where an API id is expected: ids hold no control characters.
-const OWNER_MARK: char = '\u{1}';
+/// Prefix of an asset's owner ID, used where an API ID is expected. Real IDs contain no control
+/// characters.
+const OWNER_PREFIX: char = '\u{1}';
 
 impl AssetKind {
     /// Its name in keys and views.
@@ -98,18 +100,19 @@ impl AssetKind {
         }
     }
 
-    /// What stands for the id of an API in the history of an asset. No API has such an id.
+    /// Returns the owner ID that takes the place of an API ID in an asset's history. No API has
+    /// such an ID.
     pub fn owner(self, id: &str) -> String {
-        format!("{OWNER_MARK}{}/{id}", self.name())
+        format!("{OWNER_PREFIX}{}/{id}", self.name())
     }
 
-    /// The asset, as `<kind>/<id>`, that such an id stands for.
-    pub(crate) fn owned(owner: &str) -> Option<&str> {
-        owner.strip_prefix(OWNER_MARK)
+    /// Parses an owner ID into the asset's `<kind>/<id>`.
+    pub(crate) fn parse_owner(owner: &str) -> Option<&str> {
+        owner.strip_prefix(OWNER_PREFIX)
     }
 }
 
-/// The draft of an asset: what the APIs of an environment share.
+/// The draft of an asset, which is shared by the APIs of an environment.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct AssetRecord {
     /// An [`AssetKind`].
@@ -121,27 +124,28 @@ pub struct AssetRecord {
     /// Name, unique among those of its kind.
     #[prost(string, tag = "3")]
     pub name: String,
-    /// What others call it beside its id, unique among those of its kind; may be empty.
+    /// Alternative ID, unique within its kind; may be empty.
     #[prost(string, tag = "4")]
     pub alias: String,
     /// Canonical draft document, JSON.
     #[prost(bytes = "bytes", tag = "5")]
     pub document: Bytes,
-    /// Number of the newest deployment, 0 when never deployed. Kept by the rules.
+    /// Number of the newest deployment, 0 if never deployed. Maintained by the state machine.
     #[prost(uint64, tag = "6")]
     pub deployed_number: u64,
-    /// Whether it is in views. Kept by the rules.
+    /// Whether it is in views. Maintained by the state machine.
     #[prost(bool, tag = "7")]
     pub is_deployed: bool,
-    /// Whether entries are fetched for what was deployed last. Kept by the rules.
+    /// Whether the last deployed version has dynamic entries. Maintained by the state machine.
     #[prost(bool, tag = "8")]
     pub has_feed: bool,
 }
 
-/// What was fetched for a dictionary or for the properties of an API.
+/// Fetch state of a dynamic dictionary or of an API's dynamic properties.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct FeedRecord {
-    /// Hash of the object with the newest values, empty before the first. Kept by the rules.
+    /// Hash of the object with the newest values; empty before the first fetch. Maintained by the
+    /// state machine.
     #[prost(bytes = "bytes", tag = "1")]
     pub object_hash: Bytes,
     /// When the newest values were fetched first, milliseconds since the Unix epoch; 0 before.
@@ -150,7 +154,8 @@ pub struct FeedRecord {
     /// Why newer attempts failed; empty while they succeed.
     #[prost(string, tag = "3")]
     pub error: String,
-    /// When they began to fail so, milliseconds since the Unix epoch; 0 while they succeed.
+    /// When the current failure started, in milliseconds since the Unix epoch; 0 while fetches
+    /// succeed.
     #[prost(uint64, tag = "4")]
     pub failing_since_ms: u64,
 }
@@ -188,21 +193,21 @@ pub struct DeploymentRecord {
     /// Hash of the draft document at that time; its bytes are in [`Table::Object`](crate::Table::Object).
     #[prost(bytes = "bytes", tag = "10")]
     pub document_hash: Bytes,
-    /// Edges that could not use it, oldest first.
+    /// Rejections by edges, oldest first.
     #[prost(message, repeated, tag = "11")]
-    pub refusals: Vec<Refusal>,
+    pub rejections: Vec<EdgeRejection>,
     /// Sharding tags of the API as deployed.
     #[prost(string, repeated, tag = "12")]
     pub tags: Vec<String>,
 }
 
-/// An edge that could not use a deployed object.
+/// An edge's rejection of a deployed object.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct Refusal {
+pub struct EdgeRejection {
     /// Id of the edge.
     #[prost(string, tag = "1")]
     pub edge_id: String,
-    /// Hash of the object it refused.
+    /// Hash of the rejected object.
     #[prost(bytes = "bytes", tag = "2")]
     pub object_hash: Bytes,
     /// Stable code, upper snake case.
@@ -211,7 +216,7 @@ pub struct Refusal {
     /// Field path inside the object.
     #[prost(string, tag = "4")]
     pub path: String,
-    /// Text for people.
+    /// Human-readable message.
     #[prost(string, tag = "5")]
     pub message: String,
     /// When it was recorded, milliseconds since the Unix epoch.
@@ -228,7 +233,7 @@ pub struct ApplicationRecord {
     /// Name, unique in the environment.
     #[prost(string, tag = "2")]
     pub name: String,
-    /// Text for people.
+    /// Human-readable description.
     #[prost(string, tag = "3")]
     pub description: String,
     /// OAuth client id, unique in the environment; empty when unset.
@@ -239,7 +244,7 @@ pub struct ApplicationRecord {
     pub client_certificate: String,
 }
 
-/// Where a subscription stands.
+/// Status of a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
 pub enum SubscriptionStatus {
@@ -247,18 +252,18 @@ pub enum SubscriptionStatus {
     Unspecified = 0,
     /// Waits for a decision.
     Pending = 1,
-    /// Gives access.
+    /// Grants access.
     Accepted = 2,
-    /// Was turned down.
+    /// Was rejected.
     Rejected = 3,
-    /// Gives no access for now.
+    /// Access is suspended.
     Paused = 4,
-    /// Has ended.
+    /// Is closed.
     Closed = 5,
 }
 
 impl SubscriptionStatus {
-    /// Says whether the subscription still binds its plan and application.
+    /// Returns whether the subscription still binds its plan and application.
     pub const fn is_open(self) -> bool {
         match self {
             SubscriptionStatus::Pending
@@ -298,19 +303,19 @@ pub struct SubscriptionRecord {
     /// All keys, revoked ones too.
     #[prost(message, repeated, tag = "8")]
     pub keys: Vec<KeyRecord>,
-    /// Free pairs for policies.
+    /// Free-form key-value pairs for policies.
     #[prost(btree_map = "string, string", tag = "9")]
     pub metadata: BTreeMap<String, String>,
-    /// Hash of the object for views, empty when it belongs in none. Kept by the rules.
+    /// Hash of the object for views; empty if it belongs in none. Maintained by the state machine.
     #[prost(bytes = "bytes", tag = "10")]
     pub object_hash: Bytes,
 }
 
 impl SubscriptionRecord {
-    /// Whether one key must not belong to both. An application may use a key for several APIs, but for each of them once, and
-    /// no other application may have it.
+    /// Returns true if the two subscriptions must not share a key. An application may use a key for
+    /// several APIs, once per API, and no other application may have it.
     #[must_use]
-    pub fn shares_no_key_with(&self, other: &Self) -> bool {
+    pub fn forbids_shared_key(&self, other: &Self) -> bool {
         let is_same_api = other.api_id == self.api_id;
         let are_open = other.status().is_open() && self.status().is_open();
         other.id != self.id
@@ -333,13 +338,13 @@ pub struct KeyRecord {
     /// When it was made, milliseconds since the Unix epoch.
     #[prost(uint64, tag = "4")]
     pub created_ms: u64,
-    /// When it ends, milliseconds since the Unix epoch.
+    /// Expiry, in milliseconds since the Unix epoch.
     #[prost(uint64, optional, tag = "5")]
     pub expires_ms: Option<u64>,
     /// When it was revoked, milliseconds since the Unix epoch.
     #[prost(uint64, optional, tag = "6")]
     pub revoked_ms: Option<u64>,
-    /// What SCRAM needs of the key, sealed under the pepper; empty but for native APIs.
+    /// SCRAM credentials of the key, sealed under the pepper. Empty except for native APIs.
     #[prost(string, tag = "7")]
     pub scram: String,
 }
@@ -356,7 +361,7 @@ pub enum Role {
     Viewer = 2,
     /// Lets edges join, nothing else.
     Edge = 3,
-    /// Lets nodes of the control plane join, nothing else.
+    /// Only lets control-plane nodes join.
     Node = 4,
 }
 
@@ -366,7 +371,7 @@ pub struct TokenRecord {
     /// Id of the token.
     #[prost(string, tag = "1")]
     pub id: String,
-    /// Name for people.
+    /// Human-readable name.
     #[prost(string, tag = "2")]
     pub name: String,
     /// A [`Role`].
@@ -378,27 +383,27 @@ pub struct TokenRecord {
     /// When it was made, milliseconds since the Unix epoch.
     #[prost(uint64, tag = "5")]
     pub created_ms: u64,
-    /// When it ends, milliseconds since the Unix epoch.
+    /// Expiry, in milliseconds since the Unix epoch.
     #[prost(uint64, optional, tag = "6")]
     pub expires_ms: Option<u64>,
     /// For edges: sharding tags they may claim; empty for any.
     #[prost(string, repeated, tag = "7")]
     pub tags: Vec<String>,
-    /// For edges: where they are; empty if they may say so themselves.
+    /// For edges: their region; empty if they may choose it.
     #[prost(string, tag = "8")]
     pub region: String,
     /// For edges: the environment they serve.
     #[prost(string, tag = "9")]
     pub environment: String,
-    /// How many may still join with it; without a number there is no limit. Of no meaning for people.
+    /// Remaining joins; `None` for unlimited. Unused for operator tokens.
     #[prost(uint32, optional, tag = "10")]
     pub uses_left: Option<u32>,
-    /// For edges: whether others may follow through them. Needs [`level::RELAYS`](crate::level::RELAYS).
+    /// For edges: whether they may act as relays. Needs [`level::RELAYS`](crate::level::RELAYS).
     #[prost(bool, tag = "11")]
     pub relays: bool,
 }
 
-/// An edge or a node that has joined. What it may do was copied from its token.
+/// An edge or node that has joined. Its permissions were copied from its token.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct IdentityRecord {
     /// `edge/<name>` or `node/<number>`.
@@ -416,17 +421,17 @@ pub struct IdentityRecord {
     /// Sharding tags an edge may claim; empty for any.
     #[prost(string, repeated, tag = "5")]
     pub tags: Vec<String>,
-    /// Where an edge is; empty if it may say so itself.
+    /// Region of an edge; empty if it may choose it.
     #[prost(string, tag = "6")]
     pub region: String,
     /// When it was revoked, milliseconds since the Unix epoch.
     #[prost(uint64, optional, tag = "7")]
     pub revoked_ms: Option<u64>,
-    /// When it last joined or renewed its certificate, milliseconds since the Unix epoch; unknown for those of clusters
-    /// that did not note it yet.
+    /// When it last joined or renewed its certificate, in milliseconds since the Unix epoch. `None`
+    /// if recorded before the cluster tracked this.
     #[prost(uint64, optional, tag = "8")]
     pub seen_ms: Option<u64>,
-    /// Whether other edges may follow through this one.
+    /// Whether this edge may act as a relay.
     #[prost(bool, tag = "9")]
     pub relays: bool,
 }
@@ -440,14 +445,15 @@ pub struct AuthorityRecord {
     /// Its own certificate, DER.
     #[prost(bytes = "bytes", tag = "2")]
     pub certificate: Bytes,
-    /// The same key and name certified by the authority before, DER; empty for the first. Whoever trusts only that one
-    /// accepts certificates of this one by it.
+    /// The same key and name signed by the previous CA, DER; empty for the first. Lets peers that
+    /// trust only the previous CA accept this one's certificates.
     #[prost(bytes = "bytes", tag = "3")]
     pub cross_certificate: Bytes,
-    /// How nodes find or open its private key. Gone when another authority has taken over.
+    /// How nodes locate or unseal its private key. Cleared when another CA takes over.
     #[prost(bytes = "bytes", tag = "4")]
     pub key: Bytes,
-    /// End of the trust in its certificates, milliseconds since the Unix epoch; none while it issues.
+    /// When its certificates stop being trusted, in milliseconds since the Unix epoch; `None` while
+    /// it is the issuer.
     #[prost(uint64, optional, tag = "5")]
     pub trusted_until_ms: Option<u64>,
 }
@@ -458,7 +464,7 @@ pub struct SigningKeyRecord {
     /// Id of the key.
     #[prost(string, tag = "1")]
     pub id: String,
-    /// How nodes find or open the private key.
+    /// How nodes locate or unseal the private key.
     #[prost(bytes = "bytes", tag = "2")]
     pub key: Bytes,
 }
@@ -485,7 +491,7 @@ pub struct KeysetRecord {
     pub bytes: Bytes,
 }
 
-/// What the cluster is.
+/// Identity, epoch and feature level of the cluster.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ClusterRecord {
     /// Id, fixed at bootstrap.
@@ -502,19 +508,20 @@ pub struct ClusterRecord {
     pub feature_level: u32,
 }
 
-/// One node of the control plane, or one that was.
+/// A current or former control-plane node.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct NodeRecord {
     /// Its id in consensus; never used by another node.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// 16 random bytes made with its data directory. A node that answers under the id with others has lost its log.
+    /// 16 random bytes generated with its data directory. A node with this ID and another
+    /// incarnation has lost its log.
     #[prost(bytes = "bytes", tag = "2")]
     pub incarnation: Bytes,
     /// Region label, may be empty.
     #[prost(string, tag = "3")]
     pub region: String,
-    /// Whether it is gone for good.
+    /// Whether it was permanently removed.
     #[prost(bool, tag = "4")]
     pub is_removed: bool,
 }
@@ -562,7 +569,7 @@ pub struct ManifestRecord {
     pub key_id: String,
 }
 
-/// One object that views are made of, with what decides which views.
+/// A live object, with the data that decides which views contain it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct LiveRecord {
     /// API the object belongs to; its own id for an API, empty for what belongs to the environment.

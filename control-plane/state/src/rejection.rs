@@ -1,4 +1,4 @@
-//! Rules that an operation can break.
+//! Rejection codes and shared validation of operations.
 
 use crate::{ApplyError, ReadError};
 
@@ -32,23 +32,26 @@ pub mod code {
     pub const LIMIT: &str = "LIMIT";
     /// The cluster does not allow the operation before all members are upgraded.
     pub const FEATURE_LEVEL: &str = "FEATURE_LEVEL";
-    /// A token does not let this newcomer in: it is of another kind, or has expired.
+    /// The token cannot be used for this join: it is of another kind or has expired.
     pub const TOKEN_UNFIT: &str = "TOKEN_UNFIT";
-    /// A token has let in all it was made for.
+    /// The join token has no uses left.
     pub const TOKEN_USED_UP: &str = "TOKEN_USED_UP";
-    /// The identity was revoked after the token had been made.
+    /// The identity was revoked after the token was created.
     pub const REVOKED: &str = "REVOKED";
-    /// A node that was removed is to be a member again.
+    /// A removed node cannot become a member again.
     pub const NODE_REMOVED: &str = "NODE_REMOVED";
     /// Another node has the id.
     pub const NODE_TAKEN: &str = "NODE_TAKEN";
-    /// Others own the counters of quotas by now.
+    /// The quota owner epoch is stale.
     pub const EPOCH_OVER: &str = "EPOCH_OVER";
-    /// The idempotency key stands for another request.
+    /// The idempotency key was used for another request.
     pub const IDEMPOTENCY_KEY_REUSED: &str = "IDEMPOTENCY_KEY_REUSED";
 }
 
-/// One broken rule. The whole transaction is dropped.
+/// A rule violation, which rejects the whole transaction.
+///
+/// The message is stored in the idempotency record and so affects the state digest: changing one
+/// needs a new feature level.
 #[derive(Debug)]
 pub(crate) struct Rejection {
     pub(crate) code: &'static str,
@@ -57,7 +60,7 @@ pub(crate) struct Rejection {
     pub(crate) field: String,
 }
 
-/// Why an operation did not happen.
+/// Why an operation failed.
 #[derive(Debug)]
 pub(crate) enum OpError {
     Rejected(Rejection),
@@ -82,17 +85,17 @@ pub(crate) fn reject(
     })
 }
 
-/// Ids stand inside keys between zero bytes.
+/// Maximum ID length. IDs are embedded in keys, between zero bytes.
 const ID_BYTES_MAX: usize = 256;
 /// Longest name of an API, plan or application, in bytes.
 pub(crate) const NAME_BYTES_MAX: usize = 512;
 
-/// Demands 1 to 256 bytes without control characters.
+/// Requires 1 to 256 bytes without control characters.
 pub(crate) fn check_id(field: &str, id: &str) -> Result<(), OpError> {
     check_text(field, id, ID_BYTES_MAX)
 }
 
-/// Demands 1 to `bytes_max` bytes without control characters.
+/// Requires 1 to `bytes_max` bytes without control characters.
 pub(crate) fn check_text(field: &str, text: &str, bytes_max: usize) -> Result<(), OpError> {
     if text.is_empty() || text.len() > bytes_max || text.chars().any(char::is_control) {
         let message = format!("expected 1 to {bytes_max} bytes without control characters");
@@ -101,7 +104,7 @@ pub(crate) fn check_text(field: &str, text: &str, bytes_max: usize) -> Result<()
     Ok(())
 }
 
-/// Demands exactly 32 bytes.
+/// Requires exactly 32 bytes.
 pub(crate) fn check_hash(field: &str, hash: &[u8]) -> Result<(), OpError> {
     if hash.len() != 32 {
         return Err(reject(code::INVALID, field, "expected 32 bytes"));

@@ -1,4 +1,4 @@
-//! Logs recorded by older releases come to the same state in this one.
+//! Logs recorded by older releases replay to the same state in this one.
 
 use crate::{
     ApplicationRecord, AssetKind, AssetRecord, MemoryState, Op, Txn, apply, digest, level,
@@ -24,7 +24,7 @@ fn entries(mut log: &[u8]) -> Vec<(u64, Txn)> {
 }
 
 #[test]
-fn a_log_of_an_older_level_comes_to_the_same_state() {
+fn old_log_replays_to_same_state() {
     let entries = entries(LEVEL_1);
     assert!(entries.len() > 20, "{} entries", entries.len());
     let mut state = MemoryState::new();

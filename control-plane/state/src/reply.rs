@@ -1,4 +1,4 @@
-//! What the proposer of a transaction is told.
+//! The reply to a transaction.
 
 use bytes::Bytes;
 use prost::Message;
@@ -8,20 +8,21 @@ use crate::{DecodeError, ResourceKind};
 /// The outcome of one transaction, the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// All operations happened.
+    /// All operations were applied.
     Done {
-        /// Log index at which they happened; the new revision of everything they changed.
+        /// Log index at which they were applied; the new revision of everything they changed.
         revision: u64,
-        /// Deployment numbers, one per `Deploy`, in order; for `MarkQuotas` the marks without room.
+        /// Deployment numbers, one per `Deploy`, in order. For `MarkQuotas`, the positions of marks
+        /// over the tenant's limit.
         numbers: Vec<u64>,
-        /// True when they had happened before, under the same idempotency key.
+        /// True if they were applied earlier under the same idempotency key.
         duplicate: bool,
-        /// The [`answer`](crate::Txn::answer) of the transaction.
-        answer: Bytes,
+        /// The [`response`](crate::Txn::response) of the transaction.
+        response: Bytes,
     },
-    /// A precondition did not hold; nothing happened.
+    /// A precondition failed; nothing was changed.
     Conflict {
-        /// Kind of the resource that moved.
+        /// Kind of the conflicting resource.
         kind: ResourceKind,
         /// Its environment.
         environment: String,
@@ -32,13 +33,13 @@ pub enum Reply {
         /// Revision it has; 0 when it does not exist.
         actual: u64,
     },
-    /// An operation broke a rule; nothing happened.
+    /// An operation broke a rule; nothing was changed.
     Rejected {
         /// One of [`code`](crate::code), or one of a newer release.
         code: String,
-        /// Sentence fragment for people.
+        /// Human-readable sentence fragment.
         message: String,
-        /// Place in the transaction, such as `ops[0].record.name`.
+        /// Path within the transaction, such as `ops[0].record.name`.
         path: String,
     },
 }
@@ -51,12 +52,12 @@ impl Reply {
                 revision,
                 numbers,
                 duplicate,
-                answer,
+                response,
             } => ReplyKind::Done(DoneWire {
                 revision,
                 numbers,
                 duplicate,
-                answer,
+                response,
             }),
             Reply::Conflict {
                 kind,
@@ -100,12 +101,12 @@ impl Reply {
                 revision,
                 numbers,
                 duplicate,
-                answer,
+                response,
             }) => Ok(Reply::Done {
                 revision,
                 numbers,
                 duplicate,
-                answer,
+                response,
             }),
             ReplyKind::Conflict(ConflictWire {
                 kind,
@@ -164,7 +165,7 @@ struct DoneWire {
     #[prost(bool, tag = "3")]
     duplicate: bool,
     #[prost(bytes = "bytes", tag = "4")]
-    answer: Bytes,
+    response: Bytes,
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]

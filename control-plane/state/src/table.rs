@@ -1,4 +1,4 @@
-//! The tables of the state and the seam through which rules read them.
+//! The state's tables and the trait for reading them.
 
 use std::error::Error;
 
@@ -53,7 +53,7 @@ impl Table {
     }
 }
 
-/// Reading the state failed. Fatal for a replica: it must not go on with a guess.
+/// Failure to read the state. Fatal for a replica, which must not continue on a guess.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// The store could not be read.
@@ -61,11 +61,11 @@ pub enum ReadError {
     Storage {
         /// Table that was read.
         table: Table,
-        /// What the store said.
+        /// The store's error.
         #[source]
         source: Box<dyn Error + Send + Sync>,
     },
-    /// Bytes of the store do not mean what they must.
+    /// A stored value is invalid.
     #[error("corrupt value in table {}: {detail}", .table.name())]
     Corrupt {
         /// Table that was read.

@@ -1,4 +1,4 @@
-//! What transactions do to the state, what they are refused for, and what the replicated format keeps.
+//! Effects and rejections of transactions, and the replicated format.
 
 use std::cell::Cell;
 
@@ -28,7 +28,7 @@ impl Node {
             events: 6,
             deployments_per_api: 3,
             quota_marks_per_tenant: 3,
-            quota_mark_kept_ms: 1,
+            quota_mark_retention_ms: 1,
         };
         let mut node = Node {
             state: MemoryState::new(),
@@ -208,7 +208,7 @@ fn a_conflict_names_both_sides_and_writes_nothing() {
 }
 
 #[test]
-fn zero_demands_that_a_resource_does_not_exist() {
+fn revision_zero_requires_absence() {
     let mut node = Node::new();
     let absent = |kind, id: &str| Txn {
         preconditions: vec![Precondition {
@@ -239,7 +239,7 @@ fn zero_demands_that_a_resource_does_not_exist() {
 }
 
 #[test]
-fn a_duplicate_happens_once_and_gets_the_first_reply() {
+fn duplicate_gets_original_reply() {
     let mut node = Node::new();
     node.done([api("echo", &["p"])]);
     let first = Txn {
@@ -255,7 +255,7 @@ fn a_duplicate_happens_once_and_gets_the_first_reply() {
         revision: 3,
         numbers: vec![1],
         duplicate: true,
-        answer: Bytes::new(),
+        response: Bytes::new(),
     };
     assert_eq!(
         again,
@@ -268,7 +268,7 @@ fn a_duplicate_happens_once_and_gets_the_first_reply() {
 }
 
 #[test]
-fn a_client_digest_stands_for_the_request_even_when_the_operations_differ() {
+fn request_digest_overrides_operations() {
     let mut node = Node::new();
     node.done([api("echo", &["p"])]);
     let request = |number, digest: &'static [u8]| Txn {
@@ -284,7 +284,7 @@ fn a_client_digest_stands_for_the_request_even_when_the_operations_differ() {
             revision: 3,
             numbers: vec![1],
             duplicate: true,
-            answer: Bytes::new(),
+            response: Bytes::new(),
         }
     );
     let other = node.propose(&request(2, b"deploy other")).reply;
@@ -292,7 +292,7 @@ fn a_client_digest_stands_for_the_request_even_when_the_operations_differ() {
 }
 
 #[test]
-fn a_refused_transaction_is_replayed_too() {
+fn rejection_is_replayed() {
     let mut node = Node::new();
     let wrong = Txn {
         idempotency_key: "k".into(),
@@ -304,7 +304,7 @@ fn a_refused_transaction_is_replayed_too() {
 }
 
 #[test]
-fn the_oldest_idempotency_records_and_events_fall_out() {
+fn prunes_oldest_idempotency_records_and_events() {
     let mut node = Node::new();
     for n in 0..10 {
         let key = format!("k{n}");
@@ -394,7 +394,7 @@ fn listening<S: AsRef<str>>(id: &str, claims: &[S]) -> Op {
 }
 
 #[test]
-fn an_api_has_all_below_what_it_listens_on() {
+fn claim_covers_paths_below_it() {
     let mut node = Node::new();
     node.done([listening("a", &["/a/b/", "h/a/", "tls://h/"])]);
     for taken in [
@@ -418,7 +418,7 @@ fn an_api_has_all_below_what_it_listens_on() {
         "tls://other/",
     ];
     node.done([listening("b", &beside)]);
-    // What is below its own is its own, and free for others when it leaves.
+    // An API may claim paths below its own, which become free when it is removed.
     node.done([listening("a", &["/a/b/", "/a/b/c/"])]);
     node.done([listening("a", &["/a/b/c/"]), listening("c", &["/a/b/d/"])]);
     node.rejected([listening("a", &["/a/b/"])], code::CLAIM_TAKEN);
@@ -427,7 +427,7 @@ fn an_api_has_all_below_what_it_listens_on() {
 }
 
 #[test]
-fn others_are_found_behind_many_claims_of_ones_own() {
+fn finds_conflict_past_many_own_claims() {
     let mut own: Vec<_> = (0..1_500).map(|n| format!("/a/{n:04}/")).collect();
     let mut node = Node::new();
     node.done([listening("a", &own)]);
@@ -439,7 +439,7 @@ fn others_are_found_behind_many_claims_of_ones_own() {
 }
 
 #[test]
-fn what_one_transaction_adds_to_claims_is_bounded() {
+fn limits_claim_slashes_per_transaction() {
     let mut node = Node::new();
     // A hundred slashes each.
     let claim = |id: &str, number: u32| format!("/{id}/{number}{}/", "/x".repeat(97));
@@ -451,7 +451,7 @@ fn what_one_transaction_adds_to_claims_is_bounded() {
     assert_eq!(path, "ops[1].record.claims[200]");
     node.done([a.clone()]);
     node.done([b.clone()]);
-    // What they have is not looked for again.
+    // Existing claims are not looked up again.
     node.done([a, b]);
 }
 
@@ -529,7 +529,7 @@ fn subscriptions_are_live_with_their_api_and_follow_its_tags() {
     assert_eq!(
         live(&events),
         [("echo".into(), true, tags("eu"))],
-        "the same facts"
+        "the same metadata"
     );
     let events = node.done([deploy("echo", 3, &["us"])]);
     assert_eq!(
@@ -573,7 +573,7 @@ fn stopping_emits_the_object_again() {
 }
 
 #[test]
-fn deleting_an_api_takes_everything_that_hangs_on_it() {
+fn deleting_api_cascades() {
     let mut node = Node::new();
     node.done([
         api("echo", &["p"]),
@@ -628,7 +628,7 @@ fn keys_are_unique_and_found_by_hash_and_id() {
 }
 
 #[test]
-fn an_application_may_use_one_key_for_several_apis_and_nobody_else_may() {
+fn key_is_shared_only_within_application() {
     let mut node = Node::new();
     node.done([api("echo", &["p", "q"]), api("other", &["r"])]);
     node.done([application("app"), application("stranger")]);
@@ -703,7 +703,7 @@ impl<R: StateReader> StateReader for Counting<R> {
 }
 
 #[test]
-fn to_find_what_an_application_has_of_an_api_the_shorter_list_is_enough() {
+fn subscriptions_between_scans_shorter_list() {
     let mut node = Node::new();
     node.done([api("popular", &["p"]), api("rare", &["r"])]);
     node.done([application("busy"), application("idle")]);
@@ -827,33 +827,33 @@ fn keyset_versions_are_dense() {
 }
 
 #[test]
-fn refusals_are_bounded_and_newest_per_edge() {
+fn keeps_newest_rejection_per_edge() {
     let mut node = Node::new();
     node.done([api("echo", &["p"]), deploy("echo", 1, &[])]);
-    let refuse = |edge: u32, message: &str| {
-        op::RecordRefusal {
+    let reject = |edge: u32, message: &str| {
+        op::RecordRejection {
             environment: ENV.into(),
             api_id: "echo".into(),
             edge_id: format!("edge-{edge}"),
             object_hash: Bytes::from_static(&[1; 32]),
             message: message.into(),
-            ..op::RecordRefusal::default()
+            ..op::RecordRejection::default()
         }
         .into()
     };
-    node.done((0..40).map(|edge| refuse(edge, "first")));
-    node.done([refuse(20, &"é".repeat(2_000))]);
-    let refusals = query::deployment(&node.state, ENV, "echo", 1)
+    node.done((0..40).map(|edge| reject(edge, "first")));
+    node.done([reject(20, &"é".repeat(2_000))]);
+    let rejections = query::deployment(&node.state, ENV, "echo", 1)
         .unwrap()
         .unwrap()
-        .refusals;
-    assert_eq!(refusals.len(), 32);
-    assert_eq!(refusals.last().unwrap().edge_id, "edge-20");
-    assert_eq!(refusals.last().unwrap().message, "é".repeat(512));
+        .rejections;
+    assert_eq!(rejections.len(), 32);
+    assert_eq!(rejections.last().unwrap().edge_id, "edge-20");
+    assert_eq!(rejections.last().unwrap().message, "é".repeat(512));
 }
 
 #[test]
-fn keys_for_scram_wait_until_all_members_know_them() {
+fn scram_keys_need_feature_level() {
     let mut node = Node::new();
     node.done([api("echo", &["p"]), application("app")]);
     let mut keyed = subscription("s", "p", SubscriptionStatus::Accepted, 'a');

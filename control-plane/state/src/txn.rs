@@ -1,30 +1,31 @@
-//! The unit of change: what a client of consensus proposes and what stands in the log.
+//! Transactions: what clients propose and the log stores.
 
 use bytes::Bytes;
 use prost::Message;
 
 use crate::{Op, digest::hash_part, op::OpEnvelope};
 
-/// Largest encoded transaction, in bytes: a definition of 4 MiB, its published object and room for more.
+/// Maximum encoded transaction size in bytes: a 4 MiB definition, its published object, and
+/// headroom.
 ///
-/// A proposer refuses larger ones. A replica does not: what is in the log is applied.
+/// Only proposers enforce it. A replica applies whatever is in the log.
 pub const TXN_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Most slashes of all listener claims that one transaction adds. Each is a look for an API that has what stands before it, and
-/// nothing else is applied meanwhile.
+/// Maximum total slashes in the listener claims that one transaction adds. Each costs a lookup of
+/// the prefix before it, during which nothing else is applied.
 pub const TXN_CLAIM_SLASHES_MAX: usize = 50_000;
 
-/// One atomic change: all operations happen, or none.
+/// An atomic change: all operations apply, or none.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Txn {
     /// A second transaction with the same key does nothing and gets the first one's reply. Empty: no protection.
     pub idempotency_key: String,
-    /// What the key stands for: a digest of the client's request. A key that comes back with another digest is
-    /// rejected. When empty, preconditions and operations stand for themselves.
+    /// Digest of the client's request. A key reused with another digest is rejected. If empty, the
+    /// preconditions and operations are hashed instead.
     pub request_digest: Bytes,
-    /// What the proposer tells its client besides the reply. Opaque; a duplicate gets the first one's.
-    pub answer: Bytes,
-    /// Who asks; recorded on everything that changes.
+    /// Opaque response for the proposer's client. A duplicate gets the original's.
+    pub response: Bytes,
+    /// The caller, recorded on everything that changes.
     pub actor: String,
     /// Time of the proposer, milliseconds since the Unix epoch.
     pub time_ms: u64,
@@ -36,7 +37,7 @@ pub struct Txn {
     pub ops: Vec<Op>,
 }
 
-/// Demands that a resource is still as its reader saw it.
+/// Requires that a resource still has the revision that the proposer read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Precondition {
     /// Kind of the resource.
@@ -64,8 +65,9 @@ pub enum ResourceKind {
     Subscription = 4,
     /// A bearer token; has no environment.
     Token = 5,
-    /// The listener claims of an environment as one thing; its revision moves whenever any claim does. Transactions of old
-    /// logs rely on it: by now the rules keep listeners apart, and many can write theirs at once.
+    /// All listener claims of an environment, whose revision changes whenever any claim does. Only
+    /// transactions in old logs rely on it: the rules now detect overlapping listeners, so claims
+    /// can be written concurrently.
     Claims = 6,
     /// A view; its id carries the environment.
     View = 7,
@@ -79,9 +81,9 @@ pub enum ResourceKind {
     Deployment = 11,
     /// One object that views are made of.
     Live = 12,
-    /// What the APIs of an environment share.
+    /// An asset shared by the APIs of an environment.
     Asset = 13,
-    /// What was fetched for an asset or an API.
+    /// Fetched values of an asset or an API.
     Feed = 14,
     /// An edge or a node that has joined; has no environment.
     Identity = 15,
@@ -125,7 +127,8 @@ impl ResourceKind {
     }
 }
 
-/// Why bytes are not a transaction this replica can apply. Fatal in the log: skipping would diverge.
+/// Why a transaction or reply cannot be decoded. Fatal for a log entry, since skipping it would
+/// diverge.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
     /// Not the expected protobuf message.
@@ -168,7 +171,7 @@ impl Txn {
                 .map(|op| OpEnvelope { kind: Some(op) })
                 .collect(),
             request_digest: self.request_digest.clone(),
-            answer: self.answer.clone(),
+            response: self.response.clone(),
         };
         wire.encode_to_vec()
     }
@@ -194,7 +197,7 @@ impl Txn {
         Ok(Txn {
             idempotency_key: wire.idempotency_key,
             request_digest: wire.request_digest,
-            answer: wire.answer,
+            response: wire.response,
             actor: wire.actor,
             time_ms: wire.time_ms,
             min_level: wire.min_level,
@@ -203,7 +206,8 @@ impl Txn {
         })
     }
 
-    /// What the idempotency key stands for: the client's digest, or the content itself.
+    /// Returns the digest bound to the idempotency key: of the client's request digest, or else of
+    /// the content.
     pub(crate) fn body_digest(&self) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new();
         hash_part(&mut hasher, self.actor.as_bytes());
@@ -267,7 +271,7 @@ struct TxnWire {
     #[prost(bytes = "bytes", tag = "7")]
     request_digest: Bytes,
     #[prost(bytes = "bytes", tag = "8")]
-    answer: Bytes,
+    response: Bytes,
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]

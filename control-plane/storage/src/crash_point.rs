@@ -1,16 +1,16 @@
-//! Named places at which a test can make the process die, as a power cut would.
+//! Named crash points at which a test can abort the process.
 
 #[cfg(not(test))]
 pub(crate) fn reach(_name: &str) {}
 
-/// Aborts when the environment asks for a crash at this place.
+/// Aborts if the environment selects this crash point.
 #[cfg(test)]
 pub(crate) fn reach(name: &str) {
-    if std::env::var(VARIABLE).is_ok_and(|wanted| wanted == name) {
+    if std::env::var(VARIABLE).is_ok_and(|selected| selected == name) {
         std::process::abort();
     }
 }
 
-/// The environment variable a re-executed test binary is told its crash point with.
+/// Environment variable that selects the crash point of a re-executed test binary.
 #[cfg(test)]
 pub(crate) const VARIABLE: &str = "TIDEGATE_TEST_CRASH_POINT";

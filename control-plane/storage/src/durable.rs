@@ -1,4 +1,4 @@
-//! File-system steps that survive a power cut, and the end of the process when they fail.
+//! Durable file-system operations, and aborting the process when they fail.
 
 use std::{
     cell::Cell,
@@ -13,43 +13,43 @@ use std::{
 
 use crate::Error;
 
-/// How the operating system calls a full disk.
+/// The OS message for a full disk.
 const NO_SPACE: &str = "No space left on device";
-/// How it calls too many open files, of this process or of all.
+/// The OS message for the per-process or system-wide open-file limit.
 const NO_FILES: &str = "Too many open files";
-/// How errors name what a newer release has written.
+/// Phrase in errors about data written by a newer release.
 const THIS_RELEASE: &str = "this release";
 
-/// Bytes after which a growing file is handed to the disk. The log waits for the same disk: gigabytes at once, as of a Raft
-/// snapshot, would hold it up until all of them are written.
+/// Bytes after which a growing file is synced. The log shares the disk, and syncing gigabytes at
+/// once, as for a Raft snapshot, would stall it.
 pub(crate) const SYNC_BYTES: u64 = 8 << 20;
 
 thread_local! {
-    static ENDS: Cell<Option<fn(&str)>> = const { Cell::new(None) };
+    static ABORT_HOOK: Cell<Option<fn(&str)>> = const { Cell::new(None) };
 }
 
-/// From now on, the process that [`end_process`] ends on this thread is a simulated one: `end` is
-/// told why, and the caller unwinds. For simulations, in which several nodes share one process.
-pub fn on_process_end(end: fn(&str)) {
-    ENDS.set(Some(end));
+/// Installs a hook for this thread: [`abort_process`] calls `hook` with the reason and unwinds
+/// instead of aborting. For simulations, where several nodes share one process.
+pub fn set_abort_hook(hook: fn(&str)) {
+    ABORT_HOOK.set(Some(hook));
 }
 
 /// Logs why storage can no longer be trusted and aborts the process.
 ///
 /// After a failed write or fsync the kernel may have dropped the dirty pages, so a retry that
 /// succeeds proves nothing; only a restart that reads back what is really on disk does.
-pub fn end_process(activity: &'static str, error: &dyn StdError) -> ! {
+pub fn abort_process(activity: &'static str, error: &dyn StdError) -> ! {
     let causes = chain(error);
-    if let Some(end) = ENDS.get() {
-        end(&format!("{activity}: {causes}"));
-        resume_unwind(Box::new("a simulated process ended"));
+    if let Some(hook) = ABORT_HOOK.get() {
+        hook(&format!("{activity}: {causes}"));
+        resume_unwind(Box::new("a simulated process aborted"));
     }
     let remedy = remedy(&causes);
-    tracing::error!(activity, error = causes, "the process ends: {remedy}");
+    tracing::error!(activity, error = causes, "aborting the process: {remedy}");
     process::abort();
 }
 
-/// What the operator can do; the causes name the file.
+/// Returns advice for the operator. `causes` already names the file.
 fn remedy(causes: &str) -> &'static str {
     if causes.contains(NO_SPACE) {
         "the disk is full; free some space on it and start the node again, nothing acknowledged is lost"
@@ -62,10 +62,10 @@ fn remedy(causes: &str) -> &'static str {
     }
 }
 
-/// The space that is left for this process on the file system of `path`.
+/// Returns the space available to this process on the file system of `path`.
 ///
 /// # Errors
-/// When the file system cannot be asked.
+/// Fails if `statvfs` fails.
 pub fn free_bytes(path: &Path) -> io::Result<u64> {
     let found = nix::sys::statvfs::statvfs(path)?;
     Ok(found
@@ -120,7 +120,7 @@ pub(crate) fn sync_tree(path: &Path) -> Result<(), Error> {
     sync_directory(path)
 }
 
-/// Gives `from` the name `to` atomically and durably; both must have the same parent.
+/// Renames `from` to `to` atomically and durably. Both must have the same parent.
 pub(crate) fn rename(from: &Path, to: &Path) -> Result<(), Error> {
     fs::rename(from, to).map_err(file_error("rename", from))?;
     match to.parent() {
@@ -129,8 +129,8 @@ pub(crate) fn rename(from: &Path, to: &Path) -> Result<(), Error> {
     }
 }
 
-/// Creates `path` and its parents for this user alone, and makes the creation durable. The database makes files that
-/// everybody may read, and what is in them is not for everybody.
+/// Durably creates `path` and its parents with mode 0700, since RocksDB creates world-readable
+/// files that hold secrets.
 pub(crate) fn create_directory(path: &Path) -> Result<(), Error> {
     fs::DirBuilder::new()
         .recursive(true)
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_line_says_what_to_do() {
+    fn remedy_matches_cause() {
         for (causes, expected) in [
             ("IO error: No space left on device", "free some space"),
             ("IO error: Too many open files", "LimitNOFILE"),
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_else_looks_into_a_directory_of_the_database() {
+    fn database_directory_is_private() {
         let parent = tempfile::tempdir().unwrap();
         let path = parent.path().join("state");
         create_directory(&path).unwrap();

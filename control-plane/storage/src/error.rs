@@ -1,4 +1,4 @@
-//! What can go wrong with the storage of a node.
+//! Storage errors.
 
 use std::{io, path::PathBuf};
 
@@ -20,7 +20,7 @@ pub enum Error {
         source: io::Error,
     },
 
-    /// Stored or received bytes do not have the shape they must have.
+    /// Stored or received bytes are malformed.
     #[error("corrupt {what}: {detail}")]
     Corrupt {
         /// The thing that was read, for example "raft snapshot".
@@ -42,7 +42,7 @@ pub enum Error {
     #[error("the read was interrupted")]
     Interrupted,
 
-    /// The thread that writes the log has ended, because the process is shutting down.
+    /// The log writer thread has stopped, because the process is shutting down.
     #[error("the log writer has stopped")]
     WriterStopped,
 }
@@ -55,7 +55,7 @@ impl Error {
         }
     }
 
-    /// True if a file did not fit on the disk: the same may succeed when there is room again.
+    /// Returns true if the disk is full, so a retry may succeed once space is freed.
     #[must_use]
     pub fn is_storage_full(&self) -> bool {
         matches!(self, Self::File { source, .. } if source.kind() == io::ErrorKind::StorageFull)

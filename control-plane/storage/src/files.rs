@@ -1,4 +1,4 @@
-//! The few steps that whole files need, and the disk as one of the places they can happen.
+//! File-system abstraction for snapshot files, and its on-disk implementation.
 
 use std::{
     ffi::OsStr,
@@ -15,7 +15,7 @@ use crate::{
     durable::{self, SYNC_BYTES},
 };
 
-/// A place for files. Every step but writing survives a power cut once it returns.
+/// A file system. Every operation except writing is durable once it returns.
 pub(crate) trait Files: Debug + Send + Sync {
     /// Creates a directory and its parents.
     fn create_directory(&self, path: &Path) -> Result<(), Error>;
@@ -26,10 +26,10 @@ pub(crate) trait Files: Debug + Send + Sync {
     /// Creates a file that does not exist.
     fn create(&self, path: &Path) -> Result<Box<dyn NewFile>, Error>;
 
-    /// Opens a file; it stays readable when its name is gone.
+    /// Opens a file. It stays readable after it is unlinked.
     fn open(&self, path: &Path) -> Result<Arc<dyn StoredFile>, Error>;
 
-    /// Gives `from` the name `to`, in the same directory.
+    /// Renames `from` to `to` within one directory.
     fn rename(&self, from: &Path, to: &Path) -> Result<(), Error>;
 
     /// Removes a file; one that does not exist is fine.

@@ -1,14 +1,14 @@
 //! Durable state of one control-plane node: the Raft log, the replicated tables and Raft snapshots.
 //!
-//! Two RocksDB instances, so that the fsync of the log never waits for a flush of the tables:
-//! `<data>/log` ([`LogStore`]) and `<data>/state` ([`StateDb`]); Raft snapshots are plain files in
-//! `<data>/snapshots` ([`SnapshotStore`]). No rule about the content lives here, and nothing here
-//! knows the consensus protocol: log entries, log ids and memberships are opaque bytes.
+//! There are two RocksDB instances, so that a log fsync never waits for a table flush: `<data>/log`
+//! ([`LogStore`]) and `<data>/state` ([`StateDb`]). Raft snapshots are plain files in
+//! `<data>/snapshots` ([`SnapshotStore`]). This crate knows neither the replicated rules nor the
+//! consensus protocol: log entries, log IDs and memberships are opaque bytes.
 //!
-//! All of them can also live in a [`MemoryDisk`], which crashes on request.
+//! All of them can also live in a [`MemoryDisk`], which supports fault injection.
 //!
-//! A write or fsync that fails leaves memory and disk in an unknown relation, so it ends the
-//! process ([`end_process`]) instead of being reported; reads report their errors.
+//! After a failed write or fsync the disk state is unknown, so the process aborts
+//! ([`abort_process`]). Read errors are returned.
 
 #![warn(missing_docs)]
 
@@ -17,20 +17,20 @@ mod durable;
 mod error;
 mod files;
 mod log;
-mod mark;
 mod memory;
+mod position;
 mod raft_snapshot;
 mod state;
 mod storage;
 
-pub use durable::{end_process, free_bytes, on_process_end};
+pub use durable::{abort_process, free_bytes, set_abort_hook};
 pub use error::Error;
 pub use log::{
     Completion, LogBackend, LogChange, LogContent, LogLimits, LogReader, LogStats, LogStore,
     LogWriter, StoredEntries,
 };
-pub use mark::LogMark;
 pub use memory::{MemoryDisk, Survivors};
+pub use position::LogPosition;
 pub use raft_snapshot::{
     IncomingSnapshot, RaftSnapshot, SNAPSHOT_CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks,
     SnapshotStore,

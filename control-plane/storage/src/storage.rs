@@ -1,10 +1,10 @@
-//! All that one node keeps, opened together.
+//! All storage of one node, opened together.
 
 use std::{fmt, io, path::Path, sync::Arc};
 
 use crate::{Error, LogLimits, LogStore, SnapshotStore, StateDb, durable};
 
-/// Tells how many bytes are free where a node writes.
+/// Returns the free bytes on a node's disk.
 pub type FreeBytes = Arc<dyn Fn() -> io::Result<u64> + Send + Sync>;
 
 /// Log, tables and Raft snapshots of one node.
@@ -32,10 +32,10 @@ impl fmt::Debug for Storage {
 }
 
 impl Storage {
-    /// Opens what is in the data directory of a node; an empty one becomes an empty node.
+    /// Opens a node's data directory, initialising it if empty.
     ///
     /// # Errors
-    /// When the directory is in use, cannot be written or is damaged.
+    /// Fails if the directory is in use, not writable or corrupt.
     pub fn open(data_dir: &Path, limits: LogLimits) -> Result<Self, Error> {
         let log = LogStore::open(&data_dir.join("log"), limits)?;
         let state = StateDb::open(&data_dir.join("state"))?;

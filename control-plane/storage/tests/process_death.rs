@@ -1,5 +1,5 @@
-//! What survives the death of the process, and what makes it die: this test binary runs itself as
-//! a child that writes, and is killed or made to fail.
+//! Crash durability tests. The test binary re-executes itself as a child that writes and is then
+//! killed or made to fail.
 
 use std::{
     env,
@@ -15,7 +15,7 @@ use bytes::Bytes;
 use tempfile::TempDir;
 use tidegate_storage::{LogLimits, LogStore};
 
-/// Tells a child where its log is; unset in a normal run.
+/// Passes the log directory to a child process; unset in a normal run.
 const DIRECTORY: &str = "TIDEGATE_TEST_LOG_DIRECTORY";
 const CHILD_TEST: &str = "child_that_appends_until_it_dies";
 
@@ -50,7 +50,7 @@ fn report(line: &str) -> Option<u64> {
     line.strip_prefix("durable ")?.parse().ok()
 }
 
-/// Reads reports until `enough` says so or the child is gone, and returns the last one.
+/// Reads reports until `enough` returns true or the child exits, and returns the last one.
 fn last_report(child: &mut Child, enough: impl Fn(u64) -> bool) -> Option<u64> {
     let mut last = None;
     for line in BufReader::new(child.stderr.take()?)
@@ -96,7 +96,7 @@ fn acknowledged_entries_and_votes_survive_kill_9() -> Outcome {
 }
 
 #[test]
-fn a_failed_write_ends_the_process_and_is_never_acknowledged() -> Outcome {
+fn failed_write_aborts_without_ack() -> Outcome {
     let directory = TempDir::new()?;
     // The limit on file sizes makes a write fail; with the signal ignored, as an error.
     let script = r#"trap '' XFSZ; ulimit -f 2048; exec "$0" "$@""#;

@@ -1,4 +1,4 @@
-//! Time and randomness of the real world, for expressions and records.
+//! System time and randomness, for expressions and access-log records.
 
 use std::{
     sync::OnceLock,
@@ -29,7 +29,7 @@ impl Ambient for SystemAmbient {
     }
 }
 
-/// Milliseconds since 1970; 0 on a clock set before.
+/// Returns milliseconds since the Unix epoch, or 0 if the clock is set before it.
 pub fn now_ms() -> u64 {
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)

@@ -1,18 +1,18 @@
-//! Counters by API, for what does not speak HTTP.
+//! Per-API counters for protocols other than HTTP.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use parking_lot::Mutex;
 
-/// APIs counted apart per worker; requests of further ones go under [`OTHER_APIS`].
+/// Maximum APIs with their own counters per worker; the rest are counted under [`OTHER_APIS`].
 pub const APIS_COUNTED_MAX: usize = 2048;
 
 /// The `api` label of APIs beyond [`APIS_COUNTED_MAX`].
 pub const OTHER_APIS: &str = "_other";
 
 /// Counters of one API.
-pub trait ApiCells: Default {
-    /// Connections that are open now: their API keeps its place.
+pub trait PerApiCounters: Default {
+    /// Returns the number of open connections. An API with any is not evicted.
     fn open(&self) -> u64;
 }
 
@@ -20,16 +20,16 @@ pub trait ApiCells: Default {
 #[derive(Debug, Default)]
 pub struct PerApi<C>(Mutex<BTreeMap<String, Arc<C>>>);
 
-impl<C: ApiCells> PerApi<C> {
-    /// The counters of an API. `is_live` tells which APIs still exist: when all places are taken, those of others without a
-    /// connection are freed.
+impl<C: PerApiCounters> PerApi<C> {
+    /// Returns the counters of an API. `is_live` says which APIs still exist; when the table is
+    /// full, the others are evicted unless they have connections.
     pub fn of(&self, id: &str, is_live: impl Fn(&str) -> bool) -> Arc<C> {
         let mut apis = self.0.lock();
-        if let Some(known) = apis.get(id) {
-            return Arc::clone(known);
+        if let Some(existing) = apis.get(id) {
+            return Arc::clone(existing);
         }
         if apis.len() >= APIS_COUNTED_MAX {
-            apis.retain(|id, cells| is_live(id) || cells.open() > 0 || id == OTHER_APIS);
+            apis.retain(|id, counters| is_live(id) || counters.open() > 0 || id == OTHER_APIS);
         }
         let id = if apis.len() >= APIS_COUNTED_MAX {
             OTHER_APIS
@@ -46,6 +46,6 @@ impl<C: ApiCells> PerApi<C> {
 
     /// Connections of all APIs that are open now.
     pub fn open(&self) -> u64 {
-        self.0.lock().values().map(|cells| cells.open()).sum()
+        self.0.lock().values().map(|counters| counters.open()).sum()
     }
 }

@@ -1,5 +1,5 @@
-//! Numbers of one plan or one endpoint. They live with it, so that nothing is looked up while a request is
-//! served, and begin anew when its API is deployed anew.
+//! Traffic statistics of one plan or endpoint. They are stored with it, so that no lookup is needed
+//! per request, and reset when its API is redeployed.
 //!
 //! Workers count into shards, so that they rarely write to the same cache line.
 
@@ -16,13 +16,13 @@ use http::StatusCode;
 /// Shards; further workers share them.
 const SHARDS: usize = 8;
 
-/// Status classes `1xx` to `5xx`, other statuses, and no answer.
+/// Status classes `1xx` to `5xx`, other statuses, and no response.
 pub const OUTCOMES: [&str; 7] = ["1xx", "2xx", "3xx", "4xx", "5xx", "other", "none"];
 
 const OTHER: usize = 5;
-const NO_ANSWER: usize = 6;
+const NO_RESPONSE: usize = 6;
 
-/// How often something answered, with what, and how long it took. Takes memory from the first use on.
+/// Response counts by status class, and total latency. Allocates on first use.
 #[derive(Debug, Default)]
 pub struct Traffic(OnceLock<Box<[Shard; SHARDS]>>);
 
@@ -44,11 +44,11 @@ pub struct Counts {
 }
 
 impl Traffic {
-    /// Counts one answer, or that none came, on the worker of that number.
+    /// Counts one response, or the lack of one, in the shard of `worker`.
     pub fn count(&self, worker: usize, status: Option<StatusCode>, duration: Duration) {
         let shards = self.0.get_or_init(Box::default);
         let shard = &shards[worker % SHARDS];
-        let outcome = status.map_or(NO_ANSWER, |status| {
+        let outcome = status.map_or(NO_RESPONSE, |status| {
             usize::from(status.as_u16() / 100)
                 .wrapping_sub(1)
                 .min(OTHER)
@@ -73,14 +73,14 @@ impl Traffic {
 }
 
 impl Counts {
-    /// Times that anything was answered.
-    pub fn answered(&self) -> u64 {
-        self.outcomes.iter().sum::<u64>() - self.unanswered()
+    /// Returns the number of calls that got a response.
+    pub fn responded(&self) -> u64 {
+        self.outcomes.iter().sum::<u64>() - self.failed()
     }
 
-    /// Times that no answer came.
-    pub fn unanswered(&self) -> u64 {
-        self.outcomes[NO_ANSWER]
+    /// Returns the number of calls that got no response.
+    pub fn failed(&self) -> u64 {
+        self.outcomes[NO_RESPONSE]
     }
 
     /// Adds the counts of `other`.
@@ -100,7 +100,7 @@ mod tests {
     fn outcomes_of_all_workers_are_summed_up() {
         let traffic = Traffic::default();
         assert_eq!(traffic.counts(), None);
-        let took = Duration::from_micros(10);
+        let elapsed = Duration::from_micros(10);
         for (worker, status) in [
             (0, Some(StatusCode::OK)),
             (1, Some(StatusCode::NO_CONTENT)),
@@ -108,7 +108,7 @@ mod tests {
             (99, StatusCode::from_u16(999).ok()),
             (0, None),
         ] {
-            traffic.count(worker, status, took);
+            traffic.count(worker, status, elapsed);
         }
         let expected = Counts {
             outcomes: [0, 2, 0, 0, 1, 1, 1],

@@ -1,4 +1,4 @@
-//! From a verified view to what requests see: decode, compile, then one atomic swap.
+//! Activation of a verified view: decode, compile, then one atomic swap.
 
 use std::{
     fmt,
@@ -6,7 +6,7 @@ use std::{
 };
 
 use tidegate_edge_core::{
-    compile::NodeFacts,
+    compile::NodeInfo,
     data_plane::{DataPlane, StagedConfig},
     plan::pinned_certificates,
 };
@@ -14,33 +14,33 @@ use tidegate_model::{
     ApiId, ConfigSnapshot, Epoch, ObjectKind, Revision, Secret, SharedObjects, SubscriptionObject,
     TagSelector,
 };
-use tidegate_sync::edge::{Position, PreparedObjectRefusal};
+use tidegate_sync::edge::{ObjectRejection, Position};
 use tidegate_view::VerifiedView;
 
 use crate::{
-    cache::{Withheld, Withholding},
+    cache::{Quarantine, Quarantined},
     data_planes::DataPlanes,
-    node_state::{ActiveFacts, NodeState},
+    node_state::{ActiveViewInfo, NodeState},
     objects::{Fallbacks, Objects},
 };
 
-/// Compiles views and makes them live. One caller at a time; it blocks for as long as it takes.
+/// Compiles and activates views. Calls are serialised and block until done.
 #[derive(Debug)]
 pub(crate) struct Activation {
-    node: NodeFacts,
+    node: NodeInfo,
     environment: String,
     planes: DataPlanes,
-    withholding: Withholding,
-    work: Mutex<Work>,
+    quarantine: Quarantine,
+    work: Mutex<CompileState>,
 }
 
 #[derive(Default)]
-struct Work {
+struct CompileState {
     pepper: Secret<Vec<u8>>,
     property_key: Secret<Vec<u8>>,
-    /// Of the newest view: what the token of this edge has left of those it is configured with.
+    /// Tags of the newest view: the configured tags, restricted by this edge's token.
     tags: TagSelector,
-    /// Of the active view: the newest may never have become active.
+    /// Tags of the active view; the newest view may never have become active.
     active_tags: TagSelector,
     objects: Objects,
     prepared: Option<Prepared>,
@@ -50,7 +50,7 @@ struct Prepared {
     position: Position,
     tags: TagSelector,
     compiled: Compiled,
-    facts: ActiveFacts,
+    info: ActiveViewInfo,
 }
 
 /// One configuration, compiled for every protocol.
@@ -76,24 +76,20 @@ impl Compiled {
     }
 
     /// Compiles `snapshot` for every data plane, and returns what they reject.
-    fn compile(
-        &mut self,
-        snapshot: &ConfigSnapshot,
-        node: &NodeFacts,
-    ) -> Vec<PreparedObjectRefusal> {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
         self.subscriptions = snapshot.subscriptions.len();
         let staged = self.staged.iter_mut();
-        let refused = staged.flat_map(|staged| staged.compile(snapshot, node));
-        let refusals = refused.map(|refused| PreparedObjectRefusal {
-            kind: refused.kind.as_str().to_owned(),
-            id: refused.id,
-            code: refused.code.to_owned(),
-            path: refused.path,
-            message: refused.message,
+        let rejected = staged.flat_map(|staged| staged.compile(snapshot, node));
+        let rejections = rejected.map(|rejected| ObjectRejection {
+            kind: rejected.kind.as_str().to_owned(),
+            id: rejected.id,
+            code: rejected.code.to_owned(),
+            path: rejected.path,
+            message: rejected.message,
             kept_deployment: None,
         });
-        refusals.collect()
+        rejections.collect()
     }
 
     fn serves(&self, api: &str) -> bool {
@@ -114,10 +110,10 @@ const FALLBACK_ORDER: [&[ObjectKind]; 2] = [
     &[ObjectKind::Api],
 ];
 
-impl fmt::Debug for Work {
+impl fmt::Debug for CompileState {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Work")
+            .debug_struct("CompileState")
             .field("objects", &self.objects)
             .finish_non_exhaustive()
     }
@@ -125,49 +121,49 @@ impl fmt::Debug for Work {
 
 impl Activation {
     pub(crate) fn new(
-        node: NodeFacts,
+        node: NodeInfo,
         environment: String,
         pepper: Secret<Vec<u8>>,
         planes: DataPlanes,
-        withholding: Withholding,
+        quarantine: Quarantine,
     ) -> Self {
-        let work = Mutex::new(Work {
+        let work = Mutex::new(CompileState {
             pepper,
-            ..Work::default()
+            ..CompileState::default()
         });
         Self {
             node,
             environment,
             planes,
-            withholding,
+            quarantine,
             work,
         }
     }
 
-    /// Takes the key of API-key hashes for the next compilation.
+    /// Sets the API-key hash pepper for the next compilation.
     pub(crate) fn set_pepper(&self, pepper: &[u8]) {
         self.work().pepper = Secret::new(pepper.to_vec());
     }
 
-    /// Where the active configurations are.
+    /// Returns the state shared with the data plane.
     pub(crate) fn data_planes(&self) -> &DataPlanes {
         &self.planes
     }
 
-    /// The subscriptions to an API that the newest view holds, whether or not it is served.
+    /// Returns the subscriptions to an API in the newest view, whether or not the API is served.
     pub(crate) fn subscriptions_of(&self, api: &ApiId) -> Vec<Arc<SubscriptionObject>> {
         self.work().objects.subscriptions_of(api)
     }
 
     /// Returns this edge with the tags that selected the newest view, and that select plans.
-    pub(crate) fn node(&self) -> NodeFacts {
-        NodeFacts {
+    pub(crate) fn node(&self) -> NodeInfo {
+        NodeInfo {
             tags: self.work().tags.clone(),
             ..self.node.clone()
         }
     }
 
-    /// Takes the key of encrypted properties for the next compilation.
+    /// Sets the key of encrypted properties for the next compilation.
     pub(crate) fn set_property_key(&self, key: &[u8]) {
         self.work().property_key = Secret::new(key.to_vec());
     }
@@ -177,19 +173,19 @@ impl Activation {
         self.planes.iter().map(DataPlane::requests_total).sum()
     }
 
-    /// Decodes and compiles `view`, and says what of it cannot be used. The last good version of a
-    /// refused object stays in use.
-    pub(crate) fn prepare(&self, view: &VerifiedView) -> Vec<PreparedObjectRefusal> {
-        let refusals = self.compile(view, &self.withholding);
-        for refusal in &refusals {
-            let PreparedObjectRefusal {
+    /// Decodes and compiles `view`, and returns the rejected objects. The last known good version
+    /// of a rejected object stays in use.
+    pub(crate) fn prepare(&self, view: &VerifiedView) -> Vec<ObjectRejection> {
+        let rejections = self.compile(view, &self.quarantine);
+        for rejection in &rejections {
+            let ObjectRejection {
                 kind,
                 id,
                 code,
                 path,
                 message,
                 kept_deployment,
-            } = refusal;
+            } = rejection;
             tracing::warn!(
                 kind,
                 id,
@@ -200,86 +196,92 @@ impl Activation {
                 "object cannot be used"
             );
         }
-        refusals
+        rejections
     }
 
-    /// Runs `view` as the process before did, which had `spares` in the place of objects that it refused. To be prepared after
-    /// that: they may be of use now.
-    pub(crate) fn recall(&self, view: &VerifiedView, spares: &[Withheld], state: &NodeState) {
-        let mut withholding = self.withholding.clone();
-        withholding.objects.extend_from_slice(spares);
-        self.compile(view, &withholding);
+    /// Activates `view` as the previous process ran it, with `last_known_good` replacing the
+    /// objects that it rejected. Call `prepare` afterwards: those objects may be usable now.
+    pub(crate) fn restore(
+        &self,
+        view: &VerifiedView,
+        last_known_good: &[Quarantined],
+        state: &NodeState,
+    ) {
+        let mut quarantine = self.quarantine.clone();
+        quarantine.objects.extend_from_slice(last_known_good);
+        self.compile(view, &quarantine);
         self.activate(view, state);
     }
 
-    /// What runs in the place of objects of `view`, which was prepared last.
-    pub(crate) fn spares(&self, view: &VerifiedView) -> Vec<Withheld> {
-        self.work().objects.spares(view)
+    /// Returns the last known good versions that replace objects of `view`, which must be the last
+    /// view prepared.
+    pub(crate) fn last_known_good(&self, view: &VerifiedView) -> Vec<Quarantined> {
+        self.work().objects.last_known_good(view)
     }
 
-    fn compile(
-        &self,
-        view: &VerifiedView,
-        withholding: &Withholding,
-    ) -> Vec<PreparedObjectRefusal> {
+    fn compile(&self, view: &VerifiedView, quarantine: &Quarantine) -> Vec<ObjectRejection> {
         let mut work = self.work();
-        let node = self.node_in(view);
+        let node = self.node_for_view(view);
         if work.tags != node.tags {
-            // What was compiled has the plans of other tags: none of it is taken over.
+            // The previous compilation has the plans of other tags, so none of it is reused.
             work.objects = Objects::default();
             work.tags.clone_from(&node.tags);
         }
-        let undecoded = work.objects.follow(view, withholding);
+        let decode_errors = work.objects.update(view, quarantine);
         let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
         let mut fallbacks = Fallbacks::default();
         let mut rejected = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
-        work.objects.settle(&[&*undecoded, &*rejected].concat());
+        work.objects
+            .record_rejections(&[&*decode_errors, &*rejected].concat());
         for kinds in FALLBACK_ORDER {
             let is_served = |id: &str| compiled.serves(id);
             if !fallbacks.add(work.objects.fallbacks(view, kinds, is_served)) {
                 continue;
             }
-            let again = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
+            let rejected_again = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
             // The live version of an object stays rejected while its fallback runs.
-            let (of_fallbacks, of_others): (Vec<_>, _) =
-                again.into_iter().partition(|one| fallbacks.covers(one));
+            let (rejected_fallbacks, rejected_others): (Vec<_>, _) = rejected_again
+                .into_iter()
+                .partition(|one| fallbacks.covers(one));
             rejected.retain(|one| fallbacks.covers(one));
-            rejected.extend(of_others);
-            work.objects.adopt(fallbacks.clone(), &of_fallbacks);
-            work.objects.settle(&[&*undecoded, &*rejected].concat());
+            rejected.extend(rejected_others);
+            work.objects.adopt(fallbacks.clone(), &rejected_fallbacks);
+            work.objects
+                .record_rejections(&[&*decode_errors, &*rejected].concat());
         }
-        let mut refusals = [undecoded, rejected].concat();
-        for refusal in &mut refusals {
-            refusal.kept_deployment = work.objects.kept_deployment(refusal);
+        let mut rejections = [decode_errors, rejected].concat();
+        for rejection in &mut rejections {
+            rejection.kept_deployment = work.objects.kept_deployment(rejection);
         }
         let position = view.manifest().position();
-        let facts = ActiveFacts {
+        let info = ActiveViewInfo {
             view_id: view.manifest().view_id.clone(),
             position,
-            apis: work.objects.api_facts(),
+            apis: work.objects.api_infos(),
             subscriptions: compiled.subscriptions,
-            refused: refusals.len(),
-            is_withheld: self.withholding.whole == Some(view.root()),
+            rejected: rejections.len(),
+            is_quarantined: self.quarantine.whole_view == Some(view.root()),
         };
         work.prepared = Some(Prepared {
             position,
             tags: node.tags,
             compiled,
-            facts,
+            info,
         });
-        refusals
+        rejections
     }
 
-    /// This edge with the tags that its token has left it, which the view is named after.
-    fn node_in(&self, view: &VerifiedView) -> NodeFacts {
+    /// Returns this edge's info with the tags that its token allows, as encoded in the view ID.
+    fn node_for_view(&self, view: &VerifiedView) -> NodeInfo {
         let tags = tidegate_sync::tags_of_view(&view.manifest().view_id);
-        NodeFacts {
+        NodeInfo {
             tags: tags.unwrap_or_else(|| self.node.tags.clone()),
             ..self.node.clone()
         }
     }
 
-    /// Makes a prepared view live with one swap; requests in flight end on the one they began with.
+    /// Activates a prepared view with one swap; in-flight requests finish on the view they started
+    /// with.
     pub(crate) fn activate(&self, view: &VerifiedView, state: &NodeState) {
         let position = view.manifest().position();
         let prepared = self.work().prepared.take();
@@ -291,7 +293,7 @@ impl Activation {
             return;
         };
         prepared.compiled.activate(&self.planes);
-        state.set_active(prepared.facts);
+        state.set_active(prepared.info);
         self.work().active_tags = prepared.tags;
         tracing::info!(
             revision = position.revision,
@@ -300,8 +302,13 @@ impl Activation {
         );
     }
 
-    /// The whole configuration of a view.
-    fn snapshot(&self, view: &VerifiedView, work: &Work, fallbacks: &Fallbacks) -> ConfigSnapshot {
+    /// Builds the full configuration snapshot of a view.
+    fn snapshot(
+        &self,
+        view: &VerifiedView,
+        work: &CompileState,
+        fallbacks: &Fallbacks,
+    ) -> ConfigSnapshot {
         let manifest = view.manifest();
         let mut snapshot = ConfigSnapshot {
             environment: self.environment.clone(),
@@ -320,7 +327,7 @@ impl Activation {
         snapshot
     }
 
-    fn work(&self) -> MutexGuard<'_, Work> {
+    fn work(&self) -> MutexGuard<'_, CompileState> {
         self.work.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -11,7 +11,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 use tidegate_edge_core::data_plane::BoundListener;
 
-/// Where this edge listens, as `endpoints.json` and the ready line say it.
+/// Listen addresses, as written to `endpoints.json` and the ready line.
 #[derive(Debug)]
 pub(crate) struct Endpoints {
     pub(crate) id: String,
@@ -57,8 +57,8 @@ impl Endpoints {
     }
 }
 
-/// Tells scripts and users where the edge listens. "Ready" means that it listens; whether it has
-/// a configuration is the business of `/health/ready`.
+/// Writes `endpoints.json` and prints the ready line. "Ready" means listening; `/health/ready`
+/// reports whether there is a configuration.
 pub(crate) fn announce(endpoints: &Endpoints, data_dir: &Path) -> anyhow::Result<()> {
     let mut value = endpoints.to_json();
     let path = data_dir.join("endpoints.json");

@@ -4,10 +4,10 @@ use std::{io, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogWriter},
-    compile::NodeFacts,
+    compile::NodeInfo,
     data_plane::{BoundListener, DataPlane, Listeners, StartContext, StartError},
     outbound::ServiceSettings,
-    watch::{Watch, Watched},
+    watch::{EndpointWatcher, WatchSource},
 };
 use tidegate_edge_transport::tls::PinnedCertificates;
 
@@ -16,7 +16,7 @@ use crate::{
     config::Config,
 };
 
-/// Time for the last records to be written.
+/// Timeout for flushing the last access-log records.
 const ACCESS_LOG_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why the data plane cannot start.
@@ -24,9 +24,9 @@ const ACCESS_LOG_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) enum DataPlaneError {
     #[error(transparent)]
     Certificates(#[from] CertificateError),
-    #[error("the access log cannot be opened")]
+    #[error("cannot open the access log")]
     AccessLog(#[source] io::Error),
-    #[error("endpoints cannot be watched")]
+    #[error("cannot start the endpoint watcher")]
     Watch(#[source] io::Error),
     #[error(transparent)]
     Start(#[from] StartError),
@@ -44,10 +44,10 @@ pub(crate) struct DataPlanes {
 #[derive(Debug)]
 pub(crate) struct RunningPlanes {
     listeners: Vec<Box<dyn Listeners>>,
-    /// To be followed; absent without TLS.
+    /// Listener certificates to watch for changes; `None` without TLS.
     pub(crate) certificates: Option<Certificates>,
     access_log: Option<AccessLogWriter>,
-    watch: Watch,
+    watch: EndpointWatcher,
 }
 
 impl DataPlanes {
@@ -64,12 +64,13 @@ impl DataPlanes {
     }
 
     /// The configurations whose endpoints are watched.
-    pub(crate) fn watched(&self) -> Vec<Arc<dyn Watched>> {
+    pub(crate) fn watched(&self) -> Vec<Arc<dyn WatchSource>> {
         self.iter().filter_map(DataPlane::watched).collect()
     }
 
-    /// Files open when as many clients are connected as may be: one for each, and one for its endpoint.
-    pub(crate) fn files_max(&self) -> u64 {
+    /// Returns the file descriptors needed at the connection limit: one per client and one per
+    /// upstream connection.
+    pub(crate) fn open_files_max(&self) -> u64 {
         let connections = self.iter().map(DataPlane::connections_max);
         let connections = connections.fold(0, usize::saturating_add);
         u64::try_from(connections).map_or(u64::MAX, |connections| connections.saturating_mul(2))
@@ -79,7 +80,7 @@ impl DataPlanes {
     pub(crate) fn start(
         &self,
         config: &Config,
-        node: &NodeFacts,
+        node: &NodeInfo,
         services: &ServiceSettings,
     ) -> Result<RunningPlanes, DataPlaneError> {
         let certificates = config.listen.tls.as_ref();
@@ -90,7 +91,10 @@ impl DataPlanes {
             None => (None, None),
             Some(target) => {
                 let (log, writer) = AccessLog::start(target).map_err(DataPlaneError::AccessLog)?;
-                (Some(log.with_share(config.access_log_share)), Some(writer))
+                (
+                    Some(log.with_sample_rate(config.access_log_share)),
+                    Some(writer),
+                )
             }
         };
         let mut listeners = Vec::new();
@@ -106,7 +110,7 @@ impl DataPlanes {
             listeners,
             certificates,
             access_log: writer,
-            watch: Watch::start(self.watched()).map_err(DataPlaneError::Watch)?,
+            watch: EndpointWatcher::start(self.watched()).map_err(DataPlaneError::Watch)?,
         })
     }
 }
@@ -119,7 +123,8 @@ impl RunningPlanes {
             .collect()
     }
 
-    /// Stops taking connections and lets exchanges in flight finish; false if some did not in time.
+    /// Stops accepting connections and waits for in-flight exchanges. Returns false if the drain
+    /// timed out.
     pub(crate) fn drain(self) -> bool {
         // All sides drain at the same time.
         for listeners in &self.listeners {
@@ -131,7 +136,7 @@ impl RunningPlanes {
         }
         drop(self.watch);
         if let Some(writer) = self.access_log {
-            writer.join_within(ACCESS_LOG_TIMEOUT);
+            writer.join_timeout(ACCESS_LOG_TIMEOUT);
         }
         in_time
     }

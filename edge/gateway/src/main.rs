@@ -1,17 +1,17 @@
-//! One Tidegate edge gateway: serves HTTP by signed configuration of the control plane.
+//! Tidegate edge gateway: serves HTTP according to signed configuration from the control plane.
 
 mod activation;
 mod addresses;
-mod answers;
 mod cache;
 mod cache_retry;
 mod certificates;
 mod config;
 mod data_planes;
+mod mark_stable;
 mod membership;
 mod node_state;
 mod objects;
-mod proving;
+mod query_handlers;
 mod quota;
 mod relay;
 mod startup;
@@ -45,13 +45,13 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 struct Arguments {
     #[command(flatten)]
     settings: RawConfig,
-    /// TOML file with the same settings; flags and variables win over it.
+    /// TOML file with the same settings; flags and environment variables take precedence.
     #[arg(long, env = "TIDEGATE_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Prints the settings in effect and ends; secrets are never part of them.
+    /// Prints the effective settings and exits; secrets are never included.
     #[arg(long)]
     check_config: bool,
-    /// Ends this process when the one that started it ends.
+    /// Exits when the parent process exits.
     #[arg(long, hide = true)]
     parent_bound: bool,
 }
@@ -60,7 +60,7 @@ fn main() -> ExitCode {
     match start(Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Logging may not be up yet, so the reason goes to standard error directly.
+            // Logging may not be initialised yet, so write to standard error directly.
             let _ = writeln!(io::stderr().lock(), "tidegate-edge: {error:#}");
             ExitCode::FAILURE
         }
@@ -82,7 +82,7 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
             .context("cannot bind this process to its parent")?;
     }
     tidegate_telemetry::init(config.log_format, "info")?;
-    // An error means that a provider is installed already, which is as good.
+    // An error means that a provider is already installed, which is fine.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     startup::run(&config)
 }
@@ -93,7 +93,7 @@ mod tests {
     use tidegate_testkit::released;
 
     #[test]
-    fn the_released_command_line_is_kept() -> anyhow::Result<()> {
+    fn released_command_line_is_unchanged() -> anyhow::Result<()> {
         released::check(
             "tidegate-edge",
             released::command_line(super::Arguments::command()),

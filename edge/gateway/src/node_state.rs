@@ -1,5 +1,5 @@
-//! What the edge tells about itself: readiness, positions, alarms. Written by the control side,
-//! read by the technical API; the data plane touches none of it.
+//! Status of the edge: readiness, positions and alarms. Written by the control side and read by the
+//! technical API; the data plane never touches it.
 
 use std::{
     collections::BTreeMap,
@@ -15,7 +15,7 @@ use tidegate_sync::edge::{Alarm, Position};
 /// One API of the active configuration, for display.
 #[derive(Debug, Clone, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct ApiFacts {
+pub(crate) struct ApiInfo {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) started: bool,
@@ -24,48 +24,48 @@ pub(crate) struct ApiFacts {
 
 /// The active configuration, for display.
 #[derive(Debug, Clone)]
-pub(crate) struct ActiveFacts {
+pub(crate) struct ActiveViewInfo {
     pub(crate) view_id: String,
     pub(crate) position: Position,
-    pub(crate) apis: Vec<Arc<ApiFacts>>,
+    pub(crate) apis: Vec<Arc<ApiInfo>>,
     pub(crate) subscriptions: usize,
     /// Objects that could not be compiled.
-    pub(crate) refused: usize,
-    /// True if nothing of the view is run, because it ended the process again and again.
-    pub(crate) is_withheld: bool,
+    pub(crate) rejected: usize,
+    /// True if the whole view is quarantined because it crashed the process repeatedly.
+    pub(crate) is_quarantined: bool,
 }
 
-/// Shared facts about this edge.
+/// Shared status of this edge.
 #[derive(Debug, Default)]
 pub(crate) struct NodeState {
-    active: ArcSwapOption<ActiveFacts>,
+    active: ArcSwapOption<ActiveViewInfo>,
     control: ArcSwap<String>,
     is_connected: AtomicBool,
     is_draining: AtomicBool,
-    is_doubted: AtomicBool,
+    is_identity_rejected: AtomicBool,
     is_cache_stale: AtomicBool,
-    /// To an edge that had nothing, and to one that had something.
+    /// Full transfer counts: without a previous view, and with one.
     full_transfers: [AtomicU64; 2],
-    proven_revision: AtomicU64,
-    certificate_end: AtomicI64,
+    stable_revision: AtomicU64,
+    certificate_expiry: AtomicI64,
     alarms: Mutex<BTreeMap<&'static str, u64>>,
-    refusals: Mutex<BTreeMap<&'static str, u64>>,
+    rejections: Mutex<BTreeMap<&'static str, u64>>,
 }
 
 impl NodeState {
-    /// Ready: a whole view is active, and no stop has begun.
+    /// Returns true if a view is active and not quarantined, and shutdown has not started.
     pub(crate) fn is_ready(&self) -> bool {
         let active = self.active.load();
-        active.as_ref().is_some_and(|active| !active.is_withheld)
+        active.as_ref().is_some_and(|active| !active.is_quarantined)
             && !self.is_draining.load(Ordering::Acquire)
     }
 
-    pub(crate) fn active(&self) -> Option<Arc<ActiveFacts>> {
+    pub(crate) fn active(&self) -> Option<Arc<ActiveViewInfo>> {
         self.active.load_full()
     }
 
-    pub(crate) fn set_active(&self, facts: ActiveFacts) {
-        self.active.store(Some(Arc::new(facts)));
+    pub(crate) fn set_active(&self, info: ActiveViewInfo) {
+        self.active.store(Some(Arc::new(info)));
     }
 
     pub(crate) fn drain(&self) {
@@ -76,7 +76,7 @@ impl NodeState {
         self.is_connected.load(Ordering::Relaxed)
     }
 
-    /// The node this edge follows, or followed last.
+    /// Returns the URL of the node that this edge follows, or last followed.
     pub(crate) fn control(&self) -> Arc<String> {
         self.control.load_full()
     }
@@ -90,14 +90,14 @@ impl NodeState {
         self.is_connected.store(false, Ordering::Relaxed);
     }
 
-    /// Notes that a node does not take this edge for who it says it is.
-    pub(crate) fn doubt(&self) {
-        self.is_doubted.store(true, Ordering::Relaxed);
+    /// Records that a node rejected this edge's identity.
+    pub(crate) fn mark_identity_rejected(&self) {
+        self.is_identity_rejected.store(true, Ordering::Relaxed);
     }
 
-    /// True if a node has said so since this was asked last.
-    pub(crate) fn take_doubt(&self) -> bool {
-        self.is_doubted.swap(false, Ordering::Relaxed)
+    /// Returns true if a node has rejected this edge's identity since the last call.
+    pub(crate) fn take_identity_rejected(&self) -> bool {
+        self.is_identity_rejected.swap(false, Ordering::Relaxed)
     }
 
     /// True while a write to the cache has failed and no retry has succeeded.
@@ -109,33 +109,35 @@ impl NodeState {
         self.is_cache_stale.store(is_stale, Ordering::Relaxed);
     }
 
-    /// Counts a view that came as a whole, although the edge had something or because it had nothing.
-    pub(crate) fn full_transfer(&self, had_something: bool) {
-        self.full_transfers[usize::from(had_something)].fetch_add(1, Ordering::Relaxed);
+    /// Counts a full view transfer, by whether the edge already had a view.
+    pub(crate) fn record_full_transfer(&self, had_view: bool) {
+        self.full_transfers[usize::from(had_view)].fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Views that came as a whole, by reason.
+    /// Returns the number of full view transfers, by reason.
     pub(crate) fn full_transfers(&self) -> [(&'static str, u64); 2] {
         let [new, resent] = &self.full_transfers;
-        [("new", new), ("resent", resent)].map(|(why, count)| (why, count.load(Ordering::Relaxed)))
+        [("new", new), ("resent", resent)]
+            .map(|(reason, count)| (reason, count.load(Ordering::Relaxed)))
     }
 
-    /// Revision of the newest version that ran long enough to be proven; 0 for none.
-    pub(crate) fn proven_revision(&self) -> u64 {
-        self.proven_revision.load(Ordering::Relaxed)
+    /// Returns the revision of the newest stable version, or 0 if there is none.
+    pub(crate) fn stable_revision(&self) -> u64 {
+        self.stable_revision.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn set_proven(&self, revision: u64) {
-        self.proven_revision.store(revision, Ordering::Relaxed);
+    pub(crate) fn set_stable_revision(&self, revision: u64) {
+        self.stable_revision.store(revision, Ordering::Relaxed);
     }
 
-    /// End of this edge's certificate, seconds since 1970; 0 before there is one.
-    pub(crate) fn certificate_end(&self) -> i64 {
-        self.certificate_end.load(Ordering::Relaxed)
+    /// Returns the expiry of this edge's certificate in Unix seconds, or 0 if there is no
+    /// certificate yet.
+    pub(crate) fn certificate_expiry(&self) -> i64 {
+        self.certificate_expiry.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn set_certificate_end(&self, seconds: i64) {
-        self.certificate_end.store(seconds, Ordering::Relaxed);
+    pub(crate) fn set_certificate_expiry(&self, seconds: i64) {
+        self.certificate_expiry.store(seconds, Ordering::Relaxed);
     }
 
     /// Logs an alarm by its name and counts it.
@@ -145,9 +147,9 @@ impl NodeState {
         count(&self.alarms, code);
     }
 
-    /// Counts a view that was refused as a whole.
-    pub(crate) fn refused_view(&self, code: &'static str) {
-        count(&self.refusals, code);
+    /// Counts a rejected view.
+    pub(crate) fn record_rejected_view(&self, code: &'static str) {
+        count(&self.rejections, code);
     }
 
     pub(crate) fn alarms(&self) -> BTreeMap<&'static str, u64> {
@@ -157,8 +159,8 @@ impl NodeState {
             .clone()
     }
 
-    pub(crate) fn refusals(&self) -> BTreeMap<&'static str, u64> {
-        self.refusals
+    pub(crate) fn rejections(&self) -> BTreeMap<&'static str, u64> {
+        self.rejections
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()

@@ -1,4 +1,4 @@
-//! Wires one edge together, runs it, and stops it in order.
+//! Startup and graceful shutdown of an edge.
 
 use std::{
     fs, io,
@@ -10,11 +10,11 @@ use std::{
 
 use anyhow::Context as _;
 use tidegate_edge_core::{
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
     outbound::ServiceSettings,
 };
 use tidegate_model::TagSelector;
-use tidegate_sync::edge::{self, Alarm, AlarmCode, EdgeFacts, EdgeSession};
+use tidegate_sync::edge::{self, Alarm, AlarmCode, EdgeInfo, EdgeSession};
 use tidegate_telemetry::{open_files, service_manager, tasks::Tasks};
 use tokio::{
     net::TcpListener,
@@ -26,7 +26,6 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     activation::Activation,
     addresses::{Endpoints, announce},
-    answers::Answers,
     cache::{
         Boot, Cache, CacheWriter, Part,
         disk::{FileSystem, replace},
@@ -34,10 +33,11 @@ use crate::{
     cache_retry,
     config::{Config, JoinSource},
     data_planes::{DataPlanes, RunningPlanes},
+    mark_stable,
     membership::{self, Membership},
     node_state::NodeState,
-    proving,
-    quota::{Counting, SharedCounters},
+    query_handlers::QueryHandlers,
+    quota::{RateLimiting, SharedCounters},
     relay::{self, Relay, Reports},
     sync_client::{Local, Sources, SyncClient},
     technical, wiring,
@@ -47,68 +47,77 @@ use crate::{
 const CONTROL_THREADS: usize = 2;
 /// Threads that store and compile; one at a time does the work.
 const BLOCKING_THREADS: usize = 4;
-/// Time for tasks of the control side to end at a stop.
+/// Timeout for control-side tasks to finish on shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the service manager waits for a first configuration. Other services may depend on this one.
-const START_MAX: Duration = Duration::from_secs(30);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often to check whether this edge is ready.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Runs an edge until it is told to stop.
+/// Runs an edge until it receives a stop signal.
 pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     let (planes, query_sources) = wiring::data_planes(config);
-    open_files::raise_limit(planes.files_max());
+    open_files::raise_limit(planes.open_files_max());
     fs::create_dir_all(&config.data_dir)
-        .with_context(|| format!("cannot make {}", config.data_dir.display()))?;
+        .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
     let runtime = control_runtime().context("cannot start the control runtime")?;
-    // Before anything listens, so that a stop during the start is not lost.
+    // Installed before any listener, so that a stop signal during startup is not lost.
     let stop = runtime
         .block_on(async { stop_signal() })
         .context("cannot listen for signals")?;
 
     let edge_id = edge_id(config)?;
     let member = membership(config, &edge_id)?;
-    let config = &placed(config, &member);
+    let config = &with_token_region(config, &member);
     let state = Arc::new(NodeState::default());
     let (mut cache, boot) = Cache::open(&config.data_dir, &member.pin())?;
     for alarm in &boot.alarms {
         state.raise(alarm);
     }
-    let node = node_facts(config, &edge_id)?;
+    let node = node_info(config, &edge_id)?;
     let activation = Arc::new(Activation::new(
         node.clone(),
         member.environment().to_owned(),
         boot.pepper.clone(),
         planes.clone(),
-        boot.withholding.clone(),
+        boot.quarantine.clone(),
     ));
     activation.set_property_key(boot.property_key.expose());
     begin_probation(config, &mut cache, &state);
-    // Before the listeners: an edge with a good cache answers its first request from it.
-    let refusals = activate_cached(&boot, &activation, &state);
+    // Before the listeners start, so that an edge with a valid cache serves its first request from
+    // it.
+    let rejections = activate_cached(&boot, &activation, &state);
 
     let drain = CancellationToken::new();
-    let counting = Counting::new(&config.counters, member.environment(), boot.pepper.expose())?;
-    // One for all workers: the limits of clients hold for them together.
+    let rate_limiting =
+        RateLimiting::new(&config.counters, member.environment(), boot.pepper.expose())?;
+    // Shared by all workers, so that client limits apply across them.
     let services = ServiceSettings {
-        limiter: Arc::clone(&counting.limiter),
+        limiter: Arc::clone(&rate_limiting.limiter),
         ..wiring::service_settings(config)
     };
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
     let mut running = planes.start(config, &node, &services)?;
-    let facts = technical_facts(config, &member, &edge_id, &state, planes, counting.shared());
-    let technical = technical::start(config.listen.technical, facts)?;
+    let info = technical_context(
+        config,
+        &member,
+        &edge_id,
+        &state,
+        planes,
+        rate_limiting.shared(),
+    );
+    let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
     let endpoints = Endpoints::of(edge_id, running.addresses(), technical, relay_address);
     announce(&endpoints, &config.data_dir)?;
 
-    let session = session(config, &member, &endpoints, boot, refusals);
+    let session = session(config, &member, &endpoints, boot, rejections);
     let local = Arc::new(Local {
         cache: Mutex::new(CacheWriter::new(cache)),
-        answers: Arc::new(Answers::new(&activation, &state, query_sources)),
+        query_handlers: Arc::new(QueryHandlers::new(&activation, &state, query_sources)),
         activation,
         state,
-        counters: counting.shared(),
+        counters: rate_limiting.shared(),
     });
     let (sender, credentials) = watch::channel(None);
     let control = member.control();
@@ -124,14 +133,14 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     let tasks = Tasks::new();
     {
         let _entered = runtime.enter();
-        let membership = membership::keep(member, sender, Arc::clone(&local));
+        let membership = membership::run(member, sender, Arc::clone(&local));
         tasks.spawn("membership", membership);
         tasks.spawn("sync client", client.run());
         if let Some((relay, listener)) = relaying {
             Relay::serve(&relay, listener, credentials.clone(), &tasks);
         }
-        counting.start(&tasks, credentials, endpoints.id, control);
-        look_after(config, &mut running, &local, &tasks);
+        rate_limiting.start(&tasks, credentials, endpoints.id, control);
+        spawn_background_tasks(config, &mut running, &local, &tasks);
     }
 
     runtime.block_on(serve_until(stop, &local, config));
@@ -141,40 +150,46 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Keeps certificates of listeners and the proof of configurations up to date.
-fn look_after(config: &Config, running: &mut RunningPlanes, local: &Arc<Local>, tasks: &Tasks) {
+/// Spawns background tasks: certificate reload, stability marking, cache retry and readiness
+/// notification.
+fn spawn_background_tasks(
+    config: &Config,
+    running: &mut RunningPlanes,
+    local: &Arc<Local>,
+    tasks: &Tasks,
+) {
     if let Some(certificates) = running.certificates.take() {
-        tasks.spawn("certificates", certificates.follow());
+        tasks.spawn("certificates", certificates.watch_files());
     }
     if !config.probation.is_zero() {
-        let proving = proving::run(Arc::clone(local), config.probation);
-        tasks.spawn("probation", proving);
+        let mark_stable = mark_stable::run(Arc::clone(local), config.probation);
+        tasks.spawn("probation", mark_stable);
     }
     tasks.spawn("cache retry", cache_retry::run(Arc::clone(local)));
-    tasks.spawn("readiness", tell_ready(Arc::clone(&local.state)));
+    tasks.spawn("readiness", notify_ready(Arc::clone(&local.state)));
 }
 
 /// Notifies the service manager when this edge has a configuration, which may have to come from the control plane first.
-async fn tell_ready(state: Arc<NodeState>) {
+async fn notify_ready(state: Arc<NodeState>) {
     let mut ready = pin!(async {
         while !state.is_ready() {
-            sleep(LOOK_EVERY).await;
+            sleep(READY_POLL_INTERVAL).await;
         }
     });
-    if timeout(START_MAX, &mut ready).await.is_err() {
+    if timeout(STARTUP_TIMEOUT, &mut ready).await.is_err() {
         service_manager::ready("waiting for a configuration");
         ready.await;
     }
     service_manager::ready("serving clients");
 }
 
-/// Whom this edge may follow.
+/// Returns the sync sources that this edge may follow.
 fn sources(config: &Config, member: &Membership) -> Sources {
     let (nodes, start) = (member.control(), rand::random_range(0..usize::MAX));
     Sources::new(&nodes, &config.control.via, &config.identity.region, start)
 }
 
-/// Where other edges will follow through this one.
+/// Relay listener for downstream edges.
 struct RelayPort {
     listener: TcpListener,
     address: SocketAddr,
@@ -183,14 +198,14 @@ struct RelayPort {
 }
 
 impl RelayPort {
-    /// What the stream to the control plane needs of it, and what serves edges.
+    /// Splits into the parts for the sync client and for the relay server.
     fn split(self) -> ((Arc<Relay>, Reports), (Arc<Relay>, TcpListener)) {
         let relay = Arc::clone(&self.relay);
         ((relay, self.reports), (self.relay, self.listener))
     }
 }
 
-/// Binds the port of a relay, if this is one, which has what the cache held.
+/// Binds the relay port, if configured, and seeds the relay from the cache.
 fn relay_port(
     config: &Config,
     runtime: &tokio::runtime::Runtime,
@@ -201,15 +216,14 @@ fn relay_port(
         return Ok(None);
     };
     let _entered = runtime.enter();
-    let listener = relay::bind(address).with_context(|| {
-        format!("cannot listen on {address} for edges that follow through this one")
-    })?;
+    let listener = relay::bind(address)
+        .with_context(|| format!("cannot listen on {address} for relayed edges"))?;
     let (relay, reports) = Relay::new(drain);
     if let Some((_, chain)) = &boot.trust {
-        relay.shelf.keep_keysets(chain);
+        relay.version_cache.set_keysets(chain);
     }
-    // Something older than what was active is of use to nobody else.
-    if let (true, Some(held), Some(signed)) = (boot.is_servable, &boot.held, &boot.signed) {
+    // A view older than the last active one is useless to downstream edges.
+    if let (true, Some(held), Some(signed)) = (boot.is_servable, &boot.view, &boot.signed) {
         relay.publish(held, signed);
     }
     Ok(Some(RelayPort {
@@ -220,7 +234,7 @@ fn relay_port(
     }))
 }
 
-/// Waits until the edge is to stop, reports that it is not ready, and serves on for the drain delay.
+/// Waits for the stop signal, reports not ready, and keeps serving for the drain delay.
 async fn serve_until(stop: impl Future<Output = ()>, local: &Local, config: &Config) {
     stop.await;
     let delay = config.drain_delay;
@@ -228,12 +242,12 @@ async fn serve_until(stop: impl Future<Output = ()>, local: &Local, config: &Con
     let rest = config.drain_timeout.saturating_add(3 * STOP_TIMEOUT);
     service_manager::stopping(delay.saturating_add(rest));
     local.state.drain();
-    // Whatever ends the process now, it is not the configuration.
+    // From here on, a crash is not blamed on the configuration.
     local.store(Part::Probation, Cache::stop);
     sleep(delay).await;
 }
 
-/// Lets exchanges in flight finish, then ends everything else.
+/// Drains in-flight exchanges, then stops all other tasks.
 fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runtime) {
     let in_time = running.drain();
     runtime.block_on(tasks.stop(STOP_TIMEOUT));
@@ -243,16 +257,16 @@ fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runt
     }
 }
 
-/// What the technical port tells.
-fn technical_facts(
+/// Builds the context of the technical API.
+fn technical_context(
     config: &Config,
     member: &Membership,
     edge_id: &str,
     state: &Arc<NodeState>,
     planes: DataPlanes,
     counters: Option<Arc<SharedCounters>>,
-) -> technical::Facts {
-    technical::Facts {
+) -> technical::TechnicalContext {
+    technical::TechnicalContext {
         edge_id: edge_id.to_owned(),
         region: config.identity.region.clone(),
         environment: member.environment().to_owned(),
@@ -263,12 +277,12 @@ fn technical_facts(
     }
 }
 
-/// What this edge keeps of its membership, or the join bundle it was given.
+/// Opens the stored membership, or creates one from the join bundle.
 fn membership(config: &Config, edge_id: &str) -> anyhow::Result<Membership> {
     let bundle = config.control.join.as_ref().map(JoinSource::read);
     let bundle = match bundle.transpose() {
         Ok(bundle) => bundle,
-        // The bundle has done its part once the edge has joined; it may be gone.
+        // The bundle is not needed once the edge has joined, and may have been deleted.
         Err(error) => match Membership::open(&config.data_dir, None, edge_id) {
             Ok(_) => None,
             Err(_) => return Err(error.into()),
@@ -281,8 +295,8 @@ fn membership(config: &Config, edge_id: &str) -> anyhow::Result<Membership> {
     Ok(member)
 }
 
-/// The settings with the region that the token fixes, if it does.
-fn placed(config: &Config, member: &Membership) -> Config {
+/// Returns the settings with the region overridden by the token's, if it has one.
+fn with_token_region(config: &Config, member: &Membership) -> Config {
     let mut config = config.clone();
     if !member.region().is_empty() {
         member.region().clone_into(&mut config.identity.region);
@@ -290,7 +304,7 @@ fn placed(config: &Config, member: &Membership) -> Config {
     config
 }
 
-/// From here on a configuration may end the process.
+/// Starts crash tracking: from here on a configuration may crash the process.
 fn begin_probation(config: &Config, cache: &mut Cache, state: &NodeState) {
     if config.probation.is_zero() {
         return;
@@ -298,7 +312,7 @@ fn begin_probation(config: &Config, cache: &mut Cache, state: &NodeState) {
     if let Err(error) = cache.begin() {
         state.raise(&Alarm::new(AlarmCode::Cache, error.to_string()));
     }
-    state.set_proven(cache.proven_revision());
+    state.set_stable_revision(cache.stable_revision());
 }
 
 fn control_runtime() -> io::Result<tokio::runtime::Runtime> {
@@ -310,20 +324,20 @@ fn control_runtime() -> io::Result<tokio::runtime::Runtime> {
         .build()
 }
 
-/// Compiles and activates what the cache held, if that may be served.
+/// Compiles and activates the cached view, if it is servable.
 fn activate_cached(
     boot: &Boot,
     activation: &Activation,
     state: &NodeState,
-) -> Vec<edge::PreparedObjectRefusal> {
-    match &boot.held {
+) -> Vec<edge::ObjectRejection> {
+    match &boot.view {
         Some(view) if boot.is_servable => {
-            if !boot.spares.is_empty() {
-                activation.recall(view, &boot.spares, state);
+            if !boot.last_known_good.is_empty() {
+                activation.restore(view, &boot.last_known_good, state);
             }
-            let refusals = activation.prepare(view);
+            let rejections = activation.prepare(view);
             activation.activate(view, state);
-            refusals
+            rejections
         }
         _ => Vec::new(),
     }
@@ -334,10 +348,10 @@ fn session(
     member: &Membership,
     endpoints: &Endpoints,
     boot: Boot,
-    refusals: Vec<edge::PreparedObjectRefusal>,
+    rejections: Vec<edge::ObjectRejection>,
 ) -> EdgeSession {
     let boot_id = uuid::Uuid::new_v4();
-    let facts = EdgeFacts {
+    let info = EdgeInfo {
         edge_id: endpoints.id.clone(),
         boot_id: boot_id.to_string(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -348,21 +362,21 @@ fn session(
         trusts_all_clients: config.forwarding.trusted.is_none(),
     };
     let boot = edge::Boot {
-        facts,
+        info,
         pin: member.pin(),
         trust: boot.trust,
-        held: boot.held,
+        held: boot.view,
         is_active: boot.is_servable,
-        refusals,
-        floors: boot.floors,
+        rejections,
+        min_revisions: boot.min_revisions,
         seed: boot_id.as_u64_pair().0,
     };
     EdgeSession::new(boot, 0)
 }
 
-fn node_facts(config: &Config, edge_id: &str) -> anyhow::Result<NodeFacts> {
+fn node_info(config: &Config, edge_id: &str) -> anyhow::Result<NodeInfo> {
     let identity = &config.identity;
-    Ok(NodeFacts {
+    Ok(NodeInfo {
         id: edge_id.to_owned(),
         tags: TagSelector::parse(&identity.tags)?,
         tenant: identity.tenant.clone(),
@@ -381,7 +395,7 @@ fn node_facts(config: &Config, edge_id: &str) -> anyhow::Result<NodeFacts> {
     })
 }
 
-/// The configured id, or one that is made once and kept.
+/// Returns the configured edge ID, or generates one and persists it.
 fn edge_id(config: &Config) -> anyhow::Result<String> {
     if let Some(id) = &config.identity.edge_id {
         return Ok(id.clone());
@@ -391,7 +405,7 @@ fn edge_id(config: &Config) -> anyhow::Result<String> {
         Ok(id) => Ok(id.trim().to_owned()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let id = format!("edge-{}", uuid::Uuid::new_v4().simple());
-            // A part of a name after a power cut would be another name.
+            // Written atomically: an ID truncated by a power cut would be a different ID.
             replace(&FileSystem, &path, id.as_bytes())
                 .with_context(|| format!("cannot write {}", path.display()))?;
             Ok(id)

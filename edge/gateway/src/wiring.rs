@@ -3,20 +3,20 @@
 use std::sync::Arc;
 
 use tidegate_edge_core::{data_plane::ListenerSettings, outbound::ServiceSettings};
-use tidegate_edge_http::{GatewaySettings, HttpDataPlane, HttpSettings, Live};
+use tidegate_edge_http::{GatewaySettings, HttpDataPlane, HttpSettings, LiveConfig};
 use tidegate_edge_kafka::{KafkaDataPlane, KafkaLimits, KafkaSessions, KafkaSettings};
 use tidegate_edge_tcp::{TcpDataPlane, TcpLimits, TcpSettings};
 use tidegate_edge_transport::server::Limits;
 
 use crate::{
-    answers::QuerySources,
     config::{Config, Server},
     data_planes::DataPlanes,
+    query_handlers::QuerySources,
 };
 
 /// Returns the data planes of an edge, and the state of theirs that queries of the control plane read.
 pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
-    let (live, sessions) = (Arc::<Live>::default(), KafkaSessions::default());
+    let (live, sessions) = (Arc::<LiveConfig>::default(), KafkaSessions::default());
     let planes = DataPlanes::new(vec![
         Box::new(HttpDataPlane::new(http(config), Arc::clone(&live))),
         Box::new(TcpDataPlane::new(tcp(config))),
@@ -57,13 +57,13 @@ fn kafka(config: &Config) -> KafkaSettings {
     let listen = &config.listen.kafka;
     KafkaSettings {
         tls_address: listen.tls,
-        front: listen.front.clone(),
-        balancers: config.balancers(&listen.front.id),
+        front: listen.advertised.clone(),
+        balancers: config.balancers(&listen.advertised.id),
         plain_host: listen.plain_host.clone(),
         limits: KafkaLimits {
             drain_timeout: config.drain_timeout,
             session_lifetime: listen.session_lifetime,
-            keep_time: listen.keep_time,
+            config_grace_period: listen.config_grace_period,
             connections_max: listen.connections_max,
             ..KafkaLimits::default()
         },
@@ -88,13 +88,15 @@ pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
     }
 }
 
-/// What the settings of the edge say about requests.
+/// Returns the request-handling settings from the edge configuration.
 fn gateway_settings(config: &Config) -> GatewaySettings {
-    let usual = GatewaySettings::default();
+    let defaults = GatewaySettings::default();
     let limits = config.limits;
     GatewaySettings {
-        request_timeout: limits.request_timeout.unwrap_or(usual.request_timeout),
-        content_bytes_max: limits.content_bytes_max.unwrap_or(usual.content_bytes_max),
+        request_timeout: limits.request_timeout.unwrap_or(defaults.request_timeout),
+        content_bytes_max: limits
+            .content_bytes_max
+            .unwrap_or(defaults.content_bytes_max),
         forwarding: config.forwarding.clone(),
         services: service_settings(config),
     }
@@ -127,7 +129,7 @@ mod tests {
     use crate::config::RawConfig;
 
     #[test]
-    fn every_kind_of_client_needs_files() {
+    fn open_files_max_counts_all_protocols() {
         let address = || Some("127.0.0.1:0".to_owned());
         let tcp = RawConfig {
             tcp: address(),
@@ -151,7 +153,7 @@ mod tests {
                 ..raw
             };
             let config = Config::load(raw, None).unwrap();
-            assert_eq!(data_planes(&config).0.files_max(), 2 * clients);
+            assert_eq!(data_planes(&config).0.open_files_max(), 2 * clients);
         }
     }
 }

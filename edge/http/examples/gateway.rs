@@ -7,9 +7,9 @@
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc};
 
 use aws_lc_rs::hmac;
-use tidegate_edge_core::compile::{NodeFacts, ServerIds};
+use tidegate_edge_core::compile::{NodeInfo, ServerIds};
 use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live, compile::compile, metrics::Metrics,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };
 use tidegate_edge_transport::{
     bind::{Binds, start_workers},
@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// What keys are hashed with.
+/// Pepper for hashing API keys.
 const PEPPER: [u8; 32] = [0; 32];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -55,7 +55,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         shared: Default::default(),
         api_key_pepper: Secret::new(PEPPER.to_vec()),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse::<&str>(&[])?,
         tenant: None,
@@ -66,10 +66,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         keys: Default::default(),
     };
     let compilation = compile(&configuration, None, &node);
-    if let Some(refused) = compilation.refused.first() {
-        return Err(format!("{refused:?}").into());
+    if let Some(rejected) = compilation.rejected.first() {
+        return Err(format!("{rejected:?}").into());
     }
-    let live = Arc::new(Live::new());
+    let live = Arc::new(LiveConfig::new());
     live.store(Arc::new(compilation.snapshot));
     let metrics = Metrics::new();
     let make = move |_| {

@@ -1,4 +1,4 @@
-//! Content codings (RFC 9110 §8.4): bodies that steps read are decoded for them.
+//! Content codings (RFC 9110 §8.4): decodes bodies for the steps that read them.
 
 use std::io::{self, Read};
 
@@ -7,15 +7,16 @@ use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use http::{HeaderName, header::CONTENT_ENCODING};
 use tidegate_policy::Headers;
 
-/// The codings that are understood, for `Accept-Encoding`.
+/// Supported codings, for `Accept-Encoding`.
 pub(crate) const CODINGS: &str = "gzip, deflate, br, zstd";
 
-/// How many times longer than its coded form a body may become. Text seldom shrinks to a thirtieth; what shrinks to
-/// less than this was made to fill memory.
+/// Maximum decompression ratio. Text rarely compresses 30 to 1; anything beyond this limit is
+/// treated as a decompression bomb.
 const RATIO_MAX: u64 = 100;
 
-/// Bodies up to this many bytes are decoded whatever they are made of: they hold the worker for a few milliseconds.
-const BYTES_FREE: u64 = 1024 * 1024;
+/// Bodies up to this decoded size are exempt from the ratio limit: they block the worker for only a
+/// few milliseconds.
+const RATIO_EXEMPT_BYTES: u64 = 1024 * 1024;
 
 /// Largest window of a Zstandard frame, as a power of two: 8 MiB, what every decoder must support (RFC 8878 §3.1.1.1.2).
 const ZSTD_WINDOW_LOG_MAX: u32 = 23;
@@ -23,39 +24,39 @@ const ZSTD_WINDOW_LOG_MAX: u32 = 23;
 /// Bytes the Brotli decoder reads at a time.
 const BUFFER_BYTES: usize = 4096;
 
-/// Why a body stays coded.
+/// Error decoding a body.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CodingError {
-    /// The sender used a coding that this edge does not have, or several.
-    #[error("the content coding {0:?} is not known")]
+    /// The sender used an unsupported coding, or more than one.
+    #[error("unsupported content coding {0:?}")]
     Unknown(String),
-    /// The body is not what its coding says.
-    #[error("the body does not fit its content coding")]
+    /// The body is not valid in its coding.
+    #[error("the body does not match its content coding")]
     Malformed(#[source] io::Error),
-    /// The body is longer than it may be once it is decoded.
+    /// The decoded body exceeds its size limit.
     #[error("the decoded body is larger than {bytes_max} bytes")]
     TooLarge {
-        /// The limit that was passed.
+        /// The limit that was exceeded.
         bytes_max: u64,
     },
 }
 
-/// Decodes a body of at most `bytes_max` bytes; `None` if it is not coded.
+/// Decodes a body to at most `bytes_max` bytes; `None` if it is not encoded.
 pub(crate) fn decode(
     headers: &Headers,
-    coded: &Bytes,
+    encoded: &Bytes,
     bytes_max: u64,
 ) -> Result<Option<Bytes>, CodingError> {
     let Some(coding) = coding(headers) else {
         return Ok(None);
     };
-    if coded.is_empty() {
+    if encoded.is_empty() {
         return Ok(None);
     }
-    let reader: &[u8] = coded;
+    let reader: &[u8] = encoded;
     let mut reader: Box<dyn Read + '_> = match coding.as_str() {
         "gzip" | "x-gzip" => Box::new(MultiGzDecoder::new(reader)),
-        // The name stands for the zlib format; some senders leave its frame out.
+        // `deflate` means the zlib format, but some senders omit the zlib wrapper.
         "deflate" if is_zlib(reader) => Box::new(ZlibDecoder::new(reader)),
         "deflate" => Box::new(DeflateDecoder::new(reader)),
         "br" => Box::new(brotli_decompressor::Decompressor::new(reader, BUFFER_BYTES)),
@@ -69,8 +70,8 @@ pub(crate) fn decode(
         }
         _ => return Err(CodingError::Unknown(coding)),
     };
-    let length = coded.len() as u64;
-    let bytes_max = bytes_max.min(length.saturating_mul(RATIO_MAX).max(BYTES_FREE));
+    let length = encoded.len() as u64;
+    let bytes_max = bytes_max.min(length.saturating_mul(RATIO_MAX).max(RATIO_EXEMPT_BYTES));
     let mut decoded = Vec::new();
     let read = reader
         .by_ref()
@@ -83,11 +84,11 @@ pub(crate) fn decode(
 }
 
 /// Whether the body has a content coding.
-pub(crate) fn is_coded(headers: &Headers) -> bool {
+pub(crate) fn is_encoded(headers: &Headers) -> bool {
     coding(headers).is_some()
 }
 
-/// What was done to the body, in lower case; `None` if nothing was.
+/// Returns the content codings in lower case; `None` if there are none.
 fn coding(headers: &Headers) -> Option<String> {
     const NAME: &HeaderName = &CONTENT_ENCODING;
     headers.find(NAME)?;
@@ -102,8 +103,8 @@ fn coding(headers: &Headers) -> Option<String> {
 }
 
 /// Whether a body begins like one in the zlib format (RFC 1950 §2.2).
-fn is_zlib(coded: &[u8]) -> bool {
-    match coded {
+fn is_zlib(encoded: &[u8]) -> bool {
+    match encoded {
         [method, flags, ..] => {
             method & 0x0f == 8 && (u16::from(*method) << 8 | u16::from(*flags)) % 31 == 0
         }
@@ -141,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn every_coding_gives_the_text_back() {
+    fn decodes_every_coding() {
         let mut zlib = ZlibEncoder::new(Vec::new(), Compression::default());
         zlib.write_all(TEXT).unwrap();
         let mut raw = DeflateEncoder::new(Vec::new(), Compression::default());
@@ -149,7 +150,7 @@ mod tests {
         let twice = [gzip(&TEXT[..9]), gzip(&TEXT[9..])].concat();
         // A stored meta-block, as an encoder writes it for a text this short (RFC 7932 §9.2).
         let brotli = [b"\x0b\x0f\x80", TEXT, b"\x03"].concat();
-        for (coding, coded) in [
+        for (coding, encoded) in [
             ("gzip", gzip(TEXT)),
             ("X-GZip", gzip(TEXT)),
             ("gzip", twice),
@@ -159,13 +160,13 @@ mod tests {
             ("br", brotli),
             ("zstd", zstd::encode_all(TEXT, 3).unwrap()),
         ] {
-            let decoded = decode(&headers(&[coding]), &coded.into(), LIMIT).unwrap();
+            let decoded = decode(&headers(&[coding]), &encoded.into(), LIMIT).unwrap();
             assert_eq!(decoded.as_deref(), Some(TEXT), "{coding}");
         }
     }
 
     #[test]
-    fn what_is_not_coded_stays() {
+    fn unencoded_body_is_unchanged() {
         for values in [&[][..], &["identity"], &[""]] {
             let decoded = decode(&headers(values), &Bytes::from_static(TEXT), LIMIT).unwrap();
             assert_eq!(decoded, None, "{values:?}");
@@ -177,16 +178,16 @@ mod tests {
     }
 
     #[test]
-    fn a_bomb_ends_at_its_limit() {
+    fn decompression_bomb_hits_limit() {
         let zeros = vec![0; 32 * 1024 * 1024];
-        for coded in [gzip(&zeros), zstd::encode_all(&zeros[..], 3).unwrap()] {
-            let coding = if coded.starts_with(&[0x1f, 0x8b]) {
+        for encoded in [gzip(&zeros), zstd::encode_all(&zeros[..], 3).unwrap()] {
+            let coding = if encoded.starts_with(&[0x1f, 0x8b]) {
                 "gzip"
             } else {
                 "zstd"
             };
-            let coded = Bytes::from(coded);
-            let error = decode(&headers(&[coding]), &coded, u64::MAX / 2).unwrap_err();
+            let encoded = Bytes::from(encoded);
+            let error = decode(&headers(&[coding]), &encoded, u64::MAX / 2).unwrap_err();
             let CodingError::TooLarge { bytes_max } = error else {
                 panic!("{error}");
             };
@@ -197,23 +198,20 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_decoded_says_why() {
+    fn reports_decoding_errors() {
         let check = |values: &[&str], expected: &str| {
             let error = decode(&headers(values), &Bytes::from_static(TEXT), LIMIT).unwrap_err();
             assert_eq!(error.to_string(), expected, "{values:?}");
         };
-        let broken = "the body does not fit its content coding";
+        let broken = "the body does not match its content coding";
         check(&["gzip"], broken);
         check(&["deflate"], broken);
         check(&["zstd"], broken);
         check(&["br"], broken);
-        check(
-            &["compress"],
-            "the content coding \"compress\" is not known",
-        );
+        check(&["compress"], "unsupported content coding \"compress\"");
         check(
             &["gzip", "gzip"],
-            "the content coding \"gzip, gzip\" is not known",
+            "unsupported content coding \"gzip, gzip\"",
         );
     }
 }

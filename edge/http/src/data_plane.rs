@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
-    compile::{NodeFacts, ObjectRefusal},
+    compile::{NodeInfo, ObjectRejection},
     data_plane::{
         BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
         StartError,
     },
     tls::{ListenerTls, TlsProfile},
-    watch::Watched,
+    watch::WatchSource,
 };
 use tidegate_edge_transport::{
     bind::{Balancers, Binds, Workers, start_workers},
@@ -20,7 +20,7 @@ use tidegate_model::ConfigSnapshot;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Gateway, GatewayParts, GatewaySettings, Live,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig,
     compile::{CompiledSnapshot, compile},
     metrics::{Metrics, TrafficMetrics},
 };
@@ -49,14 +49,14 @@ pub struct HttpSettings {
 #[derive(Debug)]
 pub struct HttpDataPlane {
     settings: HttpSettings,
-    live: Arc<Live>,
+    live: Arc<LiveConfig>,
     metrics: Metrics,
 }
 
 impl HttpDataPlane {
     /// Creates the data plane, which keeps its active configuration in `live`.
     #[must_use]
-    pub fn new(settings: HttpSettings, live: Arc<Live>) -> Self {
+    pub fn new(settings: HttpSettings, live: Arc<LiveConfig>) -> Self {
         Self {
             settings,
             live,
@@ -128,7 +128,7 @@ impl DataPlane for HttpDataPlane {
         registry.register_collector(Box::new(TrafficMetrics::new(Arc::clone(&self.live))));
     }
 
-    fn watched(&self) -> Option<Arc<dyn Watched>> {
+    fn watched(&self) -> Option<Arc<dyn WatchSource>> {
         Some(Arc::clone(&self.live) as _)
     }
 
@@ -138,15 +138,15 @@ impl DataPlane for HttpDataPlane {
 }
 
 struct StagedHttp {
-    live: Arc<Live>,
+    live: Arc<LiveConfig>,
     compiled: Option<Arc<CompiledSnapshot>>,
 }
 
 impl StagedConfig for StagedHttp {
-    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         let compilation = compile(snapshot, self.compiled.as_deref(), node);
         self.compiled = Some(Arc::new(compilation.snapshot));
-        compilation.refused
+        compilation.rejected
     }
 
     fn serves(&self, id: &str) -> bool {

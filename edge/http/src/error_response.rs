@@ -1,5 +1,5 @@
-//! What a client is told about a failure: the API's response template, or the default body.
-//! Source: Gravitee APIM 4.6.
+//! Renders failures for clients, from the API's response template or as the default body. Source:
+//! Gravitee APIM 4.6.
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -16,25 +16,28 @@ use tidegate_edge_transport::{
 };
 use tidegate_expression::{CompileError, Template};
 use tidegate_model::api::ResponseTemplates;
-use tidegate_policy::{ErrorFacts, Exchange, Failure, Headers, Services};
+use tidegate_policy::{ErrorInfo, Exchange, Failure, Headers, Services};
 
 /// Key of the templates for failures without templates of their own.
 const DEFAULT_KEY: &str = "DEFAULT";
 
-/// Media type of the templates for every client.
+/// Media type of templates that match any `Accept` header.
 const ANY: &str = "*/*";
 
 const JSON: &str = "application/json";
 const TEXT: HeaderValue = HeaderValue::from_static("text/plain");
 
-/// What a path gets that belongs to no API.
+/// Response body for a path that matches no API.
 const NO_CONTEXT_PATH: &str = "No context-path matches the request URI.";
 
-/// The answer to a path that belongs to no API. gRPC clients read a status of their own, in a response without content.
+/// Returns the response for a path that matches no API. gRPC clients get a gRPC status and no body.
 pub(crate) fn no_context_path(request: &Headers) -> message::Response {
     let mut response = message::Response::new(StatusCode::NOT_FOUND, Body::full(NO_CONTEXT_PATH));
     response.headers.set(CONTENT_TYPE, TEXT);
-    if let Some(grpc) = request.find(&CONTENT_TYPE).and_then(GrpcProtocol::of) {
+    if let Some(grpc) = request
+        .find(&CONTENT_TYPE)
+        .and_then(GrpcProtocol::from_content_type)
+    {
         grpc.rewrite(&mut response, Code::NotFound, NO_CONTEXT_PATH);
     }
     response
@@ -51,13 +54,13 @@ struct ErrorTemplate {
     body: Option<Template>,
 }
 
-/// A template that cannot be used.
+/// An invalid response template.
 #[derive(Debug, thiserror::Error)]
 pub enum TemplateError {
-    /// The status is no HTTP status.
+    /// The status is not an HTTP status.
     #[error("expected a status between 100 and 599")]
     Status,
-    /// A header cannot be sent.
+    /// A header name or value is invalid.
     #[error("expected a header name and value")]
     Header,
     /// The body's expressions do not parse.
@@ -75,7 +78,7 @@ impl ErrorTemplates {
     /// Compiles the templates of a definition.
     ///
     /// # Errors
-    /// The first unusable template with its place in the definition.
+    /// Returns the first invalid template's error, with its path in the definition.
     pub fn compile(templates: &ResponseTemplates) -> Result<Self, (String, TemplateError)> {
         let mut compiled = BTreeMap::new();
         for (key, by_type) in templates {
@@ -90,22 +93,22 @@ impl ErrorTemplates {
         Ok(Self(compiled))
     }
 
-    /// The template for a failure, with the media type of what it makes.
+    /// Returns the template for a failure, and the media type of its output.
     fn find(&self, failure: &Failure, accept: &HeaderMap) -> Option<(&ErrorTemplate, HeaderValue)> {
         let by_type = self
             .0
             .get(failure.key.as_deref()?)
             .or_else(|| self.0.get(DEFAULT_KEY))?;
-        let mut wanted: Vec<(u16, &str)> = accepted(accept).collect();
-        wanted.sort_by_key(|(quality, _)| std::cmp::Reverse(*quality));
-        let wanted = wanted.into_iter().map(|(_, media_type)| media_type);
-        let exact = wanted
+        let mut preferred: Vec<(u16, &str)> = accepted(accept).collect();
+        preferred.sort_by_key(|(quality, _)| std::cmp::Reverse(*quality));
+        let preferred = preferred.into_iter().map(|(_, media_type)| media_type);
+        let exact = preferred
             .clone()
             .find_map(|media_type| Some((by_type.get(media_type)?, media_type)));
         let (template, chosen) = exact.or_else(|| Some((by_type.get(ANY)?, ANY)))?;
-        // What is for every client has the type that this one names first.
+        // A wildcard template uses the client's preferred concrete media type.
         let media_type = std::iter::once(chosen)
-            .chain(wanted)
+            .chain(preferred)
             .find(|media_type| !media_type.is_empty() && !media_type.contains('*'));
         let media_type = media_type.and_then(|media_type| HeaderValue::from_str(media_type).ok());
         Some((template, media_type.unwrap_or(TEXT)))
@@ -159,7 +162,7 @@ async fn render_template(
     failure: Failure,
     services: &Services,
 ) -> Response<Body> {
-    exchange.error = Some(Box::new(ErrorFacts {
+    exchange.error = Some(Box::new(ErrorInfo {
         status: failure.status,
         key: failure.key,
         message: failure.message,
@@ -169,7 +172,7 @@ async fn render_template(
         None => None,
         Some(body) => {
             let effort = exchange.effort(body.needs());
-            let evaluating = exchange.work(services, effort, body, |body, exchange| {
+            let evaluating = exchange.run_or_offload(services, effort, body, |body, exchange| {
                 let text = body.evaluate_text(exchange).ok().flatten();
                 text.map(Cow::into_owned)
             });
@@ -191,7 +194,7 @@ async fn render_template(
     response
 }
 
-/// Renders a failure without templates: JSON for clients that say they take it, else plain text.
+/// Renders a failure without templates: JSON if the client accepts it, otherwise plain text.
 pub(crate) fn render_default(accept: &HeaderMap, failure: &Failure) -> Response<Body> {
     let mut response = Response::new(Body::Empty);
     *response.status_mut() = failure.status;
@@ -205,7 +208,7 @@ pub(crate) fn render_default(accept: &HeaderMap, failure: &Failure) -> Response<
     };
     let (content_type, body) = match failure.content_type.as_deref() {
         Some(own) if own.starts_with(JSON) => (HeaderValue::from_static(JSON), message.to_owned()),
-        Some(_) | None if takes_json(accept) => (
+        Some(_) | None if accepts_json(accept) => (
             HeaderValue::from_static(JSON),
             json_body(failure.status, message),
         ),
@@ -229,7 +232,7 @@ fn json_body(status: StatusCode, message: &str) -> String {
     serde_json::to_string(&body).unwrap_or_default()
 }
 
-fn takes_json(headers: &HeaderMap) -> bool {
+fn accepts_json(headers: &HeaderMap) -> bool {
     let values = headers
         .get_all(ACCEPT)
         .iter()

@@ -11,7 +11,7 @@ mod data_plane;
 pub mod endpoint;
 mod error_response;
 mod exchange;
-pub mod forwarding;
+pub mod forwarded_headers;
 mod live;
 pub mod metrics;
 pub mod path_mapping;
@@ -21,5 +21,5 @@ pub mod trace;
 pub use self::{
     data_plane::{HttpDataPlane, HttpSettings},
     exchange::{Gateway, GatewayParts, GatewaySettings},
-    live::Live,
+    live::LiveConfig,
 };

@@ -1,28 +1,30 @@
-//! The configuration that is served now.
+//! The active configuration.
 
 use std::{any::Any, fmt::Debug, sync::Arc};
 
 use arc_swap::ArcSwapOption;
 use tidegate_edge_core::{
-    discovery::DiscoveredGroup, endpoint::CompiledGroup, health::CheckedEndpoint, watch::Watched,
+    discovery::DiscoveredGroup, endpoint::CompiledGroup, health::CheckedEndpoint,
+    watch::WatchSource,
 };
 
-use crate::{compile::CompiledSnapshot, endpoint::HttpBlueprint};
+use crate::{compile::CompiledSnapshot, endpoint::HttpEndpointFactory};
 
-/// The active configuration; workers look at it once per request, a change swaps it whole.
+/// Holds the active configuration. Workers check it once per request; an update swaps it
+/// atomically.
 ///
-/// A request ends on the configuration it began with, whatever is stored meanwhile.
+/// A request finishes on the configuration that it started with.
 #[derive(Debug, Default)]
-pub struct Live(ArcSwapOption<CompiledSnapshot>);
+pub struct LiveConfig(ArcSwapOption<CompiledSnapshot>);
 
-impl Live {
-    /// Nothing is served yet.
+impl LiveConfig {
+    /// Creates a holder with no configuration.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes a configuration active; returns the one before it.
+    /// Activates a configuration and returns the previous one.
     pub fn store(&self, snapshot: Arc<CompiledSnapshot>) -> Option<Arc<CompiledSnapshot>> {
         self.0.swap(Some(snapshot))
     }
@@ -33,34 +35,34 @@ impl Live {
         self.0.load_full()
     }
 
-    /// Whether `known` is still the active configuration: no shared counter is touched.
-    pub(crate) fn is_current(&self, known: Option<&Arc<CompiledSnapshot>>) -> bool {
-        match (&*self.0.load(), known) {
-            (Some(active), Some(known)) => Arc::ptr_eq(active, known),
+    /// Whether `cached` is still the active configuration. Touches no shared reference count.
+    pub(crate) fn is_current(&self, cached: Option<&Arc<CompiledSnapshot>>) -> bool {
+        match (&*self.0.load(), cached) {
+            (Some(active), Some(cached)) => Arc::ptr_eq(active, cached),
             (None, None) => true,
             (Some(_), None) | (None, Some(_)) => false,
         }
     }
 }
 
-impl Watched for Live {
+impl WatchSource for LiveConfig {
     fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
         Some(self.load()?)
     }
 
     fn discovered(&self) -> Vec<DiscoveredGroup> {
-        of_groups(self, DiscoveredGroup::of)
+        collect_groups(self, DiscoveredGroup::of)
     }
 
     fn checked(&self) -> Vec<CheckedEndpoint> {
-        of_groups(self, CheckedEndpoint::of)
+        collect_groups(self, CheckedEndpoint::of)
     }
 }
 
-/// What `find` finds in the groups of all APIs.
-fn of_groups<T, F: IntoIterator<Item = T>>(
-    live: &Live,
-    find: impl Fn(&str, &CompiledGroup<HttpBlueprint>) -> F,
+/// Collects the results of `find` over the groups of all APIs.
+fn collect_groups<T, F: IntoIterator<Item = T>>(
+    live: &LiveConfig,
+    find: impl Fn(&str, &CompiledGroup<HttpEndpointFactory>) -> F,
 ) -> Vec<T> {
     let snapshot = live.load();
     let apis = snapshot.iter().flat_map(|snapshot| snapshot.apis());

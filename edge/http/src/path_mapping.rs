@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use regex::{Regex, RegexBuilder};
 
-/// Memory one mapping's program may take.
+/// Maximum size of one mapping's compiled regex.
 const REGEX_BYTES_MAX: usize = 256 * 1024;
 
 /// The mappings of an API, those with the fewest parameters first.
@@ -19,16 +19,17 @@ struct Mapping {
 }
 
 impl PathMappings {
-    /// Whether no path has a name.
+    /// Whether there are no mappings.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Compiles mappings: `:name` stands for one segment, `.*` for anything, the rest for itself.
+    /// Compiles mappings: `:name` matches one segment, `.*` matches anything, and the rest is
+    /// literal.
     ///
     /// # Errors
-    /// The position of a mapping that needs too much memory.
+    /// Returns the index of a mapping that needs too much memory.
     pub fn compile(mappings: &[String]) -> Result<Self, (usize, regex::Error)> {
         let mut compiled = Vec::with_capacity(mappings.len());
         for (index, mapping) in mappings.iter().enumerate() {
@@ -41,30 +42,31 @@ impl PathMappings {
                 pattern,
             });
         }
-        // Stable: equally many parameters keep the order of the definition.
+        // Stable sort: mappings with the same number of parameters stay in definition order.
         compiled.sort_by_key(|mapping| mapping.name.matches(':').count());
         Ok(Self(compiled.into()))
     }
 
-    /// Finds the mapping of a path behind the context path.
+    /// Finds the mapping for a path relative to the context path.
     #[must_use]
     pub fn find(&self, path_info: &str) -> Option<&Arc<str>> {
-        let fits = |mapping: &&Mapping| mapping.pattern.is_match(path_info);
-        self.0.iter().find(fits).map(|mapping| &mapping.name)
+        let is_match = |mapping: &&Mapping| mapping.pattern.is_match(path_info);
+        self.0.iter().find(is_match).map(|mapping| &mapping.name)
     }
 }
 
-/// The pattern of a mapping. A last slash is optional, as every path is compared with one added.
+/// Returns the regex of a mapping. A trailing slash is optional, as every path is compared with one
+/// added.
 fn pattern(mapping: &str) -> String {
     let mut pattern = String::from("^");
     let mut rest = mapping.trim_end_matches('/');
     while let Some(character) = rest.chars().next() {
-        if let Some(behind) = rest.strip_prefix(".*") {
+        if let Some(tail) = rest.strip_prefix(".*") {
             pattern.push_str(".*");
-            rest = behind;
-        } else if let Some(behind) = rest.strip_prefix(':') {
+            rest = tail;
+        } else if let Some(tail) = rest.strip_prefix(':') {
             pattern.push_str("[^/]*");
-            rest = behind.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
+            rest = tail.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
         } else {
             pattern.push_str(&regex::escape(character.encode_utf8(&mut [0; 4])));
             rest = &rest[character.len_utf8()..];
@@ -79,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_mapping_with_the_fewest_parameters_names_a_path() {
+    fn mapping_with_fewest_parameters_wins() {
         let mappings = [
             "/p/:id/items",
             "/p/:id/:what",

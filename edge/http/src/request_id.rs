@@ -1,4 +1,4 @@
-//! Request ids: random UUIDs from a per-worker generator.
+//! Request IDs: random UUIDs from a per-worker generator.
 
 use bytes::BytesMut;
 use http::HeaderValue;
@@ -7,20 +7,20 @@ use rand::{RngCore, SeedableRng as _, rngs::SmallRng};
 /// Every octet as two hexadecimal digits.
 const OCTETS: [[u8; 2]; 256] = octets();
 
-/// Bytes of a written UUID.
+/// Length of a formatted UUID.
 const UUID_BYTES: usize = 36;
 
-/// Room for ids that is allocated at once. One that is kept keeps all of it.
-const TEXTS_BYTES: usize = 1024;
+/// Size of the buffer that IDs are sliced from. One retained ID keeps the whole buffer alive.
+const BUFFER_BYTES: usize = 1024;
 
 /// A fast generator of version 4 UUIDs, seeded by the operating system.
 ///
-/// The ids tell requests apart in logs; they are not secrets and must not be used as such.
+/// The IDs identify requests in logs; they must not be used as secrets.
 #[derive(Debug)]
 pub struct RequestIds {
     random: SmallRng,
-    /// Where the next ids are written.
-    texts: BytesMut,
+    /// Buffer for the next IDs.
+    buffer: BytesMut,
 }
 
 impl RequestIds {
@@ -29,15 +29,15 @@ impl RequestIds {
     pub fn new() -> Self {
         Self {
             random: SmallRng::from_os_rng(),
-            texts: BytesMut::with_capacity(TEXTS_BYTES),
+            buffer: BytesMut::with_capacity(BUFFER_BYTES),
         }
     }
 
-    /// A new id, ready to be sent as a header.
+    /// Returns a new ID as a header value.
     pub fn next_value(&mut self) -> HeaderValue {
         let text = self.next_text();
-        self.texts.extend_from_slice(&text);
-        let text = self.texts.split().freeze();
+        self.buffer.extend_from_slice(&text);
+        let text = self.buffer.split().freeze();
         HeaderValue::from_maybe_shared(text).unwrap_or(HeaderValue::from_static(""))
     }
 
@@ -59,7 +59,7 @@ impl RequestIds {
         text
     }
 
-    /// The generator itself, for other choices that need no secrecy.
+    /// Returns the underlying generator, for other non-cryptographic uses.
     pub fn generator(&mut self) -> &mut SmallRng {
         &mut self.random
     }
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_that_are_kept_stay_what_they_are() {
+    fn retained_ids_are_not_overwritten() {
         let mut ids = RequestIds::new();
         let kept: Vec<HeaderValue> = (0..100).map(|_| ids.next_value()).collect();
         let texts = kept.iter().map(|id| id.to_str().unwrap());

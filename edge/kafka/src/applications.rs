@@ -1,6 +1,6 @@
-//! Who uses APIs: connections and bytes by application and API key.
+//! Per-application metrics: connections and bytes by application and API key.
 //!
-//! Requests cost nothing for it: sessions know their bytes anyway, and a scrape adds them up.
+//! They add no per-request cost: sessions count their bytes anyway, and a scrape sums them.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -10,23 +10,23 @@ use tokio::time::Instant;
 
 use crate::sessions::KafkaSession;
 
-/// Most series of an edge. Sessions that find no place are counted together, as `_other`.
+/// Maximum number of series per edge. Further sessions are counted together as `_other`.
 const SERIES_MAX: usize = 4096;
-/// How long a series without a connection keeps its place when others need one: its last numbers have been scraped by then.
-const KEPT: Duration = Duration::from_secs(3600);
+/// How long an idle series is protected from eviction; its final values have been scraped by then.
+const IDLE_SERIES_RETENTION: Duration = Duration::from_secs(3600);
 
-/// What is counted apart, by ids.
+/// Labels of a series.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Series {
     api: Box<str>,
     application: Box<str>,
-    /// Empty for clients that have shown no key.
+    /// Empty for clients without an API key.
     key: Box<str>,
 }
 
-/// The numbers of a series.
+/// Values of a series.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Passed {
+pub(crate) struct Totals {
     /// Open now.
     pub(crate) connections: u64,
     /// Bytes that clients have sent.
@@ -42,59 +42,59 @@ pub(crate) struct Applications(Mutex<BTreeMap<Series, Sessions>>);
 #[derive(Debug, Default)]
 struct Sessions {
     open: BTreeMap<u64, Arc<KafkaSession>>,
-    /// Number of the next one.
+    /// ID of the next session.
     next: u64,
-    /// What passed on those that have ended.
-    ended: Passed,
-    /// When the last one has ended.
-    left: Option<Instant>,
+    /// Totals of the closed sessions.
+    closed: Totals,
+    /// When the last session closed.
+    last_closed: Option<Instant>,
 }
 
-/// A session that is counted.
+/// Guard that counts a session until dropped.
 #[derive(Debug)]
-pub(crate) struct Counted<'a> {
+pub(crate) struct SessionGuard<'a> {
     applications: &'a Applications,
     series: Series,
-    number: u64,
+    id: u64,
 }
 
 impl Applications {
     /// Counts a session until the result is dropped.
-    pub(crate) fn count(&self, session: &Arc<KafkaSession>) -> Counted<'_> {
+    pub(crate) fn count(&self, session: &Arc<KafkaSession>) -> SessionGuard<'_> {
         let mut series = Series::of(session);
         let mut all = self.0.lock();
         if all.len() >= SERIES_MAX && !all.contains_key(&series) {
             let now = Instant::now();
-            all.retain(|_, sessions| sessions.are_of_interest(now));
+            all.retain(|_, sessions| sessions.is_active_or_recent(now));
             if all.len() >= SERIES_MAX {
                 series = Series::others();
             }
         }
         let sessions = all.entry(series.clone()).or_default();
-        let number = sessions.next;
+        let id = sessions.next;
         sessions.next += 1;
-        sessions.open.insert(number, Arc::clone(session));
-        Counted {
+        sessions.open.insert(id, Arc::clone(session));
+        SessionGuard {
             applications: self,
             series,
-            number,
+            id,
         }
     }
 
     /// All series with their numbers.
-    pub(crate) fn all(&self) -> Vec<(Series, Passed)> {
+    pub(crate) fn all(&self) -> Vec<(Series, Totals)> {
         let all = self.0.lock();
         let all = all.iter();
-        all.map(|(series, sessions)| (series.clone(), sessions.passed()))
+        all.map(|(series, sessions)| (series.clone(), sessions.totals()))
             .collect()
     }
 }
 
-impl Drop for Counted<'_> {
+impl Drop for SessionGuard<'_> {
     fn drop(&mut self) {
         let mut all = self.applications.0.lock();
         if let Some(sessions) = all.get_mut(&self.series) {
-            sessions.end(self.number);
+            sessions.close(self.id);
         }
     }
 }
@@ -127,31 +127,31 @@ impl Series {
 }
 
 impl Sessions {
-    fn are_of_interest(&self, now: Instant) -> bool {
-        let is_recent = |left| now.duration_since(left) < KEPT;
-        !self.open.is_empty() || self.left.is_some_and(is_recent)
+    fn is_active_or_recent(&self, now: Instant) -> bool {
+        let is_recent = |last_closed| now.duration_since(last_closed) < IDLE_SERIES_RETENTION;
+        !self.open.is_empty() || self.last_closed.is_some_and(is_recent)
     }
 
-    fn passed(&self) -> Passed {
+    fn totals(&self) -> Totals {
         let open = self.open.values();
-        open.fold(self.ended, |sum, session| Passed {
+        open.fold(self.closed, |sum, session| Totals {
             connections: sum.connections + 1,
             ..sum.with(session)
         })
     }
 
-    fn end(&mut self, number: u64) {
-        if let Some(session) = self.open.remove(&number) {
-            self.ended = self.ended.with(&session);
-            self.left = Some(Instant::now());
+    fn close(&mut self, id: u64) {
+        if let Some(session) = self.open.remove(&id) {
+            self.closed = self.closed.with(&session);
+            self.last_closed = Some(Instant::now());
         }
     }
 }
 
-impl Passed {
-    /// With the bytes of one more session.
+impl Totals {
+    /// Adds the bytes of one session.
     fn with(self, session: &KafkaSession) -> Self {
-        let (sent, received) = session.passed();
+        let (sent, received) = session.byte_counts();
         Self {
             sent: self.sent + sent,
             received: self.received + received,
@@ -189,16 +189,16 @@ mod tests {
     }
 
     /// The numbers of an application and its key.
-    fn passed(applications: &Applications, application: &str, key: &str) -> Option<[u64; 3]> {
+    fn totals(applications: &Applications, application: &str, key: &str) -> Option<[u64; 3]> {
         let all = applications.all().into_iter();
         let mut found =
             all.filter(|(series, _)| (&*series.application, &*series.key) == (application, key));
-        let (_, passed) = found.next()?;
-        Some([passed.connections, passed.sent, passed.received])
+        let (_, totals) = found.next()?;
+        Some([totals.connections, totals.sent, totals.received])
     }
 
     #[test]
-    fn bytes_count_while_they_pass_and_stay_when_a_session_ends() {
+    fn counts_bytes_of_open_and_closed_sessions() {
         let applications = Applications::default();
         let first = session("shop", Some("k1"));
         let counted = applications.count(&first);
@@ -206,31 +206,31 @@ mod tests {
         let _other_key = applications.count(&session("shop", Some("k2")));
         let _without_key = applications.count(&session("till", None));
         first.sent.fetch_add(5, Ordering::Relaxed);
-        assert_eq!(passed(&applications, "shop", "k1"), Some([2, 25, 2]));
+        assert_eq!(totals(&applications, "shop", "k1"), Some([2, 25, 2]));
         drop(counted);
-        assert_eq!(passed(&applications, "shop", "k1"), Some([1, 25, 2]));
-        assert_eq!(passed(&applications, "shop", "k2"), Some([1, 10, 1]));
-        assert_eq!(passed(&applications, "till", ""), Some([1, 10, 1]));
+        assert_eq!(totals(&applications, "shop", "k1"), Some([1, 25, 2]));
+        assert_eq!(totals(&applications, "shop", "k2"), Some([1, 10, 1]));
+        assert_eq!(totals(&applications, "till", ""), Some([1, 10, 1]));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn applications_beyond_the_most_are_counted_together_until_others_are_long_gone() {
+    async fn overflow_series_is_used_until_idle_series_expire() {
         let applications = Applications::default();
         let _stays = applications.count(&session("stays", None));
-        for number in 1..SERIES_MAX {
-            drop(applications.count(&session(&number.to_string(), None)));
+        for id in 1..SERIES_MAX {
+            drop(applications.count(&session(&id.to_string(), None)));
         }
         for late in ["late", "later"] {
             drop(applications.count(&session(late, None)));
         }
         assert_eq!(applications.all().len(), SERIES_MAX + 1);
-        assert_eq!(passed(&applications, "late", ""), None);
-        let others = passed(&applications, OTHER_APIS, OTHER_APIS);
+        assert_eq!(totals(&applications, "late", ""), None);
+        let others = totals(&applications, OTHER_APIS, OTHER_APIS);
         assert_eq!(others, Some([0, 20, 2]));
 
-        tokio::time::advance(KEPT).await;
+        tokio::time::advance(IDLE_SERIES_RETENTION).await;
         drop(applications.count(&session("late", None)));
         assert_eq!(applications.all().len(), 2);
-        assert_eq!(passed(&applications, "late", ""), Some([0, 10, 1]));
+        assert_eq!(totals(&applications, "late", ""), Some([0, 10, 1]));
     }
 }

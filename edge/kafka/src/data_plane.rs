@@ -5,7 +5,7 @@ use std::{net::SocketAddr, sync::Arc};
 use prometheus_client::registry::Registry;
 use serde_json::json;
 use tidegate_edge_core::{
-    compile::{NodeFacts, ObjectRefusal},
+    compile::{NodeInfo, ObjectRejection},
     data_plane::{BoundListener, DataPlane, Listeners, StagedConfig, StartContext, StartError},
     tls::TlsProfile,
 };
@@ -13,8 +13,8 @@ use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_model::ConfigSnapshot;
 
 use crate::{
-    Front, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts, KafkaRoutes,
-    KafkaSessions, PlainPorts, compile,
+    AdvertisedListeners, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts,
+    KafkaRoutes, KafkaSessions, PlainPorts, compile,
 };
 
 const TLS: TlsProfile = TlsProfile {
@@ -22,7 +22,8 @@ const TLS: TlsProfile = TlsProfile {
     accepts_pinned: true,
 };
 
-/// Pipes that Kafka clients and brokers may have between them. Each takes two files, as a client with its endpoint does.
+/// Maximum number of splice pipes between Kafka clients and brokers. Each uses two file
+/// descriptors, like a client with its upstream connection.
 const KAFKA_PIPES: usize = 512;
 
 /// The settings of the Kafka data plane.
@@ -31,7 +32,7 @@ pub struct KafkaSettings {
     /// The address of the TLS listener, if there is one.
     pub tls_address: Option<SocketAddr>,
     /// The names and plain-text ports by which clients reach APIs.
-    pub front: Front,
+    pub front: AdvertisedListeners,
     /// Load balancers that must start each connection with a PROXY protocol header.
     pub balancers: Option<TrustedProxies>,
     /// The host advertised to plain-text clients; by default the address that they connected to.
@@ -96,7 +97,7 @@ impl DataPlane for KafkaDataPlane {
             });
         let edge = KafkaEdge::start(KafkaParts {
             listen,
-            front: settings.front.clone(),
+            advertised: settings.front.clone(),
             balancers: settings.balancers.clone(),
             plain_host: settings.plain_host.clone(),
             live: Arc::clone(&self.live),
@@ -126,7 +127,7 @@ impl DataPlane for KafkaDataPlane {
         registry.register_collector(Box::new(self.metrics.clone()));
     }
 
-    /// Where clients of native APIs connect that do not speak TLS.
+    /// Returns the plaintext addresses of native Kafka APIs.
     fn status(&self) -> Option<serde_json::Value> {
         let ports = PlainPorts {
             ports: self.live.plain.get().map(|(ports, _)| Arc::clone(ports)),
@@ -141,12 +142,12 @@ impl DataPlane for KafkaDataPlane {
 
 struct StagedKafka {
     live: Arc<KafkaLive>,
-    front: Front,
+    front: AdvertisedListeners,
     routes: Arc<KafkaRoutes>,
 }
 
 impl StagedConfig for StagedKafka {
-    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         // Always against the active routes: they say which API holds a contested name or port.
         let (routes, rejected) = compile(snapshot, &self.live, node, &self.front);
         self.routes = Arc::new(routes);

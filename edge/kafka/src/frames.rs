@@ -1,4 +1,4 @@
-//! Frames on a connection: read as they arrive, sent with as few system calls as possible.
+//! Length-prefixed frame I/O: incremental reads, and writes with as few system calls as possible.
 
 use std::{
     collections::VecDeque,
@@ -8,85 +8,86 @@ use std::{
 };
 
 use bytes::{Buf, BufMut as _, Bytes, BytesMut};
-use tidegate_kafka_codec::{Foreign, Frame, foreign};
+use tidegate_kafka_codec::{Frame, OtherProtocol, detect_protocol};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
     time::{Instant, timeout_at},
 };
 
-/// Bytes that say how long a frame is.
-pub(crate) const LENGTH: usize = 4;
-/// Room for the first read of a connection, and for one that is silent.
-const ROOM_LEAST: usize = 4 * 1024;
-/// Most room for frames that have not begun yet.
-const ROOM_MOST: usize = 64 * 1024;
-/// Room for the rest of a frame that has begun: what most frames have at most. It costs address space until bytes arrive.
-const ROOM_FOR_FRAME: usize = 1024 * 1024 + ROOM_LEAST;
-/// Longest frame after which a connection keeps its room for the next one. Thousands of connections would hold on to what each
-/// of them needed once.
-const KEPT_MOST: usize = 2 * ROOM_MOST;
+/// Size of the length prefix.
+pub(crate) const LENGTH_BYTES: usize = 4;
+/// Read size of a new or quiet connection.
+const READ_SIZE_MIN: usize = 4 * 1024;
+/// Maximum read size between frames.
+const READ_SIZE_MAX: usize = 64 * 1024;
+/// Maximum initial reservation for the rest of a partial frame; most frames fit in it. It costs
+/// only address space until bytes arrive.
+const FRAME_RESERVE_BYTES: usize = 1024 * 1024 + READ_SIZE_MIN;
+/// Largest frame after which the buffer is reused. Otherwise thousands of connections would each
+/// retain their peak allocation.
+const REUSED_BUFFER_MAX: usize = 2 * READ_SIZE_MAX;
 
-/// What a frame must bring in every second after the first ones.
-const BYTES_PER_SECOND: usize = 16 * 1024;
-/// The most time for a frame, as a multiple of the least.
-const TIMES_MOST: u32 = 4;
+/// Minimum transfer rate of a frame after the base timeout.
+const BYTES_PER_SECOND_MIN: usize = 16 * 1024;
+/// Maximum frame timeout, as a multiple of the base timeout.
+const TIMEOUT_FACTOR_MAX: u32 = 4;
 
-/// Frames that arrive on a connection.
+/// Reads frames from a connection.
 #[derive(Debug)]
-pub(crate) struct Frames<R> {
-    from: R,
+pub(crate) struct FrameReader<R> {
+    reader: R,
     buffer: BytesMut,
-    /// Room for the next read; follows what a connection sends.
-    room: usize,
+    /// Size of the next read; adapts to the connection's traffic.
+    read_size: usize,
     bytes_max: usize,
 }
 
-/// Why there is no further frame.
+/// Error reading a frame.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FrameError {
-    #[error("the connection broke")]
+    #[error("the connection failed")]
     Io(#[from] io::Error),
-    #[error("the connection ended within a frame")]
-    Cut,
+    #[error("the connection closed in the middle of a frame")]
+    Truncated,
     #[error("found {0} instead of a frame")]
-    Foreign(Foreign),
-    #[error("a frame of {0} bytes")]
+    WrongProtocol(OtherProtocol),
+    #[error("invalid frame length {0}")]
     Length(i32),
 }
 
-impl<R: AsyncRead + Unpin> Frames<R> {
+impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads frames of at most `bytes_max` bytes.
-    pub(crate) fn new(from: R, bytes_max: usize) -> Self {
+    pub(crate) fn new(reader: R, bytes_max: usize) -> Self {
         Self {
-            from,
+            reader,
             buffer: BytesMut::new(),
-            room: ROOM_LEAST,
+            read_size: READ_SIZE_MIN,
             bytes_max,
         }
     }
 
-    /// Where frames come from.
+    /// Returns the underlying reader.
     pub(crate) fn source(&self) -> &R {
-        &self.from
+        &self.reader
     }
 
-    /// What has arrived and was not taken: of a frame that has begun, its length, too.
-    pub(crate) fn here(&self) -> &[u8] {
+    /// Returns the buffered bytes, including the length prefix of a partial frame.
+    pub(crate) fn buffered(&self) -> &[u8] {
         &self.buffer
     }
 
-    /// The same, mutable.
-    pub(crate) fn here_mut(&mut self) -> &mut [u8] {
+    /// Returns the buffered bytes mutably.
+    pub(crate) fn buffered_mut(&mut self) -> &mut [u8] {
         &mut self.buffer
     }
 
-    /// Replaces the first `count` bytes of the frame that has begun, and corrects its length.
-    pub(crate) fn replace(&mut self, count: usize, by: &[u8]) {
-        let length = self.announced() - count + by.len();
-        let rest = &self.buffer[LENGTH + count..];
-        let mut buffer = BytesMut::with_capacity(LENGTH + by.len() + rest.len());
+    /// Replaces the first `count` bytes of the partial frame, and corrects its length prefix.
+    pub(crate) fn replace(&mut self, count: usize, replacement: &[u8]) {
+        let length = self.declared_len() - count + replacement.len();
+        let rest = &self.buffer[LENGTH_BYTES + count..];
+        let mut buffer = BytesMut::with_capacity(LENGTH_BYTES + replacement.len() + rest.len());
         buffer.put_u32(u32::try_from(length).unwrap_or(u32::MAX));
-        buffer.put_slice(by);
+        buffer.put_slice(replacement);
         buffer.put_slice(rest);
         self.buffer = buffer;
     }
@@ -99,30 +100,30 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     /// Frees the buffer, which has to be empty.
     pub(crate) fn shrink(&mut self) {
         self.buffer = BytesMut::new();
-        self.room = ROOM_LEAST;
+        self.read_size = READ_SIZE_MIN;
     }
 
-    /// Bytes that have arrived and were not taken.
-    pub(crate) fn arriving(&self) -> usize {
+    /// Returns the number of buffered bytes.
+    pub(crate) fn buffered_len(&self) -> usize {
         self.buffer.len()
     }
 
-    /// What is here of the next frame, without its length.
-    pub(crate) fn beginning(&self) -> &[u8] {
-        let content = self.buffer.get(LENGTH..).unwrap_or_default();
-        &content[..content.len().min(self.announced())]
+    /// Returns the buffered part of the next frame, without its length prefix.
+    pub(crate) fn partial_frame(&self) -> &[u8] {
+        let content = self.buffer.get(LENGTH_BYTES..).unwrap_or_default();
+        &content[..content.len().min(self.declared_len())]
     }
 
-    /// Length of the frame that has begun to arrive; 0 if none has.
-    pub(crate) fn announced(&self) -> usize {
+    /// Returns the declared length of the next frame, or 0 if none has started.
+    pub(crate) fn declared_len(&self) -> usize {
         self.length().ok().flatten().unwrap_or_default()
     }
 
-    /// Takes the next frame, without its length, if all of it is here.
-    pub(crate) fn arrived(&mut self) -> Result<Option<Bytes>, FrameError> {
+    /// Takes the next frame, without its length prefix, if it is complete.
+    pub(crate) fn try_next(&mut self) -> Result<Option<Bytes>, FrameError> {
         match self.length()? {
-            Some(length) if self.buffer.len() >= LENGTH + length => {
-                self.buffer.advance(LENGTH);
+            Some(length) if self.buffer.len() >= LENGTH_BYTES + length => {
+                self.buffer.advance(LENGTH_BYTES);
                 Ok(Some(self.take(length)))
             }
             _ => Ok(None),
@@ -130,37 +131,37 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     }
 
     fn take(&mut self, length: usize) -> Bytes {
-        if length <= KEPT_MOST {
+        if length <= REUSED_BUFFER_MAX {
             return self.buffer.split_to(length).freeze();
         }
-        // Its room goes with it, so what has come behind it needs another.
-        let behind = BytesMut::from(&self.buffer[length..]);
-        let mut frame = mem::replace(&mut self.buffer, behind);
+        // The frame takes the allocation with it, so the following bytes need a new one.
+        let rest = BytesMut::from(&self.buffer[length..]);
+        let mut frame = mem::replace(&mut self.buffer, rest);
         frame.truncate(length);
         frame.freeze()
     }
 
-    /// Waits for more bytes; false at the end of the connection. Dropping the future loses nothing.
+    /// Reads more bytes. Returns false at end of stream. Cancel-safe.
     pub(crate) async fn read(&mut self) -> Result<bool, FrameError> {
         let needed = match self.length()? {
             Some(length) => {
-                let missing = (LENGTH + length).saturating_sub(self.buffer.len());
-                // A long frame gets more room only as it arrives.
-                missing.clamp(1, self.buffer.len().max(ROOM_FOR_FRAME))
+                let missing = (LENGTH_BYTES + length).saturating_sub(self.buffer.len());
+                // The buffer for a large frame grows only as its bytes arrive.
+                missing.clamp(1, self.buffer.len().max(FRAME_RESERVE_BYTES))
             }
-            None => self.room,
+            None => self.read_size,
         };
         match self.fill(needed).await? {
             0 if self.buffer.is_empty() => Ok(false),
-            0 => Err(FrameError::Cut),
+            0 => Err(FrameError::Truncated),
             _ => Ok(true),
         }
     }
 
     /// Waits for more of a frame whose first bytes were discarded.
-    pub(crate) async fn read_on(&mut self) -> Result<(), FrameError> {
-        match self.fill(self.room).await? {
-            0 => Err(FrameError::Cut),
+    pub(crate) async fn read_more(&mut self) -> Result<(), FrameError> {
+        match self.fill(self.read_size).await? {
+            0 => Err(FrameError::Truncated),
             _ => Ok(()),
         }
     }
@@ -168,21 +169,23 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     /// Reads to the end of the connection and discards what comes.
     pub(crate) async fn discard(&mut self) {
         self.buffer.clear();
-        while matches!(self.fill(ROOM_LEAST).await, Ok(1..)) {
+        while matches!(self.fill(READ_SIZE_MIN).await, Ok(1..)) {
             self.buffer.clear();
         }
     }
 
     async fn fill(&mut self, needed: usize) -> io::Result<usize> {
-        // Where the rest of a frame has room, more would move all that is here of it.
+        // If the rest of the frame already fits, reserving more would needlessly move the buffered
+        // bytes.
         if self.buffer.capacity() - self.buffer.len() < needed {
-            self.buffer.reserve(needed.max(self.room));
+            self.buffer.reserve(needed.max(self.read_size));
         }
-        let read = self.from.read_buf(&mut self.buffer).await?;
-        self.room = if read >= self.room {
-            (self.room * 2).min(ROOM_MOST)
+        let read = self.reader.read_buf(&mut self.buffer).await?;
+        self.read_size = if read >= self.read_size {
+            (self.read_size * 2).min(READ_SIZE_MAX)
         } else {
-            read.next_power_of_two().clamp(ROOM_LEAST, self.room)
+            read.next_power_of_two()
+                .clamp(READ_SIZE_MIN, self.read_size)
         };
         Ok(read)
     }
@@ -190,7 +193,7 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     /// Waits for a whole frame; `None` at the end of the connection.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, FrameError> {
         loop {
-            if let Some(frame) = self.arrived()? {
+            if let Some(frame) = self.try_next()? {
                 return Ok(Some(frame));
             }
             if !self.read().await? {
@@ -200,12 +203,12 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     }
 
     fn length(&self) -> Result<Option<usize>, FrameError> {
-        let Some(bytes) = self.buffer.first_chunk::<LENGTH>() else {
+        let Some(bytes) = self.buffer.first_chunk::<LENGTH_BYTES>() else {
             return Ok(None);
         };
-        // Also where frames may be as long as they like: a broker that expects TLS says so by an alert.
-        if let Some(foreign) = foreign(*bytes) {
-            return Err(FrameError::Foreign(foreign));
+        // Checked even without a size limit: a broker that expects TLS responds with a TLS alert.
+        if let Some(foreign) = detect_protocol(*bytes) {
+            return Err(FrameError::WrongProtocol(foreign));
         }
         let length = i32::from_be_bytes(*bytes);
         match usize::try_from(length) {
@@ -215,14 +218,14 @@ impl<R: AsyncRead + Unpin> Frames<R> {
     }
 }
 
-/// How long the other side may take over a frame of which `bytes` have passed. It has `least` in any case, more if it goes on,
-/// and never so much that nobody waits for the frame any more: clients give up after two minutes at the latest.
-pub(crate) fn time_for(least: Duration, bytes: usize) -> Duration {
-    let earned = Duration::from_secs((bytes / BYTES_PER_SECOND) as u64);
-    (least + earned).min(least * TIMES_MOST)
+/// Returns the timeout for a frame of which `bytes` have been transferred. It is at least `base`
+/// and grows with progress, but is capped because clients give up after two minutes at most.
+pub(crate) fn frame_timeout(base: Duration, bytes: usize) -> Duration {
+    let extension = Duration::from_secs((bytes / BYTES_PER_SECOND_MIN) as u64);
+    (base + extension).min(base * TIMEOUT_FACTOR_MAX)
 }
 
-/// Frames on their way out.
+/// Queue of outgoing frames.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     pieces: VecDeque<Bytes>,
@@ -236,25 +239,25 @@ impl Outbox {
         self.pieces.extend(pieces);
     }
 
-    /// Sends everything; `time` is the least that the other side has to take it, see [`time_for`].
+    /// Sends everything; `timeout` is the base timeout, see [`frame_timeout`].
     ///
     /// # Errors
-    /// The connection broke, or `TimedOut`.
+    /// The connection failed, or `TimedOut`.
     pub(crate) async fn send(
         &mut self,
         to: &mut (impl AsyncWrite + Unpin),
-        time: Duration,
+        timeout: Duration,
     ) -> io::Result<()> {
-        let (begun, bytes) = (Instant::now(), self.bytes);
+        let (started, bytes) = (Instant::now(), self.bytes);
         while self.has_remaining() {
-            let deadline = begun + time_for(time, bytes - self.bytes);
+            let deadline = started + frame_timeout(timeout, bytes - self.bytes);
             let sent = timeout_at(deadline, to.write_buf(self)).await??;
             if sent == 0 {
                 return Err(io::ErrorKind::WriteZero.into());
             }
         }
-        // TLS keeps what is smaller than a record until it is told.
-        timeout_at(begun + time_for(time, bytes), to.flush()).await?
+        // TLS buffers a partial record until it is flushed.
+        timeout_at(started + frame_timeout(timeout, bytes), to.flush()).await?
     }
 }
 
@@ -315,7 +318,7 @@ mod tests {
                     sender.write_all(piece).await.unwrap();
                 }
             });
-            let mut frames = Frames::new(receiver, 1_000_000);
+            let mut frames = FrameReader::new(receiver, 1_000_000);
             for expected in [&b"one"[..], b"", &long, b"four"] {
                 assert_eq!(frames.next().await.unwrap().unwrap(), expected);
             }
@@ -325,69 +328,78 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_length_that_is_only_claimed_gets_no_room_beyond_a_usual_frame() {
+    async fn declared_length_does_not_cause_large_allocation() {
         let claimed = 100 * 1024 * 1024_i32;
         let bytes = [&claimed.to_be_bytes()[..], b"x"].concat();
-        let mut frames = Frames::new(&bytes[..], 100 * 1024 * 1024);
-        assert!(matches!(frames.next().await, Err(FrameError::Cut)));
-        assert!(frames.buffer.capacity() <= 2 * ROOM_FOR_FRAME);
+        let mut frames = FrameReader::new(&bytes[..], 100 * 1024 * 1024);
+        assert!(matches!(frames.next().await, Err(FrameError::Truncated)));
+        assert!(frames.buffer.capacity() <= 2 * FRAME_RESERVE_BYTES);
     }
 
     #[tokio::test]
-    async fn a_long_frame_gets_its_room_once_and_takes_it_along() {
+    async fn large_frame_is_allocated_once_and_owns_its_buffer() {
         let long = vec![7; 1_000_000];
         let bytes = framed(&[&long, b"next"]);
-        let whole = LENGTH + long.len();
+        let whole = LENGTH_BYTES + long.len();
         let (mut sender, receiver) = tokio::io::duplex(bytes.len());
-        let mut frames = Frames::new(receiver, long.len());
+        let mut frames = FrameReader::new(receiver, long.len());
         let mut sent = 0;
-        // The end comes alone, and is shorter than what a connection usually reads.
+        // The tail arrives separately, and is shorter than the usual read size.
         for until in [500_000, whole - 100, bytes.len()] {
             sender.write_all(&bytes[sent..until]).await.unwrap();
             sent = until;
-            while frames.arriving() < until.min(whole) {
+            while frames.buffered_len() < until.min(whole) {
                 assert!(frames.read().await.unwrap());
             }
         }
         assert_eq!(frames.buffer.capacity(), whole);
-        assert!(frames.arrived().unwrap().unwrap() == long);
-        assert!(frames.buffer.capacity() <= KEPT_MOST);
+        assert!(frames.try_next().unwrap().unwrap() == long);
+        assert!(frames.buffer.capacity() <= REUSED_BUFFER_MAX);
         assert_eq!(frames.next().await.unwrap().unwrap(), &b"next"[..]);
     }
 
     #[tokio::test]
-    async fn a_frame_may_begin_with_other_bytes_and_be_taken_in_parts() {
+    async fn replaces_frame_prefix_and_reads_in_parts() {
         let bytes = framed(&[b"long name, rest", b"next"]);
-        let (beginning, rest) = bytes.split_at(LENGTH + 9);
+        let (partial_frame, rest) = bytes.split_at(LENGTH_BYTES + 9);
         let (mut sender, receiver) = tokio::io::duplex(bytes.len());
-        let mut frames = Frames::new(receiver, 1000);
-        sender.write_all(beginning).await.unwrap();
+        let mut frames = FrameReader::new(receiver, 1000);
+        sender.write_all(partial_frame).await.unwrap();
         assert!(frames.read().await.unwrap());
         frames.replace(9, b"name");
-        assert_eq!(frames.here(), b"\0\0\0\x0aname");
-        frames.skip(LENGTH + 4);
+        assert_eq!(frames.buffered(), b"\0\0\0\x0aname");
+        frames.skip(LENGTH_BYTES + 4);
         sender.write_all(rest).await.unwrap();
-        frames.read_on().await.unwrap();
-        assert!(frames.here().starts_with(b", rest"));
+        frames.read_more().await.unwrap();
+        assert!(frames.buffered().starts_with(b", rest"));
         frames.skip(6);
         assert_eq!(frames.next().await.unwrap().unwrap(), &b"next"[..]);
     }
 
     #[tokio::test]
-    async fn what_is_no_frame_is_named() {
-        let failure = async |bytes: &[u8]| Frames::new(bytes, 1000).next().await.unwrap_err();
+    async fn identifies_other_protocols() {
+        let failure = async |bytes: &[u8]| FrameReader::new(bytes, 1000).next().await.unwrap_err();
         let http = failure(b"GET / HTTP/1.1\r\n").await;
-        assert!(matches!(http, FrameError::Foreign(Foreign::Http)));
+        assert!(matches!(
+            http,
+            FrameError::WrongProtocol(OtherProtocol::Http)
+        ));
         let tls = failure(b"\x16\x03\x01\x02\x00").await;
-        assert!(matches!(tls, FrameError::Foreign(Foreign::TlsHello)));
-        let mut unlimited = Frames::new(&b"\x15\x03\x03\x00\x02\x02\x0a"[..], usize::MAX);
+        assert!(matches!(
+            tls,
+            FrameError::WrongProtocol(OtherProtocol::TlsHello)
+        ));
+        let mut unlimited = FrameReader::new(&b"\x15\x03\x03\x00\x02\x02\x0a"[..], usize::MAX);
         let alert = unlimited.next().await.unwrap_err();
-        assert!(matches!(alert, FrameError::Foreign(Foreign::TlsAlert)));
+        assert!(matches!(
+            alert,
+            FrameError::WrongProtocol(OtherProtocol::TlsAlert)
+        ));
         for wrong in [-1, 1001] {
             let found = failure(&i32::to_be_bytes(wrong)).await;
             assert!(matches!(found, FrameError::Length(length) if length == wrong));
         }
-        assert!(matches!(failure(b"\0\0").await, FrameError::Cut));
+        assert!(matches!(failure(b"\0\0").await, FrameError::Truncated));
     }
 
     #[tokio::test]
@@ -406,17 +418,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_takes_nothing_is_not_waited_for() {
+    async fn send_times_out_on_stalled_peer() {
         let (mut sender, mut receiver) = tokio::io::duplex(1024);
         let mut outbox = Outbox::default();
         outbox.push(Frame::unchanged(vec![7; 1_000_000].into()));
-        let least = Duration::from_secs(30);
-        let begun = Instant::now();
-        let failure = outbox.send(&mut sender, least).await.unwrap_err();
+        let base = Duration::from_secs(30);
+        let started = Instant::now();
+        let failure = outbox.send(&mut sender, base).await.unwrap_err();
         assert_eq!(failure.kind(), io::ErrorKind::TimedOut);
-        assert_eq!(begun.elapsed().as_secs(), 30);
+        assert_eq!(started.elapsed().as_secs(), 30);
 
-        // Whoever takes a little at a time has longer, but not for ever.
+        // A slow reader gets more time, up to a limit.
         let reading = async {
             let mut some = [0; 1024];
             loop {
@@ -424,13 +436,13 @@ mod tests {
                 receiver.read_exact(&mut some).await.unwrap();
             }
         };
-        let begun = Instant::now();
+        let started = Instant::now();
         let failure = tokio::select! {
-            sent = outbox.send(&mut sender, least) => sent.unwrap_err(),
+            sent = outbox.send(&mut sender, base) => sent.unwrap_err(),
             _ = reading => unreachable!(),
         };
         assert_eq!(failure.kind(), io::ErrorKind::TimedOut);
-        assert!((40..=120).contains(&begun.elapsed().as_secs()));
-        assert_eq!(time_for(least, usize::MAX), Duration::from_secs(120));
+        assert!((40..=120).contains(&started.elapsed().as_secs()));
+        assert_eq!(frame_timeout(base, usize::MAX), Duration::from_secs(120));
     }
 }

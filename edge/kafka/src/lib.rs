@@ -1,33 +1,33 @@
-//! The Kafka data plane of an edge: clients speak to it as if it were their cluster.
+//! Kafka data plane of an edge: a proxy that clients use as if it were their cluster.
 //!
-//! A connection is found its API by the name a TLS client asks for, or by the port it came to. The client says who it is by
-//! the plans of the API, the edge logs in to the cluster in its own way, and then requests and responses pass, each looked
-//! at as little as policies allow. One client connection is one connection to one broker: order, fetch sessions and
-//! throttling of Kafka depend on it.
+//! A connection is routed to its API by SNI or by port. The client authenticates against the plans
+//! of the API, the edge logs in to the cluster with its own credentials, and then requests and
+//! responses are forwarded, parsed only as far as policies require. Each client connection maps to
+//! one broker connection: Kafka's ordering, fetch sessions and throttling depend on it.
 #![warn(missing_docs)]
 
+mod advertised_brokers;
 mod applications;
 mod authentication;
 mod cluster;
-mod conduit;
+mod connection_limit;
 mod data_plane;
-mod edition;
+mod fingerprint;
 mod frames;
 mod listen;
 mod live;
 mod login;
+mod memory_budget;
 mod metrics;
 mod naming;
-mod outside;
 mod peer;
 mod port_claims;
 mod ports;
 mod record;
-mod room;
 mod routes;
-mod seats;
 mod session;
 mod sessions;
+mod splice;
 mod steps;
 mod streams;
 mod throttle;
@@ -40,6 +40,6 @@ pub use self::{
     metrics::KafkaMetrics,
     naming::{Naming, NamingError},
     ports::PlainPorts,
-    routes::{Front, KafkaApi, KafkaRoutes, compile},
+    routes::{AdvertisedListeners, KafkaApi, KafkaRoutes, compile},
     sessions::{KafkaSession, KafkaSessions},
 };

@@ -1,4 +1,5 @@
-//! The Kafka side of an edge: one thread accepts and looks at clusters, others serve connections, each on its own.
+//! Kafka server of an edge: one thread accepts connections and refreshes cluster metadata, and
+//! worker threads serve connections independently.
 
 use std::{
     collections::HashMap,
@@ -15,9 +16,9 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::{access_log::AccessLog, compile::NodeFacts, outbound::ServiceSettings};
+use tidegate_edge_core::{access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings};
 use tidegate_edge_transport::{
-    io::{listen, long_lived},
+    io::{configure_long_lived, listen},
     tls::ClientVerifier,
     trusted_proxies::TrustedProxies,
     upstream::UpstreamPools,
@@ -35,55 +36,57 @@ use tokio_util::{
 
 use crate::{
     authentication::Worker,
-    cluster::{BrokerDiscovery, Cluster, DiscoveryRequest, keep_looking},
-    conduit::CONDUITS_MAX,
+    cluster::{BrokerDiscovery, Cluster, DiscoveryRequest, refresh_loop},
+    connection_limit::ConnectionLimit,
     live::KafkaLive,
-    metrics::{KafkaMetrics, Refused},
-    ports::{Opened, Place, PlainPorts, Ports},
-    room::Room,
-    routes::Front,
-    seats::Seats,
-    session::{Rooms, Server, serve},
+    memory_budget::MemoryBudget,
+    metrics::{KafkaMetrics, RejectReason},
+    ports::{OpenedPort, PlainPorts, PortTarget, Ports},
+    routes::AdvertisedListeners,
+    session::{Server, SharedBudgets, serve},
     sessions::KafkaSessions,
+    splice::SPLICE_PIPES_MAX,
     throttle::Throttles,
 };
 
-/// Pause after a failed accept: the usual cause is a lack of file descriptors, which takes time to pass.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// Backoff after a failed accept: the usual cause is a lack of file descriptors, which takes time
+/// to clear.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 /// How often ports that could not be opened are tried again.
-const FOLLOW_EVERY: Duration = Duration::from_secs(1);
-/// Connections that wait for a thread.
-const ARRIVALS_MAX: usize = 256;
-/// Ports that wait to be listened on.
+const PORT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// Capacity of a worker's queue of accepted connections.
+const ACCEPT_QUEUE_MAX: usize = 256;
+/// Capacity of the queue of newly bound ports.
 const OPENED_MAX: usize = 1024;
 
-/// What clients may cost.
+/// Limits and timeouts of Kafka connections.
 #[derive(Debug, Clone)]
 pub struct KafkaLimits {
-    /// Time for a client to say where it wants to go and who it is.
+    /// Timeout for a client's handshake and authentication.
     pub authentication_timeout: Duration,
-    /// Time after which a client has to authenticate again, beside what its token says.
+    /// Time after which a client must re-authenticate, in addition to its token's expiry.
     pub session_lifetime: Option<Duration>,
-    /// Longest request, in bytes.
+    /// Maximum size of a request, in bytes.
     pub request_bytes_max: usize,
-    /// Bytes that requests of more than 1 MiB may take together, half of them those of one API; further ones wait.
-    pub long_requests_bytes_max: usize,
-    /// The same for answers, until clients have taken them.
-    pub long_answers_bytes_max: usize,
-    /// Time for a client to send a request that has begun, or to take an answer. It gets more if it goes on, at most four times
-    /// as much.
-    pub frame_time: Duration,
-    /// Time for a cluster to answer, beyond what a request itself grants.
-    pub answer_timeout: Duration,
-    /// Time without a request or an answer after which a connection ends.
+    /// Memory budget for requests larger than 1 MiB, of which one API may use half; further
+    /// requests wait.
+    pub large_requests_bytes_max: usize,
+    /// The same for responses, until clients have read them.
+    pub large_responses_bytes_max: usize,
+    /// Base timeout for a client to finish sending a request or reading a response. Progress
+    /// extends it up to four times.
+    pub frame_timeout: Duration,
+    /// Timeout for a broker's response, in addition to the request's own timeout.
+    pub response_timeout: Duration,
+    /// Time without a request or response after which a connection is closed.
     pub idle_timeout: Duration,
-    /// Connections open at a time, half of them those of one API.
+    /// Maximum number of open connections; one API may use half of them.
     pub connections_max: usize,
-    /// Time for which a connection goes on under the rules it began with when others are deployed.
-    pub keep_time: Duration,
-    /// Time for what is in flight when a connection has to end.
-    pub grace: Duration,
-    /// Time connections have to end at a stop.
+    /// Time for which a connection keeps its old configuration after a deployment.
+    pub config_grace_period: Duration,
+    /// Time for in-flight requests to finish when a connection must close.
+    pub close_grace_period: Duration,
+    /// Time for connections to close on shutdown.
     pub drain_timeout: Duration,
 }
 
@@ -92,55 +95,55 @@ impl Default for KafkaLimits {
         Self {
             authentication_timeout: Duration::from_secs(10),
             session_lifetime: None,
-            // What brokers take unless told otherwise.
+            // The default limit of Kafka brokers.
             request_bytes_max: 100 * 1024 * 1024,
-            long_requests_bytes_max: 1024 * 1024 * 1024,
-            long_answers_bytes_max: 1024 * 1024 * 1024,
-            frame_time: Duration::from_secs(30),
-            answer_timeout: Duration::from_secs(35),
+            large_requests_bytes_max: 1024 * 1024 * 1024,
+            large_responses_bytes_max: 1024 * 1024 * 1024,
+            frame_timeout: Duration::from_secs(30),
+            response_timeout: Duration::from_secs(35),
             // Longer than most clients, which close after nine minutes, and shorter than brokers, whose close would look like a
             // failure.
             idle_timeout: Duration::from_secs(570),
             connections_max: 32 * 1024,
-            keep_time: Duration::ZERO,
-            grace: Duration::from_secs(10),
+            config_grace_period: Duration::ZERO,
+            close_grace_period: Duration::from_secs(10),
             drain_timeout: Duration::from_secs(30),
         }
     }
 }
 
-/// The port of all clients with TLS.
+/// The TLS listener, shared by all APIs.
 #[derive(Debug)]
 pub struct KafkaListen {
     /// Where to listen; port 0 takes a free one.
     pub address: SocketAddr,
-    /// The edge's certificates. A stored configuration counts from the next handshake on.
+    /// The edge's TLS configuration. A new one applies from the next handshake.
     pub tls: Arc<ArcSwap<ServerConfig>>,
     /// The verifier in that configuration, if it accepts pinned certificates.
     pub client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
 }
 
-/// What the Kafka side of an edge is made of.
+/// Configuration and dependencies of the Kafka server.
 #[derive(Debug)]
 pub struct KafkaParts {
     /// Where clients with TLS connect, if anywhere.
     pub listen: Option<KafkaListen>,
-    /// How clients reach APIs; the same that configurations are compiled with.
-    pub front: Front,
-    /// Load balancers that begin every connection with a header of the PROXY protocol.
+    /// Advertised listeners; must match those that configurations are compiled with.
+    pub advertised: AdvertisedListeners,
+    /// Load balancers that send a PROXY protocol header.
     pub balancers: Option<TrustedProxies>,
-    /// The host that clients without TLS are told; without one the address they came to.
+    /// Host advertised to plaintext clients; defaults to the address they connected to.
     pub plain_host: Option<String>,
     /// The active configuration.
     pub live: Arc<KafkaLive>,
-    /// Where to count.
+    /// Metrics.
     pub metrics: KafkaMetrics,
-    /// Where to show connections.
+    /// Registry of open sessions.
     pub sessions: KafkaSessions,
-    /// Where to write about connections.
+    /// Access log for connections.
     pub access_log: Option<AccessLog>,
     /// The edge.
-    pub node: NodeFacts,
+    pub node: NodeInfo,
     /// What policies may use.
     pub settings: ServiceSettings,
     /// Limits.
@@ -149,7 +152,7 @@ pub struct KafkaParts {
     pub threads: usize,
 }
 
-/// Why the Kafka side cannot start.
+/// Error starting the Kafka server.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The address cannot be bound.
@@ -157,16 +160,16 @@ pub enum StartError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the system says.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
-    /// The threads cannot be made.
+    /// The threads cannot be spawned.
     #[error("cannot start Kafka threads")]
     Threads(#[source] io::Error),
 }
 
-/// The running Kafka side of an edge.
+/// The running Kafka server of an edge.
 #[derive(Debug)]
 pub struct KafkaEdge {
     address: Option<SocketAddr>,
@@ -175,65 +178,65 @@ pub struct KafkaEdge {
     threads: Vec<JoinHandle<bool>>,
 }
 
-/// How a connection came in.
+/// The listener on which a connection arrived.
 #[derive(Debug, Clone)]
-pub(crate) enum Entrance {
-    /// At the port with TLS.
+pub(crate) enum Ingress {
+    /// The TLS listener.
     Tls,
-    /// At a port of its own.
-    Plain(Place),
+    /// A plaintext port of one API or broker.
+    Plain(PortTarget),
 }
 
-/// A connection on its way to the thread that serves it.
+/// An accepted connection on its way to a worker.
 #[derive(Debug)]
-pub(crate) struct Arrived {
+pub(crate) struct AcceptedConnection {
     pub(crate) stream: std::net::TcpStream,
     pub(crate) remote: SocketAddr,
-    pub(crate) entrance: Entrance,
-    /// Held as long as the connection is there.
-    _place: (OwnedSemaphorePermit, Load),
+    pub(crate) ingress: Ingress,
+    /// Held for the lifetime of the connection.
+    _guards: (OwnedSemaphorePermit, LoadGuard),
 }
 
-/// Counts the connections of a thread.
+/// Guard that counts a connection towards its worker's load.
 #[derive(Debug)]
-struct Load(Arc<AtomicUsize>);
+struct LoadGuard(Arc<AtomicUsize>);
 
-impl Drop for Load {
+impl Drop for LoadGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-/// Gives connections to threads.
+/// Dispatches connections to workers.
 #[derive(Clone, Debug)]
-struct Hands {
-    threads: Vec<(mpsc::Sender<Arrived>, Arc<AtomicUsize>)>,
+struct Dispatcher {
+    threads: Vec<(mpsc::Sender<AcceptedConnection>, Arc<AtomicUsize>)>,
     slots: Arc<Semaphore>,
     metrics: KafkaMetrics,
 }
 
 impl KafkaEdge {
-    /// Binds and serves on threads of its own.
+    /// Binds the listeners and starts the threads.
     ///
     /// # Errors
-    /// The address cannot be bound or the threads cannot be made.
+    /// The address cannot be bound or the threads cannot be spawned.
     pub fn start(parts: KafkaParts) -> Result<Self, StartError> {
         let stop = CancellationToken::new();
-        let listener = parts.listen.as_ref().map(|wanted| {
+        let listener = parts.listen.as_ref().map(|config| {
             let bound =
-                listen(wanted.address).and_then(|listener| Ok((listener.local_addr()?, listener)));
+                listen(config.address).and_then(|listener| Ok((listener.local_addr()?, listener)));
             bound.map_err(|source| StartError::Listen {
-                address: wanted.address,
+                address: config.address,
                 source,
             })
         });
         let listener = listener.transpose()?;
         let address = listener.as_ref().map(|(address, _)| *address);
-        let rooms = Arc::new(Rooms {
-            requests: Room::new(parts.limits.long_requests_bytes_max),
-            answers: Room::new(parts.limits.long_answers_bytes_max),
-            conduits: Semaphore::new(CONDUITS_MAX),
-            seats: Seats::new(parts.limits.connections_max),
+        let budgets = Arc::new(SharedBudgets {
+            requests: MemoryBudget::new(parts.limits.large_requests_bytes_max),
+            responses: MemoryBudget::new(parts.limits.large_responses_bytes_max),
+            splice_pipes: Semaphore::new(SPLICE_PIPES_MAX),
+            connection_limit: ConnectionLimit::new(parts.limits.connections_max),
             throttles: Throttles::default(),
         });
         let (ports, requests) = plain_ports(&parts);
@@ -243,23 +246,24 @@ impl KafkaEdge {
         };
         let parts = Arc::new(parts);
         let slots = parts.limits.connections_max.min(Semaphore::MAX_PERMITS);
-        let mut hands = Hands {
+        let mut dispatcher = Dispatcher {
             threads: Vec::new(),
             slots: Arc::new(Semaphore::new(slots)),
             metrics: parts.metrics.clone(),
         };
         let mut threads = Vec::new();
         for number in 1..=parts.threads.max(1) {
-            let (sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
-            hands.threads.push((sender, Arc::default()));
+            let (sender, accept_queue) = mpsc::channel(ACCEPT_QUEUE_MAX);
+            dispatcher.threads.push((sender, Arc::default()));
             let (parts, ports, stop) = (Arc::clone(&parts), ports.clone(), stop.clone());
-            let rooms = Arc::clone(&rooms);
-            let working = move || work(&parts, address, ports, stop, rooms, arrivals);
+            let budgets = Arc::clone(&budgets);
+            let working = move || run_worker(&parts, address, ports, stop, budgets, accept_queue);
             threads.push(thread(&format!("kafka-{number}"), working)?);
         }
         let (listener, stopped) = (listener.map(|(_, listener)| listener), stop.clone());
-        let directing = move || direct(&parts, listener, ports, requests, &hands, &stopped);
-        threads.push(thread("kafka", directing)?);
+        let acceptor =
+            move || run_acceptor(&parts, listener, ports, requests, &dispatcher, &stopped);
+        threads.push(thread("kafka", acceptor)?);
         Ok(Self {
             address,
             plain,
@@ -280,31 +284,31 @@ impl KafkaEdge {
         &self.plain
     }
 
-    /// Stops taking connections at once; open ones end after what is in flight.
+    /// Stops accepting connections; open ones close once their in-flight requests finish.
     pub fn stop(&self) {
         self.stop.cancel();
     }
 
-    /// Stops taking connections and waits until the open ones have ended, at most for the drain timeout; false if some had
-    /// not. Blocks.
+    /// Stops accepting connections and blocks until the open ones have closed. Returns false if the
+    /// drain timeout elapsed first.
     #[must_use]
     pub fn drain(self) -> bool {
         self.stop();
-        let ended = self.threads.into_iter().map(JoinHandle::join);
-        ended.fold(true, |all, ended| all & ended.unwrap_or(false))
+        let finished = self.threads.into_iter().map(JoinHandle::join);
+        finished.fold(true, |all, finished| all & finished.unwrap_or(false))
     }
 }
 
 /// What other threads need the accepting thread to do for plain-text ports.
 struct PortRequests {
-    opened: mpsc::Receiver<Opened>,
+    opened: mpsc::Receiver<OpenedPort>,
     discoveries: mpsc::Receiver<DiscoveryRequest>,
 }
 
 fn plain_ports(parts: &KafkaParts) -> (Option<Arc<Ports>>, PortRequests) {
     let (sender, opened) = mpsc::channel(OPENED_MAX);
     let (discovery, discoveries) = BrokerDiscovery::new();
-    let plain = parts.front.plain;
+    let plain = parts.advertised.plain;
     let ports = plain.map(|address| Arc::new(Ports::new(address, sender)));
     if let Some(ports) = &ports {
         parts
@@ -323,12 +327,12 @@ fn plain_ports(parts: &KafkaParts) -> (Option<Arc<Ports>>, PortRequests) {
 
 fn thread(
     name: &str,
-    work: impl FnOnce() -> io::Result<bool> + Send + 'static,
+    body: impl FnOnce() -> io::Result<bool> + Send + 'static,
 ) -> Result<JoinHandle<bool>, StartError> {
-    let run = move || match work() {
+    let run = move || match body() {
         Ok(in_time) => in_time,
         Err(error) => {
-            tracing::error!(%error, "thread for Kafka clients cannot run");
+            tracing::error!(%error, "Kafka thread failed");
             false
         }
     };
@@ -336,21 +340,22 @@ fn thread(
     builder.spawn(run).map_err(StartError::Threads)
 }
 
-/// Serves connections on this thread until no more can come and all have ended; false if they had no time for that.
-fn work(
+/// Serves connections on this thread until the queue is closed and all have finished. Returns false
+/// if the drain timed out.
+fn run_worker(
     parts: &KafkaParts,
     address: Option<SocketAddr>,
     ports: Option<Arc<Ports>>,
     stop: CancellationToken,
-    rooms: Arc<Rooms>,
-    mut arrivals: mpsc::Receiver<Arrived>,
+    budgets: Arc<SharedBudgets>,
+    mut accept_queue: mpsc::Receiver<AcceptedConnection>,
 ) -> io::Result<bool> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     LocalSet::new().block_on(&runtime, async {
         let services = parts.settings.services(&UpstreamPools::new(parts.threads));
-        let (listen, front) = (parts.listen.as_ref(), &parts.front);
+        let (listen, advertised) = (parts.listen.as_ref(), &parts.advertised);
         let server = Rc::new(Server {
             worker: Worker {
                 services,
@@ -361,7 +366,7 @@ fn work(
             tls: listen.map(|listen| Arc::clone(&listen.tls)),
             client_verifier: listen.and_then(|listen| listen.client_verifier.clone()),
             port: address.map_or(0, |address| address.port()),
-            naming: Arc::new(front.naming.clone()),
+            naming: Arc::new(advertised.naming.clone()),
             ports,
             plain_host: parts
                 .plain_host
@@ -374,43 +379,49 @@ fn work(
             edge_id: parts.node.id.as_str().into(),
             limits: parts.limits.clone(),
             stop,
-            rooms,
+            budgets,
         });
         let connections = TaskTracker::new();
-        while let Some(arrived) = arrivals.recv().await {
-            connections.spawn_local(serve(Rc::clone(&server), arrived));
+        while let Some(accepted) = accept_queue.recv().await {
+            connections.spawn_local(serve(Rc::clone(&server), accepted));
         }
         connections.close();
-        let ended = tokio::time::timeout(parts.limits.drain_timeout, connections.wait());
-        Ok(ended.await.is_ok())
+        let finished = tokio::time::timeout(parts.limits.drain_timeout, connections.wait());
+        Ok(finished.await.is_ok())
     })
 }
 
-/// Accepts connections, keeps ports open for all APIs and looks at their clusters, until it is told to stop.
-fn direct(
+/// Accepts connections, keeps the ports of all APIs open and refreshes their cluster metadata,
+/// until stopped.
+fn run_acceptor(
     parts: &KafkaParts,
     listener: Option<std::net::TcpListener>,
     ports: Option<Arc<Ports>>,
     mut requests: PortRequests,
-    hands: &Hands,
+    dispatcher: &Dispatcher,
     stop: &CancellationToken,
 ) -> io::Result<bool> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let directing = async {
+    let acceptor = async {
         let services = parts.settings.services(&UpstreamPools::new(parts.threads));
         if let Some(listener) = listener {
             let listener = TcpListener::from_std(listener)?;
             let never = CancellationToken::new();
-            tokio::task::spawn_local(accept_all(listener, Entrance::Tls, hands.clone(), never));
+            tokio::task::spawn_local(accept_all(
+                listener,
+                Ingress::Tls,
+                dispatcher.clone(),
+                never,
+            ));
         }
         let mut changes = parts.live.changes();
         let mut clusters = HashMap::<usize, AbortOnDropHandle<()>>::new();
         loop {
             let routes = parts.live.load_full();
             if let Some(ports) = &ports {
-                ports.follow(&routes);
+                ports.reconcile(&routes);
             }
             let number = |cluster: &Arc<Cluster>| Arc::as_ptr(cluster).addr();
             let mut wanted = HashMap::new();
@@ -421,16 +432,16 @@ fn direct(
             for (number, api) in wanted {
                 clusters.entry(number).or_insert_with(|| {
                     let cluster = Arc::clone(&api.cluster);
-                    let looking = keep_looking(cluster, api.id.clone(), services.clone());
-                    AbortOnDropHandle::new(tokio::task::spawn_local(looking))
+                    let refresh = refresh_loop(cluster, api.id.clone(), services.clone());
+                    AbortOnDropHandle::new(tokio::task::spawn_local(refresh))
                 });
             }
             tokio::select! {
                 _ = changes.changed() => {}
-                () = tokio::time::sleep(FOLLOW_EVERY), if ports.is_some() => {}
-                Some(Opened { listener, place, closed }) = requests.opened.recv() => {
+                () = tokio::time::sleep(PORT_RETRY_INTERVAL), if ports.is_some() => {}
+                Some(OpenedPort { listener, target: place, closed }) = requests.opened.recv() => {
                     let listener = TcpListener::from_std(listener)?;
-                    let accepting = accept_all(listener, Entrance::Plain(place), hands.clone(), closed);
+                    let accepting = accept_all(listener, Ingress::Plain(place), dispatcher.clone(), closed);
                     tokio::task::spawn_local(accepting);
                 }
                 Some(discovery) = requests.discoveries.recv() => {
@@ -440,22 +451,22 @@ fn direct(
             }
         }
     };
-    LocalSet::new().block_on(&runtime, directing)
+    LocalSet::new().block_on(&runtime, acceptor)
 }
 
 async fn accept_all(
     listener: TcpListener,
-    entrance: Entrance,
-    hands: Hands,
+    ingress: Ingress,
+    dispatcher: Dispatcher,
     closed: CancellationToken,
 ) {
     let accepting = async {
         loop {
             match listener.accept().await {
-                Ok((stream, remote)) => hands.give(stream, remote, &entrance).await,
+                Ok((stream, remote)) => dispatcher.dispatch(stream, remote, &ingress).await,
                 Err(error) => {
                     tracing::warn!(%error, "accept failed");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tokio::time::sleep(ACCEPT_BACKOFF).await;
                 }
             }
         }
@@ -463,28 +474,30 @@ async fn accept_all(
     closed.run_until_cancelled(accepting).await;
 }
 
-impl Hands {
-    /// Gives a connection to the thread with the fewest.
-    async fn give(&self, stream: tokio::net::TcpStream, remote: SocketAddr, entrance: &Entrance) {
+impl Dispatcher {
+    /// Sends a connection to the least loaded worker.
+    async fn dispatch(&self, stream: tokio::net::TcpStream, remote: SocketAddr, ingress: &Ingress) {
         let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
-            return self.metrics.refused(Refused::TooMany);
+            return self.metrics.rejected(RejectReason::TooMany);
         };
-        let least = self.threads.iter();
-        let least = least.min_by_key(|(_, load)| load.load(Ordering::Relaxed));
-        let Some((thread, load)) = least else { return };
-        load.fetch_add(1, Ordering::Relaxed);
-        let load = Load(Arc::clone(load));
-        // A client that is gone already needs no thread.
-        let Ok(stream) = long_lived(&stream).and_then(|()| stream.into_std()) else {
+        let workers = self.threads.iter();
+        let workers = workers.min_by_key(|(_, load)| load.load(Ordering::Relaxed));
+        let Some((thread, load)) = workers else {
             return;
         };
-        let arrived = Arrived {
+        load.fetch_add(1, Ordering::Relaxed);
+        let load = LoadGuard(Arc::clone(load));
+        // A client that has already disconnected needs no worker.
+        let Ok(stream) = configure_long_lived(&stream).and_then(|()| stream.into_std()) else {
+            return;
+        };
+        let accepted = AcceptedConnection {
             stream,
             remote,
-            entrance: entrance.clone(),
-            _place: (slot, load),
+            ingress: ingress.clone(),
+            _guards: (slot, load),
         };
-        // Nobody takes it any more only at a stop.
-        let _ = thread.send(arrived).await;
+        // The send fails only during shutdown.
+        let _ = thread.send(accepted).await;
     }
 }

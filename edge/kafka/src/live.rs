@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use crate::{cluster::BrokerDiscovery, ports::Ports, routes::KafkaRoutes};
 
-/// The active configuration. Connections look at it again whenever it changes.
+/// The active configuration. Connections re-check it whenever it changes.
 #[derive(Debug, Default)]
 pub struct KafkaLive {
     routes: ArcSwap<KafkaRoutes>,
@@ -17,13 +17,14 @@ pub struct KafkaLive {
 }
 
 impl KafkaLive {
-    /// Nothing is served yet.
+    /// Creates an empty configuration.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes a configuration active. Connections that it would not let in as they are end after what is in flight.
+    /// Activates a configuration. Connections that it would not admit unchanged close once their
+    /// in-flight requests finish.
     pub fn store(&self, routes: Arc<KafkaRoutes>) {
         self.routes.store(routes);
         self.changed.send_replace(());
@@ -35,12 +36,12 @@ impl KafkaLive {
         self.routes.load()
     }
 
-    /// The active configuration, to keep for a while.
+    /// Returns an owned reference to the active configuration.
     pub(crate) fn load_full(&self) -> Arc<KafkaRoutes> {
         self.routes.load_full()
     }
 
-    /// Tells of every change from now on.
+    /// Subscribes to configuration changes.
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }

@@ -1,5 +1,5 @@
-//! Numbers about Kafka traffic. Labels come from the configuration or from closed sets; those of applications and of topics are
-//! bounded where they are counted.
+//! Metrics of Kafka traffic. Labels come from the configuration or from closed sets; application
+//! and topic labels are bounded where they are counted.
 
 use std::{
     collections::BTreeMap,
@@ -16,29 +16,29 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric as _, NoLabelSet},
     metrics::{MetricType, gauge::ConstGauge},
 };
-use tidegate_edge_core::metrics::{ApiCells, PerApi};
+use tidegate_edge_core::metrics::{PerApi, PerApiCounters};
 use tidegate_kafka_codec::ApiKey;
 use tidegate_telemetry::names;
 
 use crate::{
-    applications::{Applications, Counted},
-    session::Ending,
+    applications::{Applications, SessionGuard},
+    session::CloseReason,
     sessions::KafkaSession,
-    usage::{Usage, Used},
+    usage::{TopicUsage, Usage},
 };
 
-/// Why a connection came to nothing before its API was known.
+/// Why a connection was rejected before it was routed to an API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refused {
-    /// As many connections as the edge takes are open.
+pub(crate) enum RejectReason {
+    /// The edge's connection limit is reached.
     TooMany,
     /// The client's handshake failed or took too long.
     Handshake,
-    /// No API has the name the client asked for, or it asked for none.
+    /// The SNI is missing or matches no API.
     UnknownName,
-    /// The client does not speak TLS on a port that needs it.
-    Clear,
-    /// A load balancer sent no header of the PROXY protocol where it has to.
+    /// The client does not use TLS on the TLS port.
+    NoTls,
+    /// A load balancer did not send the required PROXY protocol header.
     NoProxyHeader,
 }
 
@@ -50,16 +50,17 @@ const REASONS: [&str; 5] = [
     "no_proxy_header",
 ];
 
-/// Kinds of requests that are counted apart: more than there are. Further ones share the last place.
+/// Number of request types counted separately; more than Kafka defines. Higher API keys share the
+/// last entry.
 const KINDS: usize = 96;
 
-/// Counters of the Kafka side of an edge. Clones count into the same cells.
+/// Metrics of an edge's Kafka server. Clones share the same counters.
 #[derive(Debug, Clone, Default)]
 pub struct KafkaMetrics(Arc<Cells>);
 
 #[derive(Debug, Default)]
 struct Cells {
-    refused: [AtomicU64; REASONS.len()],
+    rejected: [AtomicU64; REASONS.len()],
     dropped: AtomicU64,
     apis: PerApi<KafkaCells>,
     applications: Applications,
@@ -70,12 +71,12 @@ struct Cells {
 pub(crate) struct KafkaCells {
     opened: AtomicU64,
     closed: AtomicU64,
-    endings: [AtomicU64; Ending::ALL.len()],
+    close_reasons: [AtomicU64; CloseReason::ALL.len()],
     kinds: Box<[KindCells; KINDS]>,
     to_cluster: AtomicU64,
     to_clients: AtomicU64,
     throttled_ms: AtomicU64,
-    learnt_us: AtomicU64,
+    lookup_us: AtomicU64,
     pub(crate) usage: Usage,
 }
 
@@ -92,18 +93,18 @@ impl Default for KafkaCells {
         Self {
             opened: AtomicU64::default(),
             closed: AtomicU64::default(),
-            endings: std::array::from_fn(|_| AtomicU64::default()),
+            close_reasons: std::array::from_fn(|_| AtomicU64::default()),
             kinds: Box::new(std::array::from_fn(|_| KindCells::default())),
             to_cluster: AtomicU64::default(),
             to_clients: AtomicU64::default(),
             throttled_ms: AtomicU64::default(),
-            learnt_us: AtomicU64::default(),
+            lookup_us: AtomicU64::default(),
             usage: Usage::default(),
         }
     }
 }
 
-impl ApiCells for KafkaCells {
+impl PerApiCounters for KafkaCells {
     fn open(&self) -> u64 {
         let closed = self.closed.load(Ordering::Acquire);
         self.opened.load(Ordering::Acquire).saturating_sub(closed)
@@ -117,23 +118,23 @@ impl KafkaCells {
         OpenConnection(Arc::clone(self))
     }
 
-    pub(crate) fn ended(&self, ending: Ending) {
-        self.endings[ending as usize].fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn record_close(&self, reason: CloseReason) {
+        self.close_reasons[reason as usize].fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(crate) fn asked(&self, key: ApiKey, bytes: usize) {
+    pub(crate) fn record_request(&self, key: ApiKey, bytes: usize) {
         self.kind(key).requests.fetch_add(1, Ordering::Relaxed);
         self.to_cluster.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    pub(crate) fn denied(&self, key: ApiKey) {
+    pub(crate) fn record_denial(&self, key: ApiKey) {
         self.kind(key).denied.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(crate) fn answered(&self, key: ApiKey, took: Duration, bytes: usize) {
+    pub(crate) fn record_response(&self, key: ApiKey, elapsed: Duration, bytes: usize) {
         self.kind(key)
             .cluster_us
-            .fetch_add(micros(took), Ordering::Relaxed);
+            .fetch_add(micros(elapsed), Ordering::Relaxed);
         self.to_clients.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
@@ -142,19 +143,19 @@ impl KafkaCells {
             .fetch_add(milliseconds.into(), Ordering::Relaxed);
     }
 
-    /// Counts the time in which the edge found out what a decision needs.
-    pub(crate) fn learnt(&self, took: Duration) {
-        self.learnt_us.fetch_add(micros(took), Ordering::Relaxed);
+    /// Records time spent on lookups that a policy decision needs.
+    pub(crate) fn record_lookup(&self, elapsed: Duration) {
+        self.lookup_us.fetch_add(micros(elapsed), Ordering::Relaxed);
     }
 
     fn kind(&self, key: ApiKey) -> &KindCells {
-        let place = usize::try_from(key.0).unwrap_or(KINDS);
-        &self.kinds[place.min(KINDS - 1)]
+        let index = usize::try_from(key.0).unwrap_or(KINDS);
+        &self.kinds[index.min(KINDS - 1)]
     }
 }
 
 impl KafkaMetrics {
-    /// Makes a set with everything at 0.
+    /// Creates zeroed metrics.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -172,15 +173,15 @@ impl KafkaMetrics {
     }
 
     /// Counts a session for its application and API key until the result is dropped.
-    pub(crate) fn admitted(&self, session: &Arc<KafkaSession>) -> Counted<'_> {
+    pub(crate) fn admitted(&self, session: &Arc<KafkaSession>) -> SessionGuard<'_> {
         self.0.applications.count(session)
     }
 
-    pub(crate) fn refused(&self, reason: Refused) {
-        self.0.refused[reason as usize].fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn rejected(&self, reason: RejectReason) {
+        self.0.rejected[reason as usize].fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Counts a record the access log had no room for.
+    /// Counts an access-log record dropped because the queue was full.
     pub(crate) fn record_dropped(&self) {
         self.0.dropped.fetch_add(1, Ordering::Relaxed);
     }
@@ -214,7 +215,7 @@ fn counters<'a>(
     Ok(())
 }
 
-/// As [`counters`], of milliseconds or microseconds that are shown as seconds.
+/// Like [`counters`], for milliseconds or microseconds exported as seconds.
 #[expect(clippy::cast_precision_loss, reason = "a float is what the format has")]
 fn seconds<'a>(
     encoder: &mut DescriptorEncoder<'_>,
@@ -254,15 +255,16 @@ fn encode_connections(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Resul
         let labels = [("api", id.as_str())];
         ConstGauge::new(open).encode(family.encode_family(&labels)?)?;
     }
-    let help = "Connections of Kafka clients that found their API and ended, by API and ending";
-    let ended = apis.iter().flat_map(|(id, cells)| {
-        let endings = Ending::ALL.iter().zip(&cells.endings);
-        endings.map(move |(ending, count)| {
-            let labels = vec![("api", id.as_str()), ("ending", ending.as_str())];
+    let help =
+        "Closed connections of Kafka clients that were routed to an API, by API and close reason";
+    let closed = apis.iter().flat_map(|(id, cells)| {
+        let close_reasons = CloseReason::ALL.iter().zip(&cells.close_reasons);
+        close_reasons.map(move |(reason, count)| {
+            let labels = vec![("api", id.as_str()), ("ending", reason.as_str())];
             (labels, load(count))
         })
     });
-    counters(encoder, names::EDGE_KAFKA_ENDED, help, ended)
+    counters(encoder, names::EDGE_KAFKA_ENDED, help, closed)
 }
 
 fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
@@ -279,11 +281,11 @@ fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(
     let help = "Requests of Kafka clients, by API and kind";
     let requests = by_kind(|kind| &kind.requests);
     counters(encoder, names::EDGE_KAFKA_REQUESTS, help, requests)?;
-    let help = "Requests of Kafka clients that the edge answered itself because nothing of them may reach the cluster, by \
-                API and kind";
+    let help = "Requests of Kafka clients that were denied entirely and never reached the cluster, by \
+     API and kind";
     let denied = by_kind(|kind| &kind.denied);
     counters(encoder, names::EDGE_KAFKA_DENIED, help, denied)?;
-    let help = "Seconds that Kafka clusters took to answer, long polls included, by API and kind of request";
+    let help = "Seconds that Kafka clusters took to respond, long polls included, by API and kind of request";
     let waited = by_kind(|kind| &kind.cluster_us);
     seconds(
         encoder,
@@ -304,7 +306,7 @@ fn encode_bytes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
         receivers.map(|(to, count)| (vec![("api", id.as_str()), ("to", to)], load(count)))
     });
     counters(encoder, names::EDGE_KAFKA_BYTES, help, bytes)?;
-    let help = "Seconds for which Kafka clients were told to be quiet by limits, by API";
+    let help = "Seconds for which Kafka clients were throttled by limits, by API";
     let throttled = apis.iter();
     let throttled =
         throttled.map(|(id, cells)| (vec![("api", id.as_str())], load(&cells.throttled_ms)));
@@ -315,16 +317,15 @@ fn encode_bytes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
         1e3,
         throttled,
     )?;
-    let help =
-        "Seconds that Kafka clients waited until the edge knew what it needed to decide, by API";
-    let learnt = apis.iter();
-    let learnt = learnt.map(|(id, cells)| (vec![("api", id.as_str())], load(&cells.learnt_us)));
+    let help = "Seconds that Kafka clients waited for lookups needed by policy decisions, by API";
+    let lookups = apis.iter();
+    let lookups = lookups.map(|(id, cells)| (vec![("api", id.as_str())], load(&cells.lookup_us)));
     seconds(
         encoder,
         names::EDGE_KAFKA_DECISION_SECONDS,
         help,
         1e6,
-        learnt,
+        lookups,
     )
 }
 
@@ -335,18 +336,19 @@ fn encode_applications(
     let all = applications.all();
     let mut family = encoder.encode_descriptor(
         names::EDGE_KAFKA_APPLICATION_CONNECTIONS,
-        "Connections of Kafka clients that were let in and are open now, by API, application and API key",
+        "Open connections of admitted Kafka clients, by API, application and API key",
         None,
         MetricType::Gauge,
     )?;
-    for (series, passed) in &all {
-        let open = i64::try_from(passed.connections).unwrap_or(i64::MAX);
+    for (series, totals) in &all {
+        let open = i64::try_from(totals.connections).unwrap_or(i64::MAX);
         let labels = series.labels();
         ConstGauge::new(open).encode(family.encode_family(&labels)?)?;
     }
-    let help = "Bytes passed with Kafka clients that were let in, by API, application, API key and receiver";
-    let bytes = all.iter().flat_map(|(series, passed)| {
-        let receivers = [("cluster", passed.sent), ("client", passed.received)];
+    let help =
+        "Bytes exchanged with admitted Kafka clients, by API, application, API key and receiver";
+    let bytes = all.iter().flat_map(|(series, totals)| {
+        let receivers = [("cluster", totals.sent), ("client", totals.received)];
         receivers.map(|(to, count)| {
             let mut labels = series.labels();
             labels.push(("to", to));
@@ -356,7 +358,7 @@ fn encode_applications(
     counters(encoder, names::EDGE_KAFKA_APPLICATION_BYTES, help, bytes)
 }
 
-/// Only where an edge counts this.
+/// Encodes per-topic usage, if any was recorded.
 fn encode_usage(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
     let used: Vec<_> = apis
         .iter()
@@ -368,7 +370,7 @@ fn encode_usage(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), 
     if used.is_empty() {
         return Ok(());
     }
-    let samples = |count: fn(&Used) -> u64| {
+    let samples = |count: fn(&TopicUsage) -> u64| {
         used.iter().map(move |(api, series, used)| {
             let labels = vec![
                 ("api", *api),
@@ -395,10 +397,10 @@ impl Collector for KafkaMetrics {
         encode_bytes(&mut encoder, &apis)?;
         encode_applications(&mut encoder, &self.0.applications)?;
         encode_usage(&mut encoder, &apis)?;
-        let help = "Connections of Kafka clients that came to nothing, by reason";
-        let refused = REASONS.iter().zip(&self.0.refused);
-        let refused = refused.map(|(reason, count)| (vec![("reason", *reason)], load(count)));
-        counters(&mut encoder, names::EDGE_KAFKA_REFUSED, help, refused)?;
+        let help = "Connections of Kafka clients rejected before routing, by reason";
+        let rejected = REASONS.iter().zip(&self.0.rejected);
+        let rejected = rejected.map(|(reason, count)| (vec![("reason", *reason)], load(count)));
+        counters(&mut encoder, names::EDGE_KAFKA_REFUSED, help, rejected)?;
         let dropped = load(&self.0.dropped);
         encoder
             .encode_descriptor(

@@ -1,33 +1,33 @@
-//! What clients call an API and its brokers: names that follow from the host of a definition and the ids of brokers alone,
-//! so that every edge tells the same.
+//! Host names of an API and its brokers. They derive only from the definition's host and the broker
+//! IDs, so every edge advertises the same names.
 
-/// What stands for the host of a definition.
+/// Placeholder for the host of a definition.
 const HOST: &str = "{host}";
-/// What stands for the id of a broker.
+/// Placeholder for the broker ID.
 const ID: &str = "{id}";
 
-/// How names are made.
+/// Host name patterns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Naming {
-    /// Around the host, for an API.
+    /// Prefix and suffix of the host in an API's bootstrap name.
     bootstrap: [Box<str>; 2],
-    /// Before the id, between id and host, behind the host.
+    /// Text before the ID, between the ID and the host, and after the host.
     broker: [Box<str>; 3],
 }
 
-/// A pattern that makes no names.
+/// An invalid host name pattern.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("found {found:?}, expected {expected}")]
 pub struct NamingError {
     /// The pattern.
     pub found: String,
-    /// What could have stood there.
+    /// Description of a valid pattern.
     pub expected: &'static str,
 }
 
-/// What a name stands for.
+/// A parsed host name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Named<'a> {
+pub(crate) struct ParsedName<'a> {
     /// The host of a definition.
     pub(crate) host: &'a str,
     /// `None` for the API as a whole.
@@ -44,19 +44,20 @@ impl Default for Naming {
 }
 
 impl Naming {
-    /// Names such as `{host}.kafka.example.org` and `broker-{id}-{host}.kafka.example.org`.
+    /// Parses patterns such as `{host}.kafka.example.org` and
+    /// `broker-{id}-{host}.kafka.example.org`.
     ///
     /// # Errors
-    /// A pattern lacks a part, or names made of it could not be read again.
+    /// A pattern lacks a placeholder, or its names could not be parsed back.
     pub fn new(bootstrap: &str, broker: &str) -> Result<Self, NamingError> {
-        let wrong = |found: &str, expected| NamingError {
+        let invalid = |found: &str, expected| NamingError {
             found: found.to_owned(),
             expected,
         };
         let lower = bootstrap.to_ascii_lowercase();
         let around = lower.split_once(HOST);
-        let (before, behind) = around.ok_or_else(|| {
-            wrong(
+        let (before, after) = around.ok_or_else(|| {
+            invalid(
                 bootstrap,
                 "a pattern with {host}, such as {host}.kafka.example.org",
             )
@@ -69,9 +70,9 @@ impl Naming {
             let is_readable = between.starts_with(|first: char| !first.is_ascii_digit());
             is_readable.then_some([first, between, last])
         });
-        let parts = parts.ok_or_else(|| wrong(broker, expected))?;
+        let parts = parts.ok_or_else(|| invalid(broker, expected))?;
         Ok(Self {
-            bootstrap: [before, behind].map(Into::into),
+            bootstrap: [before, after].map(Into::into),
             broker: parts.map(Into::into),
         })
     }
@@ -79,42 +80,45 @@ impl Naming {
     /// The name of an API.
     #[must_use]
     pub fn bootstrap(&self, host: &str) -> String {
-        let [before, behind] = &self.bootstrap;
-        format!("{before}{host}{behind}")
+        let [before, after] = &self.bootstrap;
+        format!("{before}{host}{after}")
     }
 
     /// The name of a broker.
     #[must_use]
     pub fn broker(&self, host: &str, node: i32) -> String {
-        let [before, between, behind] = &self.broker;
-        format!("{before}{node}{between}{host}{behind}")
+        let [before, between, after] = &self.broker;
+        format!("{before}{node}{between}{host}{after}")
     }
 
-    /// What a name in lower case may stand for as an API and as a broker: one may look like the other, and only the hosts
-    /// that exist tell which it is.
-    pub(crate) fn read<'a>(&self, name: &'a str) -> impl Iterator<Item = Named<'a>> + use<'a> {
-        [self.read_broker(name), self.read_bootstrap(name)]
+    /// Parses a lower-case name both as a broker and as an API. The result can be ambiguous; only
+    /// the existing hosts decide.
+    pub(crate) fn parse<'a>(
+        &self,
+        name: &'a str,
+    ) -> impl Iterator<Item = ParsedName<'a>> + use<'a> {
+        [self.parse_broker(name), self.parse_bootstrap(name)]
             .into_iter()
             .flatten()
     }
 
-    fn read_bootstrap<'a>(&self, name: &'a str) -> Option<Named<'a>> {
-        let [before, behind] = &self.bootstrap;
-        let host = name.strip_prefix(&**before)?.strip_suffix(&**behind)?;
-        Some(Named { host, node: None })
+    fn parse_bootstrap<'a>(&self, name: &'a str) -> Option<ParsedName<'a>> {
+        let [before, after] = &self.bootstrap;
+        let host = name.strip_prefix(&**before)?.strip_suffix(&**after)?;
+        Some(ParsedName { host, node: None })
     }
 
-    fn read_broker<'a>(&self, name: &'a str) -> Option<Named<'a>> {
-        let [before, between, behind] = &self.broker;
-        let rest = name.strip_prefix(&**before)?.strip_suffix(&**behind)?;
+    fn parse_broker<'a>(&self, name: &'a str) -> Option<ParsedName<'a>> {
+        let [before, between, after] = &self.broker;
+        let rest = name.strip_prefix(&**before)?.strip_suffix(&**after)?;
         let digits = rest.find(|letter: char| !letter.is_ascii_digit())?;
         let (id, rest) = rest.split_at(digits);
-        // One spelling each: 07 is no broker.
+        // Only the canonical form is accepted: 07 is not a broker ID.
         let node = id
             .parse()
             .ok()
             .filter(|node: &i32| node.to_string() == id)?;
-        Some(Named {
+        Some(ParsedName {
             host: rest.strip_prefix(&**between)?,
             node: Some(node),
         })
@@ -126,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_as_they_are_made() {
+    fn names_round_trip() {
         let patterns = [
             ("{host}", "broker-{id}-{host}"),
             (
@@ -138,18 +142,18 @@ mod tests {
         for (bootstrap, broker) in patterns {
             let naming = Naming::new(bootstrap, broker).unwrap();
             let name = naming.bootstrap("orders");
-            let api = Named {
+            let api = ParsedName {
                 host: "orders",
                 node: None,
             };
-            assert!(naming.read(&name).any(|named| named == api), "{name}");
+            assert!(naming.parse(&name).any(|named| named == api), "{name}");
             for node in [0, 7, 1001, i32::MAX] {
                 let name = naming.broker("orders", node);
-                let broker = Named {
+                let broker = ParsedName {
                     host: "orders",
                     node: Some(node),
                 };
-                assert_eq!(naming.read(&name).next(), Some(broker), "{name}");
+                assert_eq!(naming.parse(&name).next(), Some(broker), "{name}");
             }
         }
     }
@@ -164,14 +168,14 @@ mod tests {
             "broker-1",
         ] {
             assert!(
-                naming.read(name).all(|named| named.node.is_none()),
+                naming.parse(name).all(|named| named.node.is_none()),
                 "{name}"
             );
         }
     }
 
     #[test]
-    fn patterns_without_their_parts_are_refused() {
+    fn rejects_patterns_without_placeholders() {
         assert!(Naming::new("kafka", "broker-{id}-{host}").is_err());
         for broker in [
             "{host}",

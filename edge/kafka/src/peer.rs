@@ -1,9 +1,9 @@
-//! What is known of a client before it says who it is.
+//! Connection information about a client before authentication.
 
 use std::{net::SocketAddr, sync::Arc};
 
 use tidegate_expression::Text;
-use tidegate_policy::{KafkaClient, TlsFacts};
+use tidegate_policy::{KafkaClient, TlsInfo};
 
 /// The other end of a connection from a client.
 #[derive(Clone, Debug)]
@@ -13,7 +13,7 @@ pub(crate) struct Peer {
     pub(crate) remote: SocketAddr,
     pub(crate) local: SocketAddr,
     /// `None` without TLS.
-    pub(crate) tls: Option<Arc<TlsFacts>>,
-    /// What it says of itself.
+    pub(crate) tls: Option<Arc<TlsInfo>>,
+    /// The client ID and software that the client reports.
     pub(crate) client: KafkaClient,
 }

@@ -12,7 +12,7 @@ use tidegate_model::ApiId;
 use crate::{
     live::KafkaLive,
     ports::port_number,
-    routes::{Front, KafkaApi},
+    routes::{AdvertisedListeners, KafkaApi},
 };
 
 /// The ports of the APIs that a compilation has accepted so far.
@@ -22,7 +22,8 @@ pub(crate) struct PortClaims {
     default_port: Option<u16>,
     /// Whether clients can also reach APIs with TLS.
     has_tls: bool,
-    /// The brokers that APIs have ports for now. Metadata leave out a broker while it restarts.
+    /// The brokers that APIs currently have ports for. Metadata responses omit a broker while it
+    /// restarts.
     open: HashMap<ApiId, BTreeSet<i32>>,
     /// By port: the name of the API, and the broker unless it is the port of the API itself.
     claims: HashMap<u16, (Arc<str>, Option<i32>), RandomState>,
@@ -30,8 +31,12 @@ pub(crate) struct PortClaims {
 
 impl PortClaims {
     /// Starts without claims. Blocks to learn the brokers of `apis` if their ports could conflict.
-    pub(crate) fn discover(apis: &[KafkaApi], front: &Front, live: &KafkaLive) -> Self {
-        let default_port = front.fixed_plain_port();
+    pub(crate) fn discover(
+        apis: &[KafkaApi],
+        advertised: &AdvertisedListeners,
+        live: &KafkaLive,
+    ) -> Self {
+        let default_port = advertised.fixed_plain_port();
         let mut open = HashMap::new();
         if let Some((ports, discovery)) = live.plain.get().filter(|_| default_port.is_some()) {
             let port = |api: &KafkaApi| api.port.or(default_port);
@@ -42,7 +47,7 @@ impl PortClaims {
         }
         Self {
             default_port,
-            has_tls: front.has_names,
+            has_tls: advertised.has_tls,
             open,
             claims: HashMap::default(),
         }
@@ -53,7 +58,8 @@ impl PortClaims {
         let mut ports = self.ports(api).into_iter();
         let (port, node, (holder, holder_node)) =
             ports.find_map(|(port, node)| Some((port, node, self.claims.get(&port)?)))?;
-        // With TLS, `port` is also what clients are told to use at a load balancer, where many APIs share one.
+        // With TLS, `port` is also advertised to clients as the load balancer's port, which many
+        // APIs share.
         if self.has_tls && node.is_none() && holder_node.is_none() {
             return None;
         }
@@ -66,7 +72,7 @@ impl PortClaims {
         ))
     }
 
-    /// Gives `api` those of its ports that are free.
+    /// Assigns to `api` those of its ports that are free.
     pub(crate) fn claim(&mut self, api: &KafkaApi) {
         for (port, node) in self.ports(api) {
             let claim = (Arc::clone(&api.name), node);

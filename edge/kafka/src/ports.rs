@@ -1,7 +1,7 @@
-//! Ports for clients without TLS, who cannot say which API and which broker they mean: each has one of its own.
+//! Ports for plaintext clients, which have no SNI: each API and each broker has its own port.
 //!
-//! An API has the port of its listener, broker n the one that lies n + 1 behind it, on every edge. Where the system chooses the
-//! ports, any free ones are taken.
+//! On every edge, an API uses the port of its listener and broker n uses that port + n + 1. With
+//! port 0, the system assigns free ports.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -22,7 +22,7 @@ use crate::{
     routes::{KafkaApi, KafkaRoutes},
 };
 
-/// Where clients without TLS connect, now. Clones tell the same.
+/// Handle to the current plaintext addresses. Clones share the same state.
 #[derive(Clone, Debug)]
 pub struct PlainPorts {
     pub(crate) ports: Option<Arc<Ports>>,
@@ -45,19 +45,19 @@ impl PlainPorts {
     }
 }
 
-/// What connections to a port are for.
+/// The API and broker that a port routes to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Place {
+pub(crate) struct PortTarget {
     pub(crate) api: ApiId,
     /// `None` for any broker.
     pub(crate) node: Option<i32>,
 }
 
-/// A port that somebody has to listen on.
+/// A newly bound port for the acceptor to listen on.
 #[derive(Debug)]
-pub(crate) struct Opened {
+pub(crate) struct OpenedPort {
     pub(crate) listener: TcpListener,
-    pub(crate) place: Place,
+    pub(crate) target: PortTarget,
     pub(crate) closed: CancellationToken,
 }
 
@@ -65,73 +65,77 @@ pub(crate) struct Opened {
 #[derive(Debug)]
 pub(crate) struct Ports {
     address: SocketAddr,
-    doors: Mutex<HashMap<Place, Door, RandomState>>,
-    opened: mpsc::Sender<Opened>,
+    ports: Mutex<HashMap<PortTarget, PortState, RandomState>>,
+    opened: mpsc::Sender<OpenedPort>,
 }
 
-/// A port, open or to be tried again.
+/// State of a port: open, or to be retried.
 #[derive(Debug)]
-struct Door {
-    /// What it should be; 0 for any.
-    wanted: u16,
+struct PortState {
+    /// The requested port number; 0 for any.
+    requested: u16,
     open: Option<(u16, DropGuard)>,
 }
 
 impl Ports {
-    /// Opens ports at `address`; listening is up to who takes them from `opened`.
-    pub(crate) fn new(address: SocketAddr, opened: mpsc::Sender<Opened>) -> Self {
+    /// Creates the set of ports at `address`; the receiver of `opened` accepts connections on them.
+    pub(crate) fn new(address: SocketAddr, opened: mpsc::Sender<OpenedPort>) -> Self {
         Self {
             address,
-            doors: Mutex::default(),
+            ports: Mutex::default(),
             opened,
         }
     }
 
-    /// The port of an API or one of its brokers, which is opened if need be; `None` if it cannot be.
+    /// Returns the port of an API or one of its brokers, opening it if necessary; `None` if that
+    /// fails.
     pub(crate) fn port(&self, api: &KafkaApi, node: Option<i32>) -> Option<u16> {
-        let place = Place {
+        let target = PortTarget {
             api: api.id.clone(),
             node,
         };
-        let wanted = self.wanted(api, node)?;
-        let mut doors = self.doors.lock();
-        if let Some(Door {
-            wanted: known,
+        let requested = self.requested_port(api, node)?;
+        let mut ports = self.ports.lock();
+        if let Some(PortState {
+            requested: current,
             open: Some((port, _)),
-        }) = doors.get(&place)
-            && *known == wanted
+        }) = ports.get(&target)
+            && *current == requested
         {
             return Some(*port);
         }
-        let opened = self.open(&place, wanted);
-        let had_failed = doors.get(&place).is_some_and(|door| door.open.is_none());
+        let opened = self.open(&target, requested);
+        let had_failed = ports.get(&target).is_some_and(|state| state.open.is_none());
         if let Err(error) = &opened
             && !had_failed
         {
-            let (address, api) = (SocketAddr::new(self.address.ip(), wanted), api.id.as_str());
-            tracing::warn!(%error, %address, tidegate.api.id = api, node, "port for Kafka clients not opened");
+            let (address, api) = (
+                SocketAddr::new(self.address.ip(), requested),
+                api.id.as_str(),
+            );
+            tracing::warn!(%error, %address, tidegate.api.id = api, node, "cannot open a port for Kafka clients");
         }
         let open = opened.ok();
         let port = open.as_ref().map(|(port, _)| *port);
-        doors.insert(place, Door { wanted, open });
+        ports.insert(target, PortState { requested, open });
         port
     }
 
-    /// The port that follows from the definition; `None` if there is no such number.
-    fn wanted(&self, api: &KafkaApi, node: Option<i32>) -> Option<u16> {
+    /// Returns the port number that the definition implies; `None` if it is out of range.
+    fn requested_port(&self, api: &KafkaApi, node: Option<i32>) -> Option<u16> {
         if self.address.port() == 0 {
             return Some(0);
         }
         port_number(api.port.unwrap_or(self.address.port()), node)
     }
 
-    fn open(&self, place: &Place, wanted: u16) -> io::Result<(u16, DropGuard)> {
-        let listener = listen(SocketAddr::new(self.address.ip(), wanted))?;
+    fn open(&self, target: &PortTarget, requested: u16) -> io::Result<(u16, DropGuard)> {
+        let listener = listen(SocketAddr::new(self.address.ip(), requested))?;
         let port = listener.local_addr()?.port();
         let closed = CancellationToken::new();
-        let opened = Opened {
+        let opened = OpenedPort {
             listener,
-            place: place.clone(),
+            target: target.clone(),
             closed: closed.clone(),
         };
         let full = |_error| io::Error::other("too many ports are opened at once");
@@ -139,13 +143,13 @@ impl Ports {
         Ok((port, closed.drop_guard()))
     }
 
-    /// Opens the ports of all APIs with the brokers that are known, and closes those of APIs that are gone.
-    pub(crate) fn follow(&self, routes: &KafkaRoutes) {
-        let is_there = |place: &Place| routes.api(place.api.as_str()).is_some();
-        self.doors.lock().retain(|place, _| is_there(place));
+    /// Opens the ports of all APIs and their known brokers, and closes those of removed APIs.
+    pub(crate) fn reconcile(&self, routes: &KafkaRoutes) {
+        let is_deployed = |target: &PortTarget| routes.api(target.api.as_str()).is_some();
+        self.ports.lock().retain(|target, _| is_deployed(target));
         let mut brokers = self.brokers();
         for api in routes.apis() {
-            // Also brokers that are away: their ports have to move when that of the API does.
+            // Includes offline brokers: their ports must move when the API's port does.
             let mut nodes = brokers.remove(&api.id).unwrap_or_default();
             nodes.extend(api.cluster.nodes());
             for node in std::iter::once(None).chain(nodes.into_iter().map(Some)) {
@@ -157,17 +161,18 @@ impl Ports {
     /// Returns the ids of the brokers that each API has or wants a port for.
     pub(crate) fn brokers(&self) -> HashMap<ApiId, BTreeSet<i32>> {
         let mut brokers = HashMap::<_, BTreeSet<_>>::new();
-        for place in self.doors.lock().keys() {
+        for target in self.ports.lock().keys() {
             brokers
-                .entry(place.api.clone())
+                .entry(target.api.clone())
                 .or_default()
-                .extend(place.node);
+                .extend(target.node);
         }
         brokers
     }
 }
 
-/// Returns the port of a broker, or of any for `None`, of the API at port `first`; `None` if there is no such number.
+/// Returns the port of broker `node`, or the bootstrap port for `None`, of the API at port `first`;
+/// `None` if it is out of range.
 pub(crate) fn port_number(first: u16, node: Option<i32>) -> Option<u16> {
     match node {
         None => Some(first),

@@ -1,7 +1,7 @@
-//! What the access log says about connections and about single requests, in the form it has for HTTP.
+//! Access-log records of Kafka connections and requests, in the same format as for HTTP.
 //!
-//! A connection is written about when it ends: only then is known what passed. Of requests only those are written about that
-//! change what a cluster has, or of which something was denied.
+//! A connection is logged when it closes, once its byte counts are known. A request is logged only
+//! if it is administrative or partly or fully denied.
 
 use std::{
     collections::HashSet,
@@ -15,11 +15,11 @@ use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Text, Value};
 use uuid::Uuid;
 
-use crate::{routes::KafkaApi, session::Ending, sessions::KafkaSession};
+use crate::{routes::KafkaApi, session::CloseReason, sessions::KafkaSession};
 
-/// Names that one record holds.
+/// Maximum number of names per record.
 const NAMES_MAX: usize = 20;
-/// Longest part of a name that it holds. Brokers have none that are longer.
+/// Length at which a name is truncated; brokers allow no longer ones.
 const NAME_CHARS_MAX: usize = 256;
 /// Denials of one connection that are remembered.
 const DENIALS_MAX: usize = 100;
@@ -45,38 +45,43 @@ const ADMINISTRATIVE: &[ApiKey] = &[
     ApiKey::DELETE_SHARE_GROUP_OFFSETS,
 ];
 
-/// A connection, as far as its records name it.
+/// Connection details for access-log records.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Connection<'a> {
     pub(crate) id: &'a str,
     pub(crate) api: &'a KafkaApi,
-    /// What is known of a client that was let in.
+    /// The session, if the client was admitted.
     pub(crate) session: Option<&'a KafkaSession>,
     pub(crate) remote: std::net::SocketAddr,
     pub(crate) edge_id: &'a Arc<str>,
 }
 
 impl Connection<'_> {
-    /// Written when the connection ends. `name` is what the client asked for; empty without TLS.
-    pub(crate) fn ended(
+    /// Builds the record of a closed connection. `name` is the SNI; empty without TLS.
+    pub(crate) fn close_record(
         &self,
         name: String,
-        ending: Ending,
-        lasted: Duration,
+        reason: CloseReason,
+        duration: Duration,
     ) -> Box<AccessRecord> {
-        let passed = self.session.map(KafkaSession::passed);
+        let bytes = self.session.map(KafkaSession::byte_counts);
         Box::new(AccessRecord {
             host: name,
-            gateway_response_time_ms: lasted.as_secs_f64() * 1000.0,
-            request_content_length: passed.map(|(sent, _)| sent),
-            response_content_length: passed.map(|(_, received)| received),
-            error_key: ending.error_key(),
-            ..self.record(lasted)
+            gateway_response_time_ms: duration.as_secs_f64() * 1000.0,
+            request_content_length: bytes.map(|(sent, _)| sent),
+            response_content_length: bytes.map(|(_, received)| received),
+            error_key: reason.error_key(),
+            ..self.record(duration)
         })
     }
 
-    /// Written of a request that changes something, or of what was denied of one.
-    pub(crate) fn asked(&self, key: ApiKey, names: String, is_denied: bool) -> Box<AccessRecord> {
+    /// Builds the record of an administrative request, or of the denied part of a request.
+    pub(crate) fn request_record(
+        &self,
+        key: ApiKey,
+        names: String,
+        is_denied: bool,
+    ) -> Box<AccessRecord> {
         Box::new(AccessRecord {
             http_method: key.to_string(),
             uri: names,
@@ -85,13 +90,13 @@ impl Connection<'_> {
         })
     }
 
-    fn record(&self, begun_before: Duration) -> AccessRecord {
+    fn record(&self, elapsed: Duration) -> AccessRecord {
         let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let begun = now.unwrap_or_default().saturating_sub(begun_before);
+        let started = now.unwrap_or_default().saturating_sub(elapsed);
         let text = |text: &Option<String>| text.as_deref().map(Into::into);
         let session = self.session;
         AccessRecord {
-            timestamp: u64::try_from(begun.as_millis()).unwrap_or(u64::MAX),
+            timestamp: u64::try_from(started.as_millis()).unwrap_or(u64::MAX),
             transaction_id: self.id.to_owned(),
             request_id: Uuid::new_v4().to_string(),
             api_id: Some(self.api.id.as_str().into()),
@@ -112,17 +117,18 @@ impl Connection<'_> {
     }
 }
 
-/// What was denied on one connection. A client that does not give up asks for the same several times a second.
+/// Deduplicates the denials logged for one connection; a retrying client repeats a request several
+/// times a second.
 #[derive(Debug, Default)]
 pub(crate) struct Denials(HashSet<u64, RandomState>);
 
 impl Denials {
-    /// Whether nobody has been told yet that a request for these names was denied.
-    pub(crate) fn are_news(&mut self, key: ApiKey, names: &str) -> bool {
+    /// Records a denial. Returns true if it has not been logged yet.
+    pub(crate) fn insert(&mut self, key: ApiKey, names: &str) -> bool {
         if self.0.len() >= DENIALS_MAX {
             self.0.clear();
         }
-        // Names may be long, and connections are many.
+        // Only a hash is stored: names may be long, and connections are many.
         let denial = self.0.hasher().hash_one((key, names));
         self.0.insert(denial)
     }
@@ -133,7 +139,8 @@ pub(crate) fn is_administrative(key: ApiKey) -> bool {
     ADMINISTRATIVE.contains(&key)
 }
 
-/// What messages name, as the client calls it, with commas between. `topic` knows topics by their ids.
+/// Returns the comma-separated resource names in the messages, as the client sees them. `topic`
+/// resolves topic IDs.
 pub(crate) fn names<'a>(
     of: impl IntoIterator<Item = &'a Struct>,
     topic: &dyn Fn([u8; 16]) -> Option<Text>,
@@ -174,12 +181,12 @@ fn collect(body: &Struct, topic: &dyn Fn([u8; 16]) -> Option<Text>, names: &mut 
 
 #[cfg(test)]
 mod tests {
-    use tidegate_kafka_codec::{Direction, api_key::Fate, layout, schema};
+    use tidegate_kafka_codec::{Direction, api_key::Disposition, layout, schema};
 
     use super::*;
 
     #[test]
-    fn topics_that_are_named_by_their_ids_are_told_by_name() {
+    fn resolves_topic_ids_to_names() {
         let layout = layout(Direction::Request, ApiKey::DELETE_TOPICS, 6).unwrap();
         let position = layout.position("Topics").unwrap();
         let element = layout.fields()[position].shape.layout().unwrap();
@@ -195,20 +202,20 @@ mod tests {
     }
 
     #[test]
-    fn whoever_changes_a_cluster_as_a_whole_is_written_about() {
-        for key in schema::api_keys().filter(|key| key.fate() == Fate::Restricted) {
+    fn logs_cluster_wide_admin_requests() {
+        for key in schema::api_keys().filter(|key| key.disposition() == Disposition::Restricted) {
             let name = key.name().unwrap();
-            let only_looks = name.starts_with("Describe") || name.starts_with("List");
-            assert_eq!(is_administrative(key), !only_looks, "{key}");
+            let read_only = name.starts_with("Describe") || name.starts_with("List");
+            assert_eq!(is_administrative(key), !read_only, "{key}");
         }
     }
 
     #[test]
-    fn who_asks_again_is_no_news() {
+    fn repeated_denial_is_logged_once() {
         let mut denials = Denials::default();
         for (name, expected) in [("a", true), ("b", true), ("a", false)] {
-            assert_eq!(denials.are_news(ApiKey::FETCH, name), expected);
+            assert_eq!(denials.insert(ApiKey::FETCH, name), expected);
         }
-        assert!(denials.are_news(ApiKey::PRODUCE, "a"));
+        assert!(denials.insert(ApiKey::PRODUCE, "a"));
     }
 }

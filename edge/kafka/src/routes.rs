@@ -1,4 +1,4 @@
-//! From a configuration to which API a connection belongs to.
+//! Compiles a configuration into the routes from connections to APIs.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -10,7 +10,7 @@ use ahash::RandomState;
 use serde_json::Value as Json;
 use tidegate_edge_core::{
     compile::{
-        DeployValues, NodeFacts, ObjectRefusal, RefusedApi, Terms, are_same, contained,
+        AccessConfig, ApiRejection, DeployValues, NodeInfo, ObjectRejection, are_same, catch_panic,
         has_same_values,
     },
     plan::{ApiSubscriptions, by_api},
@@ -23,27 +23,28 @@ use tidegate_model::{
 use crate::{
     authentication::{Access, ApiKeys},
     cluster::Cluster,
-    edition::Editions,
+    fingerprint::ConfigFingerprints,
     live::KafkaLive,
-    naming::{Named, Naming},
+    naming::{Naming, ParsedName},
     port_claims::PortClaims,
     steps::Steps,
 };
 
 /// How clients reach the native APIs of an edge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Front {
-    /// What `servers` of a listener may call this edge's Kafka server.
+pub struct AdvertisedListeners {
+    /// Server ID by which the `servers` of a listener refer to this edge's Kafka server.
     pub id: String,
-    /// What TLS clients call APIs and brokers.
+    /// Host name patterns of APIs and brokers for TLS clients.
     pub naming: Naming,
-    /// Whether there are such clients: then an API can be served without a port of its own.
-    pub has_names: bool,
-    /// Where clients without TLS connect. The port is that of an API whose listener names none; 0 gives every API free ones.
+    /// Whether there is a TLS listener, so that an API can be served without its own port.
+    pub has_tls: bool,
+    /// Address for plaintext clients. The port is the default for APIs whose listener has none; 0
+    /// assigns free ports to every API.
     pub plain: Option<SocketAddr>,
 }
 
-impl Front {
+impl AdvertisedListeners {
     /// Returns the plain-text port of APIs that name none; `None` if there are no such ports or the system chooses them.
     pub(crate) fn fixed_plain_port(&self) -> Option<u16> {
         self.plain
@@ -70,39 +71,40 @@ pub struct KafkaApi {
     pub id: ApiId,
     /// Its name.
     pub name: Arc<str>,
-    /// What its definition calls it towards clients.
+    /// The host in its definition.
     pub(crate) host: Box<str>,
-    /// The port that clients are told.
+    /// The advertised port.
     pub(crate) port: Option<u16>,
-    /// Changes with what connections were judged by: those of another edition have to come again.
-    pub(crate) edition: u64,
-    /// Whether the access log has its connections.
-    pub(crate) is_recorded: bool,
-    /// Its plans, and what is known of it.
-    terms: Arc<Terms>,
+    /// Hash of everything that policy decisions depend on; connections with another fingerprint
+    /// must reconnect.
+    pub(crate) fingerprint: u64,
+    /// Whether its connections are written to the access log.
+    pub(crate) is_logged: bool,
+    /// Its plans and API metadata.
+    access_config: Arc<AccessConfig>,
     /// Its accepted subscriptions.
     subscriptions: Arc<ApiSubscriptions>,
     /// Who may connect.
     pub(crate) access: Arc<Access>,
     /// Its policies.
     pub(crate) steps: Arc<Steps>,
-    /// What is behind it.
+    /// The upstream cluster.
     pub(crate) cluster: Arc<Cluster>,
-    /// Its plans as they are written, to compare them with those of other versions.
+    /// Its plans as JSON, for comparison with other versions.
     plans: Arc<Json>,
     /// What it was compiled from.
     object: Arc<ApiObject>,
 }
 
 impl KafkaApi {
-    /// Whether clients of a plan that the other version has let in would come in by the same credentials, and reach the same
-    /// brokers where they were told that these are.
-    pub(crate) fn lets_in_like(&self, other: &Self, plan: &str) -> bool {
-        let asks_same = || self.security(plan) == other.security(plan);
+    /// Returns true if clients admitted by `other` under `plan` would authenticate with the same
+    /// credentials and reach the same brokers at the same advertised addresses.
+    pub(crate) fn admits_like(&self, other: &Self, plan: &str) -> bool {
+        let has_same_security = || self.security(plan) == other.security(plan);
         Arc::ptr_eq(&self.cluster, &other.cluster)
             && self.host == other.host
             && self.port == other.port
-            && (self.edition == other.edition || asks_same())
+            && (self.fingerprint == other.fingerprint || has_same_security())
     }
 
     /// Whether it needs the same ports as the other version.
@@ -110,7 +112,7 @@ impl KafkaApi {
         self.port == other.port && Arc::ptr_eq(&self.cluster, &other.cluster)
     }
 
-    /// What a plan asks of its clients.
+    /// Returns the security configuration of a plan.
     fn security(&self, plan: &str) -> Option<&Json> {
         let mut plans = self.plans.as_array()?.iter();
         let plan = plans.find(|one| one.get("id").and_then(Json::as_str) == Some(plan))?;
@@ -119,12 +121,12 @@ impl KafkaApi {
 }
 
 impl KafkaRoutes {
-    /// Finds what the name of a TLS client stands for, ignoring case and a dot at the end.
+    /// Resolves an SNI name to an API and broker, ignoring case and a trailing dot.
     #[must_use]
     pub fn find(&self, naming: &Naming, name: &str) -> Option<(&Arc<KafkaApi>, Option<i32>)> {
         let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
-        let mut named = naming.read(&name);
-        named.find_map(|Named { host, node }| Some((self.hosts.get(host)?, node)))
+        let mut parsed = naming.parse(&name);
+        parsed.find_map(|ParsedName { host, node }| Some((self.hosts.get(host)?, node)))
     }
 
     /// The API of an id.
@@ -138,80 +140,87 @@ impl KafkaRoutes {
     }
 }
 
-/// Compiles the native APIs of a configuration. One that cannot be used is refused alone, and its version in `live` goes
-/// on serving.
+/// Compiles the native APIs of a configuration. An invalid API is rejected individually, and its
+/// version in `live` keeps serving.
 ///
-/// Left out without a refusal: stopped APIs, APIs for other servers, and APIs without a plan for this edge's tags.
+/// Skipped without a rejection: stopped APIs, APIs for other servers, and APIs without a plan for
+/// this edge's tags.
 ///
-/// Where APIs have different plain-text ports, blocks for up to two seconds to learn the brokers of new clusters.
+/// If APIs have different plaintext ports, blocks for up to two seconds to discover the brokers of
+/// new clusters.
 #[must_use]
 pub fn compile(
     snapshot: &ConfigSnapshot,
     live: &KafkaLive,
-    node: &NodeFacts,
-    front: &Front,
-) -> (KafkaRoutes, Vec<ObjectRefusal>) {
+    node: &NodeInfo,
+    advertised: &AdvertisedListeners,
+) -> (KafkaRoutes, Vec<ObjectRejection>) {
     let previous = live.load_full();
     let mut routes = KafkaRoutes {
         shared: snapshot.shared.clone(),
         ..KafkaRoutes::default()
     };
-    let mut refused = Vec::new();
+    let mut rejected = Vec::new();
     let keys = Arc::new(ApiKeys::new(snapshot.api_key_pepper.expose()));
-    let mut apis = compile_each(snapshot, &previous, node, front, &keys, &mut refused);
+    let mut apis = compile_each(snapshot, &previous, node, advertised, &keys, &mut rejected);
     if apis.is_empty() {
-        return (routes, refused);
+        return (routes, rejected);
     }
-    let known = |api: &KafkaApi| previous.api(api.id.as_str());
-    let keeps_ports = |api: &KafkaApi| known(api).is_some_and(|known| api.has_ports_of(known));
-    // Where two want the same name or port, the one that has it keeps it; after a restart, the one deployed first.
+    let existing = |api: &KafkaApi| previous.api(api.id.as_str());
+    let keeps_ports =
+        |api: &KafkaApi| existing(api).is_some_and(|existing| api.has_ports_of(existing));
+    // On a name or port conflict the current holder wins; after a restart, the API deployed first.
     apis.sort_by_key(|api| {
         (
             !keeps_ports(api),
-            known(api).is_none(),
+            existing(api).is_none(),
             api.object.deployed_ms,
         )
     });
-    let mut ports = PortClaims::discover(&apis, front, live);
+    let mut ports = PortClaims::discover(&apis, advertised, live);
     let mut subscribed = by_api(&snapshot.subscriptions);
-    let mut taken = Taken::default();
+    let mut claimed = ClaimedNames::default();
     for mut api in apis {
-        let (id, known) = (api.id.clone(), known(&api));
+        let (id, existing) = (api.id.clone(), existing(&api));
         let mut conflict = |field: &str, message| {
             let path = format!("listeners[0].{field}");
-            refused.push(refusal(&id, "path-conflict", path, message));
+            rejected.push(rejection(&id, "path-conflict", path, message));
         };
         // A running API is not stopped when its cluster gets a broker whose port is taken.
         if let Some(message) = ports.conflict(&api).filter(|_| !keeps_ports(&api)) {
             conflict("port", message);
             routes.rejected.insert(id.clone(), api.cluster);
-            let Some(known) = known else { continue };
-            api = KafkaApi::clone(known);
+            let Some(existing) = existing else { continue };
+            api = KafkaApi::clone(existing);
         }
         let sources = subscribed.remove(id.as_str()).unwrap_or_default();
         api.subscriptions = subscriptions(sources, &api.subscriptions);
-        let (terms, subscriptions) = (Arc::clone(&api.terms), Arc::clone(&api.subscriptions));
-        let before = known.map(|known| &*known.access);
+        let (access_config, subscriptions) = (
+            Arc::clone(&api.access_config),
+            Arc::clone(&api.subscriptions),
+        );
+        let before = existing.map(|existing| &*existing.access);
         let is_delegated = api.cluster.login().is_delegated();
-        let access = Access::new(terms, subscriptions, &keys, before, is_delegated);
+        let access = Access::new(access_config, subscriptions, &keys, before, is_delegated);
         api.access = Arc::new(access);
         let api = Arc::new(api);
-        match routes.add(&api, front, &mut taken) {
+        match routes.add(&api, advertised, &mut claimed) {
             Ok(()) => ports.claim(&api),
             Err(message) => conflict("host", message),
         }
     }
-    (routes, refused)
+    (routes, rejected)
 }
 
-/// Compiles each native API by itself. An invalid one is added to `refused` and replaced by its version in `previous`.
+/// Compiles each native API separately. An invalid one is added to `rejected` and replaced by its
+/// version in `previous`.
 fn compile_each(
     snapshot: &ConfigSnapshot,
     previous: &KafkaRoutes,
-    node: &NodeFacts,
-    front: &Front,
+    node: &NodeInfo,
+    advertised: &AdvertisedListeners,
     keys: &Arc<ApiKeys>,
-    refused: &mut Vec<ObjectRefusal>,
+    rejected: &mut Vec<ObjectRejection>,
 ) -> Vec<KafkaApi> {
     let started = snapshot.apis.iter().filter(|object| object.started);
     let native = started.filter(|object| object.definition.has_listener("kafka"));
@@ -219,62 +228,63 @@ fn compile_each(
     if native.is_empty() {
         return Vec::new();
     }
-    let is_same_world = has_same_values(&previous.shared, &snapshot.shared)
+    let is_shared_unchanged = has_same_values(&previous.shared, &snapshot.shared)
         && are_same(&previous.shared.groups, &snapshot.shared.groups);
     let values = DeployValues::with_groups(snapshot);
     let inputs = CompileInputs {
         node,
-        front,
+        front: advertised,
         values: &values,
         keys,
     };
-    let editions = Editions::new(&snapshot.shared);
+    let fingerprints = ConfigFingerprints::new(&snapshot.shared);
     let compile = |object: &Arc<ApiObject>| {
-        let known = previous.api(object.id.as_str());
-        let unchanged = known.filter(|known| is_same_world && Arc::ptr_eq(&known.object, object));
-        if let Some(known) = unchanged {
-            return Some(KafkaApi::clone(known));
+        let existing = previous.api(object.id.as_str());
+        let unchanged = existing
+            .filter(|existing| is_shared_unchanged && Arc::ptr_eq(&existing.object, object));
+        if let Some(existing) = unchanged {
+            return Some(KafkaApi::clone(existing));
         }
-        let clusters = known.map(|known| &known.cluster).into_iter();
+        let clusters = existing.map(|existing| &existing.cluster).into_iter();
         let clusters: Vec<_> = clusters.chain(previous.rejected.get(&object.id)).collect();
-        let edition = editions.of(object);
-        let compiled = contained(|| compile_api(object, &clusters, &inputs, edition));
-        compiled.unwrap_or_else(|RefusedApi { path, message }| {
-            refused.push(refusal(&object.id, "invalid-definition", path, message));
-            known.map(|known| KafkaApi::clone(known))
+        let fingerprint = fingerprints.of(object);
+        let compiled = catch_panic(|| compile_api(object, &clusters, &inputs, fingerprint));
+        compiled.unwrap_or_else(|ApiRejection { path, message }| {
+            rejected.push(rejection(&object.id, "invalid-definition", path, message));
+            existing.map(|existing| KafkaApi::clone(existing))
         })
     };
     native.into_iter().filter_map(compile).collect()
 }
 
-/// What is wrong with a subscription is said where HTTP APIs are compiled.
+/// Builds the subscription index. Invalid subscriptions are reported by the HTTP compiler.
 fn subscriptions(
     sources: Vec<Arc<SubscriptionObject>>,
-    known: &Arc<ApiSubscriptions>,
+    existing: &Arc<ApiSubscriptions>,
 ) -> Arc<ApiSubscriptions> {
-    if known.is_made_from(&sources) {
-        return Arc::clone(known);
+    if existing.is_built_from(&sources) {
+        return Arc::clone(existing);
     }
     Arc::new(ApiSubscriptions::new(sources).0)
 }
 
 /// What all APIs of one configuration are compiled with.
 struct CompileInputs<'a> {
-    node: &'a NodeFacts,
-    front: &'a Front,
+    node: &'a NodeInfo,
+    front: &'a AdvertisedListeners,
     values: &'a DeployValues,
     keys: &'a Arc<ApiKeys>,
 }
 
 fn compile_api(
     object: &Arc<ApiObject>,
-    known: &[&Arc<Cluster>],
+    existing: &[&Arc<Cluster>],
     inputs: &CompileInputs<'_>,
-    edition: u64,
-) -> Result<Option<KafkaApi>, RefusedApi> {
+    fingerprint: u64,
+) -> Result<Option<KafkaApi>, ApiRejection> {
     let CompileInputs {
         node,
-        front,
+        front: advertised,
         values,
         keys,
     } = *inputs;
@@ -282,28 +292,34 @@ fn compile_api(
     let api = Api::from_canonical(&definition)?;
     let Some(listener) = listener(&api).filter(|listener| {
         let servers = &listener.servers;
-        let is_here = servers.is_empty() || servers.contains(&front.id);
+        let is_here = servers.is_empty() || servers.contains(&advertised.id);
         api.kind == ApiKind::Native && is_here
     }) else {
         return Ok(None);
     };
     let (host, port) = (listener.host.as_str().into(), listener.port);
-    values.with_opened(api, |api| {
-        let Some(terms) = values.terms(object, api, node)?.map(Arc::new) else {
+    values.with_decrypted(api, |api| {
+        let Some(access_config) = values.access_config(object, api, node)?.map(Arc::new) else {
             return Ok(None);
         };
-        let cluster = cluster(object, api, known, node, values)?;
+        let cluster = cluster(object, api, existing, node, values)?;
         let is_delegated = cluster.login().is_delegated();
-        let access = Access::new(Arc::clone(&terms), Arc::default(), keys, None, is_delegated);
+        let access = Access::new(
+            Arc::clone(&access_config),
+            Arc::default(),
+            keys,
+            None,
+            is_delegated,
+        );
         Ok(Some(KafkaApi {
             id: object.id.clone(),
             name: api.name.as_str().into(),
             host,
             port,
-            edition,
-            is_recorded: api.analytics.enabled,
+            fingerprint,
+            is_logged: api.analytics.enabled,
             access: Arc::new(access),
-            terms,
+            access_config,
             subscriptions: Arc::default(),
             steps: Arc::new(Steps::compile(object, api, values)?),
             cluster,
@@ -324,11 +340,11 @@ fn listener(api: &Api) -> Option<&KafkaListener> {
 fn cluster(
     object: &ApiObject,
     api: &Api,
-    known: &[&Arc<Cluster>],
-    node: &NodeFacts,
+    existing: &[&Arc<Cluster>],
+    node: &NodeInfo,
     values: &DeployValues,
-) -> Result<Arc<Cluster>, RefusedApi> {
-    let refused = |path: &str, message: String| RefusedApi {
+) -> Result<Arc<Cluster>, ApiRejection> {
+    let invalid = |path: &str, message: String| ApiRejection {
         path: path.to_owned(),
         message,
     };
@@ -336,39 +352,46 @@ fn cluster(
     let found = api.endpoint_groups.first();
     let found = found.and_then(|group| Some((group, group.endpoints.first()?)));
     let (group, endpoint) =
-        found.ok_or_else(|| refused(path, "expected an endpoint".to_owned()))?;
+        found.ok_or_else(|| invalid(path, "expected an endpoint".to_owned()))?;
     if endpoint.kind != NATIVE_KAFKA {
         let message = format!("found {}, expected {NATIVE_KAFKA}", endpoint.kind);
-        return Err(refused(&format!("{path}.type"), message));
+        return Err(invalid(&format!("{path}.type"), message));
     }
     let configuration = endpoint.kafka_configuration(group)?;
     values.with_scope(object, api, node, |scope| {
-        Cluster::compile(configuration, path, scope, known)
+        Cluster::compile(configuration, path, scope, existing)
     })
 }
 
-/// What APIs have taken of what there is once.
+/// Exclusive names claimed by the APIs so far.
 #[derive(Default)]
-struct Taken {
-    /// Hosts of which an API is called like a broker.
-    looks: HashMap<String, ApiId, RandomState>,
+struct ClaimedNames {
+    /// Hosts whose broker names collide with another API's bootstrap name.
+    broker_like_hosts: HashMap<String, ApiId, RandomState>,
 }
 
 impl KafkaRoutes {
-    /// Gives an API its names, unless another one has them: then says which.
-    fn add(&mut self, api: &Arc<KafkaApi>, front: &Front, taken: &mut Taken) -> Result<(), String> {
+    /// Registers an API's names, or reports the API that already has them.
+    fn add(
+        &mut self,
+        api: &Arc<KafkaApi>,
+        advertised: &AdvertisedListeners,
+        claimed: &mut ClaimedNames,
+    ) -> Result<(), String> {
         let belongs =
             |what: &str, holder: &ApiId| Err(format!("{what} belongs to API {}", holder.as_str()));
-        let bootstrap = front.naming.bootstrap(&api.host);
-        if let Some((holder, _)) = self.find(&front.naming, &bootstrap) {
+        let bootstrap = advertised.naming.bootstrap(&api.host);
+        if let Some((holder, _)) = self.find(&advertised.naming, &bootstrap) {
             return belongs(&bootstrap, &holder.id);
         }
-        if let Some(holder) = taken.looks.get(&*api.host) {
+        if let Some(holder) = claimed.broker_like_hosts.get(&*api.host) {
             return belongs(&format!("the name of a broker of {bootstrap}"), holder);
         }
-        let named = front.naming.read(&bootstrap);
-        for named in named.filter(|named| named.node.is_some()) {
-            taken.looks.insert(named.host.to_owned(), api.id.clone());
+        let parsed = advertised.naming.parse(&bootstrap);
+        for parsed in parsed.filter(|parsed| parsed.node.is_some()) {
+            claimed
+                .broker_like_hosts
+                .insert(parsed.host.to_owned(), api.id.clone());
         }
         self.hosts.insert(api.host.clone(), Arc::clone(api));
         self.apis
@@ -377,8 +400,8 @@ impl KafkaRoutes {
     }
 }
 
-fn refusal(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRefusal {
-    ObjectRefusal {
+fn rejection(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRejection {
+    ObjectRejection {
         kind: ObjectKind::Api,
         id: id.as_str().to_owned(),
         code,

@@ -1,4 +1,4 @@
-//! The connections that are served now, as operators see them.
+//! Registry of open sessions, for operators.
 
 use std::{
     collections::BTreeMap,
@@ -12,13 +12,13 @@ use std::{
 use parking_lot::Mutex;
 use tidegate_model::ApiId;
 
-/// All open sessions of an edge. Clones show the same ones.
+/// All open sessions of an edge. Clones share the same registry.
 #[derive(Clone, Debug, Default)]
 pub struct KafkaSessions(Arc<Sessions>);
 
 #[derive(Debug, Default)]
 struct Sessions {
-    last: AtomicU64,
+    next_id: AtomicU64,
     open: Mutex<BTreeMap<u64, Arc<KafkaSession>>>,
 }
 
@@ -35,21 +35,21 @@ pub struct KafkaSession {
     pub remote: SocketAddr,
     /// Who the client is.
     pub principal: String,
-    /// The mechanism by which it proved that; `None` without SASL.
+    /// The SASL mechanism it authenticated with; `None` without SASL.
     pub mechanism: Option<&'static str>,
     /// Id of its plan.
     pub plan: Option<String>,
     /// Id of its application.
     pub application: Option<String>,
-    /// Id of the API key that let it in.
+    /// ID of the API key it authenticated with.
     pub key: Option<String>,
-    /// Id of its subscription; its address where it does not say who it is.
+    /// ID of its subscription; its address if it is anonymous.
     pub subscription: Option<String>,
-    /// What it calls itself.
+    /// Its Kafka client ID.
     pub client_id: Option<String>,
     /// Name and version of its library.
     pub software: Option<String>,
-    /// When it was let in, in milliseconds since 1970.
+    /// When it was admitted, in Unix milliseconds.
     pub since_ms: u64,
     /// Bytes it has sent.
     pub sent: AtomicU64,
@@ -58,14 +58,14 @@ pub struct KafkaSession {
 }
 
 impl KafkaSession {
-    pub(crate) fn passed(&self) -> (u64, u64) {
+    pub(crate) fn byte_counts(&self) -> (u64, u64) {
         let load = |cell: &AtomicU64| cell.load(Ordering::Relaxed);
         (load(&self.sent), load(&self.received))
     }
 }
 
 impl KafkaSessions {
-    /// The sessions of an API, the oldest first, at most `max`; and how many there are.
+    /// Returns up to `max` sessions of an API, oldest first, and the total count.
     #[must_use]
     pub fn of(&self, api: &str, max: usize) -> (Vec<Arc<KafkaSession>>, usize) {
         let open = self.0.open.lock();
@@ -73,26 +73,26 @@ impl KafkaSessions {
         (of_api().take(max).cloned().collect(), of_api().count())
     }
 
-    /// Shows a session until the result is dropped.
-    pub(crate) fn show(&self, session: &Arc<KafkaSession>) -> Shown {
-        let number = self.0.last.fetch_add(1, Ordering::Relaxed);
-        self.0.open.lock().insert(number, Arc::clone(session));
-        Shown {
+    /// Registers a session until the result is dropped.
+    pub(crate) fn register(&self, session: &Arc<KafkaSession>) -> Registration {
+        let id = self.0.next_id.fetch_add(1, Ordering::Relaxed);
+        self.0.open.lock().insert(id, Arc::clone(session));
+        Registration {
             sessions: self.clone(),
-            number,
+            id,
         }
     }
 }
 
-/// A session that is shown.
+/// Guard of a registered session.
 #[derive(Debug)]
-pub(crate) struct Shown {
+pub(crate) struct Registration {
     sessions: KafkaSessions,
-    number: u64,
+    id: u64,
 }
 
-impl Drop for Shown {
+impl Drop for Registration {
     fn drop(&mut self) {
-        self.sessions.0.open.lock().remove(&self.number);
+        self.sessions.0.open.lock().remove(&self.id);
     }
 }

@@ -2,16 +2,16 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use tidegate_edge_core::compile::{DeployValues, RefusedApi};
+use tidegate_edge_core::compile::{ApiRejection, DeployValues};
 use tidegate_expression::Text;
 use tidegate_kafka_rewrite as rewrite;
 use tidegate_model::{
     ApiObject,
     api::{Api, Flow},
 };
-use tidegate_policy::{Chain, KafkaConnection, KafkaRate, KafkaStep, Phase, Unbound};
+use tidegate_policy::{BindError, Chain, KafkaConnection, KafkaRate, KafkaStep, Phase};
 
-/// The phases of native APIs, in the order in which their steps are asked.
+/// The phases of native APIs, in evaluation order.
 const PHASES: [Phase; 4] = [
     Phase::Connect,
     Phase::Interact,
@@ -31,11 +31,11 @@ type Phases = [Vec<Chain>; PHASES.len()];
 
 /// What the steps decided about one connection.
 #[derive(Debug, Default)]
-pub(crate) struct Decided {
-    pub(crate) client: rewrite::Client,
+pub(crate) struct ConnectionPolicy {
+    pub(crate) client: rewrite::ClientPolicy,
     pub(crate) rates: Vec<KafkaRate>,
-    /// Why the connection may not be.
-    pub(crate) refusal: Option<String>,
+    /// Why the connection is rejected, if it is.
+    pub(crate) rejection: Option<String>,
 }
 
 impl Steps {
@@ -43,8 +43,8 @@ impl Steps {
         object: &ApiObject,
         api: &Api,
         values: &DeployValues,
-    ) -> Result<Self, RefusedApi> {
-        let compile = |flows: &[Flow], path: &str| -> Result<Phases, RefusedApi> {
+    ) -> Result<Self, ApiRejection> {
+        let compile = |flows: &[Flow], path: &str| -> Result<Phases, ApiRejection> {
             let mut phases = Phases::default();
             let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
             for (index, flow) in enabled {
@@ -68,29 +68,32 @@ impl Steps {
             Ok((Text::from(plan.id.as_str()), phases))
         });
         Ok(Self {
-            of_plans: of_plans.collect::<Result<_, RefusedApi>>()?,
+            of_plans: of_plans.collect::<Result<_, ApiRejection>>()?,
             of_api: compile(&api.flows, "flows")?,
         })
     }
 
-    /// Asks all steps about a connection: those of its plan before those of the API.
-    pub(crate) fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Decided, Unbound> {
+    /// Evaluates all steps for a connection: those of its plan, then those of the API.
+    pub(crate) fn bind(
+        &self,
+        connection: &Arc<KafkaConnection>,
+    ) -> Result<ConnectionPolicy, BindError> {
         let plan = connection.plan.as_ref();
         let of_plan = plan.and_then(|plan| self.of_plans.get(&plan.id));
-        let mut decided = Decided::default();
+        let mut policy = ConnectionPolicy::default();
         for (index, phase) in PHASES.into_iter().enumerate() {
             let of_plan = of_plan.into_iter().flat_map(|phases| &phases[index]);
             for chain in of_plan.chain(&self.of_api[index]) {
                 for step in chain.bind(connection)? {
-                    decided.add(phase, step);
+                    policy.add(phase, step);
                 }
             }
         }
-        Ok(decided)
+        Ok(policy)
     }
 }
 
-impl Decided {
+impl ConnectionPolicy {
     fn add(&mut self, phase: Phase, step: KafkaStep) {
         let client = &mut self.client;
         match step {
@@ -101,7 +104,7 @@ impl Decided {
             KafkaStep::Records(records) => client.publish.push(records),
             KafkaStep::Producing(producing) => client.producing.push(producing),
             KafkaStep::Rate(rate) => self.rates.push(rate),
-            KafkaStep::Refuse(reason) => self.refusal = Some(reason),
+            KafkaStep::Reject(reason) => self.rejection = Some(reason),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The two directions of a connection, each used by one side of the edge.
+//! Read and write halves of a plaintext or TLS connection.
 
 use std::{
     io::{self, IoSlice},
@@ -18,24 +18,24 @@ use tokio_rustls::TlsStream;
 
 type Encrypted = Box<TlsStream<TcpStream>>;
 
-/// What comes from the other end.
+/// The read half.
 #[derive(Debug)]
 pub(crate) enum Source {
     Clear(OwnedReadHalf),
     Tls(ReadHalf<Encrypted>),
 }
 
-/// What goes to the other end.
+/// The write half.
 #[derive(Debug)]
 pub(crate) enum Sink {
     Clear(OwnedWriteHalf),
     Tls(WriteHalf<Encrypted>),
 }
 
-/// Parts a connection.
+/// Splits a connection into its halves.
 pub(crate) fn split(io: Io) -> (Source, Sink) {
     match io {
-        Io::Clear(stream) => {
+        Io::Plain(stream) => {
             let (source, sink) = stream.into_split();
             (Source::Clear(source), Sink::Clear(sink))
         }

@@ -15,7 +15,7 @@ use tokio::{
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// Longest wait behind the debt of other connections. Clients give up on a request after 30 seconds by default.
 const WAIT_MAX: Duration = Duration::from_secs(20);
-/// Fewest keys at which unused ones are removed.
+/// Minimum table size at which unused keys are swept.
 const SWEEP_KEYS_MIN: usize = 64;
 
 /// The throttles of an edge by quota key. Holds at most twice as many as have a connection or a debt.

@@ -1,5 +1,5 @@
-//! Who uses which topics: bytes and records by application. That takes a look into every message with records, so it is counted
-//! only where an edge is told to.
+//! Per-topic usage metrics: bytes and records by application. They require parsing every message
+//! with records, so they are opt-in.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -14,25 +14,25 @@ use tidegate_kafka_codec::{
     records::{Chunk, chunks},
 };
 
-/// The setting that tells an edge to count, by `true`. It stands among those that policies read.
+/// Policy setting that enables these metrics when `true`.
 pub(crate) const SETTING: &str = "kafka.metrics.topics";
 
-/// Most series of one API. What comes later is counted together.
+/// Maximum number of series per API. Further ones are counted together.
 const SERIES_MAX: usize = 1000;
-/// Most partitions that are remembered of one produce request until it is answered: as many as a broker usually leads. Requests
-/// may name more, and a client may have many requests in flight.
+/// Maximum number of partitions tracked per in-flight produce request: as many as a broker usually
+/// leads. Requests may name more, and a client may have many requests in flight.
 const PARTITIONS_MAX: usize = 4096;
-/// What stands for all others. No application or topic is called so.
+/// Label of the overflow series; not a valid application or topic name.
 const OTHERS: &str = "(others)";
 
-/// Who gets records.
+/// The side that receives the records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Receiver {
     Cluster,
     Client,
 }
 
-/// What one application does with one topic, as clients call it.
+/// Labels of a series; the topic name is the client's.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Series {
     pub(crate) application: Arc<str>,
@@ -40,20 +40,20 @@ pub(crate) struct Series {
     pub(crate) to: Receiver,
 }
 
-/// How much of it there was. Bytes are those of batches, compressed as they are.
+/// Amount of traffic. Bytes are those of the batches as sent, compressed or not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Used {
+pub(crate) struct TopicUsage {
     pub(crate) bytes: u64,
     pub(crate) records: u64,
 }
 
 /// The counters of one API.
 #[derive(Debug, Default)]
-pub(crate) struct Usage(Mutex<Counted>);
+pub(crate) struct Usage(Mutex<UsageTable>);
 
 #[derive(Debug, Default)]
-struct Counted {
-    series: HashMap<Series, Used, RandomState>,
+struct UsageTable {
+    series: HashMap<Series, TopicUsage, RandomState>,
     /// All topics that have a series.
     topics: HashSet<Box<str>, RandomState>,
 }
@@ -61,7 +61,7 @@ struct Counted {
 /// The records of a produce request, by hash of the topic and by partition. They count once the broker has accepted them, because
 /// clients may name topics that do not exist.
 #[derive(Debug, Default)]
-pub(crate) struct Produced(HashMap<(u64, i64), Used, RandomState>);
+pub(crate) struct Produced(HashMap<(u64, i64), TopicUsage, RandomState>);
 
 impl Receiver {
     /// Its name in metrics.
@@ -80,9 +80,9 @@ impl Usage {
         application: &Arc<str>,
         topic: Option<&str>,
         to: Receiver,
-        used: Used,
+        amount: TopicUsage,
     ) {
-        if used == Used::default() {
+        if amount == TopicUsage::default() {
             return;
         }
         let mut series = Series {
@@ -90,16 +90,16 @@ impl Usage {
             topic: topic.unwrap_or(OTHERS).into(),
             to,
         };
-        let mut counted = self.0.lock();
-        let is_new = !counted.series.contains_key(&series);
-        if is_new && counted.series.len() >= SERIES_MAX {
+        let mut table = self.0.lock();
+        let is_new = !table.series.contains_key(&series);
+        if is_new && table.series.len() >= SERIES_MAX {
             series.application = OTHERS.into();
             series.topic = OTHERS.into();
         } else if is_new {
-            counted.topics.insert(series.topic.clone());
+            table.topics.insert(series.topic.clone());
         }
-        let sum = counted.series.entry(series).or_default();
-        *sum = *sum + used;
+        let sum = table.series.entry(series).or_default();
+        *sum = *sum + amount;
     }
 
     /// Whether records of a topic were counted before.
@@ -108,10 +108,10 @@ impl Usage {
     }
 
     /// All counters.
-    pub(crate) fn all(&self) -> Vec<(Series, Used)> {
-        let counted = self.0.lock();
-        let series = counted.series.iter();
-        let series = series.map(|(series, used)| (series.clone(), *used));
+    pub(crate) fn all(&self) -> Vec<(Series, TopicUsage)> {
+        let table = self.0.lock();
+        let series = table.series.iter();
+        let series = series.map(|(series, amount)| (series.clone(), *amount));
         series.collect()
     }
 }
@@ -126,10 +126,10 @@ impl Produced {
                 if produced.0.len() >= PARTITIONS_MAX {
                     return produced;
                 }
-                let used = Used::in_partition(partition);
-                if used != Used::default() {
+                let amount = TopicUsage::in_partition(partition);
+                if amount != TopicUsage::default() {
                     let index = partition.int("Index").unwrap_or_default();
-                    produced.0.insert((hash, index), used);
+                    produced.0.insert((hash, index), amount);
                 }
             }
         }
@@ -140,50 +140,51 @@ impl Produced {
     pub(crate) fn accepted<'a>(
         &'a self,
         response: &'a Struct,
-    ) -> impl Iterator<Item = (&'a Struct, Used)> {
+    ) -> impl Iterator<Item = (&'a Struct, TopicUsage)> {
         response.structs("Responses").map(move |topic| {
             let hash = self.hash(topic);
             let partitions = topic.structs("PartitionResponses");
-            let taken = partitions.filter(|partition| partition.int("ErrorCode") == Some(0));
-            let used = taken.filter_map(|partition| {
+            let accepted_partitions =
+                partitions.filter(|partition| partition.int("ErrorCode") == Some(0));
+            let amount = accepted_partitions.filter_map(|partition| {
                 let index = partition.int("Index").unwrap_or_default();
                 self.0.get(&(hash, index)).copied()
             });
-            (topic, used.fold(Used::default(), Add::add))
+            (topic, amount.fold(TopicUsage::default(), Add::add))
         })
     }
 
     /// Hashes the name or id of a topic.
     fn hash(&self, topic: &Struct) -> u64 {
-        match topic.meant(Meaning::Topic) {
+        match topic.by_meaning(Meaning::Topic) {
             Some(Value::Text(name)) => self.0.hasher().hash_one(name.as_bytes()),
             _ => {
-                let id = topic.meant(Meaning::TopicId).and_then(Value::as_id);
+                let id = topic.by_meaning(Meaning::TopicId).and_then(Value::as_id);
                 self.0.hasher().hash_one(id.unwrap_or_default())
             }
         }
     }
 }
 
-impl Used {
+impl TopicUsage {
     fn in_partition(partition: &Struct) -> Self {
-        let mut used = Self::default();
+        let mut amount = Self::default();
         let Some(records) = partition.get("Records").and_then(Value::as_bytes) else {
-            return used;
+            return amount;
         };
-        used.bytes = records.len() as u64;
+        amount.bytes = records.len() as u64;
         for chunk in chunks(records) {
             if let Ok(Chunk::Batch(batch)) = chunk
                 && !batch.is_control()
             {
-                used.records += u64::try_from(batch.count()).unwrap_or_default();
+                amount.records += u64::try_from(batch.count()).unwrap_or_default();
             }
         }
-        used
+        amount
     }
 }
 
-impl Add for Used {
+impl Add for TopicUsage {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
@@ -195,13 +196,13 @@ impl Add for Used {
 }
 
 /// The records of a produce request or a fetch response, by topic.
-pub(crate) fn records(message: &Struct) -> impl Iterator<Item = (&Struct, Used)> {
+pub(crate) fn records(message: &Struct) -> impl Iterator<Item = (&Struct, TopicUsage)> {
     let topics = message.structs("TopicData");
     topics.chain(message.structs("Responses")).map(|topic| {
         let partitions = topic.structs("PartitionData");
         let partitions = partitions.chain(topic.structs("Partitions"));
-        let used = partitions.map(Used::in_partition);
-        (topic, used.fold(Used::default(), Add::add))
+        let amount = partitions.map(TopicUsage::in_partition);
+        (topic, amount.fold(TopicUsage::default(), Add::add))
     })
 }
 
@@ -211,7 +212,7 @@ mod tests {
 
     use super::*;
 
-    /// A batch that says how many records it has, and has none.
+    /// A batch header that declares a record count but has no records.
     fn batch(records: i32) -> Value {
         let mut batch = vec![0; 61];
         batch[8..12].copy_from_slice(&49_i32.to_be_bytes());
@@ -259,14 +260,14 @@ mod tests {
             (&shop, "orders", 4),
             (&shop, "quiet", 0),
         ] {
-            for (_, used) in records(&produced(topic, &[count])) {
-                usage.add(application, Some(topic), Receiver::Cluster, used);
+            for (_, amount) in records(&produced(topic, &[count])) {
+                usage.add(application, Some(topic), Receiver::Cluster, amount);
             }
         }
         let mut all = usage.all();
         all.sort_by_key(|(series, _)| (series.topic.clone(), series.application.clone()));
         let all = all.iter();
-        let all = all.map(|(series, used)| (&*series.application, used.bytes, used.records));
+        let all = all.map(|(series, amount)| (&*series.application, amount.bytes, amount.records));
         let expected = [("shop", 122, 7), ("till", 61, 5), ("shop", 61, 0)];
         assert_eq!(all.collect::<Vec<_>>(), expected);
     }
@@ -293,27 +294,31 @@ mod tests {
             topic
         });
         response.set("Responses", list(topics));
-        let taken = produced.accepted(&response);
-        let taken = taken.map(|(topic, used)| (topic.text("Name").unwrap(), used.records));
-        assert_eq!(taken.collect::<Vec<_>>(), [("orders", 10), ("made-up", 0)]);
+        let accepted_partitions = produced.accepted(&response);
+        let accepted_partitions = accepted_partitions
+            .map(|(topic, amount)| (topic.text("Name").unwrap(), amount.records));
+        assert_eq!(
+            accepted_partitions.collect::<Vec<_>>(),
+            [("orders", 10), ("made-up", 0)]
+        );
     }
 
     #[test]
-    fn a_request_with_very_many_partitions_is_kept_in_part() {
+    fn tracked_partitions_are_capped() {
         let produced = Produced::new(&produced("orders", &[1; PARTITIONS_MAX + 100]));
         assert_eq!(produced.0.len(), PARTITIONS_MAX);
     }
 
     #[test]
-    fn an_api_has_no_more_series_than_anybody_reads() {
+    fn series_per_api_are_capped() {
         let usage = Usage::default();
-        let used = Used {
+        let amount = TopicUsage {
             bytes: 10,
             records: 1,
         };
         for number in 0..2 * SERIES_MAX {
             let topic = number.to_string();
-            usage.add(&"shop".into(), Some(&topic), Receiver::Cluster, used);
+            usage.add(&"shop".into(), Some(&topic), Receiver::Cluster, amount);
         }
         let all = usage.all();
         assert_eq!(all.len(), SERIES_MAX + 1);

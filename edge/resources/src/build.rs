@@ -1,4 +1,4 @@
-//! From the resources of a definition to what policies use.
+//! Builds the resources of a definition for policies to use.
 
 use std::sync::Arc;
 
@@ -19,17 +19,17 @@ use crate::redis_cache::RedisCache;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {reason}")]
 pub struct BuildError {
-    /// Place in the definition.
+    /// Path in the definition.
     pub path: String,
     /// What is wrong.
     pub reason: String,
 }
 
-/// Makes the enabled resources of the API `api`; `scope` is what expressions in their configurations see.
-/// Connections are made when they are first needed.
+/// Builds the enabled resources of the API `api`; `scope` evaluates the expressions in their
+/// configurations. Connections are opened lazily.
 ///
 /// # Errors
-/// Fails with the first resource whose type is unknown or whose configuration cannot be used.
+/// The first resource whose type is unknown or whose configuration is invalid.
 pub fn build(
     api: &str,
     resources: &[Definition],
@@ -44,11 +44,11 @@ pub fn build(
             path: format!("resources[{index}].type"),
             reason: format!("this edge has no resource '{}'", definition.kind),
         })?;
-        let made = kind
+        let result = kind
             .evaluated(&definition.configuration, scope)
             .and_then(|configuration| (kind.parse)(&configuration))
-            .and_then(|config| make(api, &definition.name, &config));
-        let resource = made.map_err(|error| BuildError {
+            .and_then(|config| build_resource(api, &definition.name, &config));
+        let resource = result.map_err(|error| BuildError {
             path: format!("resources[{index}].configuration.{}", error.path),
             reason: format!("found {}, expected {}", error.value, error.expected),
         })?;
@@ -57,20 +57,20 @@ pub fn build(
     Ok(built)
 }
 
-fn make(api: &str, name: &str, config: &ResourceConfig) -> Result<Resource, ConfigError> {
+fn build_resource(api: &str, name: &str, config: &ResourceConfig) -> Result<Resource, ConfigError> {
     Ok(match config {
         ResourceConfig::Cache(config) => Resource::Cache(Arc::new(MemoryCache::new(config))),
         ResourceConfig::RedisCache(config) => {
             Resource::Cache(Arc::new(RedisCache::new(api, name, config)?))
         }
         ResourceConfig::OAuth2(config) => {
-            Resource::OAuth2(Arc::new(OAuth2Server::of_server(config)?))
+            Resource::OAuth2(Arc::new(OAuth2Server::generic(config)?))
         }
         ResourceConfig::AccessManagement(config) => {
-            Resource::OAuth2(Arc::new(OAuth2Server::of_domain(config)?))
+            Resource::OAuth2(Arc::new(OAuth2Server::access_management(config)?))
         }
         ResourceConfig::Keycloak(config) => {
-            Resource::OAuth2(Arc::new(OAuth2Server::of_realm(config)?))
+            Resource::OAuth2(Arc::new(OAuth2Server::keycloak(config)?))
         }
         ResourceConfig::InlineUsers(config) => {
             Resource::Authentication(Arc::new(InlineUsers::new(config)))
@@ -88,7 +88,7 @@ fn make(api: &str, name: &str, config: &ResourceConfig) -> Result<Resource, Conf
             Resource::Content(Arc::new(HttpDocument::new(config)?))
         }
         ResourceConfig::SchemaRegistry(config) => {
-            Resource::Content(Arc::new(HttpDocument::of_registry(config)?))
+            Resource::Content(Arc::new(HttpDocument::for_registry(config)?))
         }
     })
 }

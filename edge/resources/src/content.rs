@@ -14,13 +14,13 @@ use tidegate_policy::{
 
 const DEFAULT_TIMEOUT_MS: u64 = 5000;
 
-/// The types in which a registry answers.
+/// Media types accepted from a schema registry.
 const REGISTRY_TYPES: &str = "application/vnd.schemaregistry.v1+json, application/json";
 
 /// Longest timeout that can be configured.
 const TIMEOUT_MS_MAX: u64 = 60_000;
 
-/// A document in the definition; it has no others.
+/// An inline document; references are ignored.
 #[derive(Debug)]
 pub(crate) struct InlineDocument(Bytes);
 
@@ -53,13 +53,13 @@ impl HttpDocument {
         let url = config.url.trim();
         let mut headers = HeaderMap::new();
         for (index, header) in config.headers.iter().enumerate() {
-            let wrong = |member: &str, expected: &str| {
-                ConfigError::new(format!("headers[{index}].{member}"), "another", expected)
+            let invalid = |field: &str, expected: &str| {
+                ConfigError::new(format!("headers[{index}].{field}"), "another", expected)
             };
             let name = HeaderName::from_bytes(header.name.as_bytes())
-                .map_err(|_invalid| wrong("name", "a header name"))?;
+                .map_err(|_invalid| invalid("name", "a header name"))?;
             let mut value = HeaderValue::from_str(&header.value)
-                .map_err(|_invalid| wrong("value", "text without control characters"))?;
+                .map_err(|_invalid| invalid("value", "text without control characters"))?;
             value.set_sensitive(true);
             headers.append(name, value);
         }
@@ -76,8 +76,8 @@ impl HttpDocument {
         })
     }
 
-    /// The schemas of a registry, which lie below its URL by their ids.
-    pub(crate) fn of_registry(config: &SchemaRegistryConfig) -> Result<Self, ConfigError> {
+    /// Creates a provider for a registry's schemas, which are addressed by ID below its URL.
+    pub(crate) fn for_registry(config: &SchemaRegistryConfig) -> Result<Self, ConfigError> {
         let url = config.registry_url.trim();
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, HeaderValue::from_static(REGISTRY_TYPES));
@@ -113,13 +113,13 @@ impl HttpDocument {
         if reference.is_empty() {
             return Ok(self.url.clone());
         }
-        let refused = || ResourceError::Unexpected("a reference out of the resource".to_owned());
+        let rejected = || ResourceError::Unexpected("a reference outside the resource".to_owned());
         if reference.contains("://") || reference.split(['/', '\\']).any(|part| part == "..") {
-            return Err(refused());
+            return Err(rejected());
         }
         let base = self.url.to_string();
         let url = format!("{}/{reference}", base.trim_end_matches('/'));
-        url.parse().map_err(|_invalid| refused())
+        url.parse().map_err(|_invalid| rejected())
     }
 }
 
@@ -134,11 +134,12 @@ impl ContentProvider for HttpDocument {
             *request.uri_mut() = self.url(reference)?;
             *request.headers_mut() = self.headers.clone();
             let options = Arc::clone(&self.options);
-            let answer = services.http.send(OutboundCall { request, options }).await;
-            let answer = answer.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
-            match answer.status() {
-                status if status.is_success() => Ok(answer.into_body()),
-                // There is no such document. Whoever answers otherwise may do so for a while.
+            let response = services.http.send(OutboundCall { request, options }).await;
+            let response =
+                response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            match response.status() {
+                status if status.is_success() => Ok(response.into_body()),
+                // Only 404 is definitive; any other status may be temporary.
                 StatusCode::NOT_FOUND => Err(ResourceError::Unexpected("status 404".to_owned())),
                 status => Err(ResourceError::Unavailable(format!("status {status}"))),
             }

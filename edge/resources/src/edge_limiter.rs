@@ -1,4 +1,4 @@
-//! Limits that one edge keeps for itself, and the time by which it counts.
+//! Edge-local rate limiter, and its monotonic clock.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,20 +6,21 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use tidegate_policy::{Decision, LimitRequest, Limiter, LocalLimiter, Take};
 
-/// By how much two clocks may seem to differ only because they are not read at the same instant.
-const NOISE_MS: u64 = 100;
+/// Tolerated difference between the two clocks, which are not read at the same instant.
+const JITTER_MS: u64 = 100;
 
-/// A clock that nobody sets. By the system's, a window would last an hour longer if that was put back by an hour.
+/// A monotonic clock. With the system clock, setting the time back an hour would extend a window by
+/// an hour.
 #[derive(Clone, Debug)]
-pub struct SteadyClock {
+pub struct MonotonicClock {
     origin: Instant,
     /// The origin in milliseconds since 1970.
     origin_ms: u64,
-    /// The same as it is shown since the system's clock last moved away from this one.
-    shown_origin_ms: Arc<AtomicU64>,
+    /// The origin used for wall-clock times, updated when the system clock diverges.
+    wall_origin_ms: Arc<AtomicU64>,
 }
 
-impl SteadyClock {
+impl MonotonicClock {
     /// Begins at 0.
     #[must_use]
     pub fn start() -> Self {
@@ -27,7 +28,7 @@ impl SteadyClock {
         Self {
             origin: Instant::now(),
             origin_ms,
-            shown_origin_ms: Arc::new(AtomicU64::new(origin_ms)),
+            wall_origin_ms: Arc::new(AtomicU64::new(origin_ms)),
         }
     }
 
@@ -37,24 +38,24 @@ impl SteadyClock {
         u64::try_from(self.origin.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// What the system's clock shows at an instant of this one, in milliseconds since 1970. The same instant is the same
-    /// time until the system's clock is 100 ms off: because it was set, or because it has drifted for long.
+    /// Converts an instant of this clock to Unix milliseconds. The result is stable until the
+    /// system clock diverges by 100 ms, because it was set or has drifted.
     #[must_use]
-    pub fn shown_ms(&self, at_ms: u64) -> u64 {
+    pub fn to_unix_ms(&self, at_ms: u64) -> u64 {
         let origin_ms = unix_ms().saturating_sub(self.now_ms());
-        self.shown_origin(origin_ms).saturating_add(at_ms)
+        self.wall_origin(origin_ms).saturating_add(at_ms)
     }
 
-    /// The origin to show where the system's clock has it at `found_ms`.
-    fn shown_origin(&self, found_ms: u64) -> u64 {
-        let shown_ms = self.shown_origin_ms.load(Ordering::Relaxed);
-        if found_ms.abs_diff(shown_ms) <= NOISE_MS {
-            return shown_ms;
+    /// Returns the origin to use, given that the system clock implies `found_ms`.
+    fn wall_origin(&self, found_ms: u64) -> u64 {
+        let wall_ms = self.wall_origin_ms.load(Ordering::Relaxed);
+        if found_ms.abs_diff(wall_ms) <= JITTER_MS {
+            return wall_ms;
         }
-        // Who notices first decides for all.
+        // The first thread to notice sets the value for all.
         let order = Ordering::Relaxed;
-        let origin = &self.shown_origin_ms;
-        match origin.compare_exchange(shown_ms, found_ms, order, order) {
+        let origin = &self.wall_origin_ms;
+        match origin.compare_exchange(wall_ms, found_ms, order, order) {
             Ok(_) => found_ms,
             Err(decided) => decided,
         }
@@ -66,20 +67,20 @@ fn unix_ms() -> u64 {
     u64::try_from(since.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Counts in the memory of one edge, whatever happens to the system's clock.
+/// Counts in the memory of one edge, unaffected by changes to the system clock.
 #[derive(Debug)]
 pub struct EdgeLimiter {
     counters: LocalLimiter,
-    clock: SteadyClock,
+    clock: MonotonicClock,
 }
 
 impl EdgeLimiter {
-    /// Makes a limiter that keeps about `keys_max` counters at most.
+    /// Creates a limiter that keeps about `keys_max` counters at most.
     #[must_use]
     pub fn new(keys_max: usize) -> Self {
         Self {
             counters: LocalLimiter::new(keys_max),
-            clock: SteadyClock::start(),
+            clock: MonotonicClock::start(),
         }
     }
 
@@ -87,9 +88,9 @@ impl EdgeLimiter {
     #[must_use]
     pub fn take_now(&self, request: &LimitRequest<'_>) -> Decision {
         let mut decision = self.counters.take_now(&self.timed(request));
-        if let Some(standing) = &mut decision.standing {
+        if let Some(standing) = &mut decision.status {
             let at_ms = standing.reset_ms.saturating_sub(self.clock.origin_ms);
-            standing.reset_ms = self.clock.shown_ms(at_ms);
+            standing.reset_ms = self.clock.to_unix_ms(at_ms);
         }
         decision
     }
@@ -100,7 +101,8 @@ impl EdgeLimiter {
         self.counters.charge_now(&self.timed(request))
     }
 
-    /// The request with the time of the steady clock, counted from 1970: windows may follow the calendar.
+    /// Returns the request with the monotonic clock's time, as Unix time, since windows may follow
+    /// the calendar.
     fn timed<'a>(&self, request: &LimitRequest<'a>) -> LimitRequest<'a> {
         LimitRequest {
             now_ms: self.clock.origin_ms.saturating_add(self.clock.now_ms()),
@@ -127,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    /// A request that the system's clock says came at `now_ms`.
+    /// Returns a request that arrived at `now_ms` on the system clock.
     fn request(length_ms: u64, now_ms: u64) -> LimitRequest<'static> {
         LimitRequest {
             key: "key",
@@ -146,31 +148,31 @@ mod tests {
         let limiter = EdgeLimiter::new(64);
         let now_ms = unix_ms();
         assert!(limiter.take_now(&request(50, now_ms)).is_allowed);
-        let begun = Instant::now();
+        let started = Instant::now();
         let an_hour_ago = request(50, now_ms - 3_600_000);
         while !limiter.take_now(&an_hour_ago).is_allowed {
-            assert!(begun.elapsed() < Duration::from_secs(60));
+            assert!(started.elapsed() < Duration::from_secs(60));
             sleep(Duration::from_millis(5));
         }
     }
 
     #[test]
     fn a_clock_that_drifts_is_followed_in_steps() {
-        let clock = SteadyClock::start();
+        let clock = MonotonicClock::start();
         let origin_ms = clock.origin_ms;
         for (found, shown) in [(1, 0), (100, 0), (101, 101), (102, 101), (1, 101), (0, 0)] {
             let found_ms = origin_ms + found;
-            assert_eq!(clock.shown_origin(found_ms), origin_ms + shown, "{found}");
+            assert_eq!(clock.wall_origin(found_ms), origin_ms + shown, "{found}");
         }
     }
 
     #[test]
-    fn a_window_ends_at_one_time_for_all_who_ask() {
+    fn reset_time_is_stable_across_requests() {
         let limiter = EdgeLimiter::new(64);
         let before_ms = unix_ms();
         let reset_ms = |now_ms| {
             let decision = limiter.take_now(&request(60_000, now_ms));
-            decision.standing.map_or(0, |standing| standing.reset_ms)
+            decision.status.map_or(0, |standing| standing.reset_ms)
         };
         // A request may have waited for its body.
         let first_ms = reset_ms(before_ms - 20_000);

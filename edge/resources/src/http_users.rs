@@ -1,4 +1,4 @@
-//! `auth-provider-http-resource`: a service that knows users.
+//! `auth-provider-http-resource`: authenticates users against an HTTP service.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use tidegate_policy::{
     ResourceError, Services,
 };
 
-use crate::directory::is_worth_asking;
+use crate::credentials::are_plausible;
 
 const DEFAULT_CONDITION: &str = "{#authResponse.status == 200}";
 
@@ -65,28 +65,31 @@ impl HttpUsers {
         })
     }
 
-    fn request(&self, question: &Question) -> Result<Request<Bytes>, ResourceError> {
-        let odd = |error: &dyn std::fmt::Display| ResourceError::Unexpected(error.to_string());
+    fn request(&self, scope: &AuthScope) -> Result<Request<Bytes>, ResourceError> {
+        let unexpected =
+            |error: &dyn std::fmt::Display| ResourceError::Unexpected(error.to_string());
         let mut request = Request::new(Bytes::new());
         *request.method_mut() = self.method.clone();
         *request.uri_mut() = self.url.clone();
         for (name, template) in &self.headers {
             let value = template
-                .evaluate_text(question)
-                .map_err(|error| odd(&error))?;
+                .evaluate_text(scope)
+                .map_err(|error| unexpected(&error))?;
             let value = HeaderValue::from_str(&value.unwrap_or_default());
-            let value = value.map_err(|error| odd(&error))?;
+            let value = value.map_err(|error| unexpected(&error))?;
             request.headers_mut().insert(name.clone(), value);
         }
         if !request.headers().contains_key(AUTHORIZATION) {
-            let basic = STANDARD.encode(format!("{}:{}", question.user, question.password));
+            let basic = STANDARD.encode(format!("{}:{}", scope.user, scope.password));
             let value = HeaderValue::from_str(&format!("Basic {basic}"));
-            let mut value = value.map_err(|error| odd(&error))?;
+            let mut value = value.map_err(|error| unexpected(&error))?;
             value.set_sensitive(true);
             request.headers_mut().insert(AUTHORIZATION, value);
         }
         if let Some(body) = &self.body {
-            let body = body.evaluate_text(question).map_err(|error| odd(&error))?;
+            let body = body
+                .evaluate_text(scope)
+                .map_err(|error| unexpected(&error))?;
             *request.body_mut() = Bytes::from(body.unwrap_or_default().into_owned());
         }
         Ok(request)
@@ -101,29 +104,30 @@ impl AuthenticationProvider for HttpUsers {
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Identity>, ResourceError>> {
         Box::pin(async move {
-            if !is_worth_asking(user, password) {
+            if !are_plausible(user, password) {
                 return Ok(None);
             }
-            let mut question = Question {
+            let mut scope = AuthScope {
                 user: user.into(),
                 password: password.into(),
-                answer: None,
+                response: None,
                 ambient: Arc::clone(&services.ambient),
             };
             let call = OutboundCall {
-                request: self.request(&question)?,
+                request: self.request(&scope)?,
                 options: Arc::clone(&self.options),
             };
-            let answer = services.http.send(call).await;
-            let answer = answer.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
-            let effort = Effort::of(self.condition.needs(), answer.body().len());
-            let asking = services.work(effort, &self.condition, move |condition| {
-                question.answer = Some(value_of(&answer));
-                condition.holds(&question)
+            let response = services.http.send(call).await;
+            let response =
+                response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            let effort = Effort::for_expressions(self.condition.needs(), response.body().len());
+            let evaluating = services.run_or_offload(effort, &self.condition, move |condition| {
+                scope.response = Some(value_of(&response));
+                condition.holds(&scope)
             });
-            let is_known = asking.await;
-            let is_known = is_known.map_err(|error| ResourceError::Unavailable(error.to_string()));
-            Ok(is_known?.then(|| Identity {
+            let is_valid = evaluating.await;
+            let is_valid = is_valid.map_err(|error| ResourceError::Unavailable(error.to_string()));
+            Ok(is_valid?.then(|| Identity {
                 user: user.to_owned(),
                 attributes: BTreeMap::new(),
             }))
@@ -131,21 +135,21 @@ impl AuthenticationProvider for HttpUsers {
     }
 }
 
-/// What expressions see.
+/// Expression scope of one authentication attempt.
 #[derive(Debug)]
-struct Question {
+struct AuthScope {
     user: Text,
     password: Text,
-    answer: Option<Value>,
+    response: Option<Value>,
     ambient: Arc<dyn Ambient>,
 }
 
-impl Scope for Question {
+impl Scope for AuthScope {
     fn lookup(&self, variable: &str, _path: &[Segment]) -> Lookup {
-        match (variable, &self.answer) {
+        match (variable, &self.response) {
             ("username", _) => Lookup::found(self.user.clone(), 0),
             ("password", _) => Lookup::found(self.password.clone(), 0),
-            ("authResponse", Some(answer)) => Lookup::found(answer.clone(), 0),
+            ("authResponse", Some(response)) => Lookup::found(response.clone(), 0),
             _ => Lookup::Undefined,
         }
     }
@@ -155,16 +159,16 @@ impl Scope for Question {
     }
 }
 
-fn value_of(answer: &Response<Bytes>) -> Value {
+fn value_of(response: &Response<Bytes>) -> Value {
     let mut headers = ValueMap::ignoring_case();
-    for name in answer.headers().keys() {
-        let values = answer.headers().get_all(name).iter();
+    for name in response.headers().keys() {
+        let values = response.headers().get_all(name).iter();
         let values = values.map(|value| Value::from(value.to_str().unwrap_or_default()));
         headers.insert(name.as_str(), Value::list(values));
     }
-    let content = String::from_utf8_lossy(answer.body()).into_owned();
+    let content = String::from_utf8_lossy(response.body()).into_owned();
     let mut value = ValueMap::new();
-    value.insert("status", answer.status().as_u16());
+    value.insert("status", response.status().as_u16());
     value.insert("headers", headers);
     value.insert("content", Text::from(content));
     value.into()

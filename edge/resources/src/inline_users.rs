@@ -18,7 +18,7 @@ struct User {
     attributes: BTreeMap<String, Value>,
 }
 
-/// Digests have one length, so comparing them tells nothing of a password's.
+/// Digests have a fixed length, so comparing them does not leak a password's length.
 type Digest = [u8; 32];
 
 impl InlineUsers {
@@ -30,25 +30,25 @@ impl InlineUsers {
                 .map(|(name, value)| (name.clone(), Value::from(value)))
                 .collect();
             attributes.insert("roles".to_owned(), roles);
-            let known = User {
+            let stored = User {
                 password: digest_of(user.password.expose()),
                 attributes,
             };
-            (user.username.clone(), known)
+            (user.username.clone(), stored)
         });
         Self(users.collect())
     }
 
     fn find(&self, user: &str, password: &str) -> Option<Identity> {
-        let shown = digest_of(password);
-        let known = self.0.get(user);
-        // Compared for unknown users too: how long it takes does not tell who exists.
-        let expected = known.map_or([0; 32], |known| known.password);
-        let fits = verify_slices_are_equal(&shown, &expected).is_ok();
-        let known = known.filter(|_| fits)?;
+        let presented = digest_of(password);
+        let stored = self.0.get(user);
+        // Compare for unknown users too, so that timing does not reveal which users exist.
+        let expected = stored.map_or([0; 32], |stored| stored.password);
+        let matches_digest = verify_slices_are_equal(&presented, &expected).is_ok();
+        let stored = stored.filter(|_| matches_digest)?;
         Some(Identity {
             user: user.to_owned(),
-            attributes: known.attributes.clone(),
+            attributes: stored.attributes.clone(),
         })
     }
 }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_name_and_password_together_fit() {
+    fn requires_matching_name_and_password() {
         let config = json!({"users": [
             {"username": "ann", "password": "p1", "roles": ["admin"], "mail": "ann@x"},
             {"username": "bob", "password": "p2"},

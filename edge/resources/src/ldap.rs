@@ -1,8 +1,8 @@
 //! `auth-provider-ldap-resource`: an LDAP directory (RFC 4511).
 //!
-//! A user is searched with the resource's own account, then logged in with the password shown. A login changes who a
-//! connection belongs to, so that a check has its connection alone; afterwards it is kept for a while for the next
-//! check of the same worker, which begins by logging in anew.
+//! The user is searched with the resource's own account, then bound with the presented password. A
+//! bind changes the connection's identity, so each check has exclusive use of its connection. It is
+//! then pooled for the same worker's next check, which starts with a new bind.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,7 +19,7 @@ use tidegate_model::Secret;
 use tidegate_policies::resources::LdapUsersConfig;
 use tidegate_policy::{AuthenticationProvider, BoxFuture, Identity, ResourceError, Services};
 
-use crate::directory::is_worth_asking;
+use crate::credentials::are_plausible;
 
 const DEFAULT_FILTER: &str = "uid={0}";
 const DEFAULT_TIMEOUT_MS: u64 = 5000;
@@ -27,11 +27,11 @@ const DEFAULT_TIMEOUT_MS: u64 = 5000;
 /// Longest timeout that can be configured.
 const TIMEOUT_MS_MAX: u64 = 60_000;
 
-/// Most connections kept for later checks.
+/// Maximum pooled connections.
 const IDLE_MAX: usize = 16;
 
-/// How long a connection is kept; servers and what is between close silent ones.
-const IDLE_TIME: Duration = Duration::from_secs(30);
+/// How long a connection is pooled; servers and middleboxes close idle ones.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Result code of a login with a wrong password (RFC 4511 §A.2).
 const INVALID_CREDENTIALS: u32 = 49;
@@ -43,22 +43,23 @@ pub(crate) struct LdapUsers {
     use_start_tls: bool,
     base: String,
     filter: String,
-    /// Who searches, with the password.
-    searcher: Option<(String, Secret<String>)>,
+    /// Bind DN and password for searches.
+    bind_account: Option<(String, Secret<String>)>,
     attributes: Vec<String>,
     timeout: Duration,
-    idle: Mutex<Vec<Idle>>,
+    idle: Mutex<Vec<IdleConnection>>,
 }
 
 /// A connection that is not in use.
-struct Idle {
+struct IdleConnection {
     ldap: Ldap,
-    /// Its driver runs on the worker that made it; for others each message would wake two threads.
+    /// Its driver runs on the worker that opened it; from other workers, each message would wake
+    /// two threads.
     worker: ThreadId,
     since: Instant,
 }
 
-impl fmt::Debug for Idle {
+impl fmt::Debug for IdleConnection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Idle(..)")
     }
@@ -86,7 +87,7 @@ impl LdapUsers {
             } else {
                 format!("({filter})")
             },
-            searcher: named(&config.context_source_username)
+            bind_account: named(&config.context_source_username)
                 .map(|name| (name, config.context_source_password.clone())),
             attributes: config.attributes.clone(),
             timeout: Duration::from_millis(timeout.clamp(1, TIMEOUT_MS_MAX)),
@@ -98,19 +99,19 @@ impl LdapUsers {
     fn take_idle(&self) -> Option<Ldap> {
         let worker = thread::current().id();
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        idle.retain_mut(|kept| kept.since.elapsed() < IDLE_TIME && !kept.ldap.is_closed());
-        let found = idle.iter().rposition(|kept| kept.worker == worker)?;
+        idle.retain_mut(|pooled| pooled.since.elapsed() < IDLE_TIMEOUT && !pooled.ldap.is_closed());
+        let found = idle.iter().rposition(|pooled| pooled.worker == worker)?;
         Some(idle.remove(found).ldap)
     }
 
-    /// Keeps a connection for the next check.
-    fn give_back(&self, ldap: Ldap) {
+    /// Returns a connection to the pool.
+    fn release(&self, ldap: Ldap) {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         if idle.len() >= IDLE_MAX {
             // The one that waited longest is the first to be closed by the server.
             idle.remove(0);
         }
-        idle.push(Idle {
+        idle.push(IdleConnection {
             ldap,
             worker: thread::current().id(),
             since: Instant::now(),
@@ -119,9 +120,9 @@ impl LdapUsers {
 
     async fn check(&self, user: &str, password: &str) -> Result<Option<Identity>, LdapError> {
         while let Some(mut ldap) = self.take_idle() {
-            let checked = self.check_over(&mut ldap, user, password).await;
+            let checked = self.check_on(&mut ldap, user, password).await;
             match &checked {
-                // It was closed in the meantime: that says nothing about the directory.
+                // The pooled connection had been closed, which says nothing about the directory.
                 Err(
                     LdapError::Io { .. }
                     | LdapError::OpSend { .. }
@@ -129,15 +130,15 @@ impl LdapUsers {
                     | LdapError::IdScrubSend { .. }
                     | LdapError::EndOfStream,
                 ) => continue,
-                Ok(_) | Err(LdapError::LdapResult { .. }) => self.give_back(ldap),
+                Ok(_) | Err(LdapError::LdapResult { .. }) => self.release(ldap),
                 Err(_) => {}
             }
             return checked;
         }
         let mut ldap = self.connect().await?;
-        let checked = self.check_over(&mut ldap, user, password).await;
+        let checked = self.check_on(&mut ldap, user, password).await;
         if matches!(checked, Ok(_) | Err(LdapError::LdapResult { .. })) {
-            self.give_back(ldap);
+            self.release(ldap);
         }
         checked
     }
@@ -160,25 +161,25 @@ impl LdapUsers {
         Err(last_error)
     }
 
-    async fn check_over(
+    async fn check_on(
         &self,
         ldap: &mut Ldap,
         user: &str,
         password: &str,
     ) -> Result<Option<Identity>, LdapError> {
-        let (name, secret) = match &self.searcher {
+        let (name, secret) = match &self.bind_account {
             Some((name, secret)) => (name.as_str(), secret.expose().as_str()),
-            // Nobody, whoever logged in last (RFC 4513 §5.1.1).
+            // Anonymous bind, which clears the previous identity (RFC 4513 §5.1.1).
             None => ("", ""),
         };
-        let asked = ldap.with_timeout(self.timeout);
-        asked.simple_bind(name, secret).await?.success()?;
+        let operation = ldap.with_timeout(self.timeout);
+        operation.simple_bind(name, secret).await?.success()?;
         let filter = self.filter.replace("{0}", &ldap_escape(user));
-        let asked = ldap
+        let operation = ldap
             .with_timeout(self.timeout)
-            // Two tell that the name is not unique.
+            // Two results show that the name is not unique.
             .with_search_options(SearchOptions::new().sizelimit(2));
-        let (found, _) = asked
+        let (found, _) = operation
             .search(&self.base, Scope::Subtree, &filter, &self.attributes)
             .await?
             .success()?;
@@ -187,8 +188,8 @@ impl LdapUsers {
             return Ok(None);
         };
         let entry = SearchEntry::construct(entry);
-        let asked = ldap.with_timeout(self.timeout);
-        let logged_in = asked.simple_bind(&entry.dn, password).await?;
+        let operation = ldap.with_timeout(self.timeout);
+        let logged_in = operation.simple_bind(&entry.dn, password).await?;
         if logged_in.rc == INVALID_CREDENTIALS {
             return Ok(None);
         }
@@ -220,7 +221,7 @@ impl AuthenticationProvider for LdapUsers {
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Identity>, ResourceError>> {
         Box::pin(async move {
-            if !is_worth_asking(user, password) {
+            if !are_plausible(user, password) {
                 return Ok(None);
             }
             let checked = self.check(user, password).await;

@@ -1,11 +1,12 @@
-//! What the resources of an API are on an edge: caches, identity providers, documents.
+//! Runtime implementations of API resources on an edge: caches, identity providers, documents.
 //!
-//! Configurations and their checks are in `tidegate-policies`; here are the connections. A resource
-//! belongs to one deployed API and is shared by all workers. Counters of limits, in Redis and of one edge, are here too.
+//! Their configurations and validation are in `tidegate-policies`; this crate has the connections.
+//! A resource belongs to one deployed API and is shared by all workers. The Redis and edge-local
+//! rate limiters are here too.
 
 mod build;
 mod content;
-mod directory;
+mod credentials;
 mod edge_limiter;
 mod http_users;
 mod inline_users;
@@ -17,5 +18,5 @@ mod redis_limiter;
 mod redis_servers;
 
 pub use build::{BuildError, build};
-pub use edge_limiter::{EdgeLimiter, SteadyClock};
-pub use redis_limiter::{InvalidRedisUrl, RedisCounters, RedisLimiter};
+pub use edge_limiter::{EdgeLimiter, MonotonicClock};
+pub use redis_limiter::{InvalidRedisUrl, RedisDriver, RedisLimiter};

@@ -10,12 +10,12 @@ use quick_cache::sync::Cache as Entries;
 use tidegate_policies::resources::CacheConfig;
 use tidegate_policy::{BoxFuture, Cache, ResourceError, Services};
 
-/// Most bytes of one cache.
+/// Maximum bytes of one cache.
 const BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 const ENTRIES_DEFAULT: u64 = 1000;
 
-/// Most entries that can be configured.
+/// Upper bound of the configurable entry limit.
 const ENTRIES_MAX: u64 = 1_000_000;
 
 /// A bounded cache.
@@ -23,7 +23,7 @@ const ENTRIES_MAX: u64 = 1_000_000;
 pub(crate) struct MemoryCache {
     entries: Entries<Arc<str>, Arc<Entry>, Weight>,
     idle_ms: Option<u64>,
-    life_ms: Option<u64>,
+    ttl_ms: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -33,7 +33,8 @@ struct Entry {
     used_ms: AtomicU64,
 }
 
-/// An entry weighs its bytes, and never less than its share of the cache: so both bounds hold.
+/// An entry's weight is its size, but at least its share of the cache, so that both the byte and
+/// entry limits hold.
 #[derive(Clone, Copy, Debug)]
 struct Weight {
     share: u64,
@@ -49,21 +50,26 @@ impl Weighter<Arc<str>, Arc<Entry>> for Weight {
 
 impl MemoryCache {
     pub(crate) fn new(config: &CacheConfig) -> Self {
-        let most = config.max_entries_local_heap.unwrap_or(ENTRIES_DEFAULT);
-        let most = if most == 0 { ENTRIES_DEFAULT } else { most }.min(ENTRIES_MAX);
-        let share = BYTES_MAX / most;
+        let entries_max = config.max_entries_local_heap.unwrap_or(ENTRIES_DEFAULT);
+        let entries_max = if entries_max == 0 {
+            ENTRIES_DEFAULT
+        } else {
+            entries_max
+        }
+        .min(ENTRIES_MAX);
+        let share = BYTES_MAX / entries_max;
         let millis = |seconds: Option<u64>| {
             let seconds = seconds.filter(|seconds| *seconds > 0)?;
             Some(seconds.saturating_mul(1000))
         };
         Self {
             entries: Entries::with_weighter(
-                usize::try_from(most).unwrap_or(usize::MAX),
+                usize::try_from(entries_max).unwrap_or(usize::MAX),
                 BYTES_MAX,
                 Weight { share },
             ),
             idle_ms: millis(config.time_to_idle_seconds),
-            life_ms: millis(config.time_to_live_seconds),
+            ttl_ms: millis(config.time_to_live_seconds),
         }
     }
 
@@ -82,17 +88,17 @@ impl MemoryCache {
         Some(entry.value.clone())
     }
 
-    /// The shorter one of the caller's time to live and the configured one counts.
-    fn keep(&self, key: &str, value: Bytes, life: Option<Duration>, now_ms: u64) {
-        let wanted = life.map(|life| u64::try_from(life.as_millis()).unwrap_or(u64::MAX));
-        let life_ms = match (wanted, self.life_ms) {
-            (Some(wanted), Some(configured)) => wanted.min(configured),
+    /// Stores a value, with the shorter of the caller's TTL and the configured one.
+    fn store(&self, key: &str, value: Bytes, ttl: Option<Duration>, now_ms: u64) {
+        let requested = ttl.map(|ttl| u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX));
+        let ttl_ms = match (requested, self.ttl_ms) {
+            (Some(requested), Some(configured)) => requested.min(configured),
             (Some(only), None) | (None, Some(only)) => only,
             (None, None) => u64::MAX,
         };
         let entry = Entry {
             value,
-            expires_ms: now_ms.saturating_add(life_ms),
+            expires_ms: now_ms.saturating_add(ttl_ms),
             used_ms: AtomicU64::new(now_ms),
         };
         self.entries.insert(Arc::from(key), Arc::new(entry));
@@ -116,7 +122,7 @@ impl Cache for MemoryCache {
         time_to_live: Option<Duration>,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
-        self.keep(key, value, time_to_live, services.ambient.now_ms());
+        self.store(key, value, time_to_live, services.ambient.now_ms());
         Box::pin(std::future::ready(Ok(())))
     }
 
@@ -134,18 +140,18 @@ impl Cache for MemoryCache {
 mod tests {
     use super::*;
 
-    fn cache(idle: u64, life: u64, entries: u64) -> MemoryCache {
+    fn cache(idle: u64, ttl: u64, entries: u64) -> MemoryCache {
         MemoryCache::new(&CacheConfig {
             time_to_idle_seconds: Some(idle),
-            time_to_live_seconds: Some(life),
+            time_to_live_seconds: Some(ttl),
             max_entries_local_heap: Some(entries),
         })
     }
 
     #[test]
-    fn values_end_with_the_shorter_life_and_without_use() {
+    fn expires_by_shorter_ttl_and_idle_time() {
         let value = || Bytes::from_static(b"v");
-        for (idle, life, wanted, read_at, is_there) in [
+        for (idle, ttl, requested, read_at, is_there) in [
             (0, 0, None, u64::MAX - 1, true),
             (0, 2, None, 1999, true),
             (0, 2, None, 2000, false),
@@ -155,13 +161,13 @@ mod tests {
             (1, 0, None, 999, true),
             (1, 0, None, 1000, false),
         ] {
-            let cache = cache(idle, life, 10);
-            cache.keep("k", value(), wanted.map(Duration::from_secs), 0);
+            let cache = cache(idle, ttl, 10);
+            cache.store("k", value(), requested.map(Duration::from_secs), 0);
             let found = cache.find("k", read_at).is_some();
-            assert_eq!(found, is_there, "{idle} {life} {wanted:?} {read_at}");
+            assert_eq!(found, is_there, "{idle} {ttl} {requested:?} {read_at}");
         }
         let used = cache(1, 0, 10);
-        used.keep("k", value(), None, 0);
+        used.store("k", value(), None, 0);
         assert!(used.find("k", 900).is_some() && used.find("k", 1800).is_some());
         assert!(used.find("k", 2800).is_none());
     }
@@ -170,12 +176,12 @@ mod tests {
     fn neither_many_nor_large_values_exceed_the_bounds() {
         let many = cache(0, 0, 100);
         for number in 0..1000 {
-            many.keep(&number.to_string(), Bytes::from_static(b"v"), None, 0);
+            many.store(&number.to_string(), Bytes::from_static(b"v"), None, 0);
         }
         assert!(many.entries.len() <= 100);
         let large = cache(0, 0, 100_000);
         for number in 0..100 {
-            large.keep(&number.to_string(), vec![0; 2 << 20].into(), None, 0);
+            large.store(&number.to_string(), vec![0; 2 << 20].into(), None, 0);
         }
         assert!(large.entries.weight() <= BYTES_MAX);
     }

@@ -1,4 +1,4 @@
-//! OAuth2 servers: asked over HTTP whether a token is good (RFC 7662, or in their own way).
+//! OAuth2 servers: token introspection over HTTP (RFC 7662, or vendor-specific).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,8 +19,8 @@ use tidegate_policy::{
 
 const DEFAULT_USER_CLAIM: &str = "sub";
 
-/// Longest answer in bytes.
-const ANSWER_BYTES_MAX: u64 = 256 * 1024;
+/// Maximum response size in bytes.
+const RESPONSE_BYTES_MAX: u64 = 256 * 1024;
 
 const FORM: HeaderValue = HeaderValue::from_static("application/x-www-form-urlencoded");
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
@@ -35,19 +35,19 @@ pub(crate) struct OAuth2Server {
     user_claim: String,
 }
 
-/// How one endpoint is asked.
+/// How to call one endpoint.
 #[derive(Debug)]
 struct Endpoint {
     method: Method,
     url: Uri,
-    /// Who the gateway is; its value is marked sensitive.
+    /// The gateway's client credentials header; its value is marked sensitive.
     client: Option<(HeaderName, HeaderValue)>,
-    token: Vec<TokenPlace>,
+    token: Vec<TokenLocation>,
 }
 
 /// Where the token goes.
 #[derive(Debug)]
-enum TokenPlace {
+enum TokenLocation {
     Query(String),
     Header(HeaderName),
     Bearer,
@@ -55,7 +55,7 @@ enum TokenPlace {
 }
 
 impl OAuth2Server {
-    pub(crate) fn of_server(config: &OAuth2ServerConfig) -> Result<Self, ConfigError> {
+    pub(crate) fn generic(config: &OAuth2ServerConfig) -> Result<Self, ConfigError> {
         let base = config.authorization_server_url.as_deref();
         let url = |path: &str, endpoint: &Option<String>, default: &str| {
             let endpoint = text(endpoint).unwrap_or(default);
@@ -76,15 +76,15 @@ impl OAuth2Server {
         let mut token = Vec::new();
         if config.token_is_supplied_by_query_param != Some(false) {
             let name = text(&config.token_query_param_name).unwrap_or("token");
-            token.push(TokenPlace::Query(name.to_owned()));
+            token.push(TokenLocation::Query(name.to_owned()));
         }
         if config.token_is_supplied_by_http_header == Some(true) {
             let name = text(&config.token_header_name).unwrap_or_default();
-            token.push(TokenPlace::Header(header("tokenHeaderName", name)?));
+            token.push(TokenLocation::Header(header("tokenHeaderName", name)?));
         }
         if config.token_is_supplied_by_form_url_encoded == Some(true) {
             let name = text(&config.token_form_url_encoded_name).unwrap_or("token");
-            token.push(TokenPlace::Form(name.to_owned()));
+            token.push(TokenLocation::Form(name.to_owned()));
         }
         Ok(Self {
             introspection: Endpoint {
@@ -101,7 +101,7 @@ impl OAuth2Server {
                 method: method(config.user_info_endpoint_method),
                 url: url("userInfoEndpoint", &config.user_info_endpoint, "/userinfo")?,
                 client: None,
-                token: vec![TokenPlace::Bearer],
+                token: vec![TokenLocation::Bearer],
             },
             options: options(true, config.use_system_proxy == Some(true)),
             scope_separator: config.scope_separator.clone().unwrap_or(" ".to_owned()),
@@ -109,7 +109,7 @@ impl OAuth2Server {
         })
     }
 
-    pub(crate) fn of_domain(config: &AccessManagementConfig) -> Result<Self, ConfigError> {
+    pub(crate) fn access_management(config: &AccessManagementConfig) -> Result<Self, ConfigError> {
         let base = format!(
             "{}/{}",
             config.server_url.trim().trim_end_matches('/'),
@@ -130,7 +130,7 @@ impl OAuth2Server {
         })
     }
 
-    pub(crate) fn of_realm(config: &KeycloakConfig) -> Result<Self, ConfigError> {
+    pub(crate) fn keycloak(config: &KeycloakConfig) -> Result<Self, ConfigError> {
         let path = "keycloakConfiguration";
         let realm = config
             .realm()
@@ -160,30 +160,31 @@ impl OAuth2Server {
             request,
             options: Arc::clone(&self.options),
         };
-        let answer = services.http.send(call).await;
-        answer.map_err(|error| ResourceError::Unavailable(error.to_string()))
+        let response = services.http.send(call).await;
+        response.map_err(|error| ResourceError::Unavailable(error.to_string()))
     }
 }
 
 impl Endpoint {
-    /// Whether an answer says that the token is bad.
+    /// Whether a response means that the token is invalid.
     ///
-    /// RFC 7662 has a member for that, but older servers refuse the question about a bad token. Every other refusal is
-    /// about the question: the address is wrong, the gateway's secret was changed, or it asks too often.
-    fn refuses_token(&self, answer: &Response<Bytes>) -> bool {
-        let content: Option<serde_json::Value> = serde_json::from_slice(answer.body()).ok();
+    /// RFC 7662 has a field for that, but older servers return an error status for an invalid
+    /// token. Any other error is about the request: a wrong address, a changed gateway secret, or
+    /// rate limiting.
+    fn rejects_token(&self, response: &Response<Bytes>) -> bool {
+        let content: Option<serde_json::Value> = serde_json::from_slice(response.body()).ok();
         let error = content.as_ref().and_then(|it| it.get("error")?.as_str());
-        match (answer.status(), error) {
+        match (response.status(), error) {
             (status, Some("invalid_token" | "invalid_grant" | "expired_token")) => {
                 status.is_client_error()
             }
-            // Without credentials of the gateway, those of the token are meant.
+            // Without gateway credentials, the status can only refer to the token.
             (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN, _) => self.client.is_none(),
             _ => false,
         }
     }
 
-    /// The question about a token, unless it has characters that cannot be sent.
+    /// Builds the request for a token; `None` if it has characters that cannot be sent.
     fn request(&self, token: &str) -> Option<Request<Bytes>> {
         let encoded = encode_url_component(token).to_string();
         let mut request = Request::new(Bytes::new());
@@ -194,23 +195,23 @@ impl Endpoint {
         if let Some((name, value)) = &self.client {
             headers.insert(name.clone(), value.clone());
         }
-        for place in &self.token {
-            match place {
-                TokenPlace::Query(name) => {
+        for location in &self.token {
+            match location {
+                TokenLocation::Query(name) => {
                     let separator = if self.url.query().is_some() { '&' } else { '?' };
                     let url = format!("{}{separator}{name}={encoded}", self.url);
                     *request.uri_mut() = url.parse().ok()?;
                 }
-                TokenPlace::Header(name) => {
+                TokenLocation::Header(name) => {
                     let value = HeaderValue::from_str(token).ok()?;
                     request.headers_mut().insert(name.clone(), value);
                 }
-                TokenPlace::Bearer => {
+                TokenLocation::Bearer => {
                     let value = format!("Bearer {token}");
                     let value = HeaderValue::from_str(&value).ok()?;
                     request.headers_mut().insert(AUTHORIZATION, value);
                 }
-                TokenPlace::Form(name) => {
+                TokenLocation::Form(name) => {
                     *request.body_mut() = Bytes::from(format!("{name}={encoded}"));
                     request.headers_mut().insert(CONTENT_TYPE, FORM);
                 }
@@ -227,21 +228,21 @@ impl OAuth2Provider for OAuth2Server {
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Introspection, ResourceError>> {
         Box::pin(async move {
-            let refused = Introspection {
+            let inactive = Introspection {
                 is_active: false,
                 payload: serde_json::Value::Null,
             };
             let Some(request) = self.introspection.request(token) else {
-                return Ok(refused);
+                return Ok(inactive);
             };
-            let answer = self.send(request, services).await?;
-            if self.introspection.refuses_token(&answer) {
-                return Ok(refused);
+            let response = self.send(request, services).await?;
+            if self.introspection.rejects_token(&response) {
+                return Ok(inactive);
             }
-            if !answer.status().is_success() {
-                return Err(unusable(&answer));
+            if !response.status().is_success() {
+                return Err(unavailable(&response));
             }
-            let payload = json_object(answer.body())?;
+            let payload = json_object(response.body())?;
             let is_active = match payload.get("active") {
                 Some(active) => active.as_bool() == Some(true),
                 // Older servers describe a good token and nothing else.
@@ -261,15 +262,15 @@ impl OAuth2Provider for OAuth2Server {
                 .user_info
                 .request(token)
                 .ok_or_else(|| ResourceError::Unexpected("the token cannot be sent".to_owned()))?;
-            let answer = self.send(request, services).await?;
-            if self.user_info.refuses_token(&answer) {
-                let status = format!("status {}", answer.status());
+            let response = self.send(request, services).await?;
+            if self.user_info.rejects_token(&response) {
+                let status = format!("status {}", response.status());
                 return Err(ResourceError::Unexpected(status));
             }
-            if !answer.status().is_success() {
-                return Err(unusable(&answer));
+            if !response.status().is_success() {
+                return Err(unavailable(&response));
             }
-            json_object(answer.body())
+            json_object(response.body())
         })
     }
 
@@ -282,8 +283,8 @@ impl OAuth2Provider for OAuth2Server {
     }
 }
 
-fn unusable(answer: &Response<Bytes>) -> ResourceError {
-    ResourceError::Unavailable(format!("status {}", answer.status()))
+fn unavailable(response: &Response<Bytes>) -> ResourceError {
+    ResourceError::Unavailable(format!("status {}", response.status()))
 }
 
 fn json_object(content: &[u8]) -> Result<serde_json::Value, ResourceError> {
@@ -298,7 +299,7 @@ fn by_form(url: Uri, client: HeaderValue) -> Endpoint {
         method: Method::POST,
         url,
         client: Some((AUTHORIZATION, client)),
-        token: vec![TokenPlace::Form("token".to_owned())],
+        token: vec![TokenLocation::Form("token".to_owned())],
     }
 }
 
@@ -307,7 +308,7 @@ fn by_bearer(url: Uri) -> Endpoint {
         method: Method::GET,
         url,
         client: None,
-        token: vec![TokenPlace::Bearer],
+        token: vec![TokenLocation::Bearer],
     }
 }
 
@@ -316,7 +317,7 @@ fn options(verify_peer: bool, use_system_proxy: bool) -> Arc<CallOptions> {
         use_system_proxy,
         connect_timeout: Duration::from_secs(2),
         timeout: Duration::from_secs(5),
-        response_bytes_max: ANSWER_BYTES_MAX,
+        response_bytes_max: RESPONSE_BYTES_MAX,
         verify_peer,
         ..CallOptions::default()
     })
@@ -381,7 +382,7 @@ mod tests {
     fn unreserved_characters_of_a_realm_and_a_token_are_sent_as_they_are() {
         let adapter = json!({"realm": "my-realm_1.0", "auth-server-url": "https://id.example", "resource": "gw"});
         let config = json!({"keycloakConfiguration": adapter.to_string()});
-        let server = OAuth2Server::of_realm(&serde_json::from_value(config).unwrap()).unwrap();
+        let server = OAuth2Server::keycloak(&serde_json::from_value(config).unwrap()).unwrap();
         let request = server.introspection.request("a-b.c_d+").unwrap();
         let path = "/realms/my-realm_1.0/protocol/openid-connect/token/introspect";
         assert_eq!(request.uri().path(), path);

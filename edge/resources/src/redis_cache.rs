@@ -1,9 +1,9 @@
 //! `cache-redis`: values in Redis, shared by all edges.
 //!
-//! One multiplexed connection carries the commands of all workers, and another one those of their slow lanes; each is made
-//! when it is first needed and made anew after it broke. Who needs it while it is made waits for the same attempt. While
-//! Redis is gone one command at a time looks for it, after a pause, and all others are refused at once: a cache must never
-//! cost more than it saves.
+//! One multiplexed connection carries the commands of all workers, and another those of their slow
+//! lanes. Each is opened lazily and reopened after a failure; concurrent callers wait for the same
+//! attempt. While Redis is down, one command at a time retries after a backoff and all others fail
+//! immediately: a cache must never cost more than it saves.
 
 use std::fmt;
 use std::future::Future;
@@ -17,7 +17,7 @@ use tidegate_policies::resources::{RedisCacheConfig, RedisSentinel};
 use tidegate_policy::{BoxFuture, Cache, ConfigError, ResourceError, Services};
 use tokio::sync::Mutex;
 
-use crate::redis_servers::{Servers, Watched, address};
+use crate::redis_servers::{SentinelSettings, Servers, address};
 
 const DEFAULT_HOST: &str = "localhost";
 const DEFAULT_PORT: u16 = 6379;
@@ -26,8 +26,8 @@ const DEFAULT_TIMEOUT_MS: u64 = 2000;
 /// Longest timeout that can be configured.
 const TIMEOUT_MS_MAX: u64 = 60_000;
 
-/// How long nobody looks for a Redis that could not be reached.
-const PAUSE: Duration = Duration::from_secs(1);
+/// Backoff after a failed connection attempt.
+const RECONNECT_BACKOFF: Duration = Duration::from_secs(1);
 
 /// A connection, if there is one.
 type Connection = Mutex<Option<MultiplexedConnection>>;
@@ -35,14 +35,15 @@ type Connection = Mutex<Option<MultiplexedConnection>>;
 /// One cache.
 pub(crate) struct RedisCache {
     servers: Mutex<Servers>,
-    of_workers: Connection,
-    /// One of their own, because the thread that makes a connection also drives it, and slow lanes compute for long.
-    of_lanes: Connection,
+    worker_connection: Connection,
+    /// A separate connection, because the thread that opens one also drives it, and slow lanes
+    /// compute for long.
+    lane_connection: Connection,
     /// When the last attempt to connect failed, if it did.
-    failed: ShortMutex<Option<Instant>>,
+    failed_at: ShortMutex<Option<Instant>>,
     timeout: Duration,
-    life: Option<Duration>,
-    /// Beginning of every key: caches of other APIs may live in the same Redis.
+    ttl: Option<Duration>,
+    /// Prefix of every key: caches of other APIs may share the same Redis.
     prefix: String,
 }
 
@@ -53,61 +54,61 @@ impl RedisCache {
         config: &RedisCacheConfig,
     ) -> Result<Self, ConfigError> {
         let timeout = config.timeout.unwrap_or(DEFAULT_TIMEOUT_MS);
-        let life = config.time_to_live_seconds.filter(|seconds| *seconds > 0);
+        let ttl = config.time_to_live_seconds.filter(|seconds| *seconds > 0);
         let servers = match config.enabled_sentinel() {
-            Some(sentinel) => watched(&sentinel, config),
-            None => one(config).map(Servers::One),
+            Some(sentinel) => sentinel_servers(&sentinel, config),
+            None => standalone_client(config).map(Servers::Standalone),
         };
         let servers = servers.map_err(|error| {
-            // The library's text may name what was configured, a password included.
+            // The library's message may quote the configuration, including a password.
             let kind = format!("{:?}", error.kind());
             ConfigError::new("", kind, "the address of a Redis server")
         })?;
         Ok(Self {
             servers: Mutex::new(servers),
-            of_workers: Mutex::new(None),
-            of_lanes: Mutex::new(None),
-            failed: ShortMutex::new(None),
+            worker_connection: Mutex::new(None),
+            lane_connection: Mutex::new(None),
+            failed_at: ShortMutex::new(None),
             timeout: Duration::from_millis(timeout.clamp(1, TIMEOUT_MS_MAX)),
-            life: life.map(Duration::from_secs),
+            ttl: ttl.map(Duration::from_secs),
             prefix: format!("tidegate:{api}:{name}:"),
         })
     }
 
-    async fn connect(&self, own: &Connection) -> Result<MultiplexedConnection, ResourceError> {
-        let gone = || ResourceError::Unavailable("Redis could not be reached".to_owned());
-        let since_failure = || self.failed.lock().map(|at| at.elapsed());
-        let mut known = match since_failure() {
-            None => self.in_time(async { Ok(own.lock().await) }).await?,
-            Some(passed) if passed < PAUSE => return Err(gone()),
-            Some(_) => own.try_lock().map_err(|_busy| gone())?,
+    async fn connect(&self, slot: &Connection) -> Result<MultiplexedConnection, ResourceError> {
+        let unreachable_error = || ResourceError::Unavailable("cannot reach Redis".to_owned());
+        let since_failure = || self.failed_at.lock().map(|at| at.elapsed());
+        let mut current = match since_failure() {
+            None => self.with_timeout(async { Ok(slot.lock().await) }).await?,
+            Some(passed) if passed < RECONNECT_BACKOFF => return Err(unreachable_error()),
+            Some(_) => slot.try_lock().map_err(|_busy| unreachable_error())?,
         };
-        if let Some(connection) = &*known {
+        if let Some(connection) = &*current {
             return Ok(connection.clone());
         }
-        // Whoever held the lock may have found out.
-        if since_failure().is_some_and(|passed| passed < PAUSE) {
-            return Err(gone());
+        // The previous lock holder may just have failed.
+        if since_failure().is_some_and(|passed| passed < RECONNECT_BACKOFF) {
+            return Err(unreachable_error());
         }
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(self.timeout))
             .set_response_timeout(Some(self.timeout));
-        let made = self
-            .in_time(async { self.servers.lock().await.connect(&config).await })
+        let connected = self
+            .with_timeout(async { self.servers.lock().await.connect(&config).await })
             .await;
-        *self.failed.lock() = made.is_err().then(Instant::now);
-        *known = made.as_ref().ok().cloned();
-        made
+        *self.failed_at.lock() = connected.is_err().then(Instant::now);
+        *current = connected.as_ref().ok().cloned();
+        connected
     }
 
-    async fn in_time<T>(
+    async fn with_timeout<T>(
         &self,
-        asked: impl Future<Output = Result<T, RedisError>>,
+        operation: impl Future<Output = Result<T, RedisError>>,
     ) -> Result<T, ResourceError> {
-        match tokio::time::timeout(self.timeout, asked).await {
-            Ok(Ok(answer)) => Ok(answer),
+        match tokio::time::timeout(self.timeout, operation).await {
+            Ok(Ok(response)) => Ok(response),
             Ok(Err(error)) => Err(ResourceError::Unavailable(format!("{:?}", error.kind()))),
-            Err(_elapsed) => Err(ResourceError::Unavailable("no answer in time".to_owned())),
+            Err(_elapsed) => Err(ResourceError::Unavailable("Redis timed out".to_owned())),
         }
     }
 
@@ -117,17 +118,19 @@ impl RedisCache {
         services: &Services,
     ) -> Result<T, ResourceError> {
         // A lane has no lane of its own.
-        let own = match services.slow_lane {
-            Some(_) => &self.of_workers,
-            None => &self.of_lanes,
+        let slot = match services.slow_lane {
+            Some(_) => &self.worker_connection,
+            None => &self.lane_connection,
         };
-        let mut connection = self.connect(own).await?;
-        let answer = self.in_time(command.query_async(&mut connection)).await;
-        if answer.is_err() {
-            // Whatever is wrong with it, the next command gets a new one.
-            *own.lock().await = None;
+        let mut connection = self.connect(slot).await?;
+        let response = self
+            .with_timeout(command.query_async(&mut connection))
+            .await;
+        if response.is_err() {
+            // Drop the connection after any error; the next command reconnects.
+            *slot.lock().await = None;
         }
-        answer
+        response
     }
 
     fn key(&self, key: &str) -> String {
@@ -143,7 +146,7 @@ impl fmt::Debug for RedisCache {
     }
 }
 
-fn one(config: &RedisCacheConfig) -> Result<Client, RedisError> {
+fn standalone_client(config: &RedisCacheConfig) -> Result<Client, RedisError> {
     let server = config.standalone.clone().unwrap_or_default();
     let host = server.host.unwrap_or_else(|| DEFAULT_HOST.to_owned());
     let port = server.port.unwrap_or(DEFAULT_PORT);
@@ -157,9 +160,12 @@ fn one(config: &RedisCacheConfig) -> Result<Client, RedisError> {
     Client::open(info.set_redis_settings(settings))
 }
 
-fn watched(sentinel: &RedisSentinel, config: &RedisCacheConfig) -> Result<Servers, RedisError> {
+fn sentinel_servers(
+    sentinel: &RedisSentinel,
+    config: &RedisCacheConfig,
+) -> Result<Servers, RedisError> {
     let nodes = sentinel.nodes.iter().flatten();
-    Servers::watched(Watched {
+    Servers::with_sentinels(SentinelSettings {
         sentinels: nodes.map(|node| (node.host.clone(), node.port)).collect(),
         name: sentinel.master_id.as_deref().unwrap_or_default(),
         is_encrypted: is_encrypted(config),
@@ -196,14 +202,14 @@ impl Cache for RedisCache {
         services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
         Box::pin(async move {
-            let life = match (time_to_live, self.life) {
-                (Some(wanted), Some(configured)) => Some(wanted.min(configured)),
-                (wanted, configured) => wanted.or(configured),
+            let ttl = match (time_to_live, self.ttl) {
+                (Some(requested), Some(configured)) => Some(requested.min(configured)),
+                (requested, configured) => requested.or(configured),
             };
             let mut command = redis::cmd("SET");
             command.arg(self.key(key)).arg(&value[..]);
-            if let Some(life) = life {
-                let millis = u64::try_from(life.as_millis()).unwrap_or(u64::MAX);
+            if let Some(ttl) = ttl {
+                let millis = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX);
                 // Redis takes whole milliseconds, at least one, within its own clock.
                 command
                     .arg("PX")

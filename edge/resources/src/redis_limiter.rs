@@ -1,7 +1,7 @@
-//! Limits whose counters live in Redis: a number for each key, which expires with its window.
+//! Rate limiter with counters in Redis: one number per key, which expires with its window.
 //!
-//! Requests that come while a batch is on its way form the next one. Each batch is one call of a script, so that
-//! reading, comparing and counting are one step whoever else counts.
+//! Requests that arrive while a batch is in flight form the next one. Each batch is one script
+//! call, so that reading, comparing and incrementing are atomic.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,41 +10,41 @@ use std::time::Duration;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, ErrorKind, RedisError, ServerErrorKind};
 use tidegate_policy::{
-    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, Mode, Rest, Standing, Take, UNCOUNTED_PAUSE,
-    Unreachable,
+    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, Mode, OwnerBackoff, RateLimitStatus, Take,
+    UNCOUNTED_PAUSE, Unreachable,
 };
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
 use crate::redis_servers::Servers;
-use crate::{EdgeLimiter, SteadyClock};
+use crate::{EdgeLimiter, MonotonicClock};
 
-/// Time for a connection, and for any answer at all; meanwhile no request waits.
+/// Timeout for connecting and for any response; no request waits for it.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Pause before a new attempt to connect.
-const PAUSE: Duration = Duration::from_millis(500);
+/// Backoff between connection attempts.
+const RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
 
-/// Most requests in one call: Redis does nothing else meanwhile.
+/// Maximum requests in one call: Redis is blocked meanwhile.
 const BATCH_MAX: usize = 256;
 
-/// Requests that wait for the next batches; more are decided without Redis.
-const QUEUE: usize = 8192;
+/// Maximum requests queued for later batches; further ones are decided without Redis.
+const QUEUED_MAX: usize = 8192;
 
 /// Lua counts in floating point, exactly up to here.
 const NUMBER_MAX: u64 = 1 << 53;
 
-/// Longest window, about a hundred years: Redis refuses times beyond its calendar.
+/// Maximum window, about a hundred years: Redis rejects larger expiry times.
 const LENGTH_MS_MAX: u64 = 100 * 366 * 86_400_000;
 
-/// Largest difference between the clocks of Redis and the edge at which clients are told the time of Redis.
+/// Maximum clock skew between Redis and the edge at which clients get Redis's reset time.
 const CLOCK_SKEW_MS_MAX: u64 = 1000;
 
 /// Takes limit, weight, length of a new window and how many windows a charge may fill for each key, 0 if it is none; returns
 /// whether the request may go on, the counter, the time the window has left, and its end by the clock of Redis (0 before Redis 7).
 /// What is charged beyond the limit fills the windows that follow: the key then stands for the last of them.
 const SCRIPT: &str = r"
-local answers = {}
+local results = {}
 for at, key in ipairs(KEYS) do
   local limit, weight, length = ARGV[4 * at - 3], ARGV[4 * at - 2], ARGV[4 * at - 1]
   local count = tonumber(redis.call('GET', key) or 0)
@@ -67,52 +67,53 @@ for at, key in ipairs(KEYS) do
     count = redis.call('INCRBY', key, weight)
   end
   local ends = redis.pcall('PEXPIRETIME', key)
-  answers[4 * at - 3] = is_allowed and 1 or 0
-  answers[4 * at - 2] = count
-  answers[4 * at - 1] = left
-  answers[4 * at] = type(ends) == 'number' and math.max(ends, 0) or 0
+  results[4 * at - 3] = is_allowed and 1 or 0
+  results[4 * at - 2] = count
+  results[4 * at - 1] = left
+  results[4 * at] = type(ends) == 'number' and math.max(ends, 0) or 0
 end
-return answers";
+return results";
 
 /// Counters in Redis, shared by all edges that use it.
 ///
-/// Every mode but `local` is strict here. While Redis does not answer, `last_lease` is kept by each edge for itself.
+/// Every mode except `local` is strict here. While Redis is unreachable, each edge enforces
+/// `last_lease` locally.
 pub struct RedisLimiter {
-    questions: mpsc::Sender<Question>,
-    /// What keys begin with: environments may share a Redis, and have the same plans.
+    queue: mpsc::Sender<CountRequest>,
+    /// Key prefix: environments may share a Redis, and have the same plans.
     prefix: Box<str>,
-    rest: Arc<Rest>,
-    clock: SteadyClock,
-    alone: EdgeLimiter,
+    rest: Arc<OwnerBackoff>,
+    clock: MonotonicClock,
+    local: EdgeLimiter,
 }
 
-/// Speaks with Redis for a [`RedisLimiter`].
-pub struct RedisCounters {
+/// Background task that talks to Redis for a [`RedisLimiter`].
+pub struct RedisDriver {
     servers: Servers,
-    /// What keys begin with.
+    /// Key prefix.
     prefix: Box<str>,
-    answer_timeout: Duration,
-    questions: mpsc::Receiver<Question>,
-    /// Name of the script in Redis, once it is there.
+    response_timeout: Duration,
+    queue: mpsc::Receiver<CountRequest>,
+    /// SHA-1 of the script, once it is loaded.
     script: Option<String>,
-    /// Why nobody counts, as operators were told.
-    trouble: Option<ErrorKind>,
+    /// The last error that was logged, while counting fails.
+    last_error: Option<ErrorKind>,
 }
 
-/// A request that waits. Dropping it says that nobody could count.
-struct Question {
+/// A queued request. Dropping it signals that it could not be counted.
+struct CountRequest {
     key: String,
     limit: u64,
     weight: u64,
     length_ms: u64,
     /// Whether to count it in any case.
     is_charge: bool,
-    answer: oneshot::Sender<Counted>,
+    reply: oneshot::Sender<CountResult>,
 }
 
-/// What Redis says of one request.
+/// Redis's result for one request.
 #[derive(Clone, Copy)]
-struct Counted {
+struct CountResult {
     is_allowed: bool,
     count: u64,
     left_ms: u64,
@@ -120,13 +121,13 @@ struct Counted {
     ends_ms: u64,
 }
 
-impl Counted {
+impl CountResult {
     /// Returns the end of the window for clients. That of Redis is the same for every request and edge, but of no use if the
     /// clocks disagree.
-    fn reset_ms(&self, clock: &SteadyClock, asked_ms: u64) -> u64 {
+    fn reset_ms(&self, clock: &MonotonicClock, sent_ms: u64) -> u64 {
         // Redis measured the time left somewhere between the request and now.
         let [earliest_ms, latest_ms] =
-            [asked_ms, clock.now_ms()].map(|at| clock.shown_ms(at.saturating_add(self.left_ms)));
+            [sent_ms, clock.now_ms()].map(|at| clock.to_unix_ms(at.saturating_add(self.left_ms)));
         let nearest_ms = self.ends_ms.max(earliest_ms).min(latest_ms);
         match nearest_ms.abs_diff(self.ends_ms) <= CLOCK_SKEW_MS_MAX {
             true => self.ends_ms,
@@ -143,81 +144,83 @@ impl Counted {
 pub struct InvalidRedisUrl;
 
 impl RedisLimiter {
-    /// Time Redis usually has for a batch, as in Gravitee.
-    pub const ANSWER_TIMEOUT: Duration = Duration::from_millis(10);
+    /// Default time for Redis to respond to a batch, as in Gravitee.
+    pub const RESPONSE_TIMEOUT: Duration = Duration::from_millis(10);
 
-    /// Makes a limiter for the edges of an environment, and what must run as long as it counts. Redis has `answer_timeout` for
-    /// each batch; `alone` counts what this edge keeps for itself.
+    /// Creates a limiter for the edges of an environment, and the task that must run while it is
+    /// used. Redis has `response_timeout` for each batch; `local` counts what this edge enforces by
+    /// itself.
     ///
     /// # Errors
-    /// Fails if `url` is none of Redis.
+    /// `url` is not a Redis URL.
     pub fn new(
         url: &str,
         environment: &str,
-        answer_timeout: Duration,
-        alone: EdgeLimiter,
-    ) -> Result<(Self, RedisCounters), InvalidRedisUrl> {
+        response_timeout: Duration,
+        local: EdgeLimiter,
+    ) -> Result<(Self, RedisDriver), InvalidRedisUrl> {
         let servers = Servers::from_url(url).ok_or(InvalidRedisUrl)?;
         let prefix: Box<str> = format!("tidegate:limit:{environment}:").into();
-        let (sender, questions) = mpsc::channel(QUEUE);
+        let (sender, queue) = mpsc::channel(QUEUED_MAX);
         let limiter = Self {
-            questions: sender,
+            queue: sender,
             prefix: prefix.clone(),
             rest: Arc::default(),
-            clock: SteadyClock::start(),
-            alone,
+            clock: MonotonicClock::start(),
+            local,
         };
-        let counters = RedisCounters {
+        let counters = RedisDriver {
             servers,
             prefix,
-            answer_timeout,
-            questions,
+            response_timeout,
+            queue,
             script: None,
-            trouble: None,
+            last_error: None,
         };
         Ok((limiter, counters))
     }
 
-    /// Has Redis count a request, if that may take place; the future gives nothing if nobody counted it.
-    fn ask(
+    /// Queues a request for Redis; `None` if it cannot be queued now. The future yields `None` if
+    /// it was not counted.
+    fn submit(
         &self,
         request: &LimitRequest<'_>,
         is_charge: bool,
-    ) -> Option<impl Future<Output = Option<Counted>> + Send + use<>> {
+    ) -> Option<impl Future<Output = Option<CountResult>> + Send + use<>> {
         if !self.rest.may_wait(self.clock.now_ms()) {
             return None;
         }
-        let (answer, counted) = oneshot::channel();
+        let (reply, counted) = oneshot::channel();
         let length_ms = request.window.length_ms(request.now_ms);
-        let question = Question {
+        let queued = CountRequest {
             key: format!("{}{}", self.prefix, request.key),
             limit: request.limit.min(NUMBER_MAX),
             weight: request.weight.min(NUMBER_MAX),
             length_ms: length_ms.clamp(1, LENGTH_MS_MAX),
             is_charge,
-            answer,
+            reply,
         };
-        self.questions.try_send(question).ok()?;
+        self.queue.try_send(queued).ok()?;
         let (rest, clock) = (Arc::clone(&self.rest), self.clock.clone());
         Some(async move {
             let counted = counted.await.ok();
             match counted {
-                Some(_) => rest.end(),
-                None => rest.begin(clock.now_ms()),
+                Some(_) => rest.record_response(),
+                None => rest.record_timeout(clock.now_ms()),
             }
             counted
         })
     }
 
-    fn uncounted(&self, request: &LimitRequest<'_>) -> Decision {
+    fn fallback(&self, request: &LimitRequest<'_>) -> Decision {
         let is_allowed = match request.unreachable {
             Unreachable::Open => true,
             Unreachable::Closed => false,
-            Unreachable::LastLease { .. } => return self.alone.take_now(request),
+            Unreachable::LastLease { .. } => return self.local.take_now(request),
         };
         Decision {
             is_allowed,
-            standing: None,
+            status: None,
         }
     }
 }
@@ -225,21 +228,21 @@ impl RedisLimiter {
 impl Limiter for RedisLimiter {
     fn take(&self, request: &LimitRequest<'_>) -> Take {
         if request.mode == Mode::Local {
-            return self.alone.take(request);
+            return self.local.take(request);
         }
         // Decided beforehand, because the request does not outlive this call.
-        let otherwise = self.uncounted(request);
-        let asked_ms = self.clock.now_ms();
-        let Some(counted) = self.ask(request, false) else {
+        let otherwise = self.fallback(request);
+        let sent_ms = self.clock.now_ms();
+        let Some(counted) = self.submit(request, false) else {
             return Take::Decided(otherwise);
         };
         let clock = self.clock.clone();
         Take::Waiting(Box::pin(async move {
             counted.await.map_or(otherwise, |counted| Decision {
                 is_allowed: counted.is_allowed,
-                standing: Some(Standing {
+                status: Some(RateLimitStatus {
                     count: counted.count,
-                    reset_ms: counted.reset_ms(&clock, asked_ms),
+                    reset_ms: counted.reset_ms(&clock, sent_ms),
                 }),
             })
         }))
@@ -247,20 +250,20 @@ impl Limiter for RedisLimiter {
 
     fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
         if request.mode == Mode::Local {
-            return self.alone.charge(request);
+            return self.local.charge(request);
         }
         let otherwise = match request.unreachable {
             Unreachable::Open => Duration::ZERO,
             Unreachable::Closed => UNCOUNTED_PAUSE,
-            Unreachable::LastLease { .. } => self.alone.charge_now(request),
+            Unreachable::LastLease { .. } => self.local.charge_now(request),
         };
-        let Some(counted) = self.ask(request, true) else {
+        let Some(counted) = self.submit(request, true) else {
             return Take::Decided(otherwise);
         };
         let length_ms = request.window.length_ms(request.now_ms);
         Take::Waiting(Box::pin(async move {
             counted.await.map_or(otherwise, |counted| {
-                // Until the last window opens that it fills.
+                // Wait until the last window that the charge fills begins.
                 Duration::from_millis(counted.left_ms.saturating_sub(length_ms))
             })
         }))
@@ -273,47 +276,48 @@ impl fmt::Debug for RedisLimiter {
     }
 }
 
-impl fmt::Debug for RedisCounters {
+impl fmt::Debug for RedisDriver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RedisCounters").finish_non_exhaustive()
+        f.debug_struct("RedisDriver").finish_non_exhaustive()
     }
 }
 
-impl RedisCounters {
+impl RedisDriver {
     /// Counts until the limiter is dropped.
     pub async fn run(mut self) {
         while let Some(mut connection) = self.connect().await {
             match self.serve(&mut connection).await {
                 // The server may have become a replica, or be too full to write: another one may have its address by now.
-                Some(error) => warn_once(&mut self.trouble, &error),
+                Some(error) => warn_once(&mut self.last_error, &error),
                 None => return,
             }
         }
     }
 
-    /// Counts over one connection. Returns why it is of no use any more, or `None` when the limiter is gone.
+    /// Counts over one connection. Returns the error that made it unusable, or `None` when the
+    /// limiter is dropped.
     async fn serve(&mut self, connection: &mut MultiplexedConnection) -> Option<RedisError> {
         let mut batch = Vec::with_capacity(BATCH_MAX);
         loop {
-            if self.questions.recv_many(&mut batch, BATCH_MAX).await == 0 {
+            if self.queue.recv_many(&mut batch, BATCH_MAX).await == 0 {
                 return None;
             }
-            let counted = timeout(self.answer_timeout, self.count(connection, &batch)).await;
+            let counted = timeout(self.response_timeout, self.count(connection, &batch)).await;
             match counted {
-                Ok(Ok(answers)) => {
-                    answer(&mut batch, &answers);
-                    if self.trouble.take().is_some() {
-                        tracing::info!("Redis counts limits again");
+                Ok(Ok(values)) => {
+                    complete_batch(&mut batch, &values);
+                    if self.last_error.take().is_some() {
+                        tracing::info!("Redis rate limiting has recovered");
                     }
                 }
                 Ok(Err(error)) => return Some(error),
                 Err(_elapsed) => {
                     batch.clear();
-                    // Late answers find their way out of the connection by themselves. But a host that has died says nothing,
-                    // not even that.
+                    // Late responses are drained from the connection automatically, but a dead host
+                    // sends nothing at all, so probe it.
                     let ping = redis::cmd("PING");
-                    let answered = meanwhile(&mut self.questions, ping.exec_async(connection));
-                    if let Err(error) = answered.await? {
+                    let pinged = shed_until(&mut self.queue, ping.exec_async(connection));
+                    if let Err(error) = pinged.await? {
                         return Some(error);
                     }
                 }
@@ -322,34 +326,34 @@ impl RedisCounters {
         }
     }
 
-    /// Connects. `None` when the limiter is gone.
+    /// Connects, with retries. `None` when the limiter is dropped.
     async fn connect(&mut self) -> Option<MultiplexedConnection> {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(CONNECT_TIMEOUT))
             .set_response_timeout(Some(CONNECT_TIMEOUT));
-        let (servers, trouble) = (&mut self.servers, &mut self.trouble);
+        let (servers, last_error) = (&mut self.servers, &mut self.last_error);
         let prefix = &*self.prefix;
         let attempts = async {
             loop {
                 match connect(servers, prefix, &config).await {
                     Ok(connection) => return connection,
-                    Err(error) => warn_once(trouble, &error),
+                    Err(error) => warn_once(last_error, &error),
                 }
-                sleep(PAUSE).await;
+                sleep(RECONNECT_BACKOFF).await;
             }
         };
-        meanwhile(&mut self.questions, attempts).await
+        shed_until(&mut self.queue, attempts).await
     }
 
     async fn count(
         &mut self,
         connection: &mut MultiplexedConnection,
-        batch: &[Question],
+        batch: &[CountRequest],
     ) -> Result<Vec<u64>, RedisError> {
         if let Some(script) = &self.script {
             let counted = call(script, batch).query_async(connection).await;
             match counted {
-                // Redis has started again, and forgotten it.
+                // Redis has restarted and lost the script.
                 Err(error) if error.kind() == ErrorKind::Server(ServerErrorKind::NoScript) => {}
                 counted => return counted,
             }
@@ -362,65 +366,67 @@ impl RedisCounters {
     }
 }
 
-/// Connects to a server that can count. One of a Redis Cluster cannot: a script gets only keys that are kept together.
+/// Connects to a server that can run the script. A Redis Cluster node cannot: a script's keys must
+/// share a slot.
 async fn connect(
     servers: &mut Servers,
     prefix: &str,
     config: &AsyncConnectionConfig,
 ) -> Result<MultiplexedConnection, RedisError> {
     let mut connection = servers.connect(config).await?;
-    // No script has this name, but a cluster looks at the keys first.
+    // No script has this hash, but a cluster checks the keys first.
     let mut probe = redis::cmd("EVALSHA");
     probe.arg("0".repeat(40)).arg(2);
     probe.arg(format!("{prefix}1")).arg(format!("{prefix}2"));
     let probed = probe.exec_async(&mut connection).await;
     match probed {
-        Err(error) if is_of_cluster(&error) => Err(RedisError::from((
+        Err(error) if is_cluster_error(&error) => Err(RedisError::from((
             ErrorKind::InvalidClientConfig,
-            "a Redis Cluster cannot keep limits: name a single server, or sentinels",
+            "Redis Cluster is not supported for rate limits: use a single server or sentinels",
         ))),
         Ok(()) | Err(_) => Ok(connection),
     }
 }
 
-fn is_of_cluster(error: &RedisError) -> bool {
-    let is_divided = error.kind() == ErrorKind::Server(ServerErrorKind::CrossSlot);
-    is_divided || error.is_cluster_error()
+fn is_cluster_error(error: &RedisError) -> bool {
+    let is_cross_slot = error.kind() == ErrorKind::Server(ServerErrorKind::CrossSlot);
+    is_cross_slot || error.is_cluster_error()
 }
 
-/// Waits for something without which nobody can count. `None` when the limiter is gone.
-async fn meanwhile<T>(
-    questions: &mut mpsc::Receiver<Question>,
+/// Awaits `waited`, dropping queued requests meanwhile, since they cannot be counted. `None` when
+/// the limiter is dropped.
+async fn shed_until<T>(
+    queue: &mut mpsc::Receiver<CountRequest>,
     waited: impl Future<Output = T>,
 ) -> Option<T> {
     tokio::pin!(waited);
     loop {
         tokio::select! {
             done = &mut waited => return Some(done),
-            question = questions.recv() => drop(question?),
+            question = queue.recv() => drop(question?),
         }
     }
 }
 
-/// Tells operators why nobody counts, unless they know.
-fn warn_once(trouble: &mut Option<ErrorKind>, error: &RedisError) {
-    if trouble.replace(error.kind()) != Some(error.kind()) {
-        tracing::warn!(%error, "Redis does not count limits; onUnreachable decides until it does");
+/// Logs why counting fails, unless that error was just logged.
+fn warn_once(last_error: &mut Option<ErrorKind>, error: &RedisError) {
+    if last_error.replace(error.kind()) != Some(error.kind()) {
+        tracing::warn!(%error, "Redis rate limiting is unavailable; onUnreachable applies until it recovers");
     }
 }
 
-fn call(script: &str, batch: &[Question]) -> redis::Cmd {
+fn call(script: &str, batch: &[CountRequest]) -> redis::Cmd {
     let mut command = redis::cmd("EVALSHA");
     command.arg(script).arg(batch.len());
-    for question in batch {
-        command.arg(&question.key);
+    for queued in batch {
+        command.arg(&queued.key);
     }
-    for question in batch {
+    for queued in batch {
         command
-            .arg(question.limit)
-            .arg(question.weight)
-            .arg(question.length_ms)
-            .arg(if question.is_charge {
+            .arg(queued.limit)
+            .arg(queued.weight)
+            .arg(queued.length_ms)
+            .arg(if queued.is_charge {
                 DEBT_WINDOWS_MAX
             } else {
                 0
@@ -429,11 +435,11 @@ fn call(script: &str, batch: &[Question]) -> redis::Cmd {
     command
 }
 
-fn answer(batch: &mut Vec<Question>, answers: &[u64]) {
-    for (question, answer) in batch.drain(..).zip(answers.chunks_exact(4)) {
-        if let [is_allowed, count, left_ms, ends_ms] = *answer {
-            // The client may have left.
-            let _ = question.answer.send(Counted {
+fn complete_batch(batch: &mut Vec<CountRequest>, values: &[u64]) {
+    for (queued, row) in batch.drain(..).zip(values.chunks_exact(4)) {
+        if let [is_allowed, count, left_ms, ends_ms] = *row {
+            // The client may have disconnected.
+            let _ = queued.reply.send(CountResult {
                 is_allowed: is_allowed == 1,
                 count,
                 left_ms,
@@ -452,26 +458,26 @@ mod tests {
 
     use super::*;
 
-    /// Gives one client the same answer to every script.
-    async fn serve(listener: &TcpListener, answer: &str) -> io::Result<()> {
+    /// Sends one client the same reply to every script call.
+    async fn serve(listener: &TcpListener, reply: &str) -> io::Result<()> {
         let (mut client, _address) = listener.accept().await?;
         let (reader, mut writer) = client.split();
         let mut lines = BufReader::new(reader).lines();
         while let Some(line) = lines.next_line().await? {
-            let answer = match line.as_str() {
+            let reply = match line.as_str() {
                 "CLIENT" => "+OK",
-                "EVALSHA" => answer,
+                "EVALSHA" => reply,
                 _ => continue,
             };
-            let answer = format!("{answer}\r\n");
-            writer.write_all(answer.as_bytes()).await?;
+            let reply = format!("{reply}\r\n");
+            writer.write_all(reply.as_bytes()).await?;
         }
         Ok(())
     }
 
     #[tokio::test]
-    async fn a_redis_cluster_is_refused() {
-        for (answer, can_count) in [
+    async fn rejects_redis_cluster() {
+        for (complete_batch, can_count) in [
             ("-NOSCRIPT No matching script", true),
             ("-NOPERM No permissions to access a key", true),
             ("-CROSSSLOT Keys don't hash to the same slot", false),
@@ -483,11 +489,11 @@ mod tests {
             let config = AsyncConnectionConfig::new();
             let connected = tokio::select! {
                 connected = connect(&mut servers, "live:", &config) => connected,
-                served = serve(&listener, answer) => panic!("{served:?}"),
+                served = serve(&listener, complete_batch) => panic!("{served:?}"),
             };
-            let refusal = connected.err().map(|error| error.to_string());
-            let is_refused = refusal.is_some_and(|text| text.contains("Redis Cluster"));
-            assert_eq!(is_refused, !can_count, "{answer}");
+            let rejection = connected.err().map(|error| error.to_string());
+            let is_rejected = rejection.is_some_and(|text| text.contains("Redis Cluster"));
+            assert_eq!(is_rejected, !can_count, "{complete_batch}");
         }
     }
 }

@@ -1,30 +1,30 @@
-//! Where Redis is: one server, or that of several which sentinels call the master.
+//! Locates Redis: a single server, or the master according to sentinels.
 
 use percent_encoding::percent_decode_str;
 use redis::aio::MultiplexedConnection;
 use redis::sentinel::{SentinelClient, SentinelClientBuilder, SentinelServerType};
 use redis::{AsyncConnectionConfig, Client, ConnectionAddr, RedisError, TlsMode};
 
-/// Where sentinels listen unless told otherwise.
+/// Default sentinel port.
 const SENTINEL_PORT: u16 = 26_379;
 
-/// The way to the server that takes writes.
+/// Client for the server that accepts writes.
 pub(crate) enum Servers {
-    One(Client),
-    Watched(SentinelClient),
+    Standalone(Client),
+    Sentinel(SentinelClient),
 }
 
-/// Servers that sentinels watch.
-pub(crate) struct Watched<'a> {
+/// Settings for servers behind sentinels.
+pub(crate) struct SentinelSettings<'a> {
     /// Hosts and ports of the sentinels.
     pub(crate) sentinels: Vec<(String, u16)>,
-    /// What they call the servers.
+    /// The master name.
     pub(crate) name: &'a str,
     /// Whether all of them are reached by TLS.
     pub(crate) is_encrypted: bool,
-    /// Of the servers; empty for none.
+    /// User on the servers; empty for none.
     pub(crate) user: &'a str,
-    /// The same.
+    /// Password on the servers; empty for none.
     pub(crate) password: &'a str,
     /// Password of the sentinels; empty for none.
     pub(crate) sentinel_password: &'a str,
@@ -36,7 +36,7 @@ impl Servers {
     /// `redis+sentinel://user:password@host:26379,host:26379/name/0`; with `rediss` for TLS.
     pub(crate) fn from_url(url: &str) -> Option<Self> {
         let Some((scheme, rest)) = url.split_once("+sentinel://") else {
-            return Client::open(url).ok().map(Self::One);
+            return Client::open(url).ok().map(Self::Standalone);
         };
         let is_encrypted = match scheme {
             "redis" => false,
@@ -51,7 +51,7 @@ impl Servers {
         let sentinels: Option<Vec<_>> = parts.next()?.split(',').map(sentinel).collect();
         let name = parts.next().filter(|name| !name.is_empty())?;
         let database = parts.next().filter(|database| !database.is_empty());
-        let watched = Watched {
+        let settings = SentinelSettings {
             sentinels: sentinels?,
             name,
             is_encrypted,
@@ -60,46 +60,46 @@ impl Servers {
             sentinel_password: "",
             database: database.map_or(Ok(0), str::parse::<i64>).ok()?,
         };
-        Self::watched(watched).ok()
+        Self::with_sentinels(settings).ok()
     }
 
-    /// The master of servers that sentinels watch, also after it has changed.
-    pub(crate) fn watched(watched: Watched<'_>) -> Result<Self, RedisError> {
-        let is_encrypted = watched.is_encrypted;
-        let sentinels = watched.sentinels.into_iter();
+    /// Creates a client that follows the master across failovers.
+    pub(crate) fn with_sentinels(settings: SentinelSettings<'_>) -> Result<Self, RedisError> {
+        let is_encrypted = settings.is_encrypted;
+        let sentinels = settings.sentinels.into_iter();
         let sentinels = sentinels.map(|(host, port)| address(host, port, is_encrypted));
         let kind = SentinelServerType::Master;
-        let mut builder = SentinelClientBuilder::new(sentinels, watched.name, kind)?
-            .set_client_to_redis_db(watched.database);
+        let mut builder = SentinelClientBuilder::new(sentinels, settings.name, kind)?
+            .set_client_to_redis_db(settings.database);
         if is_encrypted {
             builder = builder
                 .set_client_to_redis_tls_mode(TlsMode::Secure)
                 .set_client_to_sentinel_tls_mode(TlsMode::Secure);
         }
-        if !watched.user.is_empty() {
-            builder = builder.set_client_to_redis_username(watched.user);
+        if !settings.user.is_empty() {
+            builder = builder.set_client_to_redis_username(settings.user);
         }
-        if !watched.password.is_empty() {
-            builder = builder.set_client_to_redis_password(watched.password);
+        if !settings.password.is_empty() {
+            builder = builder.set_client_to_redis_password(settings.password);
         }
-        if !watched.sentinel_password.is_empty() {
-            builder = builder.set_client_to_sentinel_password(watched.sentinel_password);
+        if !settings.sentinel_password.is_empty() {
+            builder = builder.set_client_to_sentinel_password(settings.sentinel_password);
         }
-        Ok(Self::Watched(builder.build()?))
+        Ok(Self::Sentinel(builder.build()?))
     }
 
-    /// Connects to the server that takes writes now.
+    /// Connects to the current master.
     pub(crate) async fn connect(
         &mut self,
         config: &AsyncConnectionConfig,
     ) -> Result<MultiplexedConnection, RedisError> {
         match self {
-            Self::One(client) => {
+            Self::Standalone(client) => {
                 client
                     .get_multiplexed_async_connection_with_config(config)
                     .await
             }
-            Self::Watched(client) => client.get_async_connection_with_config(config).await,
+            Self::Sentinel(client) => client.get_async_connection_with_config(config).await,
         }
     }
 }
@@ -135,13 +135,16 @@ mod tests {
     #[test]
     fn urls_name_a_server_or_its_sentinels() {
         for url in ["redis://:hush@host:6379/1", "redis://host"] {
-            assert!(matches!(Servers::from_url(url), Some(Servers::One(_))));
+            assert!(matches!(
+                Servers::from_url(url),
+                Some(Servers::Standalone(_))
+            ));
         }
         for url in [
             "redis+sentinel://one/main",
             "redis+sentinel://me:h%40sh@one:26379,two:26380/main/3",
         ] {
-            assert!(matches!(Servers::from_url(url), Some(Servers::Watched(_))));
+            assert!(matches!(Servers::from_url(url), Some(Servers::Sentinel(_))));
         }
         for url in [
             "http://host",

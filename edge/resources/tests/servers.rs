@@ -55,13 +55,13 @@ fn resources(kind: &str, configuration: Value) -> Resources {
         enabled: true,
         configuration,
     };
-    build("shop", &[resource], &Nothing(Clock)).unwrap()
+    build("shop", &[resource], &EmptyScope(Clock)).unwrap()
 }
 
 /// A scope without variables.
-struct Nothing(Clock);
+struct EmptyScope(Clock);
 
-impl Scope for Nothing {
+impl Scope for EmptyScope {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
@@ -106,10 +106,10 @@ fn redis_keeps_values_for_their_time_and_is_found_again() {
         cache.put("k", value, soon, &services).await.unwrap();
         tokio::time::sleep(Duration::from_millis(120)).await;
         assert_eq!(cache.get("k", &services).await, Ok(None));
-        let refused = stranger.cache("r").unwrap().get("k", &services).await;
+        let rejected = stranger.cache("r").unwrap().get("k", &services).await;
         assert!(
-            matches!(refused, Err(ResourceError::Unavailable(_))),
-            "{refused:?}"
+            matches!(rejected, Err(ResourceError::Unavailable(_))),
+            "{rejected:?}"
         );
         server.stop().unwrap();
         let gone = cache.get("k", &services).await;
@@ -139,12 +139,12 @@ fn a_slow_lane_that_computes_delays_no_worker() {
     let built = resources("cache-redis", configuration);
     let cache = built.cache("r").unwrap();
     let (done, is_done) = mpsc::channel::<()>();
-    let (begun, has_begun) = mpsc::channel();
+    let (started, has_begun) = mpsc::channel();
     thread::scope(|scope| {
         scope.spawn(move || {
             run(async {
                 let found = cache.get("k", &services()).await;
-                begun.send(found).unwrap();
+                started.send(found).unwrap();
                 let _ = is_done.recv();
             });
         });
@@ -162,7 +162,7 @@ fn a_slow_lane_that_computes_delays_no_worker() {
 }
 
 #[test]
-fn a_silent_redis_is_waited_for_once() {
+fn unresponsive_redis_times_out_once() {
     let silent = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let configuration = json!({"standalone": {"enabled": true, "host": "127.0.0.1",
         "port": silent.local_addr().unwrap().port()}, "password": "hush", "useSsl": false, "timeout": 300});
@@ -170,10 +170,10 @@ fn a_silent_redis_is_waited_for_once() {
     run(async {
         let (cache, services) = (built.cache("r").unwrap(), services());
         let gets = (0..20).map(|_| cache.get("k", &services));
-        for answer in futures::future::join_all(gets).await {
+        for response in futures::future::join_all(gets).await {
             assert!(
-                matches!(answer, Err(ResourceError::Unavailable(_))),
-                "{answer:?}"
+                matches!(response, Err(ResourceError::Unavailable(_))),
+                "{response:?}"
             );
         }
         assert!(cache.get("k", &services).await.is_err());
@@ -183,8 +183,9 @@ fn a_silent_redis_is_waited_for_once() {
     assert_eq!(attempts, 1);
 }
 
-/// On a crowded machine an answer may take long; one that is lost would be counted all the same.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Generous, because responses can be slow on a busy machine and a timed-out request would still be
+/// counted.
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A request of one key that counts `weight` of 10 in `length_ms`.
 fn limit(weight: u64, length_ms: u64, unreachable: Unreachable) -> LimitRequest<'static> {
@@ -200,8 +201,8 @@ fn limit(weight: u64, length_ms: u64, unreachable: Unreachable) -> LimitRequest<
     }
 }
 
-/// What an edge counts by itself.
-fn alone() -> EdgeLimiter {
+/// Returns an edge-local limiter.
+fn local_limiter() -> EdgeLimiter {
     EdgeLimiter::new(64)
 }
 
@@ -212,11 +213,11 @@ async fn decided(limiter: &RedisLimiter, request: &LimitRequest<'_>) -> Decision
     }
 }
 
-/// Waits until Redis counts, whatever it then says. Nobody asks a silent one more than once a second.
+/// Retries until Redis counts the request. An unresponsive Redis is tried at most once a second.
 async fn counted(limiter: &RedisLimiter, request: &LimitRequest<'_>) -> Decision {
     loop {
         let decision = decided(limiter, request).await;
-        if decision.standing.is_some() {
+        if decision.status.is_some() {
             return decision;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -230,33 +231,34 @@ fn edges_keep_a_limit_together_in_redis() {
     run(async {
         let tasks = tokio::task::LocalSet::new();
         let edges = [(); 2].map(|()| {
-            let (limiter, counters) = RedisLimiter::new(&url, "live", PATIENCE, alone()).unwrap();
+            let (limiter, counters) =
+                RedisLimiter::new(&url, "live", TIMEOUT, local_limiter()).unwrap();
             tasks.spawn_local(counters.run());
             limiter
         });
         tasks
             .run_until(async {
                 let minute = limit(3, 60_000, Unreachable::Open);
-                let mut answers = Vec::new();
+                let mut responses = Vec::new();
                 let mut reset_ms = None;
                 for edge in edges.iter().cycle().take(4) {
                     let decision = counted(edge, &minute).await;
-                    let standing = decision.standing.unwrap();
+                    let standing = decision.status.unwrap();
                     assert!(standing.reset_ms > 5_000, "{standing:?}");
                     assert_eq!(
                         *reset_ms.get_or_insert(standing.reset_ms),
                         standing.reset_ms
                     );
-                    answers.push((decision.is_allowed, standing.count));
+                    responses.push((decision.is_allowed, standing.count));
                 }
-                assert_eq!(answers, [(true, 3), (true, 6), (true, 9), (false, 9)]);
+                assert_eq!(responses, [(true, 3), (true, 6), (true, 9), (false, 9)]);
                 let one = counted(&edges[0], &limit(1, 60_000, Unreachable::Open)).await;
                 assert!(one.is_allowed, "what was refused does not count");
                 let (limiter, counters) =
-                    RedisLimiter::new(&url, "test", PATIENCE, alone()).unwrap();
+                    RedisLimiter::new(&url, "test", TIMEOUT, local_limiter()).unwrap();
                 tokio::task::spawn_local(counters.run());
                 let other = counted(&limiter, &minute).await;
-                let count = other.standing.map(|standing| standing.count);
+                let count = other.status.map(|standing| standing.count);
                 assert_eq!(count, Some(3), "another environment has its own counters");
 
                 server.stop().unwrap();
@@ -267,23 +269,23 @@ fn edges_keep_a_limit_together_in_redis() {
                     // The first may find out.
                     decided(&edges[0], &lost).await;
                     let Take::Decided(decision) = edges[0].take(&lost) else {
-                        panic!("nobody waits for a lost Redis");
+                        panic!("requests do not wait for an unreachable Redis");
                     };
                     assert_eq!(decision.is_allowed, is_allowed, "{unreachable:?}");
-                    assert_eq!(decision.standing, None);
+                    assert_eq!(decision.status, None);
                 }
             })
             .await;
     });
 }
 
-/// An address that another server can take over. Connections that there are stay where they are.
-struct Front {
+/// A TCP proxy whose backend can be switched. Existing connections keep their backend.
+struct SwitchableProxy {
     port: u16,
     behind: Arc<AtomicU16>,
 }
 
-impl Front {
+impl SwitchableProxy {
     fn new(server: &Server) -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -312,15 +314,15 @@ impl Front {
 #[test]
 fn limits_are_counted_again_when_another_redis_has_taken_over() {
     let [first, second, third] = [(); 3].map(|()| redis());
-    let front = Front::new(&first);
+    let front = SwitchableProxy::new(&first);
     let url = |port| format!("redis://:hush@127.0.0.1:{port}");
-    let answer_timeout = Duration::from_millis(500);
+    let response_timeout = Duration::from_millis(500);
     let (limiter, counters) =
-        RedisLimiter::new(&url(front.port), "live", answer_timeout, alone()).unwrap();
+        RedisLimiter::new(&url(front.port), "live", response_timeout, local_limiter()).unwrap();
     let count = async || {
         let minute = limit(1, 60_000, Unreachable::Open);
-        let counted = tokio::time::timeout(PATIENCE, counted(&limiter, &minute)).await;
-        counted.expect("nobody counts any more");
+        let counted = tokio::time::timeout(TIMEOUT, counted(&limiter, &minute)).await;
+        counted.expect("counting has stopped");
     };
     run(async {
         let tasks = tokio::task::LocalSet::new();
@@ -335,7 +337,7 @@ fn limits_are_counted_again_when_another_redis_has_taken_over() {
             front.behind.store(second.port(), Ordering::Release);
             count().await;
 
-            // A host that is gone says nothing: it closes no connection.
+            // A dead host sends nothing, and closes no connection.
             let id = second.pid().to_string();
             let frozen = Command::new("kill").args(["-STOP", &id]).status().unwrap();
             assert!(frozen.success());
@@ -347,7 +349,7 @@ fn limits_are_counted_again_when_another_redis_has_taken_over() {
 }
 
 #[test]
-fn sentinels_say_where_redis_is() {
+fn finds_redis_through_sentinels() {
     let server = redis();
     let sentinel = Server::sentinel(server.port()).unwrap();
     let url = format!("redis+sentinel://:hush@127.0.0.1:{}/main", sentinel.port());
@@ -358,7 +360,8 @@ fn sentinels_say_where_redis_is() {
         json!({"sentinel": sentinels, "password": "hush", "useSsl": false, "timeout": 20_000}),
     );
     run(async {
-        let (limiter, counters) = RedisLimiter::new(&url, "live", PATIENCE, alone()).unwrap();
+        let (limiter, counters) =
+            RedisLimiter::new(&url, "live", TIMEOUT, local_limiter()).unwrap();
         let tasks = tokio::task::LocalSet::new();
         tasks.spawn_local(counters.run());
         let used = async {
@@ -394,7 +397,8 @@ fn a_window_in_redis_ends() {
     let server = redis();
     let url = format!("redis://:hush@127.0.0.1:{}", server.port());
     run(async {
-        let (limiter, counters) = RedisLimiter::new(&url, "live", PATIENCE, alone()).unwrap();
+        let (limiter, counters) =
+            RedisLimiter::new(&url, "live", TIMEOUT, local_limiter()).unwrap();
         let tasks = tokio::task::LocalSet::new();
         tasks.spawn_local(counters.run());
         tasks
@@ -415,7 +419,8 @@ fn what_is_charged_beyond_the_limit_fills_later_windows_in_redis() {
     let server = redis();
     let url = format!("redis://:hush@127.0.0.1:{}", server.port());
     run(async {
-        let (limiter, counters) = RedisLimiter::new(&url, "live", PATIENCE, alone()).unwrap();
+        let (limiter, counters) =
+            RedisLimiter::new(&url, "live", TIMEOUT, local_limiter()).unwrap();
         let tasks = tokio::task::LocalSet::new();
         tasks.spawn_local(counters.run());
         tasks
@@ -423,11 +428,11 @@ fn what_is_charged_beyond_the_limit_fills_later_windows_in_redis() {
                 let charge = |weight| limit(weight, 60_000, Unreachable::Open);
                 counted(&limiter, &charge(0)).await;
                 for (weight, minutes) in [(10, 0), (1, 1), (9, 1), (35, 5), (1000, 10)] {
-                    let pause = limiter.charge(&charge(weight)).answer().await;
+                    let pause = limiter.charge(&charge(weight)).result().await;
                     // The first window began a moment ago.
-                    let begun = Duration::from_mins(minutes).saturating_sub(pause);
+                    let started = Duration::from_mins(minutes).saturating_sub(pause);
                     assert!(pause <= Duration::from_mins(minutes), "{weight}: {pause:?}");
-                    assert!(begun < PATIENCE, "{weight}: {pause:?}");
+                    assert!(started < TIMEOUT, "{weight}: {pause:?}");
                 }
             })
             .await;
@@ -436,12 +441,13 @@ fn what_is_charged_beyond_the_limit_fills_later_windows_in_redis() {
 
 #[test]
 fn the_address_of_redis_is_checked_and_never_repeated() {
-    let error = RedisLimiter::new("http://:hush@host", "live", PATIENCE, alone()).unwrap_err();
+    let error =
+        RedisLimiter::new("http://:hush@host", "live", TIMEOUT, local_limiter()).unwrap_err();
     assert!(!error.to_string().contains("hush@host"), "{error}");
 }
 
 #[test]
-fn a_directory_knows_users_by_their_password_alone() {
+fn ldap_authenticates_by_password() {
     let server = Server::directory().unwrap();
     let configuration = |searcher: &str| {
         json!({"contextSourceUrl": format!("ldap://127.0.0.1:{}", server.port()),
@@ -514,13 +520,13 @@ fn the_next_directory_of_a_list_is_used_when_one_is_down() {
     assert!(found.unwrap().is_some());
 }
 
-/// Passes bytes on to a server and counts connections; `cut` ends those there are.
-struct Counted {
+/// A TCP proxy that counts connections; `cut` closes the existing ones.
+struct CountingProxy {
     port: u16,
     made: Arc<Mutex<Vec<TcpStream>>>,
 }
 
-impl Counted {
+impl CountingProxy {
     fn before(port: u16) -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let made = Arc::<Mutex<Vec<TcpStream>>>::default();
@@ -561,7 +567,7 @@ impl Counted {
 #[test]
 fn connections_to_a_directory_are_kept_and_replaced_when_they_are_gone() {
     let server = Server::directory().unwrap();
-    let counted = Counted::before(server.port());
+    let counted = CountingProxy::before(server.port());
     let configuration = json!({
         "contextSourceUrl": format!("ldap://127.0.0.1:{}", counted.port),
         "contextSourceBase": "dc=example,dc=org", "userSearchBase": "ou=people",
@@ -575,7 +581,7 @@ fn connections_to_a_directory_are_kept_and_replaced_when_they_are_gone() {
             let found = users.authenticate("ann", password, &services).await;
             found.unwrap().is_some()
         };
-        // A login that failed leaves a connection of nobody: the next check must log in anew.
+        // A failed bind leaves the connection anonymous: the next check must bind again.
         for (password, is_known) in [("secret", true), ("wrong", false), ("secret", true)] {
             assert_eq!(check(password).await, is_known);
         }
@@ -587,14 +593,14 @@ fn connections_to_a_directory_are_kept_and_replaced_when_they_are_gone() {
 }
 
 #[test]
-fn unknown_kinds_are_refused_and_disabled_ones_ignored() {
+fn rejects_unknown_kinds_and_skips_disabled() {
     let unknown = |enabled| Resource {
         name: "r".to_owned(),
         kind: "ai-model-text-classification".to_owned(),
         enabled,
         configuration: json!({}),
     };
-    let error = build("shop", &[unknown(true)], &Nothing(Clock)).unwrap_err();
+    let error = build("shop", &[unknown(true)], &EmptyScope(Clock)).unwrap_err();
     assert_eq!(error.path, "resources[0].type");
-    assert!(build("shop", &[unknown(false)], &Nothing(Clock)).is_ok());
+    assert!(build("shop", &[unknown(false)], &EmptyScope(Clock)).is_ok());
 }

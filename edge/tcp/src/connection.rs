@@ -1,4 +1,4 @@
-//! One connection: the name a client asks for, the endpoint it gets, and how it ends.
+//! Serves one connection: routes it by SNI, connects to an endpoint, and records how it closed.
 
 use std::{
     net::SocketAddr,
@@ -10,17 +10,17 @@ use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use tidegate_edge_core::access_log::AccessLog;
 use tidegate_edge_transport::{
-    proxy_protocol::{self, Ends, HeaderError},
+    proxy_protocol::{self, HeaderError, ProxiedAddresses},
     trusted_proxies::TrustedProxies,
 };
 use tokio::net::TcpStream;
 use tokio_rustls::LazyConfigAcceptor;
 
 use crate::{
-    live::TcpLive,
-    metrics::{Ending, Refused, TcpMetrics},
-    pipe::{Broken, Flows, Stream, pipe},
-    record::{Facts, record},
+    live::LiveTcpConfig,
+    metrics::{CloseReason, RejectReason, TcpMetrics},
+    pipe::{PipeError, PipeStats, Stream, pipe},
+    record::{ConnectionSummary, record},
     routes::TcpApi,
     target::{ConnectError, Target},
 };
@@ -31,9 +31,9 @@ pub(crate) struct Server {
     /// Id that `servers` of a TCP listener may name.
     pub(crate) id: Box<str>,
     pub(crate) tls: Arc<ArcSwap<ServerConfig>>,
-    /// Load balancers that send headers of the PROXY protocol.
+    /// Load balancers that send PROXY protocol headers.
     pub(crate) balancers: Option<TrustedProxies>,
-    pub(crate) live: Arc<TcpLive>,
+    pub(crate) live: Arc<LiveTcpConfig>,
     pub(crate) metrics: TcpMetrics,
     pub(crate) access_log: Option<AccessLog>,
     pub(crate) edge_id: Arc<str>,
@@ -44,114 +44,127 @@ pub(crate) struct Server {
 
 impl Server {
     pub(crate) async fn serve(&self, stream: TcpStream, remote: SocketAddr) {
-        let begun = Instant::now();
-        let greeting = async {
+        let started = Instant::now();
+        let accepting = async {
             let mut stream = stream;
-            let ends = self.ends(&mut stream, remote).await?;
-            Ok::<_, Refused>((ends, self.shake(stream).await?))
+            let addresses = self.addresses(&mut stream, remote).await?;
+            Ok::<_, RejectReason>((addresses, self.handshake(stream).await?))
         };
-        let greeted = tokio::time::timeout(self.handshake_timeout, greeting).await;
-        let (ends, (client, api, name)) = match greeted {
-            Ok(Ok(greeted)) => greeted,
-            Ok(Err(refused)) => return self.metrics.refused(refused),
-            Err(_elapsed) => return self.metrics.refused(Refused::Handshake),
+        let accepted = tokio::time::timeout(self.handshake_timeout, accepting).await;
+        let (addresses, (client, api, name)) = match accepted {
+            Ok(Ok(accepted)) => accepted,
+            Ok(Err(rejected)) => return self.metrics.rejected(rejected),
+            Err(_elapsed) => return self.metrics.rejected(RejectReason::Handshake),
         };
-        let counted = self
+        let counters = self
             .metrics
             .api(api.id.as_str(), |id| self.live.load().api(id).is_some());
-        let _open = counted.opened();
-        let flows = Flows::new();
-        let connected = tokio::time::timeout(self.connect_timeout, reach(&api)).await;
-        let (endpoint, ending) = match connected.unwrap_or(Err(Some(ConnectError::Timeout))) {
+        let _open = counters.opened();
+        let flows = PipeStats::new();
+        let connected = tokio::time::timeout(self.connect_timeout, connect_endpoint(&api)).await;
+        let (endpoint, close_reason) = match connected.unwrap_or(Err(Some(ConnectError::Timeout))) {
             Ok((target, endpoint)) => {
                 let piping = pipe(client, endpoint, target.idle(), &flows);
-                let ending = self.until_retired(&api, piping).await;
-                (Some(target), ending)
+                let close_reason = self.until_retired(&api, piping).await;
+                (Some(target), close_reason)
             }
             Err(error) => {
                 let api = api.id.as_str();
                 let cause = error.map(|error| error.to_string()).unwrap_or_default();
-                tracing::debug!(cause, tidegate.api.id = api, "endpoint not reached");
-                self.metrics.refused(Refused::Endpoint);
-                (None, Ending::Endpoint)
+                tracing::debug!(
+                    cause,
+                    tidegate.api.id = api,
+                    "cannot connect to any endpoint"
+                );
+                self.metrics.rejected(RejectReason::Endpoint);
+                (None, CloseReason::Endpoint)
             }
         };
-        let passed = flows.passed();
-        counted.ended(passed, ending);
-        let facts = Facts {
+        let bytes = flows.byte_counts();
+        counters.record_close(bytes, close_reason);
+        let summary = ConnectionSummary {
             api: &api,
             name,
             endpoint: endpoint.as_deref(),
-            passed,
-            ending,
-            lasted: begun.elapsed(),
-            ends,
+            bytes,
+            close_reason,
+            duration: started.elapsed(),
+            addresses,
             edge_id: &self.edge_id,
         };
-        self.log(facts);
+        self.log(summary);
     }
 
-    fn log(&self, facts: Facts<'_>) {
+    fn log(&self, summary: ConnectionSummary<'_>) {
         let Some(log) = &self.access_log else { return };
-        if log.record(record(facts)).is_err() {
+        if log.record(record(summary)).is_err() {
             self.metrics.record_dropped();
         }
     }
 
-    /// Pipes until both sides have ended, or the API was undeployed and the grace is over.
+    /// Pipes until both sides have closed, or the API was undeployed and the grace period has
+    /// expired.
     async fn until_retired(
         &self,
         api: &TcpApi,
-        piping: impl Future<Output = Result<(), Broken>>,
-    ) -> Ending {
+        piping: impl Future<Output = Result<(), PipeError>>,
+    ) -> CloseReason {
         let grace = async {
             api.retired.cancelled().await;
             tokio::time::sleep(self.retire_grace).await;
         };
         tokio::select! {
             ended = piping => match ended {
-                Ok(()) => Ending::Complete,
-                Err(Broken::Idle) => Ending::Idle,
-                Err(Broken::Io(error)) => {
+                Ok(()) => CloseReason::Complete,
+                Err(PipeError::Idle) => CloseReason::Idle,
+                Err(PipeError::Io(error)) => {
                     tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection broken");
-                    Ending::Broken
+                    CloseReason::Broken
                 }
             },
-            () = grace => Ending::Undeployed,
+            () = grace => CloseReason::Undeployed,
         }
     }
 
-    /// Both ends of a connection, as a load balancer tells them if there is one.
-    async fn ends(&self, stream: &mut TcpStream, remote: SocketAddr) -> Result<Ends, Refused> {
-        let ends = proxy_protocol::ends(stream, remote, self.balancers.as_ref());
-        ends.await.map_err(|error| match error {
-            HeaderError::Io(_gone) => Refused::Handshake,
-            HeaderError::Malformed => Refused::NoProxyHeader,
+    /// Returns the addresses of a connection, from the PROXY header if there is a load balancer.
+    async fn addresses(
+        &self,
+        stream: &mut TcpStream,
+        remote: SocketAddr,
+    ) -> Result<ProxiedAddresses, RejectReason> {
+        let addresses = proxy_protocol::addresses(stream, remote, self.balancers.as_ref());
+        addresses.await.map_err(|error| match error {
+            HeaderError::Io(_gone) => RejectReason::Handshake,
+            HeaderError::Malformed => RejectReason::NoProxyHeader,
         })
     }
 
-    /// Reads the name the client asks for; only a known one gets a handshake.
-    async fn shake(
+    /// Reads the SNI name, and completes the handshake only if an API has that name.
+    async fn handshake(
         &self,
         stream: TcpStream,
-    ) -> Result<(impl Stream + use<>, Arc<TcpApi>, String), Refused> {
+    ) -> Result<(impl Stream + use<>, Arc<TcpApi>, String), RejectReason> {
         let acceptor = LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream);
-        let hello = acceptor.await.map_err(|_error| Refused::Handshake)?;
+        let hello = acceptor.await.map_err(|_error| RejectReason::Handshake)?;
         let (api, name) = {
             let hello = hello.client_hello();
-            let name = hello.server_name().ok_or(Refused::UnknownName)?;
+            let name = hello.server_name().ok_or(RejectReason::UnknownName)?;
             let routes = self.live.load();
-            let api = routes.find(&self.id, name).ok_or(Refused::UnknownName)?;
+            let api = routes
+                .find(&self.id, name)
+                .ok_or(RejectReason::UnknownName)?;
             (Arc::clone(api), name.to_owned())
         };
         let client = hello.into_stream(self.tls.load_full()).await;
-        Ok((client.map_err(|_error| Refused::Handshake)?, api, name))
+        Ok((client.map_err(|_error| RejectReason::Handshake)?, api, name))
     }
 }
 
-/// Connects to the first endpoint that answers. When all have failed they are tried again after a wait, as
-/// often as the most patient of them wants.
-async fn reach(api: &TcpApi) -> Result<(Arc<Target>, Box<dyn Stream>), Option<ConnectError>> {
+/// Connects to the first endpoint that accepts. If all fail, they are retried after a delay, each
+/// up to its own retry limit.
+async fn connect_endpoint(
+    api: &TcpApi,
+) -> Result<(Arc<Target>, Box<dyn Stream>), Option<ConnectError>> {
     let candidates = api.candidates();
     let retries = candidates.iter().map(|target| target.retries()).max();
     let mut failure = None;

@@ -4,17 +4,19 @@ use std::sync::Arc;
 
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
-    compile::{NodeFacts, ObjectRefusal},
+    compile::{NodeInfo, ObjectRejection},
     data_plane::{
         BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
         StartError,
     },
     tls::TlsProfile,
-    watch::Watched,
+    watch::WatchSource,
 };
 use tidegate_model::ConfigSnapshot;
 
-use crate::{Routes, TcpEdge, TcpLimits, TcpListen, TcpLive, TcpMetrics, TcpParts, compile};
+use crate::{
+    LiveTcpConfig, Routes, TcpEdge, TcpLimits, TcpListenerConfig, TcpMetrics, TcpParts, compile,
+};
 
 const TLS: TlsProfile = TlsProfile {
     alpn: &[],
@@ -37,7 +39,7 @@ pub struct TcpSettings {
 #[derive(Debug)]
 pub struct TcpDataPlane {
     settings: TcpSettings,
-    live: Arc<TcpLive>,
+    live: Arc<LiveTcpConfig>,
     metrics: TcpMetrics,
 }
 
@@ -74,12 +76,16 @@ impl DataPlane for TcpDataPlane {
             return Ok(None);
         };
         let tls = tls.server_config(TLS);
-        let listeners = self.settings.listeners.iter().map(|listener| TcpListen {
-            id: listener.id.clone(),
-            address: listener.address,
-            tls: Arc::clone(&tls),
-            balancers: listener.balancers.clone(),
-        });
+        let listeners = self
+            .settings
+            .listeners
+            .iter()
+            .map(|listener| TcpListenerConfig {
+                id: listener.id.clone(),
+                address: listener.address,
+                tls: Arc::clone(&tls),
+                balancers: listener.balancers.clone(),
+            });
         let edge = TcpEdge::start(TcpParts {
             listeners: listeners.collect(),
             live: Arc::clone(&self.live),
@@ -104,19 +110,19 @@ impl DataPlane for TcpDataPlane {
         registry.register_collector(Box::new(self.metrics.clone()));
     }
 
-    fn watched(&self) -> Option<Arc<dyn Watched>> {
+    fn watched(&self) -> Option<Arc<dyn WatchSource>> {
         // An edge that serves no TCP APIs may have no route to their endpoints.
         self.is_enabled().then(|| Arc::clone(&self.live) as _)
     }
 }
 
 struct StagedTcp {
-    live: Arc<TcpLive>,
+    live: Arc<LiveTcpConfig>,
     routes: Arc<Routes>,
 }
 
 impl StagedConfig for StagedTcp {
-    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal> {
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         let (routes, rejected) = compile(snapshot, &self.routes, node);
         self.routes = Arc::new(routes);
         rejected

@@ -1,10 +1,10 @@
-//! An endpoint of a TCP API with what is known of its health.
+//! An endpoint of a TCP API, with its health state.
 
 use std::{any::Any, sync::Arc};
 
 use tidegate_edge_core::{
-    endpoint::Balanced,
-    health::{Asking, CheckedHealth, HealthCheck},
+    endpoint::BalancedEndpoint,
+    health::{EndpointHealth, HealthCheck, ProbeFuture},
 };
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_model::api::HealthCheckRule;
@@ -15,7 +15,7 @@ use crate::target::Target;
 #[derive(Debug)]
 pub(crate) struct TcpEndpoint {
     pub(crate) target: Arc<Target>,
-    health: Option<Arc<CheckedHealth>>,
+    health: Option<Arc<EndpointHealth>>,
 }
 
 impl TcpEndpoint {
@@ -24,34 +24,34 @@ impl TcpEndpoint {
         let target = Arc::new(target);
         let health = rule.map(|rule| {
             let check = TcpCheck(Arc::clone(&target));
-            Arc::new(CheckedHealth::new(rule, check))
+            Arc::new(EndpointHealth::new(rule, check))
         });
         Self { target, health }
     }
 }
 
-impl Balanced for TcpEndpoint {
+impl BalancedEndpoint for TcpEndpoint {
     fn name(&self) -> &str {
         &self.target.name
     }
 
-    fn health(&self) -> Option<&Arc<CheckedHealth>> {
+    fn health(&self) -> Option<&Arc<EndpointHealth>> {
         self.health.as_ref()
     }
 }
 
-/// Connects as for a client, and says nothing.
+/// Health check that connects as for a client and sends nothing.
 #[derive(Debug)]
 struct TcpCheck(Arc<Target>);
 
 impl HealthCheck for TcpCheck {
-    fn asks_like(&self, other: &dyn HealthCheck) -> bool {
+    fn is_equivalent(&self, other: &dyn HealthCheck) -> bool {
         let other: &dyn Any = other;
         let other = other.downcast_ref::<Self>();
-        other.is_some_and(|other| self.0.is_like(&other.0))
+        other.is_some_and(|other| self.0.is_equivalent(&other.0))
     }
 
-    fn ask<'a>(&'a self, _pools: &'a UpstreamPools) -> Asking<'a> {
+    fn probe<'a>(&'a self, _pools: &'a UpstreamPools) -> ProbeFuture<'a> {
         Box::pin(async move {
             self.0.connect().await?;
             Ok(())

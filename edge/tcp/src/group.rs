@@ -1,14 +1,16 @@
-//! The endpoints of a TCP API: those of its definition, and those that are found while it is deployed.
+//! The static and discovered endpoints of a TCP API.
 
 use std::{any::Any, sync::Arc};
 
 use rustls_pki_types::ServerName;
 use tidegate_edge_core::{
-    compile::{DeployValues, NodeFacts},
-    discovery::{Blueprint, DiscoveredGroup, Discovery, GroupPlan, Instance},
-    endpoint::{Balanced as _, BuildError, CompiledGroup, Member, algorithm, first_violation},
+    compile::{DeployValues, NodeInfo},
+    discovery::{DiscoveredGroup, Discovery, EndpointFactory, GroupSpec, Instance},
+    endpoint::{
+        BalancedEndpoint as _, BuildError, CompiledGroup, Member, algorithm, first_violation,
+    },
     health::CheckedEndpoint,
-    watch::Watched,
+    watch::WatchSource,
 };
 use tidegate_edge_transport::upstream::{ClientTls, tls_options};
 use tidegate_model::{
@@ -18,23 +20,24 @@ use tidegate_model::{
 
 use crate::{
     endpoint::TcpEndpoint,
-    live::TcpLive,
+    live::LiveTcpConfig,
     routes::{Problem, Routes, first},
     target::{Connector, Target},
 };
 
-/// Place of the only group that is used.
-const PLACE: &str = "endpointGroups[0]";
+/// Path of the only group that is used.
+const GROUP_PATH: &str = "endpointGroups[0]";
 
-/// The group that answers for an API.
-pub(crate) type Group = CompiledGroup<TcpBlueprint>;
+/// The endpoint group of an API.
+pub(crate) type Group = CompiledGroup<TcpEndpointFactory>;
 
-/// Compiles the first group of `api`; what `previous` found, and found out, is known from the start.
+/// Compiles the first group of `api`. Discovered endpoints and health state are carried over from
+/// `previous`.
 pub(crate) fn compile(
     object: &ApiObject,
     api: &Api,
     previous: Option<&Group>,
-    node: &NodeFacts,
+    node: &NodeInfo,
     values: &DeployValues,
 ) -> Result<Group, Problem> {
     let Some(group) = api.endpoint_groups.first() else {
@@ -42,7 +45,7 @@ pub(crate) fn compile(
         return Err(("endpointGroups".to_owned(), message));
     };
     let (primaries, secondaries) = members(group, previous, node)?;
-    let plan = GroupPlan {
+    let spec = GroupSpec {
         algorithm: algorithm(group.load_balancer),
         seed: rand::random(),
         tenant: node.tenant.clone(),
@@ -50,14 +53,15 @@ pub(crate) fn compile(
         secondaries,
     };
     let Some(service) = group.discovery() else {
-        return Ok(Group::fixed(&group.name, &plan));
+        return Ok(Group::fixed(&group.name, &spec));
     };
     let previous = previous.and_then(Group::discovery);
     let previous = previous.map(|discovery| &**discovery);
     let discovery = values.with_scope(object, api, node, |scope| {
-        let place = format!("{PLACE}.services.discovery");
-        let blueprint = |found: &DiscoveryConfiguration| TcpBlueprint::compile(group, found, node);
-        Discovery::compile(service, &place, scope, blueprint, plan, previous)
+        let location = format!("{GROUP_PATH}.services.discovery");
+        let factory =
+            |found: &DiscoveryConfiguration| TcpEndpointFactory::compile(group, found, node);
+        Discovery::compile(service, &location, scope, factory, spec, previous)
     });
     let discovery = discovery.map_err(|error| problem(&error))?;
     Ok(Group::discovered(&group.name, discovery))
@@ -67,7 +71,7 @@ fn problem(error: &BuildError) -> Problem {
     (error.path().to_owned(), error.to_string())
 }
 
-impl Watched for TcpLive {
+impl WatchSource for LiveTcpConfig {
     fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
         Some(Arc::<Routes>::clone(&self.load()))
     }
@@ -87,11 +91,12 @@ impl Watched for TcpLive {
     }
 }
 
-/// What the found endpoints of a group have in common.
+/// Builds TCP endpoints from discovered instances.
 #[derive(Debug)]
-pub(crate) struct TcpBlueprint {
+pub(crate) struct TcpEndpointFactory {
     connector: Connector,
-    /// There if the TLS settings can be used; whether an endpoint speaks TLS may be known by its source alone.
+    /// Present if the TLS settings are valid: only the source may know whether an endpoint uses
+    /// TLS.
     tls: Option<Arc<ClientTls>>,
     secured: bool,
     /// Name in certificates.
@@ -99,19 +104,19 @@ pub(crate) struct TcpBlueprint {
     check: Option<HealthCheckRule>,
 }
 
-impl TcpBlueprint {
+impl TcpEndpointFactory {
     fn compile(
         group: &EndpointGroup,
         found: &DiscoveryConfiguration,
-        node: &NodeFacts,
+        node: &NodeInfo,
     ) -> Result<Self, BuildError> {
-        let configuration = first_violation(group.discovered_tcp_configuration(), PLACE)?;
-        let connector = Connector::compile(&configuration, node, PLACE)?;
-        let place = format!("{PLACE}.sharedConfiguration");
-        let tls = tls_options(&configuration.ssl, &place).map_err(BuildError::from);
+        let configuration = first_violation(group.discovered_tcp_configuration(), GROUP_PATH)?;
+        let connector = Connector::compile(&configuration, node, GROUP_PATH)?;
+        let location = format!("{GROUP_PATH}.sharedConfiguration");
+        let tls = tls_options(&configuration.ssl, &location).map_err(BuildError::from);
         let tls = tls.and_then(|options| {
-            ClientTls::plain(&group.name, &options).map_err(|error| {
-                let path = format!("{place}.ssl");
+            ClientTls::without_alpn(&group.name, &options).map_err(|error| {
+                let path = format!("{location}.ssl");
                 BuildError::Invalid(Violation::new(path, error.to_string(), "usable settings"))
             })
         });
@@ -120,24 +125,24 @@ impl TcpBlueprint {
             tls: if found.secured { Some(tls?) } else { tls.ok() },
             secured: found.secured,
             host: found.host.as_deref().map(Into::into),
-            check: check_rule(group.health_check(), PLACE)?,
+            check: check_rule(group.health_check(), GROUP_PATH)?,
         })
     }
 }
 
-impl Blueprint for TcpBlueprint {
+impl EndpointFactory for TcpEndpointFactory {
     type Endpoint = TcpEndpoint;
 
     fn endpoint(&self, instance: &Instance, name: Box<str>) -> Result<TcpEndpoint, BuildError> {
-        let called = self.host.as_deref().or(instance.name.as_deref());
-        let called = called.unwrap_or(&instance.host);
-        let unusable = |member: &str, value: &str, expected: &str| {
-            let path = format!("{PLACE}.services.discovery.{member}");
+        let host_name = self.host.as_deref().or(instance.name.as_deref());
+        let host_name = host_name.unwrap_or(&instance.host);
+        let unusable = |field: &str, value: &str, expected: &str| {
+            let path = format!("{GROUP_PATH}.services.discovery.{field}");
             BuildError::Invalid(Violation::new(path, value, expected))
         };
         let tls = if instance.secured.unwrap_or(self.secured) {
-            let server = ServerName::try_from(called.to_owned())
-                .map_err(|_invalid| unusable("host", called, "a name or an address"))?;
+            let server = ServerName::try_from(host_name.to_owned())
+                .map_err(|_invalid| unusable("host", host_name, "a name or an address"))?;
             let tls = self.tls.clone();
             let tls = tls.ok_or_else(|| unusable("secured", "true", "usable TLS settings"))?;
             Some((tls, server))
@@ -150,13 +155,13 @@ impl Blueprint for TcpBlueprint {
     }
 }
 
-/// When an endpoint is checked whose definition, or that of its group, is at `path`.
+/// Returns the health-check rule of the endpoint or group defined at `path`.
 fn check_rule(
     service: Option<&Service>,
     path: &str,
 ) -> Result<Option<HealthCheckRule>, BuildError> {
-    let place = format!("{path}.services.healthCheck");
-    let rule = service.map(|service| first_violation(service.tcp_health_check(), &place));
+    let location = format!("{path}.services.healthCheck");
+    let rule = service.map(|service| first_violation(service.tcp_health_check(), &location));
     rule.transpose()
 }
 
@@ -166,30 +171,33 @@ type Members = Vec<Member<TcpEndpoint>>;
 fn members(
     group: &EndpointGroup,
     previous: Option<&Group>,
-    node: &NodeFacts,
+    node: &NodeInfo,
 ) -> Result<(Members, Members), Problem> {
-    let known = previous.map(Group::endpoints).unwrap_or_default();
+    let existing = previous.map(Group::endpoints).unwrap_or_default();
     let (mut primaries, mut secondaries) = (Vec::new(), Vec::new());
     for (index, endpoint) in group.endpoints.iter().enumerate() {
-        let serves = |tenant: &str| endpoint.tenants.iter().any(|known| known == tenant);
+        let serves = |tenant: &str| endpoint.tenants.iter().any(|existing| existing == tenant);
         if !endpoint.tenants.is_empty() && !node.tenant.as_deref().is_none_or(serves) {
             continue;
         }
-        let path = format!("{PLACE}.endpoints[{index}]");
+        let path = format!("{GROUP_PATH}.endpoints[{index}]");
         if endpoint.kind != TCP_PROXY {
             let message = format!("found {}, expected {TCP_PROXY}", endpoint.kind);
             return Err((format!("{path}.type"), message));
         }
         let configuration = endpoint.tcp_configuration(group).map_err(|violations| {
-            let (place, message) = first(violations);
-            (format!("{path}.{place}"), message)
+            let (location, message) = first(violations);
+            (format!("{path}.{location}"), message)
         })?;
         let target = Target::compile(&endpoint.name, &configuration, node, &path)
             .map_err(|error| (error.path(&path), error.to_string()))?;
         let rule = check_rule(endpoint.health_check(group), &path);
         let built = TcpEndpoint::new(target, rule.map_err(|error| problem(&error))?);
-        if let Some(before) = known.iter().find(|known| known.name() == endpoint.name) {
-            built.recall(before);
+        if let Some(before) = existing
+            .iter()
+            .find(|existing| existing.name() == endpoint.name)
+        {
+            built.inherit_health(before);
         }
         let list = if endpoint.secondary {
             &mut secondaries

@@ -1,8 +1,8 @@
-//! The TCP data plane of an edge: TCP proxy APIs, found by the name a TLS client asks for.
+//! TCP data plane of an edge: TCP proxy APIs, routed by SNI.
 //!
-//! TLS ends at the edge, which is how a name can be read and how one certificate serves many APIs; what
-//! goes on to the endpoint is clear, or TLS of its own if the target is `secured`. No plan is checked and
-//! no flow runs: accept, connect, pipe. Source: Gravitee APIM 4.6.
+//! The edge terminates TLS, which lets it read the name and serve many APIs with one certificate.
+//! Traffic to the endpoint is plaintext, or a separate TLS session if the target is `secured`. No
+//! plan is checked and no flow runs: accept, connect, pipe. Source: Gravitee APIM 4.6.
 #![warn(missing_docs)]
 
 mod connection;
@@ -19,8 +19,8 @@ mod target;
 
 pub use self::{
     data_plane::{TcpDataPlane, TcpSettings},
-    listen::{StartError, TcpEdge, TcpLimits, TcpListen, TcpParts},
-    live::TcpLive,
+    listen::{StartError, TcpEdge, TcpLimits, TcpListenerConfig, TcpParts},
+    live::LiveTcpConfig,
     metrics::TcpMetrics,
     routes::{Routes, TcpApi, compile},
     target::{Target, TargetError},

@@ -1,4 +1,4 @@
-//! The listeners: accept, hand over, and drain at the end.
+//! TCP listeners: accept connections, spawn their tasks, and drain on shutdown.
 
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
@@ -6,7 +6,7 @@ use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use tidegate_edge_core::access_log::AccessLog;
 use tidegate_edge_transport::{
-    io::{listen, long_lived},
+    io::{configure_long_lived, listen},
     trusted_proxies::TrustedProxies,
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::Semaphore};
@@ -14,28 +14,29 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     connection::Server,
-    live::TcpLive,
-    metrics::{Refused, TcpMetrics},
+    live::LiveTcpConfig,
+    metrics::{RejectReason, TcpMetrics},
 };
 
-/// Pause after a failed accept: the usual cause is a lack of file descriptors, which takes time to pass.
+/// Backoff after a failed accept: the usual cause is a lack of file descriptors, which takes time
+/// to clear.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// How long past the drain deadline the threads may take to end.
+/// How long past the drain deadline the threads may take to exit.
 const JOIN_SLACK: Duration = Duration::from_secs(2);
 
-/// What clients may cost.
+/// Time and connection limits for clients.
 #[derive(Debug, Clone)]
 pub struct TcpLimits {
-    /// Time for a client's handshake, and for a header of the PROXY protocol before it.
+    /// Timeout of a client's handshake, and of a PROXY protocol header before it.
     pub handshake_timeout: Duration,
     /// Time to reach an endpoint, all attempts included.
     pub connect_timeout: Duration,
     /// Connections open at a time.
     pub connections_max: usize,
-    /// Time connections have to end after their API was undeployed.
+    /// Grace period for connections after their API is undeployed.
     pub retire_grace: Duration,
-    /// Time connections have to end at a stop.
+    /// Grace period for connections at shutdown.
     pub drain_timeout: Duration,
 }
 
@@ -53,14 +54,14 @@ impl Default for TcpLimits {
 
 /// One listener.
 #[derive(Debug)]
-pub struct TcpListen {
+pub struct TcpListenerConfig {
     /// Id that `servers` of TCP listeners may name.
     pub id: String,
     /// Where to listen; port 0 takes a free one.
     pub address: SocketAddr,
-    /// The edge's certificates. A stored configuration counts from the next handshake on.
+    /// The edge's TLS configuration. A new one applies from the next handshake.
     pub tls: Arc<ArcSwap<ServerConfig>>,
-    /// Load balancers that begin every connection with a header of the PROXY protocol.
+    /// Load balancers that send a PROXY protocol header.
     pub balancers: Option<TrustedProxies>,
 }
 
@@ -68,12 +69,12 @@ pub struct TcpListen {
 #[derive(Debug)]
 pub struct TcpParts {
     /// Where to listen.
-    pub listeners: Vec<TcpListen>,
+    pub listeners: Vec<TcpListenerConfig>,
     /// The active configuration.
-    pub live: Arc<TcpLive>,
-    /// Where to count.
+    pub live: Arc<LiveTcpConfig>,
+    /// The metrics.
     pub metrics: TcpMetrics,
-    /// Where to write about connections.
+    /// The access log, if enabled.
     pub access_log: Option<AccessLog>,
     /// Id of the edge, for the log.
     pub edge_id: String,
@@ -91,7 +92,7 @@ pub enum StartError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the system says.
+        /// The OS error.
         #[source]
         source: io::Error,
     },
@@ -111,10 +112,10 @@ pub struct TcpEdge {
 }
 
 impl TcpEdge {
-    /// Binds and serves on threads of its own.
+    /// Binds the listeners and starts the threads.
     ///
     /// # Errors
-    /// The address cannot be bound or the threads cannot be made.
+    /// The address cannot be bound or the threads cannot be spawned.
     pub fn start(parts: TcpParts) -> Result<Self, StartError> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(parts.threads.max(1))
@@ -172,8 +173,8 @@ impl TcpEdge {
         self.connections.close();
     }
 
-    /// Stops taking connections and waits until the open ones have ended, at most for the drain timeout;
-    /// false if some had not. Blocks.
+    /// Stops accepting and waits for open connections to close, up to the drain timeout; false if
+    /// some remain. Blocks.
     #[must_use]
     pub fn drain(self) -> bool {
         self.stop();
@@ -208,11 +209,11 @@ async fn accept_all(
             }
         };
         let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else {
-            server.metrics.refused(Refused::TooMany);
+            server.metrics.rejected(RejectReason::TooMany);
             continue;
         };
-        if long_lived(&stream).is_err() {
-            // The client is gone already.
+        if configure_long_lived(&stream).is_err() {
+            // The client has already disconnected.
             continue;
         }
         let server = Arc::clone(&server);

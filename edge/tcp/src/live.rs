@@ -1,4 +1,4 @@
-//! The TCP APIs that are served now.
+//! The active TCP configuration.
 
 use std::sync::Arc;
 
@@ -6,18 +6,19 @@ use arc_swap::{ArcSwap, Guard};
 
 use crate::routes::Routes;
 
-/// The active configuration. A connection stays on the one it began with, until its API is undeployed.
+/// The active configuration. A connection keeps the one it started with, until its API is
+/// undeployed.
 #[derive(Debug, Default)]
-pub struct TcpLive(ArcSwap<Routes>);
+pub struct LiveTcpConfig(ArcSwap<Routes>);
 
-impl TcpLive {
-    /// Nothing is served yet.
+impl LiveTcpConfig {
+    /// Creates a holder with no APIs.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes a configuration active. Connections of APIs that are no longer in it are told to end.
+    /// Activates a configuration, and signals connections of removed APIs to close.
     pub fn store(&self, routes: Arc<Routes>) {
         let now = Arc::clone(&routes);
         let before = self.0.swap(routes);

@@ -1,4 +1,4 @@
-//! Numbers about TCP traffic. Labels come from the configuration or from closed sets.
+//! TCP traffic metrics. Labels come from the configuration or from closed sets.
 
 use std::{
     fmt::Error,
@@ -13,23 +13,23 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric as _, NoLabelSet},
     metrics::{MetricType, gauge::ConstGauge},
 };
-use tidegate_edge_core::metrics::{ApiCells, PerApi};
+use tidegate_edge_core::metrics::{PerApi, PerApiCounters};
 use tidegate_telemetry::names;
 
-use crate::pipe::Passed;
+use crate::pipe::ByteCounts;
 
-/// Why a connection came to nothing.
+/// Why a connection was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refused {
-    /// As many connections as the edge takes are open.
+pub(crate) enum RejectReason {
+    /// The connection limit is reached.
     TooMany,
     /// The client's handshake failed or took too long.
     Handshake,
-    /// No API has the name the client asked for, or it asked for none.
+    /// The client sent no SNI name, or one that no API has.
     UnknownName,
     /// No endpoint could be reached.
     Endpoint,
-    /// A load balancer sent no header of the PROXY protocol where it has to.
+    /// A load balancer did not send the required PROXY protocol header.
     NoProxyHeader,
 }
 
@@ -41,14 +41,14 @@ const REASONS: [&str; 5] = [
     "no_proxy_header",
 ];
 
-/// How a connection that found its API ended.
+/// Why a routed connection closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ending {
-    /// Both sides ended it.
+pub(crate) enum CloseReason {
+    /// Both sides closed it.
     Complete,
-    /// Nothing moved for too long.
+    /// An idle timeout expired.
     Idle,
-    /// A side broke it off.
+    /// One side failed.
     Broken,
     /// No endpoint could be reached.
     Endpoint,
@@ -56,62 +56,62 @@ pub(crate) enum Ending {
     Undeployed,
 }
 
-const ENDINGS: [&str; 5] = ["complete", "idle", "broken", "endpoint", "undeployed"];
+const CLOSE_REASONS: [&str; 5] = ["complete", "idle", "broken", "endpoint", "undeployed"];
 
-impl Ending {
-    /// What the access log calls it; `None` if nothing is wrong.
+impl CloseReason {
+    /// Returns the error key for the access log; `None` for a clean close.
     pub(crate) fn error_key(self) -> Option<&'static str> {
         match self {
-            Ending::Complete => None,
-            Ending::Idle => Some("TCP_IDLE_TIMEOUT"),
-            Ending::Broken => Some("TCP_CONNECTION_BROKEN"),
-            Ending::Endpoint => Some("GATEWAY_CLIENT_CONNECTION_ERROR"),
-            Ending::Undeployed => Some("TCP_API_UNDEPLOYED"),
+            CloseReason::Complete => None,
+            CloseReason::Idle => Some("TCP_IDLE_TIMEOUT"),
+            CloseReason::Broken => Some("TCP_CONNECTION_BROKEN"),
+            CloseReason::Endpoint => Some("GATEWAY_CLIENT_CONNECTION_ERROR"),
+            CloseReason::Undeployed => Some("TCP_API_UNDEPLOYED"),
         }
     }
 }
 
-/// Counters of the TCP side of an edge. Clones count into the same cells.
+/// Counters of the TCP side of an edge. Clones share the same counters.
 #[derive(Debug, Clone, Default)]
-pub struct TcpMetrics(Arc<Cells>);
+pub struct TcpMetrics(Arc<Counters>);
 
 #[derive(Debug, Default)]
-struct Cells {
-    refused: [AtomicU64; REASONS.len()],
+struct Counters {
+    rejected: [AtomicU64; REASONS.len()],
     dropped: AtomicU64,
-    apis: PerApi<TcpCells>,
+    apis: PerApi<TcpApiCounters>,
 }
 
 /// The counters of one API.
 #[derive(Debug, Default)]
-pub(crate) struct TcpCells {
+pub(crate) struct TcpApiCounters {
     opened: AtomicU64,
     closed: AtomicU64,
-    endings: [AtomicU64; ENDINGS.len()],
+    close_reasons: [AtomicU64; CLOSE_REASONS.len()],
     to_endpoints: AtomicU64,
     to_clients: AtomicU64,
 }
 
-impl ApiCells for TcpCells {
+impl PerApiCounters for TcpApiCounters {
     fn open(&self) -> u64 {
         let closed = self.closed.load(Ordering::Acquire);
         self.opened.load(Ordering::Acquire).saturating_sub(closed)
     }
 }
 
-impl TcpCells {
+impl TcpApiCounters {
     /// Counts a connection until the result is dropped.
     pub(crate) fn opened(self: &Arc<Self>) -> OpenConnection {
         self.opened.fetch_add(1, Ordering::AcqRel);
         OpenConnection(Arc::clone(self))
     }
 
-    pub(crate) fn ended(&self, passed: Passed, ending: Ending) {
-        self.endings[ending as usize].fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn record_close(&self, bytes: ByteCounts, close_reason: CloseReason) {
+        self.close_reasons[close_reason as usize].fetch_add(1, Ordering::Relaxed);
         self.to_endpoints
-            .fetch_add(passed.to_endpoint, Ordering::Relaxed);
+            .fetch_add(bytes.to_endpoint, Ordering::Relaxed);
         self.to_clients
-            .fetch_add(passed.to_client, Ordering::Relaxed);
+            .fetch_add(bytes.to_client, Ordering::Relaxed);
     }
 }
 
@@ -129,15 +129,15 @@ impl TcpMetrics {
     }
 
     /// The counters of an API; see [`PerApi::of`].
-    pub(crate) fn api(&self, id: &str, is_live: impl Fn(&str) -> bool) -> Arc<TcpCells> {
+    pub(crate) fn api(&self, id: &str, is_live: impl Fn(&str) -> bool) -> Arc<TcpApiCounters> {
         self.0.apis.of(id, is_live)
     }
 
-    pub(crate) fn refused(&self, reason: Refused) {
-        self.0.refused[reason as usize].fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn rejected(&self, reason: RejectReason) {
+        self.0.rejected[reason as usize].fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Counts a record the access log had no room for.
+    /// Counts a record that the access log dropped.
     pub(crate) fn record_dropped(&self) {
         self.0.dropped.fetch_add(1, Ordering::Relaxed);
     }
@@ -145,7 +145,7 @@ impl TcpMetrics {
 
 /// One open connection.
 #[derive(Debug)]
-pub(crate) struct OpenConnection(Arc<TcpCells>);
+pub(crate) struct OpenConnection(Arc<TcpApiCounters>);
 
 impl Drop for OpenConnection {
     fn drop(&mut self) {
@@ -162,22 +162,22 @@ impl Collector for TcpMetrics {
             None,
             MetricType::Gauge,
         )?;
-        for (id, cells) in &apis {
-            let open = i64::try_from(cells.open()).unwrap_or(i64::MAX);
+        for (id, counters) in &apis {
+            let open = i64::try_from(counters.open()).unwrap_or(i64::MAX);
             let labels = [("api", id.as_str())];
             ConstGauge::new(open).encode(family.encode_family(&labels)?)?;
         }
         let mut family = encoder.encode_descriptor(
             names::EDGE_TCP_ENDED,
-            "TCP connections that found their API and ended, by API and ending",
+            "Routed TCP connections that have closed, by API and close reason",
             None,
             MetricType::Counter,
         )?;
-        for (id, cells) in &apis {
-            for (ending, count) in ENDINGS.iter().zip(&cells.endings) {
+        for (id, counters) in &apis {
+            for (close_reason, count) in CLOSE_REASONS.iter().zip(&counters.close_reasons) {
                 let count = count.load(Ordering::Relaxed);
                 if count > 0 {
-                    let labels = [("api", id.as_str()), ("ending", *ending)];
+                    let labels = [("api", id.as_str()), ("ending", *close_reason)];
                     let mut family = family.encode_family(&labels)?;
                     family.encode_counter::<NoLabelSet, _, u64>(&count, None)?;
                 }
@@ -185,11 +185,11 @@ impl Collector for TcpMetrics {
         }
         let mut family = encoder.encode_descriptor(
             names::EDGE_TCP_REFUSED,
-            "TCP client connections that came to nothing, by reason",
+            "Rejected TCP client connections, by reason",
             None,
             MetricType::Counter,
         )?;
-        for (reason, count) in REASONS.iter().zip(&self.0.refused) {
+        for (reason, count) in REASONS.iter().zip(&self.0.rejected) {
             let count = count.load(Ordering::Relaxed);
             family
                 .encode_family(&[("reason", *reason)])?
@@ -197,17 +197,17 @@ impl Collector for TcpMetrics {
         }
         let mut family = encoder.encode_descriptor(
             names::EDGE_TCP_BYTES,
-            "Bytes passed by TCP connections that have ended, by API and receiver",
+            "Bytes transferred by closed TCP connections, by API and receiver",
             None,
             MetricType::Counter,
         )?;
-        for (id, cells) in &apis {
+        for (id, counters) in &apis {
             let receivers = [
-                ("endpoint", &cells.to_endpoints),
-                ("client", &cells.to_clients),
+                ("endpoint", &counters.to_endpoints),
+                ("client", &counters.to_clients),
             ];
-            for (receiver, cell) in receivers {
-                let count = cell.load(Ordering::Relaxed);
+            for (receiver, counter) in receivers {
+                let count = counter.load(Ordering::Relaxed);
                 family
                     .encode_family(&[("api", id.as_str()), ("to", receiver)])?
                     .encode_counter::<NoLabelSet, _, u64>(&count, None)?;

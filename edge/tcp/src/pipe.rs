@@ -1,4 +1,4 @@
-//! Copies bytes both ways until both sides have ended, one fails, or nothing moves for too long.
+//! Copies bytes both ways until both sides have closed, one fails, or an idle timeout expires.
 
 use std::{
     io,
@@ -11,19 +11,19 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 /// Bytes read at once. Two of these are all that a connection holds.
 const BUFFER_BYTES: usize = 16 * 1024;
 
-/// How often idle connections are looked for at least; short limits are looked at more often.
-const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
-const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(10);
+/// Maximum interval between idle checks; short timeouts are checked more often.
+const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(5);
+const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 /// One side of a pipe.
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
-/// Longest times without a byte; `None` for no limit.
+/// Idle timeouts; `None` for no limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct IdleLimits {
-    /// In neither direction.
+    /// For both directions together.
     pub(crate) both: Option<Duration>,
     /// From the endpoint.
     pub(crate) from_endpoint: Option<Duration>,
@@ -31,85 +31,85 @@ pub(crate) struct IdleLimits {
     pub(crate) to_endpoint: Option<Duration>,
 }
 
-/// When bytes moved last in one direction, and how many did.
+/// Byte count and last activity of one direction.
 #[derive(Debug)]
-struct Flow {
-    begun: Instant,
+struct DirectionStats {
+    started: Instant,
     last_ms: AtomicU64,
     bytes: AtomicU64,
 }
 
-impl Flow {
+impl DirectionStats {
     fn new() -> Self {
         Self {
-            begun: Instant::now(),
+            started: Instant::now(),
             last_ms: AtomicU64::new(0),
             bytes: AtomicU64::new(0),
         }
     }
 
-    fn moved(&self, bytes: usize) {
+    fn record(&self, bytes: usize) {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
-        let now = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let now = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.last_ms.store(now, Ordering::Relaxed);
     }
 
     fn idle(&self) -> Duration {
         let last = Duration::from_millis(self.last_ms.load(Ordering::Relaxed));
-        self.begun.elapsed().saturating_sub(last)
+        self.started.elapsed().saturating_sub(last)
     }
 }
 
-/// Both directions of a pipe; they can be looked at while it runs.
+/// Statistics of both directions, readable while the pipe runs.
 #[derive(Debug)]
-pub(crate) struct Flows {
-    to_endpoint: Flow,
-    to_client: Flow,
+pub(crate) struct PipeStats {
+    to_endpoint: DirectionStats,
+    to_client: DirectionStats,
 }
 
-impl Flows {
+impl PipeStats {
     pub(crate) fn new() -> Self {
         Self {
-            to_endpoint: Flow::new(),
-            to_client: Flow::new(),
+            to_endpoint: DirectionStats::new(),
+            to_client: DirectionStats::new(),
         }
     }
 
-    /// Bytes that passed so far.
-    pub(crate) fn passed(&self) -> Passed {
-        Passed {
+    /// Returns the bytes transferred so far.
+    pub(crate) fn byte_counts(&self) -> ByteCounts {
+        ByteCounts {
             to_endpoint: self.to_endpoint.bytes.load(Ordering::Relaxed),
             to_client: self.to_client.bytes.load(Ordering::Relaxed),
         }
     }
 }
 
-/// Bytes that passed.
+/// Bytes transferred in each direction.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Passed {
+pub(crate) struct ByteCounts {
     pub(crate) to_endpoint: u64,
     pub(crate) to_client: u64,
 }
 
-/// Why a pipe ended before both sides did.
+/// Why a pipe stopped before both sides closed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Broken {
-    /// Nothing moved for too long.
-    #[error("nothing moved for too long")]
+pub(crate) enum PipeError {
+    /// An idle timeout expired.
+    #[error("idle timeout")]
     Idle,
     /// A side failed.
-    #[error("a side failed")]
+    #[error("connection failed")]
     Io(#[from] io::Error),
 }
 
-/// Pipes until both sides have ended. Half-closed connections stay open in the other direction; a side that
-/// does not read holds the other one back.
+/// Pipes until both sides have closed. Half-closed connections stay open in the other direction; a
+/// side that does not read applies backpressure to the other.
 pub(crate) async fn pipe(
     client: impl Stream,
     endpoint: impl Stream,
     limits: IdleLimits,
-    flows: &Flows,
-) -> Result<(), Broken> {
+    flows: &PipeStats,
+) -> Result<(), PipeError> {
     let (from_client, to_client) = tokio::io::split(client);
     let (from_endpoint, to_endpoint) = tokio::io::split(endpoint);
     let (up, down) = (&flows.to_endpoint, &flows.to_client);
@@ -120,14 +120,14 @@ pub(crate) async fn pipe(
                 copy(from_endpoint, to_client, down),
             )
         } => Ok(ended.map(|_| ())?),
-        () = idle(up, down, limits) => Err(Broken::Idle),
+        () = idle(up, down, limits) => Err(PipeError::Idle),
     }
 }
 
 async fn copy(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
-    flow: &Flow,
+    stats: &DirectionStats,
 ) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
@@ -136,23 +136,23 @@ async fn copy(
             return to.shutdown().await;
         };
         to.write_all(data).await?;
-        // TLS keeps what is smaller than a record until it is told.
+        // TLS buffers partial records until flushed.
         to.flush().await?;
-        flow.moved(length);
+        stats.record(length);
     }
 }
 
-/// Ends when a limit has passed; never without limits.
-async fn idle(up: &Flow, down: &Flow, limits: IdleLimits) {
+/// Completes when an idle timeout expires; never without limits.
+async fn idle(up: &DirectionStats, down: &DirectionStats, limits: IdleLimits) {
     let all = [limits.both, limits.from_endpoint, limits.to_endpoint];
     let Some(shortest) = all.into_iter().flatten().min() else {
         return std::future::pending().await;
     };
-    let look = (shortest / 4).clamp(LOOK_INTERVAL_MIN, LOOK_INTERVAL_MAX);
+    let interval = (shortest / 4).clamp(CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX);
     let is_over =
         |limit: Option<Duration>, idle: Duration| limit.is_some_and(|limit| idle >= limit);
     loop {
-        tokio::time::sleep(look).await;
+        tokio::time::sleep(interval).await;
         if is_over(limits.both, up.idle().min(down.idle()))
             || is_over(limits.from_endpoint, down.idle())
             || is_over(limits.to_endpoint, up.idle())
@@ -167,28 +167,28 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_half_closed_side_still_gets_its_answer() {
+    async fn half_closed_side_still_receives() {
         let (mut client, edge_client) = tokio::io::duplex(64);
         let (mut endpoint, edge_endpoint) = tokio::io::duplex(64);
         let piped = tokio::spawn(async move {
-            let flows = Flows::new();
+            let flows = PipeStats::new();
             let ended = pipe(edge_client, edge_endpoint, IdleLimits::default(), &flows).await;
-            (flows.passed(), ended)
+            (flows.byte_counts(), ended)
         });
         client.write_all(b"question").await.unwrap();
         client.shutdown().await.unwrap();
-        let mut asked = String::new();
-        endpoint.read_to_string(&mut asked).await.unwrap();
-        assert_eq!(asked, "question");
+        let mut requested = String::new();
+        endpoint.read_to_string(&mut requested).await.unwrap();
+        assert_eq!(requested, "question");
         endpoint.write_all(b"answer").await.unwrap();
         endpoint.shutdown().await.unwrap();
-        let mut answered = String::new();
-        client.read_to_string(&mut answered).await.unwrap();
-        assert_eq!(answered, "answer");
+        let mut responded = String::new();
+        client.read_to_string(&mut responded).await.unwrap();
+        assert_eq!(responded, "answer");
         let (passed, ended) = piped.await.unwrap();
         assert_eq!(
             passed,
-            Passed {
+            ByteCounts {
                 to_endpoint: 8,
                 to_client: 6
             }
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_side_that_does_not_read_holds_the_other_back() {
+    async fn slow_reader_applies_backpressure() {
         let (mut client, edge_client) = tokio::io::duplex(1024);
         let (_endpoint, edge_endpoint) = tokio::io::duplex(1024);
         let piped = tokio::spawn(async move {
@@ -205,19 +205,19 @@ mod tests {
                 both: Some(Duration::from_millis(100)),
                 ..IdleLimits::default()
             };
-            let flows = Flows::new();
+            let flows = PipeStats::new();
             let ended = pipe(edge_client, edge_endpoint, limits, &flows).await;
-            (flows.passed(), ended)
+            (flows.byte_counts(), ended)
         });
         let written = client.write_all(&[0; 10 * BUFFER_BYTES]).await;
         assert!(written.is_err(), "the pipe is idle before all is taken");
         let (passed, ended) = piped.await.unwrap();
         assert!(passed.to_endpoint <= BUFFER_BYTES as u64, "{passed:?}");
-        assert!(matches!(ended, Err(Broken::Idle)));
+        assert!(matches!(ended, Err(PipeError::Idle)));
     }
 
     #[tokio::test]
-    async fn a_pipe_without_bytes_ends_at_its_limit() {
+    async fn idle_pipe_times_out() {
         let limit = Some(Duration::from_millis(30));
         for limits in [
             IdleLimits {
@@ -235,10 +235,10 @@ mod tests {
         ] {
             let (_client, edge_client) = tokio::io::duplex(64);
             let (_endpoint, edge_endpoint) = tokio::io::duplex(64);
-            let flows = Flows::new();
+            let flows = PipeStats::new();
             let ended = pipe(edge_client, edge_endpoint, limits, &flows).await;
-            assert_eq!(flows.passed(), Passed::default());
-            assert!(matches!(ended, Err(Broken::Idle)));
+            assert_eq!(flows.byte_counts(), ByteCounts::default());
+            assert!(matches!(ended, Err(PipeError::Idle)));
         }
     }
 }

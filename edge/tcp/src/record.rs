@@ -1,4 +1,4 @@
-//! What the access log says about a connection, in the form it has for requests.
+//! Access-log records of TCP connections, in the same format as those of requests.
 
 use std::{
     sync::Arc,
@@ -6,48 +6,49 @@ use std::{
 };
 
 use tidegate_edge_core::access_log::AccessRecord;
-use tidegate_edge_transport::proxy_protocol::Ends;
+use tidegate_edge_transport::proxy_protocol::ProxiedAddresses;
 use uuid::Uuid;
 
-use crate::{metrics::Ending, pipe::Passed, routes::TcpApi, target::Target};
+use crate::{metrics::CloseReason, pipe::ByteCounts, routes::TcpApi, target::Target};
 
-/// A connection that has ended.
+/// Summary of a closed connection.
 #[derive(Debug)]
-pub(crate) struct Facts<'a> {
+pub(crate) struct ConnectionSummary<'a> {
     pub(crate) api: &'a TcpApi,
-    /// The name the client asked for.
+    /// The client's SNI name.
     pub(crate) name: String,
     pub(crate) endpoint: Option<&'a Target>,
-    pub(crate) passed: Passed,
-    pub(crate) ending: Ending,
-    pub(crate) lasted: Duration,
-    pub(crate) ends: Ends,
+    pub(crate) bytes: ByteCounts,
+    pub(crate) close_reason: CloseReason,
+    pub(crate) duration: Duration,
+    pub(crate) addresses: ProxiedAddresses,
     pub(crate) edge_id: &'a Arc<str>,
 }
 
-/// Written when a connection ends: only then is known what passed. There is neither method nor status.
-pub(crate) fn record(facts: Facts<'_>) -> Box<AccessRecord> {
+/// Builds the record when a connection closes, since only then are its byte counts known. It has no
+/// method or status.
+pub(crate) fn record(summary: ConnectionSummary<'_>) -> Box<AccessRecord> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH);
-    let begun = now.unwrap_or_default().saturating_sub(facts.lasted);
+    let started = now.unwrap_or_default().saturating_sub(summary.duration);
     let id = Uuid::new_v4().to_string();
     Box::new(AccessRecord {
-        timestamp: u64::try_from(begun.as_millis()).unwrap_or(u64::MAX),
+        timestamp: u64::try_from(started.as_millis()).unwrap_or(u64::MAX),
         request_id: id.clone(),
         transaction_id: id,
-        api_id: Some(facts.api.id.as_str().into()),
-        api_name: Some(Arc::clone(&facts.api.name)),
+        api_id: Some(summary.api.id.as_str().into()),
+        api_name: Some(Arc::clone(&summary.api.name)),
         api_type: Some("TCP_PROXY"),
-        host: facts.name,
+        host: summary.name,
         http_version: "",
         scheme: "tcp",
-        remote_address: Some(facts.ends.client.ip().to_string()),
-        local_address: Some(facts.ends.server.ip()),
-        endpoint: facts.endpoint.map(Target::address),
-        gateway_response_time_ms: facts.lasted.as_secs_f64() * 1000.0,
-        request_content_length: Some(facts.passed.to_endpoint),
-        response_content_length: Some(facts.passed.to_client),
-        error_key: facts.ending.error_key().map(str::to_owned),
-        gateway: Arc::clone(facts.edge_id),
+        remote_address: Some(summary.addresses.client.ip().to_string()),
+        local_address: Some(summary.addresses.server.ip()),
+        endpoint: summary.endpoint.map(Target::address),
+        gateway_response_time_ms: summary.duration.as_secs_f64() * 1000.0,
+        request_content_length: Some(summary.bytes.to_endpoint),
+        response_content_length: Some(summary.bytes.to_client),
+        error_key: summary.close_reason.error_key().map(str::to_owned),
+        gateway: Arc::clone(summary.edge_id),
         ..AccessRecord::default()
     })
 }

@@ -1,4 +1,4 @@
-//! From a configuration to which API a server name belongs to.
+//! Compiles a configuration into routes from server names to APIs.
 
 use std::{
     collections::{BTreeMap, HashMap, hash_map::Entry},
@@ -7,7 +7,7 @@ use std::{
 
 use ahash::RandomState;
 use tidegate_edge_core::compile::{
-    DeployValues, NodeFacts, ObjectRefusal, RefusedApi, contained, has_same_values,
+    ApiRejection, DeployValues, NodeInfo, ObjectRejection, catch_panic, has_same_values,
 };
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, Violation,
@@ -24,14 +24,14 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Routes {
     apis: BTreeMap<String, Arc<TcpApi>>,
-    hosts: HashMap<Box<str>, Vec<Bound>, RandomState>,
+    hosts: HashMap<Box<str>, Vec<HostBinding>, RandomState>,
     /// What expressions may have read.
     shared: SharedObjects,
 }
 
-/// A name of an API on some servers.
+/// Binding of a host name to an API on some servers.
 #[derive(Debug)]
-struct Bound {
+struct HostBinding {
     /// Empty means all.
     servers: Arc<[String]>,
     api: Arc<TcpApi>,
@@ -45,7 +45,7 @@ pub struct TcpApi {
     /// Its name.
     pub name: Arc<str>,
     pub(crate) group: Group,
-    /// Cancelled when the API is undeployed; its next version has the same one.
+    /// Cancelled when the API is undeployed; shared with its next version.
     pub(crate) retired: CancellationToken,
     /// What it was compiled from.
     object: Arc<ApiObject>,
@@ -59,8 +59,8 @@ impl Routes {
             Some(bound) => bound,
             None => self.hosts.get(name.to_ascii_lowercase().as_str())?,
         };
-        let is_here = |bound: &&Bound| {
-            bound.servers.is_empty() || bound.servers.iter().any(|known| known == server_id)
+        let is_here = |bound: &&HostBinding| {
+            bound.servers.is_empty() || bound.servers.iter().any(|existing| existing == server_id)
         };
         bound.iter().find(is_here).map(|bound| &bound.api)
     }
@@ -83,90 +83,90 @@ impl Routes {
 }
 
 impl TcpApi {
-    /// The endpoints to try for one connection, in order: primary ones from the one whose turn it is, then
-    /// secondary ones, but none that is known to be down.
+    /// Returns the endpoints to try for one connection, in order: primaries, starting with the
+    /// balancer's pick, then secondaries. Endpoints that are down are omitted.
     pub(crate) fn candidates(&self) -> Vec<Arc<Target>> {
-        let endpoints = self.group.in_turn(&mut rand::rng()).into_iter();
+        let endpoints = self.group.candidates(&mut rand::rng()).into_iter();
         endpoints
             .map(|endpoint| Arc::clone(&endpoint.target))
             .collect()
     }
 }
 
-/// Compiles the TCP APIs of a configuration. An API that cannot be used is refused alone, and its version in
-/// `previous` goes on serving.
+/// Compiles the TCP APIs of a configuration. An invalid API is rejected on its own, and its version
+/// in `previous` keeps serving.
 ///
-/// Left out without a refusal: stopped APIs, APIs without a TCP listener, and APIs without a plan for
-/// this edge's tags. Plans are only administrative here: nobody is asked for a credential.
+/// Omitted without a rejection: stopped APIs, APIs without a TCP listener, and APIs without a plan
+/// for this edge's tags. Plans are only administrative here: no credential is checked.
 #[must_use]
 pub fn compile(
     snapshot: &ConfigSnapshot,
     previous: &Routes,
-    node: &NodeFacts,
-) -> (Routes, Vec<ObjectRefusal>) {
+    node: &NodeInfo,
+) -> (Routes, Vec<ObjectRejection>) {
     let mut routes = Routes {
         shared: snapshot.shared.clone(),
         ..Routes::default()
     };
     let values = DeployValues::of(snapshot);
     let has_same_values = has_same_values(&previous.shared, &snapshot.shared);
-    let mut refused = Vec::new();
+    let mut rejected = Vec::new();
     let started = snapshot.apis.iter().filter(|object| object.started);
     for object in started.filter(|object| object.definition.has_listener("tcp")) {
-        let known = previous.api(object.id.as_str());
-        let compiled = contained(|| {
-            compile_api(object, known, node, &values, has_same_values)
-                .map_err(|(path, message)| RefusedApi { path, message })
+        let existing = previous.api(object.id.as_str());
+        let compiled = catch_panic(|| {
+            compile_api(object, existing, node, &values, has_same_values)
+                .map_err(|(path, message)| ApiRejection { path, message })
         });
         match compiled {
             Ok(None) => {}
-            Ok(Some((api, names))) => add(&mut routes, &api, names, &mut refused),
-            Err(RefusedApi { path, message }) => {
-                refused.push(refusal(&object.id, "invalid-definition", path, message));
-                if let Some(known) = known {
-                    let names = previous.names_of(known);
-                    add(&mut routes, known, names, &mut refused);
+            Ok(Some((api, names))) => add(&mut routes, &api, names, &mut rejected),
+            Err(ApiRejection { path, message }) => {
+                rejected.push(rejection(&object.id, "invalid-definition", path, message));
+                if let Some(existing) = existing {
+                    let names = previous.names_of(existing);
+                    add(&mut routes, existing, names, &mut rejected);
                 }
             }
         }
     }
-    (routes, refused)
+    (routes, rejected)
 }
 
-/// A place in a definition, and what is wrong there.
+/// A path in a definition, and an error message.
 pub(crate) type Problem = (String, String);
 
-/// A name of an API, where it is bound, and its place in the definition.
-struct Name {
+/// A host name of an API, the servers it is bound to, and its path in the definition.
+struct HostClaim {
     host: String,
     servers: Arc<[String]>,
-    place: String,
+    path_in_definition: String,
 }
 
 impl Routes {
-    fn names_of(&self, api: &Arc<TcpApi>) -> Vec<Name> {
+    fn names_of(&self, api: &Arc<TcpApi>) -> Vec<HostClaim> {
         let names = self.hosts.iter().flat_map(|(host, bound)| {
             let own = bound.iter().filter(|bound| bound.api.id == api.id);
-            own.map(|bound| Name {
+            own.map(|bound| HostClaim {
                 host: host.to_string(),
                 servers: Arc::clone(&bound.servers),
-                place: "listeners".to_owned(),
+                path_in_definition: "listeners".to_owned(),
             })
         });
         names.collect()
     }
 }
 
-/// An API with the names it asks for.
-type Named = (Arc<TcpApi>, Vec<Name>);
+/// An API with the host names it claims.
+type ApiWithHosts = (Arc<TcpApi>, Vec<HostClaim>);
 
 fn compile_api(
     object: &Arc<ApiObject>,
-    known: Option<&Arc<TcpApi>>,
-    node: &NodeFacts,
+    existing: Option<&Arc<TcpApi>>,
+    node: &NodeInfo,
     values: &DeployValues,
     has_same_values: bool,
-) -> Result<Option<Named>, Problem> {
+) -> Result<Option<ApiWithHosts>, Problem> {
     let api = Api::from_canonical(&object.definition.parse()).map_err(first)?;
     let is_served = api.plans.iter().any(|plan| {
         plan.status.is_served()
@@ -174,7 +174,7 @@ fn compile_api(
             && node.tags.accepts_plan(&plan.tags)
     });
     let listeners = api.listeners.iter().enumerate();
-    let names: Vec<Name> = listeners
+    let names: Vec<HostClaim> = listeners
         .filter_map(|(index, listener)| match listener {
             Listener::Tcp(tcp) => Some((index, tcp)),
             _ => None,
@@ -184,60 +184,81 @@ fn compile_api(
     if api.kind != ApiKind::Proxy || names.is_empty() || !is_served {
         return Ok(None);
     }
-    // Turns go on, and no source is asked anew, because something else has changed.
-    let is_same = |known: &&Arc<TcpApi>| has_same_values && Arc::ptr_eq(&known.object, object);
-    if let Some(same) = known.filter(is_same) {
+    // Reuse an unchanged API, so that unrelated changes neither reset load balancing nor restart
+    // discovery.
+    let is_same =
+        |existing: &&Arc<TcpApi>| has_same_values && Arc::ptr_eq(&existing.object, object);
+    if let Some(same) = existing.filter(is_same) {
         return Ok(Some((Arc::clone(same), names)));
     }
-    let previous = known.map(|known| &known.group);
+    let previous = existing.map(|existing| &existing.group);
     let name = api.name.as_str().into();
-    let group = values.with_opened(api, |api| {
+    let group = values.with_decrypted(api, |api| {
         group::compile(object, api, previous, node, values)
-            .map_err(|(path, message)| RefusedApi { path, message })
+            .map_err(|(path, message)| ApiRejection { path, message })
     });
-    let group = group.map_err(|refused| (refused.path, refused.message))?;
+    let group = group.map_err(|rejected| (rejected.path, rejected.message))?;
     let api = TcpApi {
         id: object.id.clone(),
         name,
         group,
         object: Arc::clone(object),
-        retired: known.map(|known| known.retired.clone()).unwrap_or_default(),
+        retired: existing
+            .map(|existing| existing.retired.clone())
+            .unwrap_or_default(),
     };
     Ok(Some((Arc::new(api), names)))
 }
 
-fn names(index: usize, tcp: &TcpListener) -> Vec<Name> {
+fn names(index: usize, tcp: &TcpListener) -> Vec<HostClaim> {
     let servers: Arc<[String]> = tcp.servers.as_slice().into();
-    let hosts = tcp.hosts.iter().enumerate().map(|(position, host)| Name {
-        host: host.to_ascii_lowercase(),
-        servers: Arc::clone(&servers),
-        place: format!("listeners[{index}].hosts[{position}]"),
-    });
+    let hosts = tcp
+        .hosts
+        .iter()
+        .enumerate()
+        .map(|(position, host)| HostClaim {
+            host: host.to_ascii_lowercase(),
+            servers: Arc::clone(&servers),
+            path_in_definition: format!("listeners[{index}].hosts[{position}]"),
+        });
     hosts.collect()
 }
 
-/// Gives an API its names; one that another API has already on the same server stays there.
-fn add(routes: &mut Routes, api: &Arc<TcpApi>, names: Vec<Name>, refused: &mut Vec<ObjectRefusal>) {
-    for Name {
+/// Registers an API's host names. A name that another API already has on the same server stays with
+/// that API.
+fn add(
+    routes: &mut Routes,
+    api: &Arc<TcpApi>,
+    names: Vec<HostClaim>,
+    rejected: &mut Vec<ObjectRejection>,
+) {
+    for HostClaim {
         host,
         servers,
-        place,
+        path_in_definition,
     } in names
     {
         let bound = match routes.hosts.entry(host.into_boxed_str()) {
             Entry::Vacant(vacant) => vacant.insert(Vec::new()),
             Entry::Occupied(occupied) => {
-                let meets = |known: &&Bound| known.api.id != api.id && known.meets(&servers);
-                if let Some(known) = occupied.get().iter().find(meets) {
-                    let holder = known.api.id.as_str();
+                let overlaps = |existing: &&HostBinding| {
+                    existing.api.id != api.id && existing.overlaps(&servers)
+                };
+                if let Some(existing) = occupied.get().iter().find(overlaps) {
+                    let holder = existing.api.id.as_str();
                     let message = format!("host {} belongs to API {holder}", occupied.key());
-                    refused.push(refusal(&api.id, "path-conflict", place, message));
+                    rejected.push(rejection(
+                        &api.id,
+                        "path-conflict",
+                        path_in_definition,
+                        message,
+                    ));
                     continue;
                 }
                 occupied.into_mut()
             }
         };
-        bound.push(Bound {
+        bound.push(HostBinding {
             servers,
             api: Arc::clone(api),
         });
@@ -246,8 +267,8 @@ fn add(routes: &mut Routes, api: &Arc<TcpApi>, names: Vec<Name>, refused: &mut V
     }
 }
 
-impl Bound {
-    fn meets(&self, servers: &[String]) -> bool {
+impl HostBinding {
+    fn overlaps(&self, servers: &[String]) -> bool {
         self.servers.is_empty()
             || servers.is_empty()
             || servers.iter().any(|id| self.servers.contains(id))
@@ -270,8 +291,8 @@ pub(crate) fn first(violations: Vec<Violation>) -> Problem {
     )
 }
 
-fn refusal(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRefusal {
-    ObjectRefusal {
+fn rejection(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRejection {
+    ObjectRejection {
         kind: ObjectKind::Api,
         id: id.as_str().to_owned(),
         code,

@@ -4,11 +4,11 @@ use std::{io, sync::Arc, time::Duration};
 
 use rustls_pki_types::ServerName;
 use tidegate_edge_core::{
-    compile::NodeFacts,
+    compile::NodeInfo,
     endpoint::{BuildError, proxy_options, time_limit},
 };
 use tidegate_edge_transport::{
-    io::long_lived,
+    io::configure_long_lived,
     upstream::{ClientTls, ProxyError, ProxyOptions, TlsError, tls_options, tunnel},
 };
 use tidegate_model::api::{SslOptions, TcpEndpointConfiguration};
@@ -27,11 +27,11 @@ pub struct Target {
     connector: Connector,
 }
 
-/// How endpoints are connected to, wherever they are.
+/// Connection settings, independent of the endpoint's address.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Connector {
     proxy: Option<ProxyOptions>,
-    /// What TLS is made of.
+    /// TLS settings.
     ssl: Arc<SslOptions>,
     connect_timeout: Duration,
     retries: u32,
@@ -54,10 +54,10 @@ pub enum TargetError {
 }
 
 impl Connector {
-    /// Compiles what the group or endpoint at `path` says of connections.
+    /// Compiles the connection settings of the group or endpoint at `path`.
     pub(crate) fn compile(
         configuration: &TcpEndpointConfiguration,
-        node: &NodeFacts,
+        node: &NodeInfo,
         path: &str,
     ) -> Result<Self, BuildError> {
         let limit = |millis: u32| (millis > 0).then(|| Duration::from_millis(millis.into()));
@@ -77,7 +77,7 @@ impl Connector {
 }
 
 impl TargetError {
-    /// Place in the definition, of an endpoint at `endpoint`.
+    /// Returns the path in the definition, for the endpoint at `endpoint`.
     pub(crate) fn path(&self, endpoint: &str) -> String {
         match self {
             TargetError::Host => format!("{endpoint}.configuration.target.host"),
@@ -87,14 +87,14 @@ impl TargetError {
     }
 }
 
-/// Why an endpoint was not reached.
+/// Error connecting to an endpoint.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectError {
-    #[error("no connection in time")]
+    #[error("connect timed out")]
     Timeout,
-    #[error("no connection")]
+    #[error("cannot connect")]
     Io(#[from] io::Error),
-    #[error("no connection through the proxy")]
+    #[error("cannot connect through the proxy")]
     Proxy(#[from] ProxyError),
 }
 
@@ -102,11 +102,11 @@ impl Target {
     /// Compiles the configuration of the endpoint `name` at `path`, files included.
     ///
     /// # Errors
-    /// [`TargetError`] says what cannot be used.
+    /// Returns a [`TargetError`] that names the unusable setting.
     pub fn compile(
         name: &str,
         configuration: &TcpEndpointConfiguration,
-        node: &NodeFacts,
+        node: &NodeInfo,
         path: &str,
     ) -> Result<Self, TargetError> {
         let host = configuration.host.trim();
@@ -114,7 +114,7 @@ impl Target {
         let server = ServerName::try_from(host.to_owned()).map_err(|_invalid| TargetError::Host)?;
         let tls = if configuration.secured {
             let options = tls_options(&configuration.ssl, path).map_err(BuildError::from)?;
-            Some((ClientTls::plain(name, &options)?, server))
+            Some((ClientTls::without_alpn(name, &options)?, server))
         } else {
             None
         };
@@ -139,8 +139,8 @@ impl Target {
         }
     }
 
-    /// Whether connecting to `other` is the same.
-    pub(crate) fn is_like(&self, other: &Self) -> bool {
+    /// Whether `other` has the same address and connection settings.
+    pub(crate) fn is_equivalent(&self, other: &Self) -> bool {
         (&self.host, self.port) == (&other.host, other.port)
             && self.server() == other.server()
             && self.connector == other.connector
@@ -161,7 +161,7 @@ impl Target {
         self.connector.interval
     }
 
-    /// How long its connections may be silent.
+    /// Returns the idle timeouts of its connections.
     pub(crate) fn idle(&self) -> IdleLimits {
         self.connector.idle
     }
@@ -192,7 +192,7 @@ impl Target {
                 tunnel(stream, proxy, host, port).await?
             }
         };
-        long_lived(&stream)?;
+        configure_long_lived(&stream)?;
         match &self.tls {
             None => Ok(Box::new(stream)),
             Some((tls, name)) => {

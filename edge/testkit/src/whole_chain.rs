@@ -1,10 +1,13 @@
-//! Requests through the whole edge: routing, plans, flows and the policies of a definition that uses most of them.
-//! No request may panic a worker, leave one without an answer, or get an answer that is no HTTP.
+//! Requests through the whole edge: routing, plans, flows and the policies of a definition that
+//! uses most of them. No request may panic a worker, go without a response, or get a response that
+//! is not HTTP.
 //!
-//! The input is a request in a short form: `METHOD /path`, lines of fields, an empty line, the body. Framing is added
-//! here, so that inputs reach the policies; heads as such are the matter of `http_head`.
+//! The input is a request in a short form: `METHOD /path`, header lines, an empty line, the body.
+//! Framing is added here, so that inputs reach the policies; head parsing is covered by
+//! `http_head`.
 //!
-//! The fuzz target gives it inputs without end; a test of the edge gives it the seeds and some that are like them.
+//! The fuzz target supplies endless inputs; a test of the edge supplies the seeds and mutations of
+//! them.
 
 use std::{
     collections::BTreeMap,
@@ -14,9 +17,9 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_core::compile::{NodeFacts, ServerIds};
+use tidegate_edge_core::compile::{NodeInfo, ServerIds};
 use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live, compile::compile, metrics::Metrics,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };
 use tidegate_edge_transport::{
     bind::{Binds, Workers, start_workers},
@@ -32,7 +35,7 @@ const DEFINITION: &str = include_str!("../definitions/whole_chain.json");
 /// HMAC-SHA256 of `secret`.
 const SECRET_HASH: &str = "1810e8d341b9e61e88895fba0b1aa2bd03cb6c8fff2b368e666ef8efdef5b4fb";
 /// Longer than every time limit of the definition.
-const PATIENCE: Duration = Duration::from_secs(10);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// Fields that frame the message.
 const FRAMING: &[&str] = &[
     "content-length",
@@ -41,33 +44,33 @@ const FRAMING: &[&str] = &[
     "expect",
 ];
 
-/// They serve until the process ends.
+/// The workers serve until the process exits.
 static EDGE: LazyLock<Workers> = LazyLock::new(start);
 
-/// Sends an input to the edge and checks that it gets an answer.
+/// Sends an input to the edge and checks that it gets a response.
 pub fn check(data: &[u8]) {
     let Some(request) = request(data) else { return };
     let address = EDGE.addresses().http.expect("the edge has a port");
     let mut stream = TcpStream::connect(address).expect("the edge listens");
     stream
-        .set_read_timeout(Some(PATIENCE))
+        .set_read_timeout(Some(READ_TIMEOUT))
         .expect("a timeout above zero");
-    // An edge that refuses a head answers before it was sent whole.
+    // An edge that rejects a head responds before it has been sent completely.
     let _ = stream.write_all(&request);
-    let mut answer = Vec::new();
-    match stream.read_to_end(&mut answer) {
+    let mut response = Vec::new();
+    match stream.read_to_end(&mut response) {
         Ok(_) => {}
         Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => return,
-        Err(error) => panic!("no answer: {error}"),
+        Err(error) => panic!("no response: {error}"),
     }
-    let status = answer
+    let status = response
         .strip_prefix(b"HTTP/1.1 ")
         .and_then(|rest| rest.first_chunk::<3>());
     let is_status = |status: &[u8; 3]| status.iter().all(u8::is_ascii_digit) && status[0] <= b'5';
     assert!(
         status.is_some_and(is_status),
         "{:?}",
-        String::from_utf8_lossy(&answer)
+        String::from_utf8_lossy(&response)
     );
 }
 
@@ -145,7 +148,7 @@ fn start() -> Workers {
         ],
         api_key_pepper: Secret::new(vec![0; 32]),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "fuzzed".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).expect("no tags"),
         tenant: None,
@@ -156,8 +159,8 @@ fn start() -> Workers {
         keys: Default::default(),
     };
     let compilation = compile(&configuration, None, &node);
-    assert_eq!(compilation.refused, [], "the definition is served");
-    let live = Arc::new(Live::new());
+    assert_eq!(compilation.rejected, [], "the definition is served");
+    let live = Arc::new(LiveConfig::new());
     live.store(Arc::new(compilation.snapshot));
     let metrics = Metrics::new();
     let make = move |_worker| {

@@ -1,4 +1,4 @@
-//! What it costs to read a head and to decode chunks.
+//! Benchmarks of head parsing and chunk decoding.
 
 use std::hint::black_box;
 

@@ -1,6 +1,7 @@
-//! Sockets and threads: every worker has its own thread, runtime and listeners on the same addresses.
+//! Worker threads and their sockets: each worker has its own thread, runtime and listeners on the
+//! same addresses.
 //!
-//! The kernel spreads connections over the workers (`SO_REUSEPORT`); nothing is handed from thread to thread.
+//! The kernel spreads connections over the workers (`SO_REUSEPORT`); nothing moves between threads.
 
 use std::{
     io,
@@ -23,38 +24,38 @@ use crate::{
     trusted_proxies::TrustedProxies,
 };
 
-/// How long past the drain deadline a thread may take to end.
+/// How long past the drain deadline a thread may take to exit.
 const JOIN_SLACK: Duration = Duration::from_secs(2);
 
-/// How often `Workers::drain` looks whether the threads have ended.
+/// How often `Workers::drain` checks whether the threads have exited.
 const JOIN_POLL: Duration = Duration::from_millis(10);
 
 /// Where to listen. Port 0 takes a free port, the same for all workers.
 #[derive(Clone, Debug, Default)]
 pub struct Binds {
-    /// Clear text.
+    /// Plaintext listener.
     pub http: Option<SocketAddr>,
-    /// TLS. A stored configuration counts from the next handshake on.
+    /// TLS listener. An updated configuration applies from the next handshake.
     pub https: Option<(SocketAddr, Arc<ArcSwap<ServerConfig>>)>,
     /// The verifier in that configuration, if it accepts pinned certificates.
     pub client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
-    /// Load balancers in front.
+    /// Load balancers in front of the edge.
     pub balancers: Balancers,
 }
 
-/// Load balancers that begin every connection with a header of the PROXY protocol, by port.
+/// Load balancers that send a PROXY protocol header, by listener.
 #[derive(Clone, Debug, Default)]
 pub struct Balancers {
-    /// Of the port without TLS.
+    /// For the plaintext listener.
     pub http: Option<TrustedProxies>,
-    /// Of the port with TLS.
+    /// For the TLS listener.
     pub https: Option<TrustedProxies>,
 }
 
 /// Where the workers listen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BoundAddresses {
-    /// Clear text.
+    /// Plaintext listener.
     pub http: Option<SocketAddr>,
     /// TLS.
     pub https: Option<SocketAddr>,
@@ -68,11 +69,11 @@ pub enum StartError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the system says.
+        /// The OS error.
         #[source]
         source: io::Error,
     },
-    /// A thread or its runtime cannot be made.
+    /// A thread or its runtime cannot be created.
     #[error("cannot start a worker thread")]
     Thread(#[source] io::Error),
 }
@@ -87,12 +88,12 @@ pub struct Workers {
 }
 
 impl Workers {
-    /// Where they listen.
+    /// Returns the bound addresses.
     pub fn addresses(&self) -> BoundAddresses {
         self.addresses
     }
 
-    /// Blocks until every worker has ended, which is after the drain token was cancelled.
+    /// Blocks until every worker has exited, which happens after the drain token is cancelled.
     pub fn join(self) {
         for thread in self.threads {
             if thread.join().is_err() {
@@ -106,8 +107,8 @@ impl Workers {
         self.drain.cancel();
     }
 
-    /// Drains: no new connections, exchanges in flight finish, at most for the drain timeout. Blocks; returns whether
-    /// every worker ended in time.
+    /// Stops accepting connections and lets in-flight exchanges finish, up to the drain timeout.
+    /// Blocks; returns whether every worker exited in time.
     pub fn drain(self) -> bool {
         self.stop();
         let deadline = Instant::now() + self.drain_timeout + JOIN_SLACK;
@@ -122,12 +123,14 @@ impl Workers {
     }
 }
 
-/// Starts `count` workers, at least one. `make_handler` is called on each worker's thread with the worker's number.
+/// Starts `count` workers, at least one. `make_handler` is called on each worker's thread with the
+/// worker's index.
 ///
-/// Cancelling `drain` starts the drain of all workers.
+/// Cancelling `drain` starts draining all workers.
 ///
 /// # Errors
-/// [`StartError`] if an address cannot be bound or a thread not be made; then none keeps running.
+/// [`StartError`] if an address cannot be bound or a thread cannot be created; no worker keeps
+/// running then.
 pub fn start_workers<H: Handler>(
     count: usize,
     binds: &Binds,
@@ -224,14 +227,14 @@ fn bind_worker(binds: &Binds, bound: &mut BoundAddresses) -> Result<WorkerSocket
 }
 
 fn bind(
-    wanted: SocketAddr,
+    requested: SocketAddr,
     bound: &mut Option<SocketAddr>,
 ) -> Result<std::net::TcpListener, StartError> {
     let is_first = bound.is_none();
-    let address = bound.unwrap_or(wanted);
+    let address = bound.unwrap_or(requested);
     let listen = || -> io::Result<std::net::TcpListener> {
         if is_first && address.port() != 0 {
-            refuse_taken(address)?;
+            ensure_unused(address)?;
         }
         let socket = Socket::new(
             Domain::for_address(address),
@@ -253,9 +256,9 @@ fn bind(
     Ok(listener)
 }
 
-/// Fails if somebody listens on `address`. Without this, `SO_REUSEPORT` would let a second process of the same user
-/// share the port unnoticed, and each would get half of the connections.
-fn refuse_taken(address: SocketAddr) -> io::Result<()> {
+/// Fails if `address` is already in use. Otherwise `SO_REUSEPORT` would silently let a second
+/// process of the same user share the port, and each would get half of the connections.
+fn ensure_unused(address: SocketAddr) -> io::Result<()> {
     let probe = Socket::new(
         Domain::for_address(address),
         Type::STREAM,

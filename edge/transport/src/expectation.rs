@@ -19,7 +19,7 @@ pub(crate) struct Expectation {
 enum State {
     Waiting,
     Deferred,
-    Settled,
+    Resolved,
 }
 
 impl Expectation {
@@ -34,7 +34,7 @@ impl Expectation {
 
     /// Leaves the decision to the upstream. Returns `false` if the client no longer waits for one.
     pub(crate) fn defer(&self) -> bool {
-        if self.state.get() == State::Settled {
+        if self.state.get() == State::Resolved {
             return false;
         }
         self.state.set(State::Deferred);
@@ -43,9 +43,9 @@ impl Expectation {
     }
 
     /// Ends the deferral and prevents another. Returns whether there was one, so that none of the body has been read.
-    pub(crate) fn settle(&self) -> bool {
+    pub(crate) fn resolve(&self) -> bool {
         self.deadline.disarm();
-        self.state.replace(State::Settled) == State::Deferred
+        self.state.replace(State::Resolved) == State::Deferred
     }
 
     /// Whether `100 Continue` must not be sent yet; the task is woken when the deferral times out.

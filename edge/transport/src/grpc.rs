@@ -11,10 +11,10 @@ use crate::{
 static GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 static GRPC_MESSAGE: HeaderName = HeaderName::from_static("grpc-message");
 
-/// What `grpc-message` escapes, beside bytes beyond ASCII.
+/// Characters that `grpc-message` escapes, besides non-ASCII bytes.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b'%');
 
-/// Longer messages are cut: clients limit the size of headers, some to 8 KiB.
+/// Longer messages are truncated: clients limit the size of headers, some to 8 KiB.
 const MESSAGE_BYTES_MAX: usize = 1024;
 
 /// The status codes of gRPC that the gateway sends.
@@ -60,7 +60,7 @@ pub enum GrpcProtocol {
 impl GrpcProtocol {
     /// Recognizes the protocol by a `Content-Type`.
     #[inline]
-    pub fn of(content_type: &[u8]) -> Option<Self> {
+    pub fn from_content_type(content_type: &[u8]) -> Option<Self> {
         let variant = content_type.strip_prefix(b"application/grpc")?;
         Some(if variant.starts_with(b"-web-text") {
             Self::WebText
@@ -71,12 +71,13 @@ impl GrpcProtocol {
         })
     }
 
-    /// The same for the headers of an HTTP/2 message.
-    pub(crate) fn of_map(headers: &HeaderMap) -> Option<Self> {
-        Self::of(headers.get(header::CONTENT_TYPE)?.as_bytes())
+    /// Recognises the protocol from the headers of an HTTP/2 message.
+    pub(crate) fn from_headers(headers: &HeaderMap) -> Option<Self> {
+        Self::from_content_type(headers.get(header::CONTENT_TYPE)?.as_bytes())
     }
 
-    /// Turns an error response into a "Trailers-Only" response. A status or message that it has already stays.
+    /// Turns an error response into a "Trailers-Only" response. An existing gRPC status or message
+    /// is preserved.
     pub fn rewrite(self, response: &mut Response, code: Code, message: &str) {
         response.status = StatusCode::OK;
         response.body = Body::Empty;

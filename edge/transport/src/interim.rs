@@ -1,4 +1,5 @@
-//! Interim responses, such as `103 Early Hints` (RFC 8297), on their way from an endpoint to the client.
+//! Forwards interim responses, such as `103 Early Hints` (RFC 8297), from an endpoint to the
+//! client.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -9,11 +10,11 @@ use tidegate_policy::Headers;
 use crate::expectation::Expectation;
 use crate::h1::{Wire, interim_head};
 
-/// What a browser says of a request (Fetch Metadata Request Headers).
+/// The request mode that browsers send (Fetch Metadata Request Headers).
 static SEC_FETCH_MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
-/// Where interim responses to a request go while the final one is awaited. By default nowhere: the client cannot take
-/// them, or it is not a client who asks.
+/// Buffer for interim responses that arrive before the final one. The default discards them: the
+/// client does not support them, or the request is the edge's own.
 #[derive(Clone, Debug, Default)]
 pub struct InterimResponses {
     heads: Option<Rc<RefCell<Vec<u8>>>>,
@@ -22,21 +23,21 @@ pub struct InterimResponses {
 }
 
 impl InterimResponses {
-    /// Keeps them for a client that makes use of them, as the bytes that it will read.
+    /// Buffers serialised interim responses if the client can use them.
     ///
-    /// That is a browser which opens a page, usually behind a proxy that speaks HTTP/2 with it. Other clients of HTTP/1.1
-    /// are known to take an interim response for the answer.
+    /// That is a browser navigating to a page, usually behind a proxy that speaks HTTP/2 with it.
+    /// Other HTTP/1.1 clients are known to mistake an interim response for the final one.
     #[inline]
-    pub(crate) fn wanted(version: Version, headers: &Headers) -> Self {
-        let is_page = headers.find(&SEC_FETCH_MODE) == Some(b"navigate");
+    pub(crate) fn for_request(version: Version, headers: &Headers) -> Self {
+        let is_navigation = headers.find(&SEC_FETCH_MODE) == Some(b"navigate");
         Self {
-            heads: (is_page && version == Version::HTTP_11).then(Rc::default),
+            heads: (is_navigation && version == Version::HTTP_11).then(Rc::default),
             expectation: None,
         }
     }
 
-    /// Takes note of one. Of its fields only `Link` goes on: others would reach the client past the steps that run on
-    /// responses.
+    /// Buffers an interim response. Only `Link` is forwarded: other headers would bypass the
+    /// response steps.
     pub(crate) fn push(&self, status: StatusCode, headers: &Headers) {
         if let Some(heads) = &self.heads {
             let links = headers.find_all(&LINK);
@@ -44,7 +45,7 @@ impl InterimResponses {
         }
     }
 
-    /// Moves what came behind what is to be sent.
+    /// Appends the buffered responses to the connection's output.
     #[inline]
     pub(crate) fn move_to(&self, wire: &Wire) {
         if let Some(heads) = &self.heads

@@ -1,4 +1,4 @@
-//! One byte stream to a peer, clear or encrypted, as both sides use it.
+//! Plaintext or TLS byte stream, for both client and upstream connections.
 
 use std::io::{self, IoSlice};
 use std::net::{SocketAddr, TcpListener};
@@ -11,31 +11,31 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
 
-/// A peer that is silent this long is asked whether it is still there: connections without idle limits would never end.
+/// Idle time before TCP keepalive probes start. Without them, a dead connection with no idle
+/// timeout would never close.
 const KEEP_ALIVE_AFTER: Duration = Duration::from_secs(60);
 
-/// Connections the kernel may hold for a listener that is busy. Linux cuts this to `net.core.somaxconn`. A client that
-/// finds no room tries again after one second, then two, then four.
+/// Listen backlog; Linux caps it at `net.core.somaxconn`. If it is full, a client retries after one
+/// second, then two, then four.
 pub(crate) const BACKLOG: i32 = 4096;
 
-/// Listens on an address, ready to be taken over by a runtime.
+/// Binds a non-blocking listener that a runtime can adopt.
 ///
 /// # Errors
 /// The address cannot be bound.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let listener = TcpListener::bind(address)?;
-    // The standard library leaves room for 128, and many clients come back at once after an outage.
+    // The standard library's backlog is 128, and many clients reconnect at once after an outage.
     SockRef::from(&listener).listen(BACKLOG)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
 }
 
-/// Makes a socket fit for protocols whose connections last: nothing waits to be sent with more, and the system asks a silent
-/// peer whether it is still there.
+/// Enables `TCP_NODELAY` and TCP keepalive, for long-lived connections.
 ///
 /// # Errors
-/// The peer is gone already.
-pub fn long_lived(stream: &TcpStream) -> io::Result<()> {
+/// The peer has already disconnected.
+pub fn configure_long_lived(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let keep_alive = TcpKeepalive::new().with_time(KEEP_ALIVE_AFTER);
     SockRef::from(stream).set_tcp_keepalive(&keep_alive)
@@ -44,19 +44,19 @@ pub fn long_lived(stream: &TcpStream) -> io::Result<()> {
 /// A connected stream. An enum, not a trait object: the request path pays no indirect call for clear text.
 #[derive(Debug)]
 pub enum Io {
-    /// In clear text.
-    Clear(TcpStream),
-    /// Encrypted; this end may be either one.
+    /// Plaintext.
+    Plain(TcpStream),
+    /// TLS, as client or server.
     Tls(Box<TlsStream<TcpStream>>),
 }
 
 impl Io {
-    /// Whether there is something to read, or the end, on a stream that should be silent. A byte of it is lost.
+    /// Whether data or EOF is pending on a stream that should be idle. Consumes one byte.
     pub(crate) fn is_readable(&mut self) -> bool {
         let mut byte = [0; 1];
         match self {
-            // Costs a look at what the runtime knows already: nobody has to be woken later.
-            Io::Clear(stream) => !matches!(
+            // Checks only the runtime's cached readiness and registers no waker.
+            Io::Plain(stream) => !matches!(
                 stream.try_read(&mut byte),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock
             ),
@@ -70,9 +70,10 @@ impl Io {
         }
     }
 
-    /// Makes closing the stream send a reset, so that the peer cannot take what it got for complete.
+    /// Makes closing the stream send a reset, so that the peer cannot mistake truncated data for
+    /// complete.
     pub fn reset_on_close(&self) {
-        // The socket may be closed already, which is what is wanted.
+        // The socket may already be closed, which is fine.
         let _ = self.socket().set_zero_linger();
     }
 
@@ -83,7 +84,7 @@ impl Io {
 
     fn socket(&self) -> &TcpStream {
         match self {
-            Io::Clear(stream) => stream,
+            Io::Plain(stream) => stream,
             Io::Tls(stream) => stream.get_ref().0,
         }
     }
@@ -96,7 +97,7 @@ impl AsyncRead for Io {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         match self.get_mut() {
-            Io::Clear(stream) => Pin::new(stream).poll_read(cx, buffer),
+            Io::Plain(stream) => Pin::new(stream).poll_read(cx, buffer),
             Io::Tls(stream) => Pin::new(stream.as_mut()).poll_read(cx, buffer),
         }
     }
@@ -109,8 +110,8 @@ impl AsyncWrite for Io {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         match self.get_mut() {
-            // A socket with room takes the bytes at once; only about a full one does the runtime have to be asked.
-            Io::Clear(stream) => match SockRef::from(&*stream).send(bytes) {
+            // Write directly, and involve the runtime only if the socket buffer is full.
+            Io::Plain(stream) => match SockRef::from(&*stream).send(bytes) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     Pin::new(stream).poll_write(cx, bytes)
                 }
@@ -126,7 +127,7 @@ impl AsyncWrite for Io {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         match self.get_mut() {
-            Io::Clear(stream) => Pin::new(stream).poll_write_vectored(cx, slices),
+            Io::Plain(stream) => Pin::new(stream).poll_write_vectored(cx, slices),
             Io::Tls(stream) => Pin::new(stream.as_mut()).poll_write_vectored(cx, slices),
         }
     }
@@ -137,14 +138,14 @@ impl AsyncWrite for Io {
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
-            Io::Clear(stream) => Pin::new(stream).poll_flush(cx),
+            Io::Plain(stream) => Pin::new(stream).poll_flush(cx),
             Io::Tls(stream) => Pin::new(stream.as_mut()).poll_flush(cx),
         }
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
-            Io::Clear(stream) => Pin::new(stream).poll_shutdown(cx),
+            Io::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
             Io::Tls(stream) => Pin::new(stream.as_mut()).poll_shutdown(cx),
         }
     }

@@ -11,7 +11,7 @@ pub use crate::interim::InterimResponses;
 /// A request with a streaming body.
 #[derive(Debug, Default)]
 pub struct Request {
-    /// All but the body. Boxed: it passes through many hands.
+    /// Everything except the body. Boxed because it is moved often.
     pub parts: Box<RequestParts>,
     /// The body.
     pub body: Body,
@@ -26,13 +26,13 @@ pub struct RequestParts {
     pub uri: Uri,
     /// The target as HTTP/1 carries it, if its query has characters that `uri` holds only percent-encoded.
     pub raw_target: Option<Box<str>>,
-    /// Protocol version of whoever sent it.
+    /// HTTP version used by the sender.
     pub version: Version,
-    /// The fields.
+    /// The headers.
     pub headers: Headers,
     /// Whether a header that the client sent has an [unusual name](is_unusual_name).
     pub has_unusual_names: bool,
-    /// Where responses before the final one go.
+    /// Buffer for interim responses.
     pub interim: InterimResponses,
 }
 
@@ -51,14 +51,14 @@ impl RequestParts {
 pub struct Response {
     /// The status.
     pub status: StatusCode,
-    /// The fields.
+    /// The headers.
     pub headers: Headers,
     /// The body.
     pub body: Body,
 }
 
 impl Response {
-    /// A response without fields.
+    /// Creates a response without headers.
     #[must_use]
     pub fn new(status: StatusCode, body: Body) -> Self {
         Self {

@@ -39,7 +39,7 @@ const OTHER_NAMES: &[&str] = &[
 #[inline]
 pub fn is_proxy_assertion(name: &[u8]) -> bool {
     // Two letters rule out the usual headers, which every request of an untrusted client pays for.
-    let known = match name
+    let candidates = match name
         .first_chunk()
         .map(|start| start.map(|byte| byte | 0x20))
     {
@@ -49,14 +49,14 @@ pub fn is_proxy_assertion(name: &[u8]) -> bool {
         }
         _ => return false,
     };
-    known.iter().any(|known| {
-        let length = if known.ends_with('-') {
-            known.len()
+    candidates.iter().any(|candidates| {
+        let length = if candidates.ends_with('-') {
+            candidates.len()
         } else {
             name.len()
         };
         name.get(..length)
-            .is_some_and(|name| are_lookalike_names(name, known.as_bytes()))
+            .is_some_and(|name| are_lookalike_names(name, candidates.as_bytes()))
     })
 }
 

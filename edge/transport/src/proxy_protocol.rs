@@ -1,5 +1,6 @@
-//! The PROXY protocol, versions 1 and 2: a load balancer begins a connection with a header that names its client.
-//! All listeners of an edge read it here. Source: "The PROXY protocol", haproxy.org, §2.
+//! PROXY protocol, versions 1 and 2: a load balancer starts each connection with a header that
+//! holds the client's address. Used by all listeners of an edge. Source: "The PROXY protocol",
+//! haproxy.org, §2.
 
 use std::{
     io,
@@ -10,99 +11,101 @@ use tokio::{io::AsyncReadExt as _, net::TcpStream};
 
 use crate::trusted_proxies::TrustedProxies;
 
-/// The beginning of a header of version 2.
+/// Signature of a version 2 header.
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
-/// The beginning of a header of version 1.
+/// Prefix of a version 1 header.
 const PREFIX: &[u8] = b"PROXY ";
 /// Longest header of version 1, including CR LF.
 const LINE_BYTES_MAX: usize = 107;
 /// Longest payload of version 2. Addresses take 36 bytes; the rest is for extensions.
 const PAYLOAD_BYTES_MAX: usize = 4096;
 
-/// Both ends of a connection. IPv4 addresses are never mapped into IPv6.
+/// Client and server addresses of a connection. IPv4 addresses are never mapped into IPv6.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ends {
+pub struct ProxiedAddresses {
     /// Address of the client.
     pub client: SocketAddr,
     /// Address that the client connected to.
     pub server: SocketAddr,
 }
 
-/// What a header says about its connection.
+/// A parsed header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Header {
-    /// It is for this client.
-    Client(Ends),
-    /// It is for a client whose address the balancer does not tell (`UNKNOWN`, `AF_UNSPEC`).
+    /// The connection is proxied for this client.
+    Client(ProxiedAddresses),
+    /// The connection is proxied, but the client's address is not reported (`UNKNOWN`,
+    /// `AF_UNSPEC`).
     Unknown,
-    /// It is the balancer's own, such as a health check (`LOCAL`).
+    /// The balancer's own connection, such as a health check (`LOCAL`).
     Local,
 }
 
-/// What a connection begins with.
-enum Beginning {
+/// The first bytes of a connection.
+enum Preamble {
     Header(Header),
     /// No header, but perhaps the first bytes of a request.
     Other([u8; SIGNATURE.len()]),
 }
 
-/// Why no header was read.
+/// Error reading a PROXY protocol header.
 #[derive(Debug, thiserror::Error)]
 pub enum HeaderError {
-    /// The connection is gone.
-    #[error("the connection broke")]
+    /// The connection failed.
+    #[error("the connection failed")]
     Io(#[from] io::Error),
     /// The peer is not a load balancer, or is not configured to send headers.
-    #[error("the connection does not begin with a header of the PROXY protocol")]
+    #[error("the connection does not start with a PROXY protocol header")]
     Malformed,
 }
 
-/// Returns both ends of a connection. If it comes from one of `balancers`, they are taken from its header.
+/// Returns the addresses of a connection. If the peer is one of `balancers`, they are read from its
+/// PROXY header.
 ///
-/// Balancers must send a header. Connections from elsewhere have none, and would not be trusted with one. Nothing behind the
-/// header is read. The peer may never send anything, so the caller has to set a timeout.
+/// Balancers must send a header; other peers are not trusted to. Nothing after the header is read.
+/// The peer may never send anything, so the caller must set a timeout.
 ///
 /// # Errors
-/// A balancer sends no header, or the connection ends first.
-pub async fn ends(
+/// A balancer sends no header, or the connection closes first.
+pub async fn addresses(
     stream: &mut TcpStream,
     remote: SocketAddr,
     balancers: Option<&TrustedProxies>,
-) -> Result<Ends, HeaderError> {
-    let own = Ends {
+) -> Result<ProxiedAddresses, HeaderError> {
+    let direct = ProxiedAddresses {
         client: canonical(remote),
         server: canonical(stream.local_addr()?),
     };
-    if !balancers.is_some_and(|balancers| balancers.contain(remote.ip())) {
-        return Ok(own);
+    if !balancers.is_some_and(|balancers| balancers.contains(remote.ip())) {
+        return Ok(direct);
     }
     let header = read(stream).await;
     if let Err(HeaderError::Malformed) = &header {
-        tracing::debug!(balancer = %remote, "no header of the PROXY protocol from a load balancer");
+        tracing::debug!(balancer = %remote, "load balancer sent no PROXY protocol header");
     }
     Ok(match header? {
-        Header::Client(Ends { client, server }) => Ends {
+        Header::Client(ProxiedAddresses { client, server }) => ProxiedAddresses {
             client: canonical(client),
             server: canonical(server),
         },
-        // The address of the balancer would give this client the trust that the balancer has.
-        Header::Unknown => Ends {
-            client: SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), own.client.port()),
-            ..own
+        // Using the balancer's address would give this client the balancer's trust.
+        Header::Unknown => ProxiedAddresses {
+            client: SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), direct.client.port()),
+            ..direct
         },
-        Header::Local => own,
+        Header::Local => direct,
     })
 }
 
-/// Skips a header if there is one: some load balancers send it with their health checks too. Returns the bytes that were read
-/// if there is none.
+/// Skips a header if there is one: some load balancers send it with their health checks too.
+/// Returns the bytes that were read if there is none.
 ///
 /// # Errors
-/// The header cannot be read, or the connection ends first.
+/// The header cannot be read, or the connection closes first.
 pub async fn skip(stream: &mut TcpStream) -> Result<Vec<u8>, HeaderError> {
-    Ok(match begin(stream).await? {
-        Beginning::Header(_) => Vec::new(),
-        Beginning::Other(read) => read.to_vec(),
+    Ok(match read_preamble(stream).await? {
+        Preamble::Header(_) => Vec::new(),
+        Preamble::Other(read) => read.to_vec(),
     })
 }
 
@@ -111,25 +114,25 @@ fn canonical(address: SocketAddr) -> SocketAddr {
 }
 
 async fn read(stream: &mut TcpStream) -> Result<Header, HeaderError> {
-    match begin(stream).await? {
-        Beginning::Header(header) => Ok(header),
-        Beginning::Other(_) => Err(HeaderError::Malformed),
+    match read_preamble(stream).await? {
+        Preamble::Header(header) => Ok(header),
+        Preamble::Other(_) => Err(HeaderError::Malformed),
     }
 }
 
-async fn begin(stream: &mut TcpStream) -> Result<Beginning, HeaderError> {
-    let mut beginning = [0; SIGNATURE.len()];
-    stream.read_exact(&mut beginning).await?;
-    Ok(if beginning == SIGNATURE {
-        Beginning::Header(read_binary(stream).await?)
-    } else if beginning.starts_with(PREFIX) {
-        Beginning::Header(parse_line(&read_line(stream, &beginning).await?)?)
+async fn read_preamble(stream: &mut TcpStream) -> Result<Preamble, HeaderError> {
+    let mut prefix = [0; SIGNATURE.len()];
+    stream.read_exact(&mut prefix).await?;
+    Ok(if prefix == SIGNATURE {
+        Preamble::Header(read_binary(stream).await?)
+    } else if prefix.starts_with(PREFIX) {
+        Preamble::Header(parse_line(&read_line(stream, &prefix).await?)?)
     } else {
-        Beginning::Other(beginning)
+        Preamble::Other(prefix)
     })
 }
 
-/// Reads a header of version 2 behind its signature.
+/// Reads a version 2 header after its signature.
 async fn read_binary(stream: &mut TcpStream) -> Result<Header, HeaderError> {
     let mut head = [0; 4];
     stream.read_exact(&mut head).await?;
@@ -140,19 +143,19 @@ async fn read_binary(stream: &mut TcpStream) -> Result<Header, HeaderError> {
     }
     let mut payload = vec![0; length];
     stream.read_exact(&mut payload).await?;
-    let ends = match (command, family) {
+    let parsed = match (command, family) {
         (0x20, _) => return Ok(Header::Local),
         // TCP over IPv4 and IPv6.
-        (0x21, 0x11) => binary_ends::<4>(&payload),
-        (0x21, 0x21) => binary_ends::<16>(&payload),
+        (0x21, 0x11) => parse_addresses::<4>(&payload),
+        (0x21, 0x21) => parse_addresses::<16>(&payload),
         (0x21, _) => return Ok(Header::Unknown),
         _ => None,
     };
-    ends.map(Header::Client).ok_or(HeaderError::Malformed)
+    parsed.map(Header::Client).ok_or(HeaderError::Malformed)
 }
 
-/// Parses both addresses, which stand before both ports.
-fn binary_ends<const N: usize>(payload: &[u8]) -> Option<Ends>
+/// Parses the two addresses, followed by the two ports.
+fn parse_addresses<const N: usize>(payload: &[u8]) -> Option<ProxiedAddresses>
 where
     IpAddr: From<[u8; N]>,
 {
@@ -163,23 +166,23 @@ where
     let at = |address: &[u8; N], port: &[u8; 2]| {
         SocketAddr::new(IpAddr::from(*address), u16::from_be_bytes(*port))
     };
-    Some(Ends {
+    Some(ProxiedAddresses {
         client: at(client, client_port),
         server: at(server, server_port),
     })
 }
 
-/// Reads the rest of a header of version 1, and nothing behind it.
-async fn read_line(stream: &mut TcpStream, beginning: &[u8]) -> Result<Vec<u8>, HeaderError> {
-    let mut line = beginning.to_vec();
+/// Reads the rest of a version 1 header, and nothing after it.
+async fn read_line(stream: &mut TcpStream, prefix: &[u8]) -> Result<Vec<u8>, HeaderError> {
+    let mut line = prefix.to_vec();
     let mut ahead = [0; LINE_BYTES_MAX];
     while !line.ends_with(b"\n") {
-        let room = LINE_BYTES_MAX.saturating_sub(line.len());
-        let seen = stream.peek(&mut ahead[..room]).await?;
+        let remaining = LINE_BYTES_MAX.saturating_sub(line.len());
+        let seen = stream.peek(&mut ahead[..remaining]).await?;
         let end = ahead[..seen].iter().position(|byte| *byte == b'\n');
         let taken = end.map_or(seen, |end| end + 1);
         if taken == 0 {
-            // The line is too long, or the connection has ended.
+            // The line is too long, or the connection has closed.
             return Err(HeaderError::Malformed);
         }
         stream.read_exact(&mut ahead[..taken]).await?;
@@ -208,7 +211,7 @@ fn parse_line(line: &[u8]) -> Result<Header, HeaderError> {
             server,
             client_port,
             server_port,
-        ] => Ok(Header::Client(Ends {
+        ] => Ok(Header::Client(ProxiedAddresses {
             client: at(client, client_port)?,
             server: at(server, server_port)?,
         })),
@@ -222,7 +225,7 @@ mod tests {
 
     use super::*;
 
-    /// The result of `read` on a connection on which bytes arrive in two pieces.
+    /// Runs `read` on a connection that delivers `bytes` in two writes.
     async fn reading<T>(bytes: &[u8], cut: usize, read: impl AsyncFnOnce(TcpStream) -> T) -> T {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -238,8 +241,8 @@ mod tests {
         tokio::join!(sending, reading).1
     }
 
-    /// The header of these bytes, and the bytes behind it.
-    async fn read_of(bytes: &[u8], cut: usize) -> (Result<Header, String>, Vec<u8>) {
+    /// Returns the parsed header and the remaining bytes.
+    async fn read_split(bytes: &[u8], cut: usize) -> (Result<Header, String>, Vec<u8>) {
         let reading = reading(bytes, cut, async |mut stream| {
             let read = read(&mut stream).await.map_err(|error| error.to_string());
             let mut rest = Vec::new();
@@ -251,11 +254,11 @@ mod tests {
 
     fn client(client: &str, server: &str) -> Header {
         let [client, server] = [client, server].map(|end| end.parse().unwrap());
-        Header::Client(Ends { client, server })
+        Header::Client(ProxiedAddresses { client, server })
     }
 
     #[tokio::test]
-    async fn both_versions_tell_who_the_client_is_and_leave_what_it_says() {
+    async fn parses_both_versions_and_leaves_payload() {
         let content = |head: [u8; 4], content: &[u8]| [&SIGNATURE[..], &head, content].concat();
         let four = [192, 0, 2, 7, 198, 51, 100, 1, 220, 4, 35, 132];
         let mut six = [0_u8; 40];
@@ -284,7 +287,7 @@ mod tests {
         ] {
             let bytes = [&header[..], b"\0\0\0\nfirst\n"].concat();
             for cut in [1, 13, header.len()] {
-                let (read, rest) = read_of(&bytes, cut).await;
+                let (read, rest) = read_split(&bytes, cut).await;
                 assert_eq!(read, Ok(expected), "{header:?}");
                 assert_eq!(rest, b"\0\0\0\nfirst\n");
             }
@@ -292,7 +295,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_no_header_is_refused() {
+    async fn rejects_malformed_header() {
         let long = [b"PROXY TCP4 ", &[b'1'; 200][..]].concat();
         for bytes in [
             &b"\0\0\0\x0a\0\x12\0\0\0\0\0\x01\xff\xff"[..],
@@ -302,23 +305,25 @@ mod tests {
             b"\r\n\r\n\0\r\nQUIT\n\x21\x11\xff\xff",
             b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x04\0\0\0\0",
         ] {
-            let (read, _) = read_of(bytes, 12).await;
+            let (read, _) = read_split(bytes, 12).await;
             assert!(read.unwrap_err().contains("PROXY"), "{bytes:?}");
         }
     }
 
-    /// The client of a connection from 127.0.0.1 that begins with `header`.
-    async fn taken_for(header: &[u8]) -> String {
+    /// Returns the client IP of a connection from 127.0.0.1 that starts with `header`.
+    async fn client_ip(header: &[u8]) -> String {
         let reading = reading(header, 12, async |mut stream| {
             let remote = stream.peer_addr().unwrap();
             let balancers = "127.0.0.1".parse().unwrap();
-            ends(&mut stream, remote, Some(&balancers)).await.unwrap()
+            addresses(&mut stream, remote, Some(&balancers))
+                .await
+                .unwrap()
         });
         reading.await.client.ip().to_string()
     }
 
     #[tokio::test]
-    async fn only_the_balancer_itself_has_its_address() {
+    async fn only_local_header_uses_balancer_address() {
         for (header, expected) in [
             (
                 &b"PROXY TCP6 ::ffff:192.0.2.7 ::ffff:198.51.100.1 5 6\r\n"[..],
@@ -328,7 +333,7 @@ mod tests {
             (b"\r\n\r\n\0\r\nQUIT\n\x21\0\0\0", "0.0.0.0"),
             (b"\r\n\r\n\0\r\nQUIT\n\x20\0\0\0", "127.0.0.1"),
         ] {
-            assert_eq!(taken_for(header).await, expected, "{header:?}");
+            assert_eq!(client_ip(header).await, expected, "{header:?}");
         }
     }
 }

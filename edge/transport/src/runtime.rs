@@ -12,8 +12,9 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for LocalExecu
     }
 }
 
-/// Threads of a worker for name lookups, the only blocking calls: one that gets no answer keeps its thread for half a
-/// minute, and must not hold up those of other names. They are made when they are needed.
+/// Maximum threads per worker for DNS lookups, the only blocking calls. A lookup that gets no
+/// response holds its thread for half a minute and must not delay other lookups. Threads are
+/// created on demand.
 pub const BLOCKING_THREADS_MAX: usize = 64;
 
 /// Makes the runtime of a thread that serves requests.

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 ///
 /// Because only its worker adds to it, a plain load and store suffice: no locked instruction.
 #[derive(Debug, Default)]
-pub struct Tally(AtomicU64);
+pub struct LocalCounter(AtomicU64);
 
-impl Tally {
+impl LocalCounter {
     /// Adds `amount`. Only one thread may call this.
     #[inline]
     pub fn add(&self, amount: u64) {

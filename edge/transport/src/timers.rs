@@ -17,7 +17,7 @@ const TICK_MS: u32 = 100;
 const TICKS_PER_SECOND: u64 = 10;
 const UNARMED: u64 = u64::MAX;
 
-/// Entries kept for the next deadlines: most requests need one for a moment.
+/// Maximum number of entries pooled for reuse: most requests need one briefly.
 const SPARE_MAX: usize = 256;
 
 thread_local! {
@@ -29,7 +29,8 @@ struct Timers {
     tick: Cell<u64>,
     ticking: Cell<bool>,
     entries: RefCell<Vec<Rc<Entry>>>,
-    /// Those of `entries` that no deadline has. They stay registered: removing one touches another, which is not in the cache.
+    /// Unused members of `entries`. They stay registered: removing one touches another, which is
+    /// not in the CPU cache.
     spare: RefCell<Vec<Rc<Entry>>>,
     date: RefCell<Option<(u64, HeaderValue)>>,
 }
@@ -76,7 +77,7 @@ impl Timers {
         entry
     }
 
-    /// Takes back an entry that is unarmed and wakes nobody.
+    /// Releases an entry that is disarmed and has no waker.
     fn remove(&self, entry: &Rc<Entry>) {
         let mut spare = self.spare.borrow_mut();
         if spare.len() < SPARE_MAX {
@@ -113,7 +114,8 @@ impl Timers {
     }
 }
 
-/// Wakes every task of this thread that holds a deadline, so that it looks at its state again (used to drain).
+/// Wakes every task of this thread that holds a deadline, so that it rechecks its state. Used for
+/// draining.
 pub(crate) fn wake_all() {
     TIMERS.with(|timers| {
         for entry in timers.entries.borrow().iter() {
@@ -144,7 +146,7 @@ pub(crate) fn http_date() -> HeaderValue {
     })
 }
 
-/// Ticks since this thread began to count: a clock that costs no system call, and is up to two ticks behind.
+/// Returns this thread's tick count: a clock that costs no system call and lags by up to two ticks.
 pub(crate) fn ticks() -> u64 {
     TIMERS.with(|timers| {
         if !timers.ticking.get() {
@@ -154,8 +156,8 @@ pub(crate) fn ticks() -> u64 {
     })
 }
 
-/// How many ticks a time takes, rounded up.
-pub(crate) fn ticks_of(time: Duration) -> u64 {
+/// Converts a duration to ticks, rounding up.
+pub(crate) fn to_ticks(time: Duration) -> u64 {
     let ticks = time.as_secs().saturating_mul(TICKS_PER_SECOND);
     let rest = time.subsec_nanos().div_ceil(TICK.subsec_nanos());
     ticks.saturating_add(rest.into()).min(UNARMED / 2)
@@ -189,7 +191,7 @@ impl Deadline {
     /// Arms the deadline `after` from now, replacing what was armed.
     pub fn arm(&self, after: Duration) {
         let now = TIMERS.with(|timers| timers.tick.get());
-        let due = now.saturating_add(ticks_of(after)).saturating_add(1);
+        let due = now.saturating_add(to_ticks(after)).saturating_add(1);
         self.entry.due.set(due);
         self.entry.expired.set(false);
     }
@@ -207,13 +209,13 @@ impl Deadline {
         self.entry.expired.set(false);
     }
 
-    /// Disarms the deadline and forgets the task, so that another one can take it over.
-    pub(crate) fn leave(&self) {
+    /// Disarms the deadline and clears its waker, so that another task can take it over.
+    pub(crate) fn release(&self) {
         self.disarm();
         self.entry.waker.take();
     }
 
-    /// Wakes the task that waits for the deadline, and forgets it.
+    /// Wakes the waiting task and clears the waker.
     pub(crate) fn wake(&self) {
         if let Some(waker) = self.entry.waker.take() {
             waker.wake();
@@ -227,7 +229,7 @@ impl Deadline {
         }
         let mut waker = self.entry.waker.borrow_mut();
         match waker.as_mut() {
-            Some(known) => known.clone_from(cx.waker()),
+            Some(current) => current.clone_from(cx.waker()),
             None => *waker = Some(cx.waker().clone()),
         }
         Poll::Pending
@@ -236,23 +238,23 @@ impl Deadline {
 
 impl Drop for Deadline {
     fn drop(&mut self) {
-        self.leave();
+        self.release();
         // At thread exit the thread-local may be gone before the last deadline: nothing to unregister then.
         let _ = TIMERS.try_with(|timers| timers.remove(&self.entry));
     }
 }
 
-/// Marks the ticker as gone however its task ends, so that the next deadline starts a new one.
-struct Ticking;
+/// Marks the ticker as stopped however its task exits, so that the next deadline starts a new one.
+struct TickerGuard;
 
-impl Drop for Ticking {
+impl Drop for TickerGuard {
     fn drop(&mut self) {
         let _ = TIMERS.try_with(|timers| timers.ticking.set(false));
     }
 }
 
 async fn tick() {
-    let _ticking = Ticking;
+    let _ticking = TickerGuard;
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
@@ -283,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deadline_expires_no_earlier_than_asked_and_not_much_later() {
+    fn deadline_expires_on_time() {
         run(async {
             let deadline = Deadline::new();
             let start = Instant::now();
@@ -297,9 +299,9 @@ mod tests {
     #[test]
     fn times_are_rounded_up_to_ticks() {
         for (ms, expected) in [(0, 0), (1, 1), (100, 1), (101, 2), (999, 10), (30_001, 301)] {
-            assert_eq!(ticks_of(Duration::from_millis(ms)), expected, "{ms}");
+            assert_eq!(to_ticks(Duration::from_millis(ms)), expected, "{ms}");
         }
-        assert!(ticks_of(Duration::MAX) > ticks_of(Duration::from_secs(1 << 40)));
+        assert!(to_ticks(Duration::MAX) > to_ticks(Duration::from_secs(1 << 40)));
     }
 
     #[test]
@@ -315,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_deadline_knows_nothing_of_the_one_before() {
+    fn reused_deadline_starts_clean() {
         run(async {
             let before = Deadline::new();
             before.arm(Duration::from_millis(1));
@@ -332,7 +334,7 @@ mod tests {
         run(async {
             let mut deadlines: Vec<Deadline> =
                 (0..2 * SPARE_MAX).map(|_| Deadline::new()).collect();
-            // More than are kept as spares.
+            // More than the pool holds.
             deadlines.drain(1..SPARE_MAX + 5);
             deadlines.remove(0);
             deadlines.push(Deadline::new());

@@ -8,7 +8,7 @@ use ipnet::IpNet;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TrustedProxies(Box<[IpNet]>);
 
-/// A setting that is none.
+/// An invalid setting.
 #[derive(Debug, thiserror::Error)]
 #[error("{found:?} is not {expected}")]
 pub struct ForwardingError {
@@ -30,14 +30,14 @@ impl ForwardingError {
 impl FromStr for TrustedProxies {
     type Err = ForwardingError;
 
-    /// Addresses and networks, comma-separated; none of them trusts nobody.
+    /// Parses comma-separated addresses and networks; an empty list trusts no peer.
     fn from_str(text: &str) -> Result<Self, ForwardingError> {
-        let members = text.split(',').map(str::trim);
-        let networks = members.filter(|member| !member.is_empty()).map(|member| {
-            let address = member.parse::<IpAddr>().map(IpNet::from);
+        let entries = text.split(',').map(str::trim);
+        let networks = entries.filter(|entry| !entry.is_empty()).map(|entry| {
+            let address = entry.parse::<IpAddr>().map(IpNet::from);
             address
-                .or_else(|_| member.parse())
-                .map_err(|_invalid| ForwardingError::new(member, "an address or a network"))
+                .or_else(|_| entry.parse())
+                .map_err(|_invalid| ForwardingError::new(entry, "an address or a network"))
         });
         networks.collect::<Result<_, _>>().map(Self)
     }
@@ -46,8 +46,8 @@ impl FromStr for TrustedProxies {
 impl TrustedProxies {
     /// Whether `address` is a trusted proxy.
     #[must_use]
-    pub fn contain(&self, address: IpAddr) -> bool {
-        // Sockets of both families show IPv4 addresses inside IPv6.
+    pub fn contains(&self, address: IpAddr) -> bool {
+        // Dual-stack sockets report IPv4 addresses mapped into IPv6.
         let address = address.to_canonical();
         self.0.iter().any(|network| network.contains(&address))
     }

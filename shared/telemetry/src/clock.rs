@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-/// Milliseconds since 1970 by this node's clock.
+/// Returns this node's Unix time in milliseconds.
 pub fn now_ms() -> u64 {
     let since = SystemTime::now()
         .duration_since(SystemTime::UNIX_EPOCH)

@@ -1,5 +1,5 @@
-//! Logging set-up, owned tasks, metric names, limits of the process and what its service manager is told. No domain types, no
-//! network.
+//! Logging setup, task groups, metric names, process limits and service-manager notifications. No
+//! domain types, no network.
 
 #![warn(missing_docs)]
 

@@ -28,7 +28,7 @@ pub enum LoggingError {
     InvalidFilter {
         /// The directive as given.
         filter: String,
-        /// What the parser said.
+        /// The parser's error.
         #[source]
         source: tracing_subscriber::filter::ParseError,
     },

@@ -8,7 +8,7 @@ pub const EDGE_HTTP_REQUESTS: &str = "tidegate_edge_http_requests";
 pub const EDGE_HTTP_REQUEST_DURATION: &str = "tidegate_edge_http_request_duration_seconds";
 /// Client connections open now.
 pub const EDGE_HTTP_CONNECTIONS: &str = "tidegate_edge_http_connections";
-/// Requests refused before routing, by reason.
+/// Requests rejected before routing, by reason.
 pub const EDGE_HTTP_REJECTED: &str = "tidegate_edge_http_rejected";
 /// Conditions of steps, flows and plans that failed to evaluate and counted as false, by API.
 pub const EDGE_HTTP_FAILED_CONDITIONS: &str = "tidegate_edge_http_failed_conditions";
@@ -20,83 +20,85 @@ pub const EDGE_WORKER_TASKS: &str = "tidegate_edge_worker_tasks";
 pub const EDGE_UPSTREAM_ERRORS: &str = "tidegate_edge_upstream_errors";
 /// 1 while health checks let requests through to an endpoint, by API, group and endpoint.
 pub const EDGE_ENDPOINT_UP: &str = "tidegate_edge_endpoint_up";
-/// Requests answered, by API, plan and status class.
+/// Responses sent, by API, plan and status class.
 pub const EDGE_PLAN_REQUESTS: &str = "tidegate_edge_plan_requests";
-/// Calls of endpoints, by API, group, endpoint and status class; `none` without an answer.
+/// Requests to endpoints, by API, group, endpoint and status class; `none` if there was no
+/// response.
 pub const EDGE_ENDPOINT_REQUESTS: &str = "tidegate_edge_endpoint_requests";
 /// Time spent waiting for the response heads of endpoints, by API, group and endpoint.
 pub const EDGE_ENDPOINT_SECONDS: &str = "tidegate_edge_endpoint_response_seconds";
 /// Endpoints found for a discovered group, by API, group and kind of source.
 pub const EDGE_DISCOVERY_ENDPOINTS: &str = "tidegate_edge_discovery_endpoints";
-/// 1 while the source of a discovered group answers, by API, group and kind of source.
+/// 1 while the source of a discovered group responds, by API, group and kind of source.
 pub const EDGE_DISCOVERY_CURRENT: &str = "tidegate_edge_discovery_current";
 /// Failures of the source of a discovered group, by API, group and kind of source.
 pub const EDGE_DISCOVERY_FAILURES: &str = "tidegate_edge_discovery_failures";
 /// Revision of the active configuration.
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
-/// Views refused as a whole, by code.
-pub const EDGE_SYNC_REFUSALS: &str = "tidegate_edge_sync_refusals";
+/// Views rejected as a whole, by code.
+pub const EDGE_SYNC_REJECTIONS: &str = "tidegate_edge_sync_refusals";
 /// Objects the edge could not use.
 pub const EDGE_SYNC_OBJECTS_REFUSED: &str = "tidegate_edge_sync_objects_refused";
 /// 1 while the stream to the control plane is up.
 pub const EDGE_SYNC_CONNECTED: &str = "tidegate_edge_sync_connected";
-/// End of the certificate an edge shows the control plane, seconds since 1970; 0 before there is one.
+/// Expiry of the edge's client certificate, in seconds since 1970; 0 before there is one.
 pub const EDGE_CERTIFICATE_EXPIRY: &str = "tidegate_edge_certificate_expiry_seconds";
 /// Full transfers received, by reason: `new` if the edge had nothing, `resent` if it had, which should not be.
 pub const EDGE_SYNC_FULL: &str = "tidegate_edge_sync_full_transfers";
 /// Named alarms raised since the start, by code.
 pub const EDGE_ALARMS: &str = "tidegate_edge_alarms";
-/// Requests that met a limit shared with other edges, by outcome; `uncounted_…` while no owner answers.
+/// Requests subject to a shared limit, by outcome; `uncounted_…` while no owner responds.
 pub const EDGE_QUOTA_REQUESTS: &str = "tidegate_edge_quota_requests";
 /// Those of them that had to wait for an owner.
 pub const EDGE_QUOTA_WAITS: &str = "tidegate_edge_quota_waits";
-/// Those of them whose counter had no room: this edge keeps their limit for itself, or refuses them.
+/// Those of them whose counter exceeded the counter limit: this edge enforces their limit locally,
+/// or rejects them.
 pub const EDGE_QUOTA_CROWDED: &str = "tidegate_edge_quota_crowded";
-/// Tokens of shared limits that owners gave this edge, and that it gave back, by direction.
+/// Tokens of shared limits leased to this edge and returned by it, by direction.
 pub const EDGE_QUOTA_TOKENS: &str = "tidegate_edge_quota_tokens";
 /// Counters of shared limits that this edge uses now.
 pub const EDGE_QUOTA_COUNTERS: &str = "tidegate_edge_quota_counters";
 /// 1 while an owner of shared limits can be reached, by node.
 pub const EDGE_QUOTA_OWNER_REACHED: &str = "tidegate_edge_quota_owner_reached";
-/// Time since an owner of shared limits answered last, by node.
-pub const EDGE_QUOTA_ANSWER_AGE: &str = "tidegate_edge_quota_answer_age_seconds";
+/// Time since the last response from an owner of shared limits, by node.
+pub const EDGE_QUOTA_RESPONSE_AGE: &str = "tidegate_edge_quota_answer_age_seconds";
 /// Access-log records dropped because the writer was behind.
 pub const EDGE_ACCESS_LOG_DROPPED: &str = "tidegate_edge_access_log_dropped";
 /// TCP client connections open now, by API.
 pub const EDGE_TCP_CONNECTIONS: &str = "tidegate_edge_tcp_connections";
-/// TCP connections that found their API and ended, by API and ending.
+/// Closed TCP connections that were routed to an API, by API and close reason.
 pub const EDGE_TCP_ENDED: &str = "tidegate_edge_tcp_ended";
-/// TCP client connections that came to nothing, by reason.
+/// Rejected or failed TCP client connections, by reason.
 pub const EDGE_TCP_REFUSED: &str = "tidegate_edge_tcp_refused";
-/// Bytes passed by TCP connections that have ended, by API and receiver.
+/// Bytes proxied by closed TCP connections, by API and receiver.
 pub const EDGE_TCP_BYTES: &str = "tidegate_edge_tcp_bytes";
 /// Access-log records of TCP connections dropped because the writer was behind.
 pub const EDGE_TCP_ACCESS_LOG_DROPPED: &str = "tidegate_edge_tcp_access_log_dropped";
 /// Connections of Kafka clients open now, by API.
 pub const EDGE_KAFKA_CONNECTIONS: &str = "tidegate_edge_kafka_connections";
-/// Connections of Kafka clients that found their API and ended, by API and ending.
+/// Closed Kafka client connections that were routed to an API, by API and close reason.
 pub const EDGE_KAFKA_ENDED: &str = "tidegate_edge_kafka_ended";
-/// Connections of Kafka clients that came to nothing, by reason.
+/// Rejected or failed Kafka client connections, by reason.
 pub const EDGE_KAFKA_REFUSED: &str = "tidegate_edge_kafka_refused";
 /// Requests of Kafka clients, by API and kind.
 pub const EDGE_KAFKA_REQUESTS: &str = "tidegate_edge_kafka_requests";
-/// Requests of Kafka clients that the edge answered itself because nothing of them may reach the cluster, by API and kind.
+/// Kafka requests that were denied entirely, so the edge responded itself, by API and kind.
 pub const EDGE_KAFKA_DENIED: &str = "tidegate_edge_kafka_denied";
-/// Seconds that Kafka clusters took to answer, long polls included, by API and kind of request.
+/// Response time of Kafka clusters in seconds, including long polls, by API and kind of request.
 pub const EDGE_KAFKA_CLUSTER_SECONDS: &str = "tidegate_edge_kafka_cluster_seconds";
 /// Bytes passed between Kafka clients and clusters, by API and receiver.
 pub const EDGE_KAFKA_BYTES: &str = "tidegate_edge_kafka_bytes";
-/// Connections of Kafka clients that were let in and are open now, by API, application and id of the API key.
+/// Open connections of admitted Kafka clients, by API, application and API key ID.
 pub const EDGE_KAFKA_APPLICATION_CONNECTIONS: &str = "tidegate_edge_kafka_application_connections";
-/// Bytes passed with Kafka clients that were let in, by API, application, id of the API key and receiver.
+/// Bytes exchanged with admitted Kafka clients, by API, application, API key ID and receiver.
 pub const EDGE_KAFKA_APPLICATION_BYTES: &str = "tidegate_edge_kafka_application_bytes";
 /// Bytes of the records that applications write to topics and read from them, by API, application, topic and receiver; on request.
 pub const EDGE_KAFKA_TOPIC_BYTES: &str = "tidegate_edge_kafka_topic_bytes";
 /// The records themselves, by the same labels; on request.
 pub const EDGE_KAFKA_TOPIC_RECORDS: &str = "tidegate_edge_kafka_topic_records";
-/// Seconds for which Kafka clients were told to be quiet by limits, by API.
+/// Seconds for which Kafka clients were throttled, by API.
 pub const EDGE_KAFKA_THROTTLED_SECONDS: &str = "tidegate_edge_kafka_throttled_seconds";
-/// Seconds that Kafka clients waited until the edge knew what it needed to decide (counters, names of topics, schemas), by API.
+/// Seconds that Kafka clients waited for policy inputs (counters, topic names, schemas), by API.
 pub const EDGE_KAFKA_DECISION_SECONDS: &str = "tidegate_edge_kafka_decision_seconds";
 /// Access-log records of Kafka connections dropped because the writer was behind.
 pub const EDGE_KAFKA_ACCESS_LOG_DROPPED: &str = "tidegate_edge_kafka_access_log_dropped";
@@ -114,5 +116,5 @@ pub const CONTROL_QUOTA_OWNER_CHANGES: &str = "tidegate_control_quota_owner_chan
 pub const CONTROL_QUOTA_SHARDS: &str = "tidegate_control_quota_shards";
 /// Reports of edges about counters that a control-plane node owns.
 pub const CONTROL_QUOTA_REPORTS: &str = "tidegate_control_quota_reports";
-/// Marks of counters that a control-plane node has written to the replicated state.
+/// Quota high-water marks that a control-plane node has written to the replicated state.
 pub const CONTROL_QUOTA_MARKS: &str = "tidegate_control_quota_marks";

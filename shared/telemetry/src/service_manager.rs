@@ -22,11 +22,11 @@ pub fn ready(status: &str) {
     notify(&format!("READY=1\nSTATUS={status}"));
 }
 
-/// Reports that the program stops, which takes `longest` at most.
-pub fn stopping(longest: Duration) {
-    let longest = longest.as_micros();
+/// Reports that the program is stopping, which takes at most `timeout`.
+pub fn stopping(timeout: Duration) {
+    let timeout = timeout.as_micros();
     notify(&format!(
-        "STOPPING=1\nSTATUS=stopping\nEXTEND_TIMEOUT_USEC={longest}"
+        "STOPPING=1\nSTATUS=stopping\nEXTEND_TIMEOUT_USEC={timeout}"
     ));
 }
 
@@ -63,9 +63,9 @@ mod tests {
         ] {
             let manager = UnixDatagram::bind_addr(&address.unwrap()).unwrap();
             send(OsStr::new(&socket), "READY=1").unwrap();
-            let mut heard = [0; 64];
-            let length = manager.recv(&mut heard).unwrap();
-            assert_eq!(&heard[..length], b"READY=1");
+            let mut received = [0; 64];
+            let length = manager.recv(&mut received).unwrap();
+            assert_eq!(&received[..length], b"READY=1");
         }
         std::fs::remove_file(path).unwrap();
     }

@@ -1,15 +1,15 @@
-//! The seam through which a simulation runs several processes on one thread.
+//! Hook through which a simulation runs several processes on one thread.
 //!
-//! Code that starts its tasks with [`crate::tasks`] runs unchanged in both worlds: in a program on
-//! tokio and its threads, in a simulation in an order that one seed decides.
+//! Code that spawns its tasks with [`crate::tasks`] runs unchanged on tokio in production and in a
+//! seed-determined order in a simulation.
 
 use std::{cell::RefCell, sync::Arc};
 
 use futures::future::BoxFuture;
 
-/// A simulated process: owns its tasks, which end with it, and its chance.
+/// A simulated process, which owns its tasks and its random number generator.
 pub trait Process: Send + Sync {
-    /// Takes over a task.
+    /// Spawns a task in this process.
     fn spawn(&self, task: BoxFuture<'static, ()>);
 
     /// The next random number.
@@ -28,15 +28,15 @@ pub fn current() -> Option<Arc<dyn Process>> {
 
 /// Runs `run` as a part of `process`.
 pub fn within<T>(process: &Arc<dyn Process>, run: impl FnOnce() -> T) -> T {
-    /// Puts the process before back, also when `run` panics.
-    struct Leave(Option<Arc<dyn Process>>);
+    /// Restores the previous process, even if `run` panics.
+    struct RestoreGuard(Option<Arc<dyn Process>>);
 
-    impl Drop for Leave {
+    impl Drop for RestoreGuard {
         fn drop(&mut self) {
             CURRENT.set(self.0.take());
         }
     }
 
-    let _leave = Leave(CURRENT.replace(Some(Arc::clone(process))));
+    let _guard = RestoreGuard(CURRENT.replace(Some(Arc::clone(process))));
     run()
 }

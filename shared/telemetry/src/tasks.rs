@@ -15,9 +15,9 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::simulation;
 
-/// A set of tasks that ends together.
+/// A group of tasks that are cancelled together.
 ///
-/// Clones share the set. Dropping a handle of a task does not end the task; [`Tasks::stop`] does.
+/// Clones share the group. Dropping a task's handle does not cancel it; [`Tasks::stop`] does.
 #[derive(Debug, Clone, Default)]
 pub struct Tasks {
     tracker: TaskTracker,
@@ -60,7 +60,7 @@ impl Tasks {
         self.cancelled.clone()
     }
 
-    /// Cancels every task and waits for the last to end; false if some outlive `deadline`.
+    /// Cancels every task and waits for them. Returns false if some outlive `deadline`.
     pub async fn stop(&self, deadline: Duration) -> bool {
         self.cancelled.cancel();
         self.tracker.close();
@@ -79,24 +79,24 @@ where
     let Some(process) = simulation::current() else {
         return tokio::spawn(future);
     };
-    let (ended, output) = oneshot::channel();
+    let (done, output) = oneshot::channel();
     process.spawn(Box::pin(async move {
-        // Nobody may wait for it.
-        let _ = ended.send(future.await);
+        // The handle may have been dropped.
+        let _ = done.send(future.await);
     }));
     tokio::spawn(async move {
         match output.await {
             Ok(output) => output,
-            // The task ended with its process, and so did everyone who could wait for it.
+            // The task's process was killed, along with every task that could await it.
             Err(_dropped) => pending().await,
         }
     })
 }
 
-/// Runs work that blocks its thread, where it holds up nothing else.
+/// Runs blocking work on the blocking pool.
 ///
 /// # Errors
-/// When the work panicked.
+/// Fails if the work panicked.
 pub async fn blocking<T, W>(work: W) -> Result<T, JoinError>
 where
     T: Send + 'static,

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context as _, bail};
 
-/// Longest time a read or write may take: whoever is silent for so long hangs.
+/// Read and write timeout.
 const IO_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A response as it came over the wire.
@@ -38,10 +38,10 @@ impl Response {
         String::from_utf8_lossy(&self.body).into_owned()
     }
 
-    /// The body as JSON.
+    /// Parses the body as JSON.
     ///
     /// # Errors
-    /// Fails if it is none.
+    /// Fails if it is not JSON.
     pub fn json(&self) -> anyhow::Result<serde_json::Value> {
         serde_json::from_slice(&self.body).with_context(|| format!("not JSON: {}", self.text()))
     }
@@ -57,7 +57,7 @@ impl Connection {
     /// Connects.
     ///
     /// # Errors
-    /// Fails if nobody listens.
+    /// Fails if the connection cannot be established.
     pub fn open(address: SocketAddr) -> anyhow::Result<Self> {
         let stream = TcpStream::connect_timeout(&address, IO_TIMEOUT)
             .with_context(|| format!("connect to {address}"))?;
@@ -143,7 +143,7 @@ impl Connection {
     pub fn line(&mut self) -> anyhow::Result<String> {
         let mut line = String::new();
         if self.reader.read_line(&mut line)? == 0 {
-            bail!("the connection ended");
+            bail!("connection closed");
         }
         Ok(line.trim_end_matches(['\r', '\n']).to_owned())
     }

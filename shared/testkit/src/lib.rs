@@ -11,7 +11,7 @@ mod upstream;
 mod wait;
 
 pub use server::Server;
-pub use system::{EdgeAddresses, Ran, Stopped, System};
+pub use system::{CommandOutput, EdgeAddresses, Stopped, System};
 pub use traffic::Traffic;
 pub use upstream::Upstream;
-pub use wait::{HANGING, PATIENCE, eventually, wait_for, within};
+pub use wait::{HANG_TIMEOUT, TEST_TIMEOUT, eventually, wait_for, within};

@@ -51,10 +51,14 @@ fn describe(command: &clap::Command, path: &str, lines: &mut Vec<String>) {
         if is_inherited || argument.get_id() == "help" {
             continue;
         }
-        let facts = facts(argument);
+        let properties = properties(argument);
         for name in names(argument) {
             lines.push(format!("{path} {name}"));
-            lines.extend(facts.iter().map(|fact| format!("{path} {name} {fact}")));
+            lines.extend(
+                properties
+                    .iter()
+                    .map(|property| format!("{path} {name} {property}")),
+            );
         }
     }
     for subcommand in command
@@ -84,29 +88,29 @@ fn names(argument: &clap::Arg) -> Vec<String> {
         .collect()
 }
 
-fn facts(argument: &clap::Arg) -> Vec<String> {
-    let mut facts = Vec::new();
-    facts.extend(
+fn properties(argument: &clap::Arg) -> Vec<String> {
+    let mut properties = Vec::new();
+    properties.extend(
         argument
             .get_env()
             .map(|name| format!("env={}", name.display())),
     );
-    facts.extend(argument.is_global_set().then(|| "global".to_owned()));
+    properties.extend(argument.is_global_set().then(|| "global".to_owned()));
     if !argument.get_action().takes_values() {
-        facts.push("switch".to_owned());
-        return facts;
+        properties.push("switch".to_owned());
+        return properties;
     }
-    facts.extend((!argument.is_required_set()).then(|| "optional".to_owned()));
+    properties.extend((!argument.is_required_set()).then(|| "optional".to_owned()));
     let defaults = argument.get_default_values().iter();
-    facts.extend(defaults.map(|value| format!("default={}", value.display())));
+    properties.extend(defaults.map(|value| format!("default={}", value.display())));
     for value in argument.get_possible_values() {
-        facts.extend(
+        properties.extend(
             value
                 .get_name_and_aliases()
                 .map(|name| format!("value={name}")),
         );
     }
-    facts
+    properties
 }
 
 #[cfg(test)]

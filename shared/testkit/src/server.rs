@@ -1,4 +1,4 @@
-//! Servers of others that edges talk to: real ones, each a process of its own on a free port.
+//! Real third-party servers that edges talk to, each a process on a free port.
 
 use std::{
     fs,
@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use tempfile::TempDir;
 
-use crate::{PATIENCE, eventually};
+use crate::{TEST_TIMEOUT, eventually};
 
 const ENTRIES: &str = "\
 dn: dc=example,dc=org
@@ -33,7 +33,7 @@ mail: ann@example.com
 userPassword: secret
 ";
 
-/// A server process; it ends when dropped. `deploy/setup-debian.sh` installs the programs.
+/// A server process, killed on drop. `deploy/setup-debian.sh` installs the programs.
 #[derive(Debug)]
 pub struct Server {
     child: Child,
@@ -42,7 +42,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a Redis that wants the password `hush` and keeps nothing on disk.
+    /// Starts a Redis with the password `hush` and no persistence.
     ///
     /// # Errors
     /// Fails if it does not start.
@@ -100,7 +100,7 @@ impl Server {
         Self::start(|port, directory| {
             let config = configure(directory, more)?;
             let mut command = Command::new("slapd");
-            // A level of messages keeps it in the foreground.
+            // Setting a debug level keeps slapd in the foreground.
             command.args(["-d", "0", "-h", &format!("ldap://127.0.0.1:{port}/"), "-f"]);
             command.arg(config);
             Ok(command)
@@ -123,7 +123,7 @@ impl Server {
             port,
             _directory: directory,
         };
-        eventually("the server to listen", PATIENCE, || {
+        eventually("the server to listen", TEST_TIMEOUT, || {
             Ok(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok())
         })?;
         Ok(server)
@@ -141,10 +141,10 @@ impl Server {
         self.child.id()
     }
 
-    /// Ends it.
+    /// Kills the server.
     ///
     /// # Errors
-    /// Fails if it cannot be ended.
+    /// Fails if it cannot be killed.
     pub fn stop(&mut self) -> anyhow::Result<()> {
         self.child.kill()?;
         self.child.wait()?;
@@ -154,12 +154,12 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It may have ended, which is the goal.
+        // It may have exited already.
         let _ = self.stop();
     }
 }
 
-/// Makes the database of a directory, and gives its configuration.
+/// Creates the LDAP database and returns the path of its configuration.
 fn configure(directory: &Path, more: &str) -> anyhow::Result<PathBuf> {
     let config = directory.join("slapd.conf");
     let data = directory.join("data");

@@ -16,7 +16,7 @@ use nix::{
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{PATIENCE, wait_for};
+use crate::{TEST_TIMEOUT, wait_for};
 
 /// A running `tidegate dev`; stopped when dropped.
 #[derive(Debug)]
@@ -25,14 +25,14 @@ pub struct System {
     data_dir: PathBuf,
     endpoints: Value,
     dev: Child,
-    /// Processes started again by a test, which `tidegate dev` does not know.
-    revived: Mutex<Vec<Child>>,
+    /// Processes restarted by a test, which `tidegate dev` does not manage.
+    restarted: Mutex<Vec<Child>>,
     temporary: Option<TempDir>,
 }
 
-/// What a command did.
+/// Result of a command.
 #[derive(Debug, Clone)]
-pub struct Ran {
+pub struct CommandOutput {
     /// Exit code.
     pub code: i32,
     /// Standard output.
@@ -41,11 +41,11 @@ pub struct Ran {
     pub stderr: String,
 }
 
-impl Ran {
-    /// Standard output as JSON.
+impl CommandOutput {
+    /// Parses standard output as JSON.
     ///
     /// # Errors
-    /// Fails if it is none, showing both outputs.
+    /// Fails if it is not JSON, showing both outputs.
     pub fn json(&self) -> anyhow::Result<Value> {
         serde_json::from_str(&self.stdout)
             .with_context(|| format!("not JSON: {:?}, stderr: {:?}", self.stdout, self.stderr))
@@ -106,7 +106,7 @@ impl System {
             .spawn()
             .with_context(|| format!("cannot start {program}"))?;
         let file = data_dir.join("endpoints.json");
-        let endpoints = wait_for("the system to be ready", PATIENCE, || {
+        let endpoints = wait_for("the system to be ready", TEST_TIMEOUT, || {
             if let Some(status) = dev.try_wait()? {
                 return Ok(Some(Err(status)));
             }
@@ -122,13 +122,13 @@ impl System {
                     data_dir: data_dir.to_owned(),
                     endpoints,
                     dev,
-                    revived: Mutex::default(),
+                    restarted: Mutex::default(),
                     temporary: None,
                 };
                 Ok(system)
             }
             Err(status) => bail!(
-                "tidegate dev ended with {status}: {}",
+                "tidegate dev exited with {status}: {}",
                 fs::read_to_string(data_dir.join("dev.log"))?
             ),
         }
@@ -138,16 +138,16 @@ impl System {
     ///
     /// # Errors
     /// Fails if it cannot be started.
-    pub fn run(&self, arguments: &[&str]) -> anyhow::Result<Ran> {
+    pub fn run(&self, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         let output = self.command(arguments).stdin(Stdio::null()).output()?;
-        Ok(Ran {
+        Ok(CommandOutput {
             code: output.status.code().unwrap_or(-1),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
         })
     }
 
-    /// A command against the system, for a test that wants to hold on to the process.
+    /// Builds a command against the system, for tests that need the process handle.
     #[must_use]
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
@@ -158,7 +158,7 @@ impl System {
         command
     }
 
-    /// Runs a command that must succeed and gives its standard output.
+    /// Runs a command that must succeed and returns its standard output.
     ///
     /// # Errors
     /// Fails if the command does.
@@ -166,7 +166,7 @@ impl System {
         let ran = self.run(arguments)?;
         ensure!(
             ran.code == 0,
-            "{arguments:?} ended with {}: {}",
+            "{arguments:?} exited with {}: {}",
             ran.code,
             ran.stderr
         );
@@ -184,22 +184,22 @@ impl System {
         serde_json::from_str(&text).with_context(|| format!("{arguments:?} printed {text:?}"))
     }
 
-    /// Runs a command that must be refused with exit code 1, and gives what it said.
+    /// Runs a command that must fail with exit code 1, and returns its standard error.
     ///
     /// # Errors
-    /// Fails if it ends otherwise.
-    pub fn refused(&self, arguments: &[&str]) -> anyhow::Result<String> {
+    /// Fails on any other exit code.
+    pub fn fails(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let ran = self.run(arguments)?;
         ensure!(
             ran.code == 1,
-            "{arguments:?} ended with {}: {}",
+            "{arguments:?} exited with {}: {}",
             ran.code,
             ran.stderr
         );
         Ok(ran.stderr)
     }
 
-    /// Writes a file into the system's directory and gives its path.
+    /// Writes a file into the system's directory and returns its path.
     ///
     /// # Errors
     /// Fails if it cannot be written.
@@ -225,7 +225,7 @@ impl System {
         &self.data_dir
     }
 
-    /// The file that tells how to reach the system.
+    /// Returns the path of `endpoints.json`.
     #[must_use]
     pub fn endpoints_file(&self) -> PathBuf {
         self.data_dir.join("endpoints.json")
@@ -250,17 +250,17 @@ impl System {
         self.address("edges", index, "http")
     }
 
-    /// Sends a signal to a process of the system, such as "control-1" or "edge-2", and waits for its
-    /// end if the signal ends it.
+    /// Sends a signal to a process such as "control-1" or "edge-2". For SIGKILL and SIGTERM, waits
+    /// until it exits.
     ///
     /// # Errors
-    /// Fails if it does not run.
+    /// Fails if it is not running.
     pub fn signal(&self, name: &str, signal: Signal) -> anyhow::Result<Stopped> {
         let (pid, arguments) = self.find(name)?;
         kill(pid, signal)?;
         if matches!(signal, Signal::SIGKILL | Signal::SIGTERM) {
             self.reap();
-            wait_for(&format!("{name} to end"), PATIENCE, || {
+            wait_for(&format!("{name} to exit"), TEST_TIMEOUT, || {
                 self.reap();
                 Ok(self.find(name).is_err().then_some(()))
             })?;
@@ -279,10 +279,10 @@ impl System {
         Ok(u32::try_from(self.find(name)?.0.as_raw())?)
     }
 
-    /// Kills a process the hard way.
+    /// Kills a process with SIGKILL.
     ///
     /// # Errors
-    /// Fails if it does not run.
+    /// Fails if it is not running.
     pub fn kill(&self, name: &str) -> anyhow::Result<Stopped> {
         self.signal(name, Signal::SIGKILL)
     }
@@ -291,11 +291,11 @@ impl System {
     ///
     /// # Errors
     /// Fails if it cannot be started.
-    pub fn revive(&self, stopped: &Stopped) -> anyhow::Result<()> {
+    pub fn restart(&self, stopped: &Stopped) -> anyhow::Result<()> {
         self.start_process(&stopped.name, &stopped.arguments)
     }
 
-    /// Starts one more edge, which joins by the bundle in a file, and gives its addresses.
+    /// Starts another edge with the join bundle in a file, and returns its addresses.
     ///
     /// # Errors
     /// Fails if it does not start.
@@ -324,7 +324,7 @@ impl System {
         let arguments = arguments.iter().chain(settings);
         let arguments: Vec<String> = arguments.map(|word| (*word).to_owned()).collect();
         self.start_process(name, &arguments)?;
-        let endpoints = wait_for(&format!("{name} to listen"), PATIENCE, || {
+        let endpoints = wait_for(&format!("{name} to listen"), TEST_TIMEOUT, || {
             let text = fs::read_to_string(data_dir.join("endpoints.json"))?;
             Ok(Some(serde_json::from_str(&text)?))
         })?;
@@ -338,7 +338,7 @@ impl System {
             .create(true)
             .open(self.data_dir.join("logs").join(format!("{name}.log")))?;
         let child = Command::new(program)
-            // The test thread is the parent now, and may end before the process should.
+            // The parent is now the test thread, which may finish before the process should exit.
             .args(
                 arguments
                     .iter()
@@ -348,7 +348,7 @@ impl System {
             .stdout(Stdio::null())
             .stderr(log)
             .spawn()?;
-        self.revived
+        self.restarted
             .lock()
             .map_err(|_poisoned| anyhow::anyhow!("poisoned"))?
             .push(child);
@@ -358,20 +358,20 @@ impl System {
     /// Stops the system as Ctrl-C does.
     ///
     /// # Errors
-    /// Fails if it does not end cleanly in time.
+    /// Fails if it does not exit cleanly in time.
     pub fn stop(mut self) -> anyhow::Result<()> {
         let pid = Pid::from_raw(i32::try_from(self.dev.id())?);
         kill(pid, Signal::SIGINT)?;
-        let status = wait_for("tidegate dev to end", PATIENCE, || {
+        let status = wait_for("tidegate dev to exit", TEST_TIMEOUT, || {
             Ok(self.dev.try_wait()?)
         })?;
-        ensure!(status.success(), "tidegate dev ended with {status}");
+        ensure!(status.success(), "tidegate dev exited with {status}");
         Ok(())
     }
 
     /// Finds a process of this system by its data directory.
     fn find(&self, name: &str) -> anyhow::Result<(Pid, Vec<String>)> {
-        let wanted = self
+        let process_dir = self
             .data_dir
             .canonicalize()?
             .join(name)
@@ -393,25 +393,25 @@ impl System {
                 .filter(|word| !word.is_empty())
                 .map(str::to_owned)
                 .collect();
-            if words.contains(&wanted) {
+            if words.contains(&process_dir) {
                 return Ok((Pid::from_raw(pid), words));
             }
         }
-        bail!("{name} does not run")
+        bail!("{name} is not running")
     }
 
     fn reap(&self) {
-        if let Ok(mut revived) = self.revived.lock() {
-            revived.retain_mut(|child| matches!(child.try_wait(), Ok(None)));
+        if let Ok(mut restarted) = self.restarted.lock() {
+            restarted.retain_mut(|child| matches!(child.try_wait(), Ok(None)));
         }
     }
 }
 
 impl Drop for System {
     fn drop(&mut self) {
-        if let Ok(mut revived) = self.revived.lock() {
-            for child in revived.iter_mut() {
-                // Either may fail for a process that is gone, which is the goal.
+        if let Ok(mut restarted) = self.restarted.lock() {
+            for child in restarted.iter_mut() {
+                // Both fail only if the process has already exited.
                 let _ = child.kill();
                 let _ = child.wait();
             }
@@ -420,7 +420,9 @@ impl Drop for System {
             if let Ok(pid) = i32::try_from(self.dev.id()) {
                 let _ = kill(Pid::from_raw(pid), Signal::SIGTERM);
             }
-            let ended = wait_for("the end", PATIENCE, || Ok(self.dev.try_wait()?));
+            let ended = wait_for("tidegate dev to exit", TEST_TIMEOUT, || {
+                Ok(self.dev.try_wait()?)
+            });
             if ended.is_err() {
                 let _ = self.dev.kill();
                 let _ = self.dev.wait();

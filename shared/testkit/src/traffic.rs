@@ -1,4 +1,4 @@
-//! Requests without a pause, to see whether any fails meanwhile.
+//! Continuous background requests, to detect failures during an operation.
 
 use std::{
     net::SocketAddr,
@@ -11,7 +11,7 @@ use std::{
 
 use crate::http::get;
 
-/// Sends requests until told to stop and counts those that failed.
+/// Sends requests until stopped and counts the failures.
 #[derive(Debug)]
 pub struct Traffic {
     stop: Arc<AtomicBool>,
@@ -21,7 +21,7 @@ pub struct Traffic {
 }
 
 impl Traffic {
-    /// Begins to ask `edge` for `path`.
+    /// Starts requesting `path` from `edge`.
     #[must_use]
     pub fn start(edge: SocketAddr, path: &'static str) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
@@ -30,7 +30,7 @@ impl Traffic {
         let thread = thread::spawn(move || {
             while !ends.load(Ordering::Relaxed) {
                 sends.fetch_add(1, Ordering::Relaxed);
-                if !get(edge, path).is_ok_and(|answer| answer.status == 200) {
+                if !get(edge, path).is_ok_and(|response| response.status == 200) {
                     fails.fetch_add(1, Ordering::Relaxed);
                 }
             }
@@ -43,7 +43,7 @@ impl Traffic {
         }
     }
 
-    /// Ends it and gives the requests sent and failed.
+    /// Stops and returns the numbers of sent and failed requests.
     pub fn finish(mut self) -> (u64, u64) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {

@@ -1,4 +1,4 @@
-//! An upstream that answers with a text of its own, so that a test sees who was reached.
+//! A test upstream that responds with a fixed text, so that a test sees which one was reached.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},
@@ -10,16 +10,16 @@ use std::{
     thread,
 };
 
-/// A running upstream; ends when dropped.
+/// A running upstream, stopped on drop.
 #[derive(Debug)]
 pub struct Upstream {
     address: SocketAddr,
     requests: Arc<AtomicU64>,
-    ended: Arc<AtomicBool>,
+    stopped: Arc<AtomicBool>,
 }
 
 impl Upstream {
-    /// Starts an upstream that answers 200 with `text` and the request head it saw.
+    /// Starts an upstream that responds with 200.
     ///
     /// The body is `text`, a line break, then the request head as received.
     ///
@@ -37,22 +37,22 @@ impl Upstream {
         let listener = TcpListener::bind((address, 0))?;
         let address = listener.local_addr()?;
         let requests = Arc::new(AtomicU64::new(0));
-        let ended = Arc::new(AtomicBool::new(false));
-        let (counter, end) = (Arc::clone(&requests), Arc::clone(&ended));
+        let stopped = Arc::new(AtomicBool::new(false));
+        let (counter, end) = (Arc::clone(&requests), Arc::clone(&stopped));
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 if end.load(Ordering::Relaxed) {
                     return;
                 }
                 let counter = Arc::clone(&counter);
-                // A client that breaks off is the business of the test, not of the upstream.
+                // Client disconnects are for the test to detect.
                 thread::spawn(move || serve(stream, text, &counter).ok());
             }
         });
         Ok(Self {
             address,
             requests,
-            ended,
+            stopped,
         })
     }
 
@@ -62,7 +62,7 @@ impl Upstream {
         self.address
     }
 
-    /// Requests answered so far.
+    /// Number of requests received so far.
     #[must_use]
     pub fn requests(&self) -> u64 {
         self.requests.load(Ordering::Relaxed)
@@ -71,8 +71,8 @@ impl Upstream {
 
 impl Drop for Upstream {
     fn drop(&mut self) {
-        self.ended.store(true, Ordering::Relaxed);
-        // Wakes the accept loop so that it sees the end.
+        self.stopped.store(true, Ordering::Relaxed);
+        // Wakes the accept loop so that it sees the stop flag.
         let _ = TcpStream::connect(self.address);
     }
 }

@@ -8,28 +8,29 @@ use std::{
 
 use anyhow::{bail, ensure};
 
-/// How long tests wait for what has to happen: many times what it takes on a machine that is busy with other things.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+/// Default timeout for a condition: many times what it takes on a busy machine.
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How long tests wait for an edge that may hang: after a minute it closes what is silent, and nobody would notice.
-pub const HANGING: Duration = Duration::from_secs(50);
+/// Timeout for detecting a hang. It is below the edge's one-minute idle timeout, which would mask
+/// the hang.
+pub const HANG_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Pause between two looks at a condition.
-const POLL: Duration = Duration::from_millis(20);
+/// Polling interval.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Calls `look` until it gives a value.
+/// Calls `poll` until it returns a value.
 ///
 /// # Errors
 /// Fails with `what` and the last error once `deadline` has passed.
 pub fn wait_for<T>(
     what: &str,
     deadline: Duration,
-    mut look: impl FnMut() -> anyhow::Result<Option<T>>,
+    mut poll: impl FnMut() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
     let end = Instant::now() + deadline;
     let mut last = String::from("not yet");
     loop {
-        match look() {
+        match poll() {
             Ok(Some(value)) => return Ok(value),
             Ok(None) => {}
             Err(error) => last = format!("{error:#}"),
@@ -37,7 +38,7 @@ pub fn wait_for<T>(
         if Instant::now() > end {
             bail!("waited {deadline:?} for {what}: {last}");
         }
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -53,10 +54,10 @@ pub fn eventually(
     wait_for(what, deadline, || Ok(holds()?.then_some(())))
 }
 
-/// Waits until `holds` is true, which may take no longer than `limit` on a machine with nothing else to do.
+/// Waits until `holds` is true, which must take no longer than `limit` on an idle machine.
 ///
-/// What is counted are looks, not seconds: each of them needs a processor and the disk as well, and is held up by
-/// whatever holds up what it looks for.
+/// It counts polls instead of seconds. Each poll needs CPU and disk, so load slows it down as much
+/// as the awaited operation.
 ///
 /// # Errors
 /// As [`wait_for`], and if it took longer.
@@ -66,14 +67,17 @@ pub fn within(
     mut holds: impl FnMut() -> anyhow::Result<bool>,
 ) -> anyhow::Result<()> {
     let mut disk = tempfile::tempfile()?;
-    let mut looks = 0;
-    eventually(what, PATIENCE, || {
-        looks += 1;
+    let mut polls = 0;
+    eventually(what, TEST_TIMEOUT, || {
+        polls += 1;
         disk.write_all(b"look")?;
         disk.sync_data()?;
         holds()
     })?;
-    ensure!(POLL * looks <= limit, "{what} took more than {limit:?}");
+    ensure!(
+        POLL_INTERVAL * polls <= limit,
+        "{what} took more than {limit:?}"
+    );
     Ok(())
 }
 
@@ -82,12 +86,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_comes_late_is_told_from_what_comes_in_time() {
-        let comes_after = |looks: u32| {
-            let mut looked = 0;
-            within("it", 5 * POLL, move || {
-                looked += 1;
-                Ok(looked > looks)
+    fn within_detects_late_condition() {
+        let comes_after = |polls: u32| {
+            let mut polled = 0;
+            within("it", 5 * POLL_INTERVAL, move || {
+                polled += 1;
+                Ok(polled > polls)
             })
         };
         assert!(comes_after(3).is_ok());

@@ -18,7 +18,7 @@ except Exception as error:
     print(error)
 "#;
 
-fn seen(kafka: &Kafka, listener: Listener, settings: &str) -> anyhow::Result<String> {
+fn list_topics(kafka: &Kafka, listener: Listener, settings: &str) -> anyhow::Result<String> {
     let settings = format!(
         r#"{{"bootstrap.servers": "{}", "log_level": 0, "ssl.ca.location": "{}", {settings}}}"#,
         kafka.bootstrap(listener),
@@ -37,34 +37,37 @@ fn login(protocol: &str, mechanism: &str, user: &str, password: &str) -> String 
 }
 
 #[test]
-fn every_listener_knows_its_clients() -> anyhow::Result<()> {
+fn every_listener_authenticates_clients() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
     for topic in ["orders", "secrets"] {
         kafka.tool(TOPICS, &["--create", "--topic", topic])?;
     }
-    kafka.rule(&[
+    kafka.add_acl(&[
         "--allow-principal=User:alice",
         "--operation=Describe",
         "--topic=orders",
     ])?;
-    kafka.rule(&[
+    kafka.add_acl(&[
         "--allow-principal=User:CN=client",
         "--operation=Describe",
         "--topic=secrets",
     ])?;
 
     let everything = "orders secrets";
-    let anybody = r#""security.protocol": "plaintext""#;
-    assert_eq!(seen(&kafka, Listener::Plaintext, anybody)?, everything);
+    let unauthenticated = r#""security.protocol": "plaintext""#;
+    assert_eq!(
+        list_topics(&kafka, Listener::Plaintext, unauthenticated)?,
+        everything
+    );
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
         for (listener, protocol) in [
             (Listener::Sasl, "sasl_plaintext"),
             (Listener::SaslTls, "sasl_ssl"),
         ] {
             let as_user = |user, password| login(protocol, mechanism, user, password);
-            let admin = seen(&kafka, listener, &as_user("admin", "admin-secret"))?;
-            let alice = seen(&kafka, listener, &as_user("alice", "alice-secret"))?;
-            let bob = seen(&kafka, listener, &as_user("bob", "bob-secret"))?;
+            let admin = list_topics(&kafka, listener, &as_user("admin", "admin-secret"))?;
+            let alice = list_topics(&kafka, listener, &as_user("alice", "alice-secret"))?;
+            let bob = list_topics(&kafka, listener, &as_user("bob", "bob-secret"))?;
             assert_eq!(
                 [admin.as_str(), &alice, &bob],
                 [everything, "orders", ""],
@@ -73,18 +76,18 @@ fn every_listener_knows_its_clients() -> anyhow::Result<()> {
         }
     }
     let guess = login("sasl_ssl", "SCRAM-SHA-256", "alice", "guessed");
-    let refused = seen(&kafka, Listener::SaslTls, &guess)?;
-    assert!(refused.contains("_TRANSPORT"), "{refused}");
+    let rejected = list_topics(&kafka, Listener::SaslTls, &guess)?;
+    assert!(rejected.contains("_TRANSPORT"), "{rejected}");
     let pair = kafka.client_certificate().display().to_string();
     let client = format!(
         r#""security.protocol": "ssl", "ssl.certificate.location": "{pair}", "ssl.key.location": "{pair}""#
     );
-    assert_eq!(seen(&kafka, Listener::Tls, &client)?, "secrets");
+    assert_eq!(list_topics(&kafka, Listener::Tls, &client)?, "secrets");
     Ok(())
 }
 
 #[test]
-fn brokers_go_and_come_back_with_what_they_had() -> anyhow::Result<()> {
+fn brokers_restart_with_their_data() -> anyhow::Result<()> {
     let mut kafka = Kafka::start(&[3, 7, 1001])?;
     kafka.tool(
         TOPICS,

@@ -1,19 +1,19 @@
-//! Which crate may use which: the arrows of the architecture, checked against `cargo metadata`.
+//! Allowed dependencies between crates, checked against `cargo metadata`.
 
 use anyhow::Context as _;
 use serde_json::Value;
 
-/// What one crate may use of the workspace, and what it must never use of the outside.
+/// The workspace crates that a crate may use, and the crates that it must never use.
 struct Rule {
     name: &'static str,
     workspace: &'static [&'static str],
     never: &'static [&'static str],
 }
 
-/// What a crate without I/O keeps away from: runtimes, sockets, clocks.
+/// Forbidden for sans-I/O crates: runtimes, sockets, clocks.
 const RUNTIME: &[&str] = &["tokio", "tonic", "hyper", "tracing", "rand"];
 
-/// What a crate that also knows nothing of the wire keeps away from.
+/// Forbidden for sans-I/O crates that are also independent of the wire protocol.
 const PURE: &[&str] = &[
     "tokio",
     "tonic",
@@ -58,7 +58,7 @@ const RULES: &[Rule] = &[
             "tidegate-xsd",
             "tidegate-xslt",
         ],
-        // Policies tell the log what they let pass; all else reaches the outside through their services.
+        // Policies may log; all other I/O goes through their services.
         never: &["tokio", "tonic", "hyper", "rand", "tidegate-proto"],
     },
     Rule {
@@ -159,7 +159,7 @@ const RULES: &[Rule] = &[
         workspace: &["tidegate-view"],
         never: PURE,
     },
-    // Its state machines speak in protocol messages, and still know no runtime.
+    // Its state machines use protocol messages, but no runtime.
     Rule {
         name: "tidegate-sync",
         workspace: &["tidegate-model", "tidegate-proto", "tidegate-view"],
@@ -196,7 +196,7 @@ const RULES: &[Rule] = &[
         ],
         never: &["rocksdb"],
     },
-    // A client of the gRPC API: without a way to the state it cannot have rules of its own.
+    // A client of the gRPC API: without access to the state it cannot add rules of its own.
     Rule {
         name: "tidegate-rest",
         workspace: &[
@@ -458,7 +458,7 @@ const RULES: &[Rule] = &[
         ],
         never: &["openraft", "rocksdb"],
     },
-    // Runs the real programs; what it knows of their insides is for damaging them.
+    // Runs the real programs, and uses their internals only to inject faults.
     Rule {
         name: "tidegate-chaos",
         workspace: &[
@@ -471,7 +471,7 @@ const RULES: &[Rule] = &[
         ],
         never: &["openraft", "rocksdb"],
     },
-    // Plays a whole cluster; only the other chaos tests may use it, for its checks.
+    // Simulates a whole cluster; only the chaos tests may use it, for its checks.
     Rule {
         name: "tidegate-sim",
         workspace: &[
@@ -498,11 +498,11 @@ pub(super) fn check(metadata: &Value) -> anyhow::Result<Vec<String>> {
     let packages = metadata["packages"]
         .as_array()
         .context("metadata lists packages")?;
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     for package in packages {
         let name = package["name"].as_str().context("a package has a name")?;
         let Some(rule) = RULES.iter().find(|rule| rule.name == name) else {
-            complaints.push(format!("{name}: no dependency rule, add one to xtask"));
+            violations.push(format!("{name}: no dependency rule, add one to xtask"));
             continue;
         };
         let dependencies = package["dependencies"]
@@ -514,22 +514,22 @@ pub(super) fn check(metadata: &Value) -> anyhow::Result<Vec<String>> {
                 .context("a dependency has a name")?;
             // Tests may use what they like; programs may not.
             let is_normal = dependency["kind"].is_null();
-            if is_normal && let Some(complaint) = judge(rule, used) {
-                complaints.push(complaint);
+            if is_normal && let Some(violation) = check_dependency(rule, used) {
+                violations.push(violation);
             }
         }
     }
-    Ok(complaints)
+    Ok(violations)
 }
 
-fn judge(rule: &Rule, used: &str) -> Option<String> {
+fn check_dependency(rule: &Rule, used: &str) -> Option<String> {
     let ours = used.starts_with("tidegate-");
     if rule.never.contains(&used) {
         return Some(format!("{} must never use {used}", rule.name));
     }
     if ours && !rule.workspace.contains(&used) {
         return Some(format!(
-            "{} may not use {used}: the arrow points the other way",
+            "{} may not use {used}: not an allowed dependency",
             rule.name
         ));
     }
@@ -542,32 +542,32 @@ mod tests {
 
     use super::*;
 
-    fn complaints(name: &str, used: &str, kind: Option<&str>) -> usize {
+    fn violations(name: &str, used: &str, kind: Option<&str>) -> usize {
         let metadata =
             json!({"packages": [{"name": name, "dependencies": [{"name": used, "kind": kind}]}]});
         check(&metadata).unwrap().len()
     }
 
     #[test]
-    fn arrows_point_one_way() {
-        assert_eq!(complaints("tidegate-policy", "tidegate-model", None), 0);
-        assert_eq!(complaints("tidegate-model", "tidegate-policy", None), 1);
+    fn rejects_reverse_dependency() {
+        assert_eq!(violations("tidegate-policy", "tidegate-model", None), 0);
+        assert_eq!(violations("tidegate-model", "tidegate-policy", None), 1);
     }
 
     #[test]
     fn pure_crates_stay_free_of_a_runtime_outside_their_tests() {
-        assert_eq!(complaints("tidegate-state", "tokio", None), 1);
-        assert_eq!(complaints("tidegate-state", "tokio", Some("dev")), 0);
+        assert_eq!(violations("tidegate-state", "tokio", None), 1);
+        assert_eq!(violations("tidegate-state", "tokio", Some("dev")), 0);
     }
 
     #[test]
     fn only_consensus_sees_openraft() {
-        assert_eq!(complaints("tidegate-consensus", "openraft", None), 0);
-        assert_eq!(complaints("tidegate-control-plane", "openraft", None), 1);
+        assert_eq!(violations("tidegate-consensus", "openraft", None), 0);
+        assert_eq!(violations("tidegate-control-plane", "openraft", None), 1);
     }
 
     #[test]
     fn a_crate_without_a_rule_is_noticed() {
-        assert_eq!(complaints("tidegate-new", "serde", None), 1);
+        assert_eq!(violations("tidegate-new", "serde", None), 1);
     }
 }

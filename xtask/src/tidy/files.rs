@@ -12,7 +12,7 @@ use anyhow::{Context as _, ensure};
 const LINES_MAX: usize = 600;
 /// Maximum length of a `mod.rs` or `lib.rs` that defines functions, in lines.
 const INDEX_LINES_MAX: usize = 60;
-/// Names that say nothing about what a module knows.
+/// Module names that are too vague.
 const BANNED_NAMES: &[&str] = &[
     "utils", "util", "helpers", "helper", "common", "misc", "manager",
 ];
@@ -35,18 +35,18 @@ pub(super) fn tracked(root: &Path, patterns: &[&str]) -> anyhow::Result<Vec<Path
 }
 
 pub(super) fn check(root: &Path, sources: &[PathBuf]) -> anyhow::Result<Vec<String>> {
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     for path in sources {
         let text = fs::read_to_string(root.join(path))?;
-        complaints.extend(check_one(path, &text));
+        violations.extend(check_one(path, &text));
     }
-    Ok(complaints)
+    Ok(violations)
 }
 
 fn check_one(path: &Path, text: &str) -> Vec<String> {
-    let mut complaints = Vec::new();
-    let mut complain = |line: usize, what: &str| {
-        complaints.push(format!("{}:{line}: {what}", path.display()));
+    let mut violations = Vec::new();
+    let mut report = |line: usize, what: &str| {
+        violations.push(format!("{}:{line}: {what}", path.display()));
     };
     let is_test = path.components().any(|part| part.as_os_str() == "tests")
         || path
@@ -54,14 +54,14 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
             .is_some_and(|name| name.to_string_lossy().ends_with("tests.rs"));
     let lines = text.lines().count();
     if !is_test && lines > LINES_MAX {
-        complain(
+        report(
             lines,
-            &format!("{lines} lines, at most {LINES_MAX}: cut it by subject"),
+            &format!("{lines} lines, at most {LINES_MAX}: split it by subject"),
         );
     }
     let is_index = path.ends_with("mod.rs") || path.ends_with("lib.rs");
     if is_index && lines > INDEX_LINES_MAX && text.contains(" fn ") {
-        complain(
+        report(
             1,
             "an index holds docs, `mod` lines and re-exports: move its code",
         );
@@ -70,9 +70,9 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
         let name = part.as_os_str().to_string_lossy();
         let stem = name.strip_suffix(".rs").unwrap_or(&name);
         if BANNED_NAMES.contains(&stem) {
-            complain(
+            report(
                 1,
-                &format!("{stem:?} says nothing: name the thing after what it knows"),
+                &format!("{stem:?} is too vague: name the module after its contents"),
             );
         }
     }
@@ -81,66 +81,66 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
         .next()
         .is_none_or(|line| line.starts_with("//!"));
     if !is_test && !is_root_of_docs && !text.starts_with("#![") {
-        complain(1, "a module opens with //! and what lives in it");
+        report(1, "a module must start with a //! doc comment");
     }
     for (index, line) in text.lines().enumerate() {
         if line.starts_with("#[path") {
-            complain(index + 1, "#[path] hides where a module lives");
+            report(index + 1, "#[path] hides where a module lives");
         }
-        // Spelled apart, so that this file does not complain about itself.
+        // Split, so that this file does not trigger the lint.
         let marker = concat!("TO", "DO");
         if let Some(rest) = line.split(marker).nth(1)
             && !rest.starts_with("(#")
         {
-            complain(index + 1, &format!("{marker} without an issue number"));
+            report(index + 1, &format!("{marker} without an issue number"));
         }
     }
-    complaints
+    violations
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn complaints(path: &str, text: &str) -> usize {
+    fn violations(path: &str, text: &str) -> usize {
         check_one(Path::new(path), text).len()
     }
 
     #[test]
     fn a_plain_module_passes() {
-        assert_eq!(complaints("edge/src/route.rs", "//! Routes.\n"), 0);
+        assert_eq!(violations("edge/src/route.rs", "//! Routes.\n"), 0);
     }
 
     #[test]
-    fn long_files_are_refused_unless_they_are_tests() {
+    fn rejects_long_files_except_tests() {
         let long = format!("//! Long.\n{}", "\n".repeat(LINES_MAX));
-        assert_eq!(complaints("edge/src/route.rs", &long), 1);
-        assert_eq!(complaints("edge/src/tests.rs", &long), 0);
+        assert_eq!(violations("edge/src/route.rs", &long), 1);
+        assert_eq!(violations("edge/src/tests.rs", &long), 0);
     }
 
     #[test]
     fn rejects_code_in_long_index_files_and_path_attributes() {
         let index = format!("//! Index.\n{}", "mod child;\n".repeat(INDEX_LINES_MAX));
-        assert_eq!(complaints("edge/src/mod.rs", &index), 0);
+        assert_eq!(violations("edge/src/mod.rs", &index), 0);
         assert_eq!(
-            complaints("edge/src/lib.rs", &format!("{index}pub fn run() {{}}\n")),
+            violations("edge/src/lib.rs", &format!("{index}pub fn run() {{}}\n")),
             1
         );
         assert_eq!(
-            complaints("edge/src/a.rs", "//! A.\n#[path = \"../b.rs\"]\nmod b;\n"),
+            violations("edge/src/a.rs", "//! A.\n#[path = \"../b.rs\"]\nmod b;\n"),
             1
         );
     }
 
     #[test]
-    fn empty_names_and_nameless_leftovers_are_refused() {
-        assert_eq!(complaints("edge/src/utils.rs", "//! Things.\n"), 1);
+    fn rejects_vague_names_and_untracked_markers() {
+        assert_eq!(violations("edge/src/utils.rs", "//! Things.\n"), 1);
         assert_eq!(
-            complaints("edge/src/route.rs", concat!("//! R.\n// TO", "DO later\n")),
+            violations("edge/src/route.rs", concat!("//! R.\n// TO", "DO later\n")),
             1
         );
         assert_eq!(
-            complaints(
+            violations(
                 "edge/src/route.rs",
                 concat!("//! R.\n// TO", "DO(#12) then\n")
             ),
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_without_a_word_about_itself_is_refused() {
-        assert_eq!(complaints("edge/src/route.rs", "fn route() {}\n"), 1);
+    fn rejects_module_without_doc() {
+        assert_eq!(violations("edge/src/route.rs", "fn route() {}\n"), 1);
     }
 }

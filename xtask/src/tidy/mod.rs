@@ -1,5 +1,4 @@
-//! Rules of the project that no compiler checks. Each rule is a function from what is there to a
-//! list of complaints.
+//! Project lints that the compiler does not check. Each returns a list of violations.
 
 mod dependencies;
 mod files;

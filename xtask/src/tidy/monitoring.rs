@@ -1,4 +1,4 @@
-//! Dashboards and alerts ask for metrics that there are, and the documentation says what to do about each alert.
+//! Checks that dashboards and alerts use existing metrics, and that every alert is documented.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -18,13 +18,13 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
     let read = |path: &str| fs::read_to_string(root.join(path)).with_context(|| path.to_owned());
     let (names, dashboard, alerts) = (read(NAMES)?, read(DASHBOARD)?, read(ALERTS)?);
     let known = metrics(&names);
-    let mut complaints = unknown(DASHBOARD, &dashboard, &known);
-    complaints.extend(unknown(ALERTS, &alerts, &known));
-    complaints.extend(unexplained(&alerts, &read(PAGE)?));
+    let mut violations = unknown(DASHBOARD, &dashboard, &known);
+    violations.extend(unknown(ALERTS, &alerts, &known));
+    violations.extend(undocumented(&alerts, &read(PAGE)?));
     if let Err(error) = serde_json::from_str::<Value>(&dashboard) {
-        complaints.push(format!("{DASHBOARD}: {error}"));
+        violations.push(format!("{DASHBOARD}: {error}"));
     }
-    Ok(complaints)
+    Ok(violations)
 }
 
 /// Every metric that a text names.
@@ -48,17 +48,17 @@ fn unknown(path: &str, text: &str, known: &BTreeSet<&str>) -> Vec<String> {
     };
     let unknown = metrics(text).into_iter().filter(|metric| !is_known(metric));
     unknown
-        .map(|metric| format!("{path}: {metric} is no metric of {NAMES}"))
+        .map(|metric| format!("{path}: {metric} is not defined in {NAMES}"))
         .collect()
 }
 
-fn unexplained(alerts: &str, page: &str) -> Vec<String> {
+fn undocumented(alerts: &str, page: &str) -> Vec<String> {
     let names = alerts
         .lines()
         .filter_map(|line| line.trim().strip_prefix("- alert: "));
     names
         .filter(|name| !page.contains(&format!("`{name}`")))
-        .map(|name| format!("{PAGE}: says nothing about the alert {name}"))
+        .map(|name| format!("{PAGE}: alert {name} is not documented"))
         .collect()
 }
 
@@ -67,19 +67,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn metrics_are_known_by_their_names_without_what_the_format_adds() {
+    fn metric_suffixes_are_ignored() {
         let known = metrics("\"tidegate_edge_requests\" \"tidegate_edge_seconds\"");
-        let complaints = |text: &str| unknown("a.json", text, &known).len();
-        assert_eq!(complaints("rate(tidegate_edge_requests_total[5m])"), 0);
-        assert_eq!(complaints("tidegate_edge_seconds_bucket{le=\"1\"}"), 0);
-        assert_eq!(complaints("tidegate_edge_request_total + tidegate_edge"), 2);
+        let violations = |text: &str| unknown("a.json", text, &known).len();
+        assert_eq!(violations("rate(tidegate_edge_requests_total[5m])"), 0);
+        assert_eq!(violations("tidegate_edge_seconds_bucket{le=\"1\"}"), 0);
+        assert_eq!(violations("tidegate_edge_request_total + tidegate_edge"), 2);
     }
 
     #[test]
-    fn an_alert_that_nobody_explains_is_named() {
+    fn reports_undocumented_alert() {
         let alerts = "rules:\n  - alert: Down\n  - alert: Late\n";
-        let complaints = unexplained(alerts, "| `Down` | start it |");
-        assert_eq!(complaints.len(), 1);
-        assert!(complaints[0].ends_with("Late"));
+        let violations = undocumented(alerts, "| `Down` | start it |");
+        assert_eq!(violations.len(), 1);
+        assert!(violations[0].ends_with("Late"));
     }
 }

@@ -6,7 +6,7 @@ use std::{fs, path::Path};
 const FILES: &[&str] = &["mod.rs", "config.rs", "policy.rs", "README.md", "tests.rs"];
 
 pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     let listed = fs::read_to_string(root.join("docs/policies/README.md"))?;
     let listed_for_kafka = fs::read_to_string(root.join("docs/kafka-policies.md"))?;
     for folder in crate::policy_folders::list(root)? {
@@ -16,7 +16,7 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
         });
         for file in FILES {
             if is_policy && !folder.join(file).exists() {
-                complaints.push(format!("{}: {file} is missing", folder.display()));
+                violations.push(format!("{}: {file} is missing", folder.display()));
             }
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
@@ -24,8 +24,8 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
         let is_listed = listed.contains(&format!("({page}"))
             || listed_for_kafka.contains(&format!("(policies/{page}"));
         if folder.join("README.md").exists() && !is_listed {
-            complaints.push(format!("docs/policies/README.md: no link to {name}"));
+            violations.push(format!("docs/policies/README.md: no link to {name}"));
         }
     }
-    Ok(complaints)
+    Ok(violations)
 }

@@ -8,23 +8,23 @@ use super::{
     dependencies, files, monitoring, policies, third_party, unused_dependencies, vocabulary,
 };
 
-/// Runs every rule and fails with all complaints.
+/// Runs every lint and fails with all violations.
 pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let sources = files::tracked(root, &["*.rs"])?;
     let documents = files::tracked(root, &["*.md", "*.proto"])?;
-    let mut complaints = files::check(root, &sources)?;
-    complaints.extend(dependencies::check(&metadata(root, &["--no-deps"])?)?);
+    let mut violations = files::check(root, &sources)?;
+    violations.extend(dependencies::check(&metadata(root, &["--no-deps"])?)?);
     let deny = fs::read_to_string(root.join("deny.toml")).context("cannot read deny.toml")?;
     let graph = metadata(root, &[])?;
-    complaints.extend(unused_dependencies::check(root, &graph, &sources)?);
-    complaints.extend(third_party::check(&graph, &built(root)?, &deny)?);
-    complaints.extend(policies::check(root)?);
-    complaints.extend(monitoring::check(root)?);
-    complaints.extend(vocabulary::check(root, &[sources, documents].concat())?);
-    if complaints.is_empty() {
+    violations.extend(unused_dependencies::check(root, &graph, &sources)?);
+    violations.extend(third_party::check(&graph, &built(root)?, &deny)?);
+    violations.extend(policies::check(root)?);
+    violations.extend(monitoring::check(root)?);
+    violations.extend(vocabulary::check(root, &[sources, documents].concat())?);
+    if violations.is_empty() {
         return Ok(());
     }
-    bail!("{} complaints\n{}", complaints.len(), complaints.join("\n"))
+    bail!("{} complaints\n{}", violations.len(), violations.join("\n"))
 }
 
 fn metadata(root: &Path, options: &[&str]) -> anyhow::Result<serde_json::Value> {
@@ -32,7 +32,7 @@ fn metadata(root: &Path, options: &[&str]) -> anyhow::Result<serde_json::Value> 
         root,
         &[&["metadata", "--format-version", "1", "--locked"], options].concat(),
     )?;
-    serde_json::from_str(&json).context("cargo metadata is JSON")
+    serde_json::from_str(&json).context("cargo metadata printed invalid JSON")
 }
 
 /// Names of all crates that are built for some target.

@@ -23,28 +23,28 @@ pub(super) fn check(metadata: &Value, built: &[String], deny: &str) -> anyhow::R
         !allowed.is_empty() && !banned.is_empty(),
         "deny.toml has no lists"
     );
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     for package in packages {
         let name = package["name"].as_str().context("a package has a name")?;
         let Some(source) = package["source"].as_str() else {
             continue;
         };
         if source != REGISTRY {
-            complaints.push(format!("{name}: comes from {source}"));
+            violations.push(format!("{name}: comes from {source}"));
         }
         let is_listed = |list: &[String]| list.iter().any(|known| known == name);
         if is_listed(&banned) && is_listed(built) {
-            complaints.push(format!("{name} is banned by deny.toml"));
+            violations.push(format!("{name} is banned by deny.toml"));
         }
         let licence = package["license"].as_str().unwrap_or("none");
         let is_exception = exceptions.chunks(2).any(|pair| pair == [name, licence]);
         if !is_exception && !is_allowed(licence, &allowed) {
-            complaints.push(format!(
+            violations.push(format!(
                 "{name}: licence {licence} is not on the list of deny.toml"
             ));
         }
     }
-    Ok(complaints)
+    Ok(violations)
 }
 
 /// Evaluates an SPDX expression, or the older form with slashes: one alternative must be allowed, all its parts.
@@ -80,7 +80,7 @@ mod tests {
 
     const DENY: &str = "\nallow = [\n    \"MIT\",\n    \"Apache-2.0\",\n]\nexceptions = [\n    { name = \"css\", allow = [\"MPL-2.0\"] },\n]\n\ndeny = [\n    { name = \"ring\" },\n]\n";
 
-    fn complaints(name: &str, licence: &str, source: &str) -> usize {
+    fn violations(name: &str, licence: &str, source: &str) -> usize {
         let package = json!({"name": name, "license": licence, "source": source});
         let metadata = json!({"packages": [package]});
         check(&metadata, &[name.to_owned()], DENY).unwrap().len()
@@ -88,23 +88,23 @@ mod tests {
 
     #[test]
     fn one_alternative_with_all_its_parts_must_be_allowed() {
-        assert_eq!(complaints("a", "MIT OR GPL-3.0", REGISTRY), 0);
-        assert_eq!(complaints("a", "MIT/GPL-3.0", REGISTRY), 0);
-        assert_eq!(complaints("a", "(MIT OR X) AND Apache-2.0", REGISTRY), 0);
-        assert_eq!(complaints("a", "MIT AND GPL-3.0", REGISTRY), 1);
-        assert_eq!(complaints("a", "GPL-3.0", REGISTRY), 1);
+        assert_eq!(violations("a", "MIT OR GPL-3.0", REGISTRY), 0);
+        assert_eq!(violations("a", "MIT/GPL-3.0", REGISTRY), 0);
+        assert_eq!(violations("a", "(MIT OR X) AND Apache-2.0", REGISTRY), 0);
+        assert_eq!(violations("a", "MIT AND GPL-3.0", REGISTRY), 1);
+        assert_eq!(violations("a", "GPL-3.0", REGISTRY), 1);
     }
 
     #[test]
     fn an_exception_holds_for_its_crate_and_licence_only() {
-        assert_eq!(complaints("css", "MPL-2.0", REGISTRY), 0);
-        assert_eq!(complaints("css", "GPL-3.0", REGISTRY), 1);
-        assert_eq!(complaints("a", "MPL-2.0", REGISTRY), 1);
+        assert_eq!(violations("css", "MPL-2.0", REGISTRY), 0);
+        assert_eq!(violations("css", "GPL-3.0", REGISTRY), 1);
+        assert_eq!(violations("a", "MPL-2.0", REGISTRY), 1);
     }
 
     #[test]
-    fn other_sources_and_banned_crates_are_refused() {
-        assert_eq!(complaints("a", "MIT", "git+https://example.com/a"), 1);
-        assert_eq!(complaints("ring", "MIT", REGISTRY), 1);
+    fn rejects_other_sources_and_banned_crates() {
+        assert_eq!(violations("a", "MIT", "git+https://example.com/a"), 1);
+        assert_eq!(violations("ring", "MIT", REGISTRY), 1);
     }
 }

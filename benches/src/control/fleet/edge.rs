@@ -12,8 +12,8 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use prost::Message as _;
 use tidegate_proto::sync::v1::{
-    Ack, Changes, Credit, EdgeBeat, Hello, Nack, Position, ack::Phase, edge_message::Kind as Said,
-    node_message::Kind as Told,
+    Ack, Changes, Credit, EdgeBeat, Hello, Nack, Position, ack::Phase,
+    edge_message::Kind as EdgeKind, node_message::Kind as NodeKind,
 };
 use tidegate_view::{Keyset, Manifest};
 use tokio::{
@@ -22,18 +22,18 @@ use tokio::{
 };
 
 use super::{
-    edges::{Activation, cut},
-    link::{Stream, Way},
+    edges::{Activation, disconnected},
+    link::{Dialer, Stream},
 };
 
-/// Shortest and longest pause before an edge that was sent away comes back, as real ones make it.
-const PAUSE_MS: std::ops::Range<u64> = 500..5_000;
-/// Shortest and longest time between two heartbeats, likewise.
-const BEAT_MS: std::ops::Range<u64> = 8_000..12_000;
+/// Range of the reconnect backoff, as on real edges.
+const BACKOFF_MS: std::ops::Range<u64> = 500..5_000;
+/// Range of the heartbeat interval, as on real edges.
+const HEARTBEAT_MS: std::ops::Range<u64> = 8_000..12_000;
 
 pub(super) struct Edge {
     pub(super) number: usize,
-    pub(super) way: Way,
+    pub(super) dialer: Dialer,
     /// Its first message, updated with the version that it has.
     pub(super) hello: Hello,
     pub(super) activated: mpsc::Sender<Activation>,
@@ -41,31 +41,31 @@ pub(super) struct Edge {
 }
 
 /// A version that is being received.
-struct Arriving {
+struct PendingVersion {
     position: Position,
     changes_left: u64,
 }
 
 impl Edge {
-    /// Follows its node while it is to be connected.
-    pub(super) async fn run(mut self, mut line: watch::Receiver<bool>) {
-        while line.wait_for(|is_up| *is_up).await.is_ok() {
+    /// Follows the node while the fleet is connected.
+    pub(super) async fn run(mut self, mut connected: watch::Receiver<bool>) {
+        while connected.wait_for(|is_up| *is_up).await.is_ok() {
             tokio::select! {
-                () = cut(line.clone()) => {}
+                () = disconnected(connected.clone()) => {}
                 ended = self.follow() => {
                     if let Err(error) = ended {
                         let number = self.number;
                         tracing::debug!(number, error = format!("{error:#}"), "stream ended");
                     }
-                    sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
+                    sleep(Duration::from_millis(rand::random_range(BACKOFF_MS))).await;
                 }
             }
         }
     }
 
     async fn follow(&mut self) -> anyhow::Result<()> {
-        let (requests, driver) = self.way.connect().await?;
-        let hello = Said::Hello(self.hello.clone());
+        let (requests, driver) = self.dialer.connect().await?;
+        let hello = EdgeKind::Hello(self.hello.clone());
         tokio::select! {
             biased;
             ended = driver => Ok(ended?),
@@ -74,33 +74,33 @@ impl Edge {
     }
 
     async fn listen(&mut self, mut stream: Stream) -> anyhow::Result<()> {
-        let beat = Duration::from_millis(rand::random_range(BEAT_MS));
+        let beat = Duration::from_millis(rand::random_range(HEARTBEAT_MS));
         let mut beats = interval_at(Instant::now() + beat, beat);
-        let mut arriving = None;
+        let mut pending = None;
         loop {
             let (message, bytes) = tokio::select! {
                 message = stream.next() => message?,
                 _ = beats.tick() => {
                     let active = self.hello.held.clone();
-                    stream.send(Said::Beat(EdgeBeat { active, ..EdgeBeat::default() }))?;
+                    stream.send(EdgeKind::Beat(EdgeBeat { active, ..EdgeBeat::default() }))?;
                     continue;
                 }
             };
             self.received.fetch_add(bytes as u64, Ordering::Relaxed);
             match message {
-                Told::Accept(accept) => {
+                NodeKind::Accept(accept) => {
                     self.hello.held_view_id = accept.view_id;
                     if let Some(newest) = accept.keysets.last() {
                         self.hello.keyset_version = Keyset::decode(&newest.keyset)?.version;
                     }
                     if let Some(held) = &self.hello.held {
-                        stream.send(refuses_nothing(held))?;
+                        stream.send(empty_nack(held))?;
                     }
                 }
-                Told::Update(update) => {
+                NodeKind::Update(update) => {
                     let target = update.target.context("an update has a manifest")?;
                     let position = Manifest::decode(&target.manifest)?.position();
-                    arriving = Some(Arriving {
+                    pending = Some(PendingVersion {
                         position: Position {
                             epoch: position.epoch,
                             revision: position.revision,
@@ -109,21 +109,21 @@ impl Edge {
                         changes_left: update.change_count,
                     });
                 }
-                Told::Changes(chunk) => {
-                    let version = arriving.as_mut().context("changes of some version")?;
+                NodeKind::Changes(chunk) => {
+                    let version = pending.as_mut().context("changes of some version")?;
                     if version.take(&chunk)? {
                         let position = version.position.clone();
                         self.activate(position, &mut stream).await?;
                     } else {
                         let bytes = u32::try_from(chunk.len())?;
-                        stream.send(Said::Credit(Credit { bytes }))?;
+                        stream.send(EdgeKind::Credit(Credit { bytes }))?;
                     }
                 }
-                Told::Activate(_) => {
+                NodeKind::Activate(_) => {
                     let held = self.hello.held.as_ref().context("it has something")?;
-                    stream.send(runs(held))?;
+                    stream.send(active_ack(held))?;
                 }
-                Told::Beat(_) => {}
+                NodeKind::Beat(_) => {}
                 other => bail!("{other:?}"),
             }
         }
@@ -138,16 +138,16 @@ impl Edge {
         };
         self.activated.send(activation).await?;
         if self.hello.held.is_none() {
-            stream.send(refuses_nothing(&position))?;
+            stream.send(empty_nack(&position))?;
         }
-        stream.send(runs(&position))?;
+        stream.send(active_ack(&position))?;
         self.hello.held = Some(position);
         Ok(())
     }
 }
 
-impl Arriving {
-    /// Takes some of the changes; true if these were the last.
+impl PendingVersion {
+    /// Consumes a chunk of changes. Returns `true` for the last one.
     fn take(&mut self, chunk: &Bytes) -> anyhow::Result<bool> {
         let Changes { changes, last } = Changes::decode(chunk.clone())?;
         let left = self.changes_left.checked_sub(changes.len() as u64);
@@ -157,16 +157,16 @@ impl Arriving {
     }
 }
 
-fn runs(position: &Position) -> Said {
-    Said::Ack(Ack {
+fn active_ack(position: &Position) -> EdgeKind {
+    EdgeKind::Ack(Ack {
         position: Some(position.clone()),
         phase: Phase::Active.into(),
         apply_ms: 0,
     })
 }
 
-fn refuses_nothing(position: &Position) -> Said {
-    Said::Nack(Nack {
+fn empty_nack(position: &Position) -> EdgeKind {
+    EdgeKind::Nack(Nack {
         position: Some(position.clone()),
         items: Vec::new(),
     })

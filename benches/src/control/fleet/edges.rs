@@ -31,14 +31,14 @@ use tokio::{
 use tokio_rustls::TlsConnector;
 use tonic::transport::Channel;
 
-use super::{edge::Edge, link::Way};
+use super::{edge::Edge, link::Dialer};
 use crate::control::cluster::Cluster;
 
-/// Edges that join at a time.
-const JOINING: usize = 32;
+/// Number of concurrent joins.
+const CONCURRENT_JOINS: usize = 32;
 
-/// Pause between two looks at what edges have done. To be woken by each of them would take the processors away from the node.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// Polling interval for activations. Waking up for each edge would take CPU time from the node.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time for all edges to have a version.
 const DEADLINE: Duration = Duration::from_secs(300);
 
@@ -46,13 +46,13 @@ const DEADLINE: Duration = Duration::from_secs(300);
 #[derive(Debug)]
 pub(crate) struct Fleet {
     /// Whether edges are connected to their node.
-    line: watch::Sender<bool>,
+    connected: watch::Sender<bool>,
     activations: mpsc::Receiver<Activation>,
     received: Arc<AtomicU64>,
     edges: JoinSet<()>,
 }
 
-/// An edge runs a version from now on.
+/// An edge has activated a version.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Activation {
     pub(super) edge: usize,
@@ -61,7 +61,7 @@ pub(super) struct Activation {
 }
 
 impl Fleet {
-    /// Lets `count` edges join. They connect only when told to.
+    /// Joins `count` edges without connecting them.
     pub(crate) async fn join(cluster: &Cluster, count: usize) -> anyhow::Result<Self> {
         let channel = cluster.connect(1).await?;
         let request = CreateTokenRequest {
@@ -74,11 +74,11 @@ impl Fleet {
         let made = tokens.create_token(cluster.authorised(request)).await?;
         let bundle = JoinBundle::parse(&made.into_inner().bundle, PeerKind::Edge)?;
         let joining = stream::iter(0..count).map(|number| join(&channel, &bundle, number));
-        let joined: Vec<TlsConnector> = joining.buffered(JOINING).try_collect().await?;
+        let joined: Vec<TlsConnector> = joining.buffered(CONCURRENT_JOINS).try_collect().await?;
 
         let address = cluster.address(1)?;
-        let (line, has_line) = watch::channel(false);
-        // Room for some versions that nobody waits for.
+        let (connected, connected_rx) = watch::channel(false);
+        // Extra capacity for versions that are not awaited.
         let (activated, activations) = mpsc::channel(count * 8);
         let received = Arc::new(AtomicU64::new(0));
         let mut edges = JoinSet::new();
@@ -93,15 +93,15 @@ impl Fleet {
             };
             let edge = Edge {
                 number,
-                way: Way { address, tls },
+                dialer: Dialer { address, tls },
                 hello,
                 activated: activated.clone(),
                 received: Arc::clone(&received),
             };
-            edges.spawn(edge.run(has_line.clone()));
+            edges.spawn(edge.run(connected_rx.clone()));
         }
         Ok(Self {
-            line,
+            connected,
             activations,
             received,
             edges,
@@ -110,12 +110,12 @@ impl Fleet {
 
     /// Makes all edges connect at once.
     pub(crate) fn connect(&self) {
-        self.line.send_replace(true);
+        self.connected.send_replace(true);
     }
 
-    /// Cuts all streams; what edges hold stays.
+    /// Closes all streams. Edges keep their state.
     pub(crate) fn disconnect(&self) {
-        self.line.send_replace(false);
+        self.connected.send_replace(false);
     }
 
     /// Bytes of all messages that edges got so far.
@@ -123,27 +123,27 @@ impl Fleet {
         self.received.load(Ordering::Relaxed)
     }
 
-    /// Waits until every edge runs `revision` or a later one; gives how long after `begun` each did, sorted, in
-    /// milliseconds.
+    /// Waits until every edge runs `revision` or later. Returns the sorted latencies since
+    /// `started`, in milliseconds.
     pub(crate) async fn active(
         &mut self,
         revision: u64,
-        begun: Instant,
+        started: Instant,
     ) -> anyhow::Result<Vec<f64>> {
         let mut waits_ms = vec![None; self.edges.len()];
         let mut missing = waits_ms.len();
-        let mut news = Vec::new();
+        let mut batch = Vec::new();
         while missing > 0 {
-            sleep(LOOK_EVERY).await;
-            let received = self.activations.recv_many(&mut news, waits_ms.len());
+            sleep(POLL_INTERVAL).await;
+            let received = self.activations.recv_many(&mut batch, waits_ms.len());
             let received = timeout(DEADLINE, received)
                 .await
                 .with_context(|| format!("{missing} edges do not get revision {revision}"))?;
-            ensure!(received > 0, "the edges have ended");
-            for activation in news.drain(..) {
+            ensure!(received > 0, "all edges have exited");
+            for activation in batch.drain(..) {
                 let wait_ms = waits_ms.get_mut(activation.edge).context("a known edge")?;
                 if activation.revision >= revision && wait_ms.is_none() {
-                    *wait_ms = Some((activation.at - begun).as_secs_f64() * 1_000.0);
+                    *wait_ms = Some((activation.at - started).as_secs_f64() * 1_000.0);
                     missing -= 1;
                 }
             }
@@ -189,7 +189,7 @@ async fn join(
 }
 
 /// Returns when the edges are to disconnect.
-pub(super) async fn cut(mut line: watch::Receiver<bool>) {
+pub(super) async fn disconnected(mut connected: watch::Receiver<bool>) {
     // An error means that the fleet is gone.
-    let _ = line.wait_for(|is_up| !*is_up).await;
+    let _ = connected.wait_for(|is_up| !*is_up).await;
 }

@@ -21,10 +21,10 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 /// HTTP/2 window: as much as a node sends before it waits for credit.
 const WINDOW_BYTES: u32 = tidegate_sync::limits::CREDIT_BYTES;
 /// Length of the gRPC prefix of a message: a flag for compression, and the message length.
-const HEAD_BYTES: usize = 5;
+const PREFIX_BYTES: usize = 5;
 
-/// How an edge reaches its node.
-pub(super) struct Way {
+/// Connects an edge to its node.
+pub(super) struct Dialer {
     pub(super) address: SocketAddr,
     /// With the certificate of the edge.
     pub(super) tls: TlsConnector,
@@ -41,7 +41,7 @@ pub(super) struct Stream {
     unread: BytesMut,
 }
 
-impl Way {
+impl Dialer {
     /// Connects.
     pub(super) async fn connect(&self) -> anyhow::Result<(SendRequest<Bytes>, Driver)> {
         let stream = TcpStream::connect(self.address).await?;
@@ -85,11 +85,11 @@ impl Stream {
     /// Waits for the next message and returns it with its length. Cancel safe.
     pub(super) async fn next(&mut self) -> anyhow::Result<(node_message::Kind, usize)> {
         loop {
-            if let Some((head, rest)) = self.unread.split_first_chunk::<HEAD_BYTES>() {
+            if let Some((head, rest)) = self.unread.split_first_chunk::<PREFIX_BYTES>() {
                 let [_, length @ ..] = *head;
                 let length = usize::try_from(u32::from_be_bytes(length))?;
                 if rest.len() >= length {
-                    self.unread.advance(HEAD_BYTES);
+                    self.unread.advance(PREFIX_BYTES);
                     let message = NodeMessage::decode(self.unread.split_to(length).freeze())?;
                     return Ok((message.kind.context("an empty message")?, length));
                 }
@@ -108,7 +108,7 @@ fn encode(message: edge_message::Kind) -> Bytes {
     let message = EdgeMessage {
         kind: Some(message),
     };
-    let mut bytes = BytesMut::with_capacity(HEAD_BYTES + message.encoded_len());
+    let mut bytes = BytesMut::with_capacity(PREFIX_BYTES + message.encoded_len());
     // Not compressed.
     bytes.put_u8(0);
     bytes.put_u32(u32::try_from(message.encoded_len()).unwrap_or(u32::MAX));

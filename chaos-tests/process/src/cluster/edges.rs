@@ -6,12 +6,12 @@ use serde_json::Value;
 use tidegate_testkit::{eventually, http};
 
 use super::{
-    start::{Cluster, EDGE, SOON},
+    start::{Cluster, EDGE, READY_TIMEOUT},
     topology::TECHNICAL_PORT,
 };
-use crate::{process::Process, work::Target};
+use crate::{process::Process, workload::Target};
 
-/// An edge and what its clients know of it.
+/// An edge process and its client-facing address.
 #[derive(Debug)]
 pub struct Edge {
     /// The program.
@@ -25,60 +25,66 @@ impl Edge {
         SocketAddr::from((self.process.host.address, TECHNICAL_PORT))
     }
 
-    /// What it says of itself.
+    /// Returns the edge's `/_node` status.
     ///
     /// # Errors
-    /// Fails if it does not answer.
-    pub fn facts(&self) -> anyhow::Result<Value> {
+    /// Fails if the edge does not respond.
+    pub fn status(&self) -> anyhow::Result<Value> {
         http::get(self.technical(), "/_node")?.json()
     }
 }
 
 impl Cluster {
-    /// Kills an edge. Its clients know.
+    /// Kills an edge and marks the outage as expected for its clients.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system call fails.
     pub fn kill_edge(&mut self, edge: usize) -> anyhow::Result<()> {
         let Edge { process, target } = &mut self.edges[edge];
-        self.story.fault(format_args!("{} is killed", target.name));
+        self.timeline
+            .fault(format_args!("{} is killed", target.name));
         target.outages.fetch_add(1, Ordering::SeqCst);
         process.kill()
     }
 
-    /// Starts an edge again and waits until it is ready.
+    /// Restarts an edge and waits until it is ready.
     ///
     /// # Errors
-    /// Fails if it is not in time.
-    pub fn revive_edge(&mut self, edge: usize) -> anyhow::Result<()> {
+    /// Fails on timeout.
+    pub fn restart_edge(&mut self, edge: usize) -> anyhow::Result<()> {
         self.edges[edge].process.start()?;
         self.await_edge(edge)?;
         let target = &self.edges[edge].target;
         target.outages.fetch_add(1, Ordering::SeqCst);
-        self.story
+        self.timeline
             .note(format_args!("{} serves again", target.name));
         Ok(())
     }
 
-    /// Restarts an edge in order, with the program under test, and waits until it is ready. Its clients know.
+    /// Gracefully restarts an edge with the binary under test and waits until it is ready. Its
+    /// clients expect the outage.
     ///
     /// # Errors
-    /// Fails if it does not stop well, or is not ready in time.
+    /// Fails if it does not stop cleanly or become ready in time.
     pub fn upgrade_edge(&mut self, edge: usize) -> anyhow::Result<()> {
         let Edge { process, target } = &mut self.edges[edge];
-        self.story
+        self.timeline
             .fault(format_args!("{} is upgraded", target.name));
         target.outages.fetch_add(1, Ordering::SeqCst);
-        process.stop(SOON)?;
+        process.stop(READY_TIMEOUT)?;
         process.program = self.programs.join(EDGE);
-        self.revive_edge(edge)
+        self.restart_edge(edge)
     }
 
     pub(super) fn await_edge(&self, edge: usize) -> anyhow::Result<()> {
         let edge = &self.edges[edge];
-        eventually(&format!("{} to be ready", edge.target.name), SOON, || {
-            let answer = http::get(edge.technical(), "/health/ready")?;
-            Ok(answer.status == 200)
-        })
+        eventually(
+            &format!("{} to be ready", edge.target.name),
+            READY_TIMEOUT,
+            || {
+                let response = http::get(edge.technical(), "/health/ready")?;
+                Ok(response.status == 200)
+            },
+        )
     }
 }

@@ -1,4 +1,4 @@
-//! A control plane and its edges, each on a host of its own, as an operator would run them.
+//! A control plane and its edges, each on its own host, run as an operator would.
 
 mod edges;
 mod nodes;
@@ -9,4 +9,4 @@ mod topology;
 pub use edges::Edge;
 pub use start::Cluster;
 pub(crate) use start::last_lines;
-pub use topology::{Shape, USUAL};
+pub use topology::{ClusterSpec, DEFAULT_CLUSTER};

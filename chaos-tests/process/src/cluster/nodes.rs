@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use tidegate_testkit::{eventually, wait_for};
 
 use super::{
-    start::{CONTROL, Cluster, SOON, last_lines},
+    start::{CONTROL, Cluster, READY_TIMEOUT, last_lines},
     topology::GRPC_PORT,
 };
 use crate::{access::Access, network::Host, process::Process};
@@ -28,18 +28,18 @@ impl Cluster {
         nodes.map(|(_, node)| node.host.clone()).collect()
     }
 
-    /// The leader, as the cluster itself says.
+    /// Returns the leader as reported by the cluster.
     ///
     /// # Errors
-    /// Fails if there is none for long.
+    /// Fails if none is elected in time.
     pub fn leader(&self) -> anyhow::Result<u64> {
-        wait_for("a leader", SOON, || {
+        wait_for("a leader", READY_TIMEOUT, || {
             let leader = self.json(&["cluster", "status"])?["leaderId"].as_u64();
             Ok(leader.filter(|leader| *leader != 0))
         })
     }
 
-    /// All nodes, also those that are down.
+    /// Returns all node IDs, including stopped nodes.
     #[must_use]
     pub fn ids(&self) -> Vec<u64> {
         self.nodes.keys().copied().collect()
@@ -55,10 +55,10 @@ impl Cluster {
     /// Kills nodes.
     ///
     /// # Errors
-    /// Fails if the system refuses.
+    /// Fails if a system call fails.
     pub fn kill(&mut self, ids: &[u64]) -> anyhow::Result<()> {
         for id in ids {
-            self.story.fault(format_args!("node {id} is killed"));
+            self.timeline.fault(format_args!("node {id} is killed"));
             self.node(*id)?.kill()?;
         }
         Ok(())
@@ -68,37 +68,37 @@ impl Cluster {
     ///
     /// # Errors
     /// Fails if they do not in time.
-    pub fn revive(&mut self, ids: &[u64]) -> anyhow::Result<()> {
+    pub fn restart(&mut self, ids: &[u64]) -> anyhow::Result<()> {
         for id in ids {
             self.node(*id)?.start()?;
         }
         for id in ids {
             self.await_node(*id)?;
-            self.story.note(format_args!("node {id} serves again"));
+            self.timeline.note(format_args!("node {id} serves again"));
         }
         Ok(())
     }
 
-    /// Restarts a node in order, with the program under test, and waits until it serves.
+    /// Gracefully restarts a node with the binary under test and waits until it serves.
     ///
     /// # Errors
-    /// Fails if it does not stop well, or does not serve in time.
+    /// Fails if it does not stop cleanly or serve in time.
     pub fn upgrade(&mut self, id: u64) -> anyhow::Result<()> {
-        self.story.fault(format_args!("node {id} is upgraded"));
+        self.timeline.fault(format_args!("node {id} is upgraded"));
         let program = self.programs.join(CONTROL);
         let node = self.node(id)?;
-        node.stop(SOON)?;
+        node.stop(READY_TIMEOUT)?;
         node.program = program;
-        self.revive(&[id])
+        self.restart(&[id])
     }
 
-    /// Waits until a node answers linearizable reads.
+    /// Waits until a node serves linearizable reads.
     ///
     /// # Errors
-    /// Fails if it does not in time, with what it said last.
+    /// Fails on timeout, with the tail of its log.
     pub fn await_node(&mut self, id: u64) -> anyhow::Result<()> {
-        let served = eventually(&format!("node {id} to serve"), SOON, || {
-            ensure!(self.node(id)?.is_running(), "it has ended");
+        let served = eventually(&format!("node {id} to serve"), READY_TIMEOUT, || {
+            ensure!(self.node(id)?.is_running(), "it has exited");
             let ran = self.run_at(id, &["--timeout", "10s", "token", "list"])?;
             Ok(ran.code == 0)
         });
@@ -108,7 +108,7 @@ impl Cluster {
         })
     }
 
-    /// Forgets a node that has left for good, and lets clients use the others.
+    /// Drops a permanently removed node and points clients at the others.
     ///
     /// # Errors
     /// Fails if it cannot be killed.
@@ -116,18 +116,18 @@ impl Cluster {
         if let Some(mut node) = self.nodes.remove(&id) {
             node.kill()?;
         }
-        self.meet_clients();
+        self.update_client_nodes();
         Ok(())
     }
 
-    /// Lets clients use all nodes there are.
-    pub fn meet_clients(&self) {
+    /// Points clients at all current nodes.
+    pub fn update_client_nodes(&self) {
         let nodes = self.nodes.values();
         let addresses = nodes.map(|node| SocketAddr::from((node.host.address, GRPC_PORT)));
         self.in_service.set(addresses.collect());
     }
 
-    /// What clients need to know.
+    /// Returns the client configuration.
     pub(crate) fn access(&self) -> anyhow::Result<Access> {
         let ca_pem = fs::read_to_string(self.path("ca.pem"))?;
         let token = fs::read_to_string(self.path("admin-token"))?;

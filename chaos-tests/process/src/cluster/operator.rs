@@ -1,31 +1,31 @@
-//! The programs an operator uses, against this cluster.
+//! Runs the operator CLI against this cluster.
 
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::Ran;
+use tidegate_testkit::CommandOutput;
 
 use super::{Cluster, topology::GRPC_PORT};
 
 impl Cluster {
-    /// Runs `tidegate` with all nodes that there are.
+    /// Runs `tidegate` against all nodes.
     ///
     /// # Errors
     /// Fails if it cannot be started.
-    pub fn run(&self, arguments: &[&str]) -> anyhow::Result<Ran> {
+    pub fn run(&self, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         self.tidegate(&self.ids(), arguments)
     }
 
-    /// Runs `tidegate` with one node.
+    /// Runs `tidegate` against one node.
     ///
     /// # Errors
     /// Fails if it cannot be started.
-    pub fn run_at(&self, id: u64, arguments: &[&str]) -> anyhow::Result<Ran> {
+    pub fn run_at(&self, id: u64, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         self.tidegate(&[id], arguments)
     }
 
-    fn tidegate(&self, nodes: &[u64], arguments: &[&str]) -> anyhow::Result<Ran> {
+    fn tidegate(&self, nodes: &[u64], arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         let hosts = self.hosts(nodes);
         let servers = hosts
             .iter()
@@ -42,7 +42,7 @@ impl Cluster {
         Ok(ran(&output))
     }
 
-    /// Runs a command that must succeed, and gives what it printed.
+    /// Runs a command that must succeed and returns its stdout.
     ///
     /// # Errors
     /// Fails if the command does.
@@ -65,7 +65,7 @@ impl Cluster {
     /// # Errors
     /// Fails if the task does.
     pub fn control_task(&self, id: u64, task: &[&str]) -> anyhow::Result<String> {
-        let node = self.nodes.get(&id).context("the node is known")?;
+        let node = self.nodes.get(&id).context("unknown node")?;
         let output = Command::new(&node.program)
             .args(task)
             .args(&node.arguments)
@@ -75,19 +75,19 @@ impl Cluster {
     }
 }
 
-fn ran(output: &Output) -> Ran {
+fn ran(output: &Output) -> CommandOutput {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    Ran {
+    CommandOutput {
         code: output.status.code().unwrap_or(-1),
         stdout: text(&output.stdout),
         stderr: text(&output.stderr),
     }
 }
 
-fn succeeded(arguments: &[&str], ran: Ran) -> anyhow::Result<String> {
+fn succeeded(arguments: &[&str], ran: CommandOutput) -> anyhow::Result<String> {
     ensure!(
         ran.code == 0,
-        "{arguments:?} ended with {}: {}",
+        "{arguments:?} exited with {}: {}",
         ran.code,
         ran.stderr
     );

@@ -16,8 +16,8 @@ use tidegate_testkit::{Upstream, eventually, wait_for};
 use super::{
     edges::Edge,
     topology::{
-        CLUSTER_ID, GRPC_PORT, HTTP_PORT, RAFT_PORT, REST_PORT, Shape, TECHNICAL_PORT, edge_host,
-        node_host,
+        CLUSTER_ID, ClusterSpec, GRPC_PORT, HTTP_PORT, RAFT_PORT, REST_PORT, TECHNICAL_PORT,
+        edge_host, node_host,
     },
 };
 use crate::{
@@ -26,65 +26,69 @@ use crate::{
     network::{Host, Network, OUTSIDE},
     process::Process,
     sandbox::system,
-    story::Story,
-    work::Target,
+    timeline::Timeline,
+    workload::Target,
 };
 
 pub(super) const CONTROL: &str = "tidegate-control";
 pub(super) const EDGE: &str = "tidegate-edge";
 
-/// Time a program gets to be ready, on a machine that is busy.
-pub(super) const SOON: Duration = Duration::from_secs(90);
+/// Startup timeout, sized for a busy machine.
+pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Everything that runs.
+/// All processes of a run.
 #[derive(Debug)]
 pub struct Cluster {
     /// Links between the hosts.
     pub network: Network,
-    /// Control-plane nodes by id, also those that are down.
+    /// Control-plane nodes by ID, including stopped ones.
     pub nodes: BTreeMap<u64, Process>,
     /// Edges, in order.
     pub edges: Vec<Edge>,
     /// What edges forward to.
     pub upstream: Upstream,
-    pub(super) story: Arc<Story>,
-    /// Those that clients use.
+    pub(super) timeline: Arc<Timeline>,
+    /// The nodes that clients use.
     pub(super) in_service: Nodes,
     pub(super) programs: PathBuf,
-    place: PathBuf,
-    shape: Shape,
+    run_path: PathBuf,
+    spec: ClusterSpec,
     interposer: Interposer,
 }
 
 impl Cluster {
-    /// Starts everything below `place` and waits until all of it is ready.
-    pub(crate) fn start(place: &Path, shape: Shape, story: Arc<Story>) -> anyhow::Result<Self> {
+    /// Starts the cluster under `dir` and waits until it is ready.
+    pub(crate) fn start(
+        dir: &Path,
+        spec: ClusterSpec,
+        timeline: Arc<Timeline>,
+    ) -> anyhow::Result<Self> {
         let mut cluster = Self {
             network: Network::new()?,
             nodes: BTreeMap::new(),
             edges: Vec::new(),
             upstream: Upstream::start_at(OUTSIDE, "upstream")?,
-            story,
+            timeline,
             in_service: Nodes::default(),
             programs: programs()?,
-            place: place.to_owned(),
-            shape,
-            interposer: Interposer::compile(place)?,
+            run_path: dir.to_owned(),
+            spec,
+            interposer: Interposer::compile(dir)?,
         };
-        let (peers, ca_file) = (peers(shape.nodes)?, cluster.place("ca.pem"));
-        for id in 1..=shape.nodes {
-            let mut further = vec!["--peers", &peers];
+        let (peers, ca_file) = (peers(spec.nodes)?, cluster.run_path("ca.pem"));
+        for id in 1..=spec.nodes {
+            let mut extra_args = vec!["--peers", &peers];
             if id == 1 {
-                further.extend(["--bootstrap", "--ca-file", &ca_file]);
+                extra_args.extend(["--bootstrap", "--ca-file", &ca_file]);
             }
-            cluster.add_node(id, &further)?;
+            cluster.add_node(id, &extra_args)?;
         }
-        eventually("the cluster to be made", SOON, || {
+        eventually("the cluster to bootstrap", READY_TIMEOUT, || {
             cluster.ensure_running()?;
             cluster.access().map(|_access| true)
         })?;
-        cluster.meet_clients();
-        for id in 1..=shape.nodes {
+        cluster.update_client_nodes();
+        for id in 1..=spec.nodes {
             cluster.await_node(id)?;
         }
         cluster.start_edges()?;
@@ -92,11 +96,11 @@ impl Cluster {
     }
 
     fn start_edges(&mut self) -> anyhow::Result<()> {
-        let bundle = self.place("edges.join");
-        let uses = self.shape.edges.to_string();
+        let bundle = self.run_path("edges.join");
+        let uses = self.spec.edges.to_string();
         let token = ["token", "create", "--kind", "edge", "--write", &bundle];
         self.ok(&[&token[..], &["--uses", &uses]].concat())?;
-        for number in 1..=self.shape.edges {
+        for number in 1..=self.spec.edges {
             let edge = self.add_edge(number, &format!("edge-{number}"), &bundle)?;
             self.edges.push(edge);
         }
@@ -106,103 +110,103 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts one of the first nodes, which know each other from the start.
-    fn add_node(&mut self, id: u64, further: &[&str]) -> anyhow::Result<()> {
+    /// Starts an initial member, configured with its peers.
+    fn add_node(&mut self, id: u64, extra_args: &[&str]) -> anyhow::Result<()> {
         let host = node_host(id)?;
         self.network.add(&host)?;
-        let known = self.known(id);
-        let known: Vec<&str> = known.iter().map(String::as_str).collect();
+        let identity = self.identity_args(id);
+        let identity: Vec<&str> = identity.iter().map(String::as_str).collect();
         let name = host.name.clone();
-        let mut process = self.new_node(&name, host, &[&known[..], further].concat())?;
+        let mut process = self.new_node(&name, host, &[&identity[..], extra_args].concat())?;
         process.start()?;
         self.nodes.insert(id, process);
         Ok(())
     }
 
-    /// Starts a node on a new host, which joins by a bundle and waits to be added; gives its number.
+    /// Starts a node on a new host. It joins with a bundle and waits to be added. Returns its ID.
     ///
     /// # Errors
-    /// Fails if it does not get in.
+    /// Fails if the node cannot join.
     pub fn join_node(&mut self, host: u64) -> anyhow::Result<u64> {
         let host = node_host(host)?;
         self.network.add(&host)?;
         let name = host.name.clone();
-        let bundle = self.place(&format!("{name}.join"));
+        let bundle = self.run_path(&format!("{name}.join"));
         self.ok(&["token", "create", "--kind", "node", "--write", &bundle])?;
         let mut process = self.new_node(&name, host, &["--join", &bundle])?;
         process.start()?;
         let file = process.data_dir.join("node.json");
-        let id = wait_for(&format!("{name} to join"), SOON, || {
-            let facts: Value = serde_json::from_str(&fs::read_to_string(&file)?)?;
-            Ok(facts["id"].as_u64())
+        let id = wait_for(&format!("{name} to join"), READY_TIMEOUT, || {
+            let info: Value = serde_json::from_str(&fs::read_to_string(&file)?)?;
+            Ok(info["id"].as_u64())
         })?;
         self.nodes.insert(id, process);
         Ok(id)
     }
 
-    /// Puts a new node, which is not started yet, on the host of one that is gone for good.
+    /// Replaces a permanently lost node with a new, not yet started one on the same host.
     ///
     /// # Errors
     /// Fails if there is no node `old`.
-    pub fn succeed(&mut self, old: u64, new: u64) -> anyhow::Result<()> {
+    pub fn replace_node(&mut self, old: u64, new: u64) -> anyhow::Result<()> {
         let host = self.node(old)?.host.clone();
         self.nodes.remove(&old);
-        let known = self.known(new);
-        let known: Vec<&str> = known.iter().map(String::as_str).collect();
-        let process = self.new_node(&format!("control-{new}"), host, &known)?;
+        let identity = self.identity_args(new);
+        let identity: Vec<&str> = identity.iter().map(String::as_str).collect();
+        let process = self.new_node(&format!("control-{new}"), host, &identity)?;
         self.nodes.insert(new, process);
         Ok(())
     }
 
-    /// What a node is told that does not join.
-    fn known(&self, id: u64) -> Vec<String> {
-        words([
+    /// Identity arguments for a node that does not use a join bundle.
+    fn identity_args(&self, id: u64) -> Vec<String> {
+        flag_args([
             ("--node-id", id.to_string()),
             ("--cluster-id", CLUSTER_ID.to_owned()),
-            ("--cluster-key", self.place("cluster.key")),
+            ("--cluster-key", self.run_path("cluster.key")),
         ])
     }
 
-    fn new_node(&self, name: &str, host: Host, further: &[&str]) -> anyhow::Result<Process> {
-        let data_dir = self.place(name);
-        if let Some(mib) = self.shape.disk_mib {
+    fn new_node(&self, name: &str, host: Host, extra_args: &[&str]) -> anyhow::Result<Process> {
+        let data_dir = self.run_path(name);
+        if let Some(mib) = self.spec.disk_mib {
             fs::create_dir_all(&data_dir)?;
             let size = format!("size={mib}m");
             let disk = ["-t", "tmpfs", "-o", &size, "none", &data_dir];
             system("mount", &disk, "")?;
         }
         let address = |port| format!("{}:{port}", host.address);
-        let mut arguments = words([
+        let mut arguments = flag_args([
             ("--data-dir", data_dir),
             ("--grpc", address(GRPC_PORT)),
             ("--raft", address(RAFT_PORT)),
             ("--rest", address(REST_PORT)),
-            ("--admin-token-file", self.place("admin-token")),
-            // They share the processors of this machine, and with clients at work.
+            ("--admin-token-file", self.run_path("admin-token")),
+            // The nodes share this machine's CPUs with each other and the workload.
             ("--timing", "dev".to_owned()),
         ]);
-        let further = self.shape.settings.iter().chain(further);
-        arguments.extend(further.map(|word| (*word).to_owned()));
+        let extra_args = self.spec.settings.iter().chain(extra_args);
+        arguments.extend(extra_args.map(|word| (*word).to_owned()));
         self.process(name, host, CONTROL, arguments)
     }
 
-    /// Starts an edge on a new host, which joins under a name of its choice.
+    /// Starts an edge on a new host, joining as `name`.
     ///
     /// # Errors
     /// Fails if it cannot be started.
     pub fn add_edge(&self, number: u64, name: &str, bundle: &str) -> anyhow::Result<Edge> {
         let host = edge_host(number)?;
         self.network.add(&host)?;
-        let (place, address) = (host.name.clone(), host.address);
-        let arguments = words([
-            ("--data-dir", self.place(&place)),
+        let (dir, address) = (host.name.clone(), host.address);
+        let arguments = flag_args([
+            ("--data-dir", self.run_path(&dir)),
             ("--edge-id", name.to_owned()),
             ("--join", bundle.to_owned()),
             ("--http", format!("{address}:{HTTP_PORT}")),
             ("--technical", format!("{address}:{TECHNICAL_PORT}")),
             ("--access-log", "off".to_owned()),
         ]);
-        let mut process = self.process(&place, host, EDGE, arguments)?;
+        let mut process = self.process(&dir, host, EDGE, arguments)?;
         process.start()?;
         let target = Target {
             name: name.to_owned(),
@@ -212,7 +216,7 @@ impl Cluster {
         Ok(Edge { process, target })
     }
 
-    /// A program that is to run on a host, with its files below `name`.
+    /// Configures a process on a host, with its files under `name`.
     fn process(
         &self,
         name: &str,
@@ -220,12 +224,12 @@ impl Cluster {
         program: &str,
         arguments: Vec<String>,
     ) -> anyhow::Result<Process> {
-        let orders = self.path(&format!("{name}.orders"));
-        let previous = std::env::var_os("PREVIOUS").filter(|_| self.shape.is_previous);
+        let faults = self.path(&format!("{name}.orders"));
+        let previous = std::env::var_os("PREVIOUS").filter(|_| self.spec.uses_previous_release);
         let previous = previous.filter(|directory| !directory.is_empty());
         let programs = previous.map_or_else(|| self.programs.clone(), PathBuf::from);
         Ok(Process {
-            orders: self.interposer.orders(&orders)?,
+            faults: self.interposer.fault_control(&faults)?,
             log: self.path(&format!("{name}.txt")),
             program: programs.join(program),
             data_dir: self.path(name),
@@ -236,12 +240,12 @@ impl Cluster {
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.place.join(name)
+        self.run_path.join(name)
     }
 
-    /// A file of this run, as an argument.
+    /// Returns the path of a file of this run as a command-line argument.
     #[must_use]
-    pub fn place(&self, name: &str) -> String {
+    pub fn run_path(&self, name: &str) -> String {
         self.path(name).display().to_string()
     }
 
@@ -254,14 +258,14 @@ impl Cluster {
     }
 }
 
-fn words<const N: usize>(pairs: [(&str, String); N]) -> Vec<String> {
+fn flag_args<const N: usize>(pairs: [(&str, String); N]) -> Vec<String> {
     let pairs = pairs.into_iter();
     pairs
         .flat_map(|(flag, value)| [flag.to_owned(), value])
         .collect()
 }
 
-/// All first members as `--peers` spells them.
+/// Formats the initial members for `--peers`.
 fn peers(nodes: u64) -> anyhow::Result<String> {
     let peers = (1..=nodes).map(|id| {
         let address = node_host(id)?.address;
@@ -270,10 +274,12 @@ fn peers(nodes: u64) -> anyhow::Result<String> {
     Ok(peers.collect::<anyhow::Result<Vec<_>>>()?.join(","))
 }
 
-/// Where the programs under test are: beside this one.
+/// Returns the directory of the binaries under test, which is this binary's directory.
 fn programs() -> anyhow::Result<PathBuf> {
     let here = std::env::current_exe()?;
-    let here = here.parent().context("a program lies in a directory")?;
+    let here = here
+        .parent()
+        .context("the executable has no parent directory")?;
     for name in ["tidegate", CONTROL, EDGE] {
         let path = here.join(name);
         ensure!(path.exists(), "{} is missing: make build", path.display());
@@ -281,7 +287,7 @@ fn programs() -> anyhow::Result<PathBuf> {
     Ok(here.to_owned())
 }
 
-/// The end of a log.
+/// Returns the last lines of a log.
 pub(crate) fn last_lines(log: &str) -> String {
     let lines: Vec<&str> = log.lines().collect();
     lines[lines.len().saturating_sub(5)..].join("\n")

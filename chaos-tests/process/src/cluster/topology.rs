@@ -12,28 +12,28 @@ pub(super) const REST_PORT: u16 = 8083;
 pub(super) const HTTP_PORT: u16 = 8082;
 pub(super) const TECHNICAL_PORT: u16 = 18082;
 
-/// What a scenario begins with.
+/// Initial cluster configuration of a scenario.
 #[derive(Debug, Clone, Copy)]
-pub struct Shape {
+pub struct ClusterSpec {
     /// Voters.
     pub nodes: u64,
     /// Edges.
     pub edges: u64,
-    /// Further settings of every node.
+    /// Extra arguments for every node.
     pub settings: &'static [&'static str],
     /// Size of the disk of each node, in MiB; the disk of this machine if `None`.
     pub disk_mib: Option<u64>,
     /// Whether nodes and edges run the programs in the directory `PREVIOUS` first, if there is one.
-    pub is_previous: bool,
+    pub uses_previous_release: bool,
 }
 
 /// Three voters and two edges.
-pub const USUAL: Shape = Shape {
+pub const DEFAULT_CLUSTER: ClusterSpec = ClusterSpec {
     nodes: 3,
     edges: 2,
     settings: &[],
     disk_mib: None,
-    is_previous: false,
+    uses_previous_release: false,
 };
 
 /// The host of a control-plane node.

@@ -14,27 +14,28 @@ use tidegate_testkit::eventually;
 
 use super::Scenario;
 use crate::{
-    cluster::{Shape, USUAL},
+    cluster::{ClusterSpec, DEFAULT_CLUSTER},
     sandbox::system,
     world::World,
 };
 
-const SOON: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Time leadership has to leave a disk that hangs.
-const MOVED: Duration = Duration::from_secs(15);
+/// Time allowed for leadership to move away from a stalled disk.
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Time in which a disk that hangs is given up, which takes a minute.
-const GIVEN_UP: Duration = Duration::from_secs(120);
+/// Time allowed for a node with a stalled disk to exit, which takes a minute.
+const STALL_EXIT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Time a disk is full.
+/// How long the disk stays full.
 const FULL_TIME: Duration = Duration::from_secs(5);
 
-/// After an fsync that failed nothing is certain: the node ends at once and acknowledges nothing more.
+/// After a failed fsync the disk state is unknown: the node exits immediately and acknowledges
+/// nothing more.
 pub(super) const FAILED_FSYNC: Scenario = Scenario {
     name: "failed-fsync",
-    about: "fsync returns EIO on a follower, then on the leader",
-    shape: USUAL,
+    description: "fsync returns EIO on a follower, then on the leader",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         for is_leader in [false, true] {
@@ -44,58 +45,58 @@ pub(super) const FAILED_FSYNC: Scenario = Scenario {
                 false => world.cluster.others(leader)[0],
             };
             world
-                .story
+                .timeline
                 .fault(format_args!("the disk of node {node} fails"));
             let process = world.cluster.node(node)?;
-            process.orders.break_disk(Errno::EIO)?;
-            let status = process.wait_for_end(SOON)?;
+            process.faults.fail_fsync(Errno::EIO)?;
+            let status = process.wait_for_exit(TIMEOUT)?;
             let log = process.log()?;
             ensure!(
                 !status.success() && log.contains("check the disk"),
-                "node {node} ended with {status} and did not say why"
+                "node {node} exited with {status} and logged no reason"
             );
-            process.orders.clear()?;
-            world.work.await_writes(20)?;
-            world.cluster.revive(&[node])?;
+            process.faults.clear()?;
+            world.workload.await_writes(20)?;
+            world.cluster.restart(&[node])?;
         }
         Ok(())
     },
 };
 
-/// A disk that hangs costs time, and no acknowledged write: another node leads soon. Without a majority of working disks nothing
-/// is acknowledged, and a node whose disk goes on hanging ends.
+/// A stalled disk loses no acknowledged write, and another node soon leads. Nothing is acknowledged
+/// without a majority of working disks, and a node whose disk stays stalled exits.
 pub(super) const STALLED_DISK: Scenario = Scenario {
     name: "stalled-disk",
-    about: "no fsync returns: on the leader until another leads, on a majority for five seconds, on a leader for good",
-    shape: USUAL,
+    description: "no fsync returns: on the leader until another leads, on a majority for five seconds, on a leader for good",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         let leader = world.cluster.leader()?;
         stall(world, &[leader], true)?;
-        eventually("another node to lead", MOVED, || {
+        eventually("another node to lead", FAILOVER_TIMEOUT, || {
             Ok(world.cluster.leader()? != leader)
         })?;
-        world.work.await_writes(20)?;
+        world.workload.await_writes(20)?;
         stall(world, &[leader], false)?;
-        world.work.await_writes(20)?;
+        world.workload.await_writes(20)?;
 
         let leader = world.cluster.leader()?;
         let majority = [leader, world.cluster.others(leader)[0]];
         stall(world, &majority, true)?;
-        world.work.await_silence()?;
+        world.workload.await_write_stall()?;
         stall(world, &majority, false)?;
-        world.work.await_writes(50)?;
+        world.workload.await_writes(50)?;
 
         let leader = world.cluster.leader()?;
         stall(world, &[leader], true)?;
         let process = world.cluster.node(leader)?;
-        process.wait_for_end(GIVEN_UP)?;
+        process.wait_for_exit(STALL_EXIT_TIMEOUT)?;
         ensure!(
             process.log()?.contains("has not finished a write"),
-            "node {leader} did not say why it ended"
+            "node {leader} did not log why it exited"
         );
         stall(world, &[leader], false)?;
-        world.cluster.revive(&[leader])
+        world.cluster.restart(&[leader])
     },
 };
 
@@ -103,25 +104,25 @@ fn stall(world: &mut World, nodes: &[u64], stalls: bool) -> anyhow::Result<()> {
     match stalls {
         true => {
             let what = format_args!("the disks of nodes {nodes:?} hang");
-            world.story.fault(what);
+            world.timeline.fault(what);
         }
-        false => world.story.note("they work again"),
+        false => world.timeline.note("they work again"),
     }
     for node in nodes {
-        world.cluster.node(*node)?.orders.stall_disk(stalls)?;
+        world.cluster.node(*node)?.faults.stall_disk(stalls)?;
     }
     Ok(())
 }
 
-/// While the disk is nearly full, writes are refused with a reason, and reads and edges go on. One that is really full, or
-/// read-only, ends the node. Nothing is lost either way.
+/// While the disk is nearly full, writes are rejected with a reason, and reads and edges keep
+/// working. A full or read-only disk stops the node. No data is lost in either case.
 pub(super) const FULL_DISK: Scenario = Scenario {
     name: "full-disk",
-    about: "the disk of a leader is nearly full, then full; a node finds its disk read-only",
-    shape: Shape {
+    description: "the disk of a leader is nearly full, then full; a node finds its disk read-only",
+    spec: ClusterSpec {
         settings: &["--disk-reserve-mib", "64"],
         disk_mib: Some(512),
-        ..USUAL
+        ..DEFAULT_CLUSTER
     },
     is_short: false,
     run: |world| {
@@ -134,10 +135,10 @@ pub(super) const FULL_DISK: Scenario = Scenario {
 fn nearly_full(world: &World) -> anyhow::Result<()> {
     let leader = world.cluster.leader()?;
     let what = format_args!("the disk of leader {leader} is nearly full");
-    world.story.fault(what);
-    let ballast = Ballast::leave(&world.cluster.nodes[&leader].data_dir, 32)?;
+    world.timeline.fault(what);
+    let ballast = Ballast::fill_until(&world.cluster.nodes[&leader].data_dir, 32)?;
     let mut attempts = 0;
-    eventually("writes to be refused", SOON, || {
+    eventually("writes to be rejected", TIMEOUT, || {
         attempts += 1;
         let name = format!("attempt-{attempts}");
         let create = ["--timeout", "10s", "app", "create", &name];
@@ -146,31 +147,32 @@ fn nearly_full(world: &World) -> anyhow::Result<()> {
     })?;
     world.cluster.ok(&["get", "apis"])?;
     drop(ballast);
-    world.story.note("it has room again");
-    world.work.await_writes(50)
+    world.timeline.note("the disk has free space again");
+    world.workload.await_writes(50)
 }
 
 fn full(world: &mut World) -> anyhow::Result<()> {
     let leader = world.cluster.leader()?;
     let what = format_args!("the disk of leader {leader} is full");
-    world.story.fault(what);
-    let ballast = Ballast::leave(&world.cluster.nodes[&leader].data_dir, 0)?;
+    world.timeline.fault(what);
+    let ballast = Ballast::fill_until(&world.cluster.nodes[&leader].data_dir, 0)?;
     let process = world.cluster.node(leader)?;
-    // It ends with the first write that finds no room. There may be none: others lead while its disk is nearly full.
-    let ended = process.wait_for_end(FULL_TIME);
+    // It exits on the first write that fails. There may be none, since it gives up leadership while
+    // its disk is nearly full.
+    let exit = process.wait_for_exit(FULL_TIME);
     drop(ballast);
-    if ended
-        .or_else(|_lives| process.wait_for_end(FULL_TIME))
+    if exit
+        .or_else(|_timeout| process.wait_for_exit(FULL_TIME))
         .is_ok()
     {
         let log = process.log()?;
         ensure!(
             log.contains("the disk is full"),
-            "node {leader} did not say why it ended"
+            "node {leader} did not log why it exited"
         );
-        world.cluster.revive(&[leader])?;
+        world.cluster.restart(&[leader])?;
     }
-    world.work.await_writes(50)
+    world.workload.await_writes(50)
 }
 
 fn read_only(world: &mut World) -> anyhow::Result<()> {
@@ -178,23 +180,23 @@ fn read_only(world: &mut World) -> anyhow::Result<()> {
     let node = world.cluster.others(leader)[0];
     world.cluster.kill(&[node])?;
     let what = format_args!("the disk of node {node} is read-only");
-    world.story.fault(what);
-    let place = world.cluster.place(&format!("control-{node}"));
-    system("mount", &["-o", "remount,bind,ro", &place], "")?;
+    world.timeline.fault(what);
+    let dir = world.cluster.run_path(&format!("control-{node}"));
+    system("mount", &["-o", "remount,bind,ro", &dir], "")?;
     let process = world.cluster.node(node)?;
     process.start()?;
-    let status = process.wait_for_end(SOON)?;
+    let status = process.wait_for_exit(TIMEOUT)?;
     ensure!(!status.success(), "node {node} ran on a read-only disk");
-    system("mount", &["-o", "remount,bind,rw", &place], "")?;
-    world.cluster.revive(&[node])
+    system("mount", &["-o", "remount,bind,rw", &dir], "")?;
+    world.cluster.restart(&[node])
 }
 
-/// A file that takes the room on a disk, until it is dropped.
+/// A file that fills a disk until it is dropped.
 struct Ballast(PathBuf);
 
 impl Ballast {
-    /// Leaves so many MiB.
-    fn leave(disk: &Path, mib: u64) -> anyhow::Result<Self> {
+    /// Fills the disk, leaving `mib` MiB free.
+    fn fill_until(disk: &Path, mib: u64) -> anyhow::Result<Self> {
         let ballast = Self(disk.join("ballast"));
         let mut file = File::create(&ballast.0)?;
         let block = vec![0_u8; 1 << 20];
@@ -203,7 +205,7 @@ impl Ballast {
             let size = usize::try_from(free)?.min(block.len());
             match file.write_all(&block[..size]) {
                 _ if size == 0 => return Ok(ballast),
-                // The node took the rest meanwhile.
+                // The node used the remaining space in the meantime.
                 Err(error) if error.kind() == ErrorKind::StorageFull => return Ok(ballast),
                 written => written?,
             }

@@ -1,151 +1,164 @@
-//! Networks that lose packets, some or all.
+//! Network partitions and packet loss.
 
 use std::slice;
 
 use anyhow::{Context as _, ensure};
 
 use super::Scenario;
-use crate::{cluster::USUAL, network::Flaw, world::World};
+use crate::{cluster::DEFAULT_CLUSTER, network::LinkFault, world::World};
 
-/// A minority takes no write and answers no read, and there is one history.
+/// A minority accepts no write and serves no read, and history does not fork.
 pub(super) const PARTITIONS: Scenario = Scenario {
     name: "partitions",
-    about: "the leader alone, everybody alone, two nodes that only a third one sees",
-    shape: USUAL,
+    description: "the leader isolated, every node isolated, two nodes connected only through a third",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         let leader = world.cluster.leader()?;
         let others = world.cluster.others(leader);
-        divide(world, &[leader], &others)?;
-        world.work.await_writes(20)?;
+        partition(world, &[leader], &others)?;
+        world.workload.await_writes(20)?;
         for call in [["get", "apis"].as_slice(), &["app", "create", "refused"]] {
             let call = [&["--timeout", "3s"], call].concat();
             let ran = world.cluster.run_at(leader, &call)?;
-            ensure!(ran.code != 0, "node {leader} alone answered {call:?}");
+            ensure!(ran.code != 0, "isolated node {leader} served {call:?}");
         }
         heal(world)?;
 
-        divide(world, &[1, 2, 3], &[1, 2, 3])?;
-        world.work.await_silence()?;
+        partition(world, &[1, 2, 3], &[1, 2, 3])?;
+        world.workload.await_write_stall()?;
         heal(world)?;
 
         let leader = world.cluster.leader()?;
         let others = world.cluster.others(leader);
-        divide(world, &[leader], &others[..1])?;
-        world.work.await_writes(20)?;
+        partition(world, &[leader], &others[..1])?;
+        world.workload.await_writes(20)?;
         heal(world)
     },
 };
 
-fn divide(world: &mut World, one: &[u64], other: &[u64]) -> anyhow::Result<()> {
+fn partition(world: &mut World, one: &[u64], other: &[u64]) -> anyhow::Result<()> {
     world
-        .story
-        .fault(format_args!("nodes {one:?} and {other:?} are apart"));
+        .timeline
+        .fault(format_args!("nodes {one:?} and {other:?} are partitioned"));
     let (one, other) = (world.cluster.hosts(one), world.cluster.hosts(other));
-    world.cluster.network.divide(&one, &other, Flaw::Cut)
+    world
+        .cluster
+        .network
+        .partition(&one, &other, LinkFault::Cut)
 }
 
 fn heal(world: &mut World) -> anyhow::Result<()> {
     world.cluster.network.heal()?;
-    world.story.note("the network is whole");
-    world.work.await_writes(20)
+    world.timeline.note("the network is healed");
+    world.workload.await_writes(20)
 }
 
-/// A node that only hears, or is only heard, must not keep the others from working.
+/// A node with one-way connectivity must not block the others.
 pub(super) const ONE_WAY: Scenario = Scenario {
     name: "one-way",
-    about: "nobody hears the leader, then the leader hears nobody",
-    shape: USUAL,
+    description: "the leader cannot send, then the leader cannot receive",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         for is_silent in [true, false] {
             let leader = world.cluster.leader()?;
             let others = world.cluster.others(leader);
             let here = world.cluster.hosts(&[leader]).remove(0);
-            let what = if is_silent { "is not heard" } else { "is deaf" };
-            world.story.fault(format_args!("leader {leader} {what}"));
+            let what = if is_silent {
+                "cannot send"
+            } else {
+                "cannot receive"
+            };
+            world.timeline.fault(format_args!("leader {leader} {what}"));
             for there in world.cluster.hosts(&others) {
                 let (from, to) = match is_silent {
                     true => (&here, &there),
                     false => (&there, &here),
                 };
-                world.cluster.network.spoil(from, to, Flaw::Cut)?;
+                world
+                    .cluster
+                    .network
+                    .degrade_link(from, to, LinkFault::Cut)?;
             }
-            world.work.await_writes(20)?;
+            world.workload.await_writes(20)?;
             heal(world)?;
         }
         Ok(())
     },
 };
 
-/// Edges that reach some nodes only get everything from those; without any they serve what they have.
+/// An edge that reaches only some nodes gets all updates from those. With none it serves its cached
+/// configuration.
 pub(super) const REGION_CUT_OFF: Scenario = Scenario {
     name: "region-cut-off",
-    about: "an edge loses the leader, then every node",
-    shape: USUAL,
+    description: "an edge loses the leader, then every node",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         let edge = world.cluster.edges[1].process.host.clone();
         let leader = world.cluster.leader()?;
         for nodes in [vec![leader], vec![1, 2, 3]] {
-            let story = &world.story;
+            let story = &world.timeline;
             story.fault(format_args!("{} does not reach {nodes:?}", edge.name));
             let nodes = world.cluster.hosts(&nodes);
             let cluster = &mut world.cluster;
             cluster
                 .network
-                .divide(slice::from_ref(&edge), &nodes, Flaw::Cut)?;
+                .partition(slice::from_ref(&edge), &nodes, LinkFault::Cut)?;
             match nodes.len() {
-                1 => world.work.await_deployment()?,
-                _ => world.pass(5),
+                1 => world.workload.await_deployment()?,
+                _ => world.sleep_secs(5),
             }
             heal(world)?;
-            world.work.await_deployment()?;
+            world.workload.await_deployment()?;
         }
         Ok(())
     },
 };
 
-/// A node that is cut off from the others knows nothing new: its edges have to leave it, although they reach it well.
+/// A node partitioned from its peers is stale, so its edges must fail over even though they can
+/// reach it.
 pub(super) const LONE_NODE: Scenario = Scenario {
     name: "lone-node",
-    about: "the node that an edge follows loses the other nodes, and not the edge",
-    shape: USUAL,
+    description: "the node that an edge follows loses the other nodes, and not the edge",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
-        let facts = world.cluster.edges[0].facts()?;
-        let followed = facts["control"].as_str().unwrap_or_default();
+        let status = world.cluster.edges[0].status()?;
+        let followed = status["control"].as_str().unwrap_or_default();
         let mut nodes = world.cluster.nodes.iter();
         let alone = nodes.find(|(_, node)| followed.contains(&format!("//{}:", node.host.address)));
-        let (alone, _) = alone.with_context(|| format!("edge-1 follows nobody: {facts}"))?;
+        let (alone, _) =
+            alone.with_context(|| format!("edge-1 is not connected to a node: {status}"))?;
         let (alone, others) = ([*alone], world.cluster.others(*alone));
-        divide(world, &alone, &others)?;
-        world.work.await_deployment()?;
+        partition(world, &alone, &others)?;
+        world.workload.await_deployment()?;
         heal(world)
     },
 };
 
-/// Bad links cost time and nothing else.
+/// Degraded links only add latency.
 pub(super) const BAD_LINKS: Scenario = Scenario {
     name: "bad-links",
-    about: "a fifth of the packets lost, slow links, large packets that vanish",
-    shape: USUAL,
+    description: "a fifth of the packets lost, slow links, large packets that vanish",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
         let nodes = world.cluster.hosts(&[1, 2, 3]);
-        for flaw in [Flaw::Lossy(20), Flaw::Narrow] {
-            let story = &world.story;
+        for flaw in [LinkFault::Lossy(20), LinkFault::SmallMtu] {
+            let story = &world.timeline;
             story.fault(format_args!("links between nodes: {flaw:?}"));
-            world.cluster.network.divide(&nodes, &nodes, flaw)?;
-            world.pass(8);
+            world.cluster.network.partition(&nodes, &nodes, flaw)?;
+            world.sleep_secs(8);
             heal(world)?;
         }
-        world.story.fault("the links of all nodes are slow");
+        world.timeline.fault("the links of all nodes are slow");
         for node in &nodes {
-            world.cluster.network.slow_down(node, 1_000)?;
+            world.cluster.network.throttle(node, 1_000)?;
         }
-        world.pass(8);
+        world.sleep_secs(8);
         heal(world)?;
-        world.work.await_deployment()
+        world.workload.await_deployment()
     },
 };

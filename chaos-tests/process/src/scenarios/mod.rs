@@ -1,10 +1,10 @@
-//! What happens to the real programs. Each scenario says what it is about; what every run demands stands in
-//! [`work`](crate::work): nothing acknowledged is lost, registers are linearizable, edges never go back, and no request
+//! Fault scenarios. The invariants of every run are in [`workload`](crate::workload): no
+//! acknowledged write is lost, registers are linearizable, edges never roll back, and no request
 //! fails.
 
 mod clocks;
+mod corruption;
 mod crashes;
-mod damage;
 mod disks;
 mod edges;
 mod links;

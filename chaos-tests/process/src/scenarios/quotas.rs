@@ -1,4 +1,4 @@
-//! Limits that all edges share, while the nodes that own their counters die, sleep and are cut off.
+//! Shared rate limits while the owners of their counters are killed, paused and partitioned.
 
 use std::{
     fs,
@@ -15,18 +15,22 @@ use tidegate_testkit::{eventually, http, wait_for};
 
 use super::Scenario;
 use crate::{
-    cluster::{Shape, USUAL},
-    network::Flaw,
+    cluster::{ClusterSpec, DEFAULT_CLUSTER},
+    network::LinkFault,
     world::World,
 };
 
-const SOON: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// No window lets one request too many through, whoever owns its counter and whatever edges know of that.
+/// No window admits more than its limit, whichever node owns the counter and however stale the
+/// edges' view of that is.
 pub(super) const SHARED_LIMITS: Scenario = Scenario {
     name: "shared-limits",
-    about: "eight edges keep two limits, while owners of counters are killed, paused and cut off",
-    shape: Shape { edges: 8, ..USUAL },
+    description: "eight edges keep two limits, while owners of counters are killed, paused and cut off",
+    spec: ClusterSpec {
+        edges: 8,
+        ..DEFAULT_CLUSTER
+    },
     is_short: false,
     run: |world| {
         let limits = [
@@ -43,10 +47,10 @@ pub(super) const SHARED_LIMITS: Scenario = Scenario {
         thread::scope(|scope| {
             let clients = limits.iter().flat_map(|limit| {
                 let edges = edges.iter();
-                edges.map(move |edge| scope.spawn(move || limit.ask(*edge, is_over)))
+                edges.map(move |edge| scope.spawn(move || limit.send_requests(*edge, is_over)))
             });
             let clients: Vec<_> = clients.collect();
-            let told = break_owners(world, &limits).and_then(|()| limits[0].use_up());
+            let told = break_owners(world, &limits).and_then(|()| limits[0].exhaust());
             is_over.store(true, Ordering::SeqCst);
             for client in clients {
                 client.join().ok().context("a client panicked")??;
@@ -54,11 +58,13 @@ pub(super) const SHARED_LIMITS: Scenario = Scenario {
             told
         })?;
         let [daily, rated] = &limits;
-        // A window opens when the one before it has ended.
+        // A window opens when the previous one expires.
         let windows = begun.elapsed().as_secs() + 1;
         for (limit, windows) in [(daily, 1), (rated, windows)] {
             let (passed, most) = (limit.passed(), windows * limit.limit);
-            world.story.note(format_args!("{limit:?}, at most {most}"));
+            world
+                .timeline
+                .note(format_args!("{limit:?}, at most {most}"));
             ensure!(passed <= most, "{passed} passed of {most}: {limit:?}");
         }
         Ok(())
@@ -66,27 +72,27 @@ pub(super) const SHARED_LIMITS: Scenario = Scenario {
 };
 
 fn break_owners(world: &mut World, limits: &[Limit; 2]) -> anyhow::Result<()> {
-    let go_on = |world: &World| {
-        world.work.await_writes(10)?;
+    let await_progress = |world: &World| {
+        world.workload.await_writes(10)?;
         limits.iter().try_for_each(Limit::await_passes)
     };
-    go_on(world)?;
+    await_progress(world)?;
     for limit in limits {
         let owner = limit.owner(world)?;
         world.cluster.kill(&[owner])?;
-        go_on(world)?;
-        world.cluster.revive(&[owner])?;
+        await_progress(world)?;
+        world.cluster.restart(&[owner])?;
 
         let owner = limit.owner(world)?;
         world
-            .story
-            .fault(format_args!("owner {owner} stands still"));
+            .timeline
+            .fault(format_args!("owner {owner} is paused"));
         world.cluster.node(owner)?.signal(Signal::SIGSTOP)?;
-        go_on(world)?;
+        await_progress(world)?;
         world.cluster.node(owner)?.signal(Signal::SIGCONT)?;
-        go_on(world)?;
+        await_progress(world)?;
 
-        // It goes on for half of the edges, until it cannot prove any more that it is the owner.
+        // It keeps serving half of the edges until it can no longer confirm its ownership.
         let owner = limit.owner(world)?;
         let others = world.cluster.others(owner);
         let (here, mut there) = (world.cluster.hosts(&[owner]), world.cluster.hosts(&others));
@@ -94,26 +100,29 @@ fn break_owners(world: &mut World, limits: &[Limit; 2]) -> anyhow::Result<()> {
         let edges: Vec<_> = edges.map(|edge| edge.process.host.clone()).collect();
         there.extend_from_slice(&edges[..4]);
         world
-            .story
+            .timeline
             .fault(format_args!("only half of the edges reach owner {owner}"));
-        world.cluster.network.divide(&here, &there, Flaw::Cut)?;
-        go_on(world)?;
+        world
+            .cluster
+            .network
+            .partition(&here, &there, LinkFault::Cut)?;
+        await_progress(world)?;
         world.cluster.network.heal()?;
-        go_on(world)?;
+        await_progress(world)?;
     }
     let edge = world.cluster.edges[7].process.host.clone();
     world
-        .story
+        .timeline
         .fault(format_args!("{} reaches no owner", edge.name));
     let nodes = world.cluster.hosts(&[1, 2, 3]);
     let network = &mut world.cluster.network;
-    network.divide(slice::from_ref(&edge), &nodes, Flaw::Cut)?;
-    go_on(world)?;
+    network.partition(slice::from_ref(&edge), &nodes, LinkFault::Cut)?;
+    await_progress(world)?;
     world.cluster.network.heal()?;
-    go_on(world)
+    await_progress(world)
 }
 
-/// An API with one limit, and what became of the requests that met it.
+/// An API with one limit, and the outcomes of its requests.
 #[derive(Debug)]
 struct Limit {
     name: &'static str,
@@ -121,10 +130,10 @@ struct Limit {
     limit: u64,
     unit: &'static str,
     passed: AtomicU64,
-    refused: AtomicU64,
-    /// Refused because nobody could count.
+    rejected: AtomicU64,
+    /// Rejected because no owner was reachable.
     undecided: AtomicU64,
-    /// Between two requests of a client; each edge has one.
+    /// Delay between the requests of a client. There is one client per edge.
     pause_ms: AtomicU64,
 }
 
@@ -142,14 +151,14 @@ impl Limit {
             limit,
             unit,
             passed: AtomicU64::new(0),
-            refused: AtomicU64::new(0),
+            rejected: AtomicU64::new(0),
             undecided: AtomicU64::new(0),
             pause_ms: AtomicU64::new(pause_ms),
         }
     }
 
     fn deploy(&self, world: &World) -> anyhow::Result<()> {
-        let file = world.cluster.place(&format!("{}.yaml", self.name));
+        let file = world.cluster.run_path(&format!("{}.yaml", self.name));
         fs::write(&file, self.definition(world.cluster.upstream.address()))?;
         let apply = ["apply", "-f", &file, "--deploy", "--wait"];
         world.cluster.ok(&apply).map(drop)
@@ -163,7 +172,7 @@ impl Limit {
             unit,
             ..
         } = self;
-        let member = policy.trim_end_matches("-limit");
+        let field = policy.trim_end_matches("-limit");
         format!(
             "apiVersion: tidegate/v1
 kind: Api
@@ -192,7 +201,7 @@ spec:
         - policy: {policy}
           configuration:
             onUnreachable: closed
-            {member}: {{limit: {limit}, periodTime: 1, periodTimeUnit: {unit}}}
+            {field}: {{limit: {limit}, periodTime: 1, periodTimeUnit: {unit}}}
   plans:
     - id: {name}-free
       name: Free
@@ -203,15 +212,15 @@ spec:
         )
     }
 
-    /// Sends requests through an edge until it is over.
-    fn ask(&self, edge: SocketAddr, is_over: &AtomicBool) -> anyhow::Result<()> {
+    /// Sends requests through an edge until `is_done` is set.
+    fn send_requests(&self, edge: SocketAddr, is_done: &AtomicBool) -> anyhow::Result<()> {
         let path = format!("/{}", self.name);
-        while !is_over.load(Ordering::SeqCst) {
+        while !is_done.load(Ordering::SeqCst) {
             let count = match http::get(edge, &path)?.status {
                 200 => &self.passed,
-                429 => &self.refused,
+                429 => &self.rejected,
                 500 => &self.undecided,
-                status => anyhow::bail!("{edge} answered {status}"),
+                status => anyhow::bail!("{edge} responded with {status}"),
             };
             count.fetch_add(1, Ordering::SeqCst);
             thread::sleep(Duration::from_millis(self.pause_ms.load(Ordering::SeqCst)));
@@ -225,17 +234,18 @@ spec:
 
     /// Waits until some more requests have passed.
     fn await_passes(&self) -> anyhow::Result<()> {
-        let wanted = self.passed() + 20;
+        let target = self.passed() + 20;
         let what = format!("more requests to pass: {self:?}");
-        eventually(&what, SOON, || Ok(self.passed() >= wanted))
+        eventually(&what, TIMEOUT, || Ok(self.passed() >= target))
     }
 
-    /// Lets clients hurry until the limit is reached, of which a good part is left after all changes of owners.
-    fn use_up(&self) -> anyhow::Result<()> {
+    /// Sends at full speed until the limit is reached. A good part of it must remain after all
+    /// ownership changes.
+    fn exhaust(&self) -> anyhow::Result<()> {
         self.pause_ms.store(0, Ordering::SeqCst);
-        let refused = self.refused.load(Ordering::SeqCst);
-        let reached = eventually("the limit to be reached", 3 * SOON, || {
-            Ok(self.refused.load(Ordering::SeqCst) >= refused + 50)
+        let rejected = self.rejected.load(Ordering::SeqCst);
+        let reached = eventually("the limit to be reached", 3 * TIMEOUT, || {
+            Ok(self.rejected.load(Ordering::SeqCst) >= rejected + 50)
         });
         reached.with_context(|| format!("{self:?}"))?;
         // Each change of its owner costs about half a minute of traffic.
@@ -245,7 +255,7 @@ spec:
 
     /// The node that owns the counter.
     fn owner(&self, world: &World) -> anyhow::Result<u64> {
-        wait_for("the counter to be listed", SOON, || {
+        wait_for("the counter to be listed", TIMEOUT, || {
             let listed = world.cluster.json(&["quota", "list"])?;
             let mut counters = listed.as_array().into_iter().flatten();
             let counter = counters.find(|counter| counter["limit"] == self.limit);

@@ -1,5 +1,5 @@
-//! Clusters that begin anew. Clients rest meanwhile: what only the lost nodes have acknowledged is lost, which is said in
-//! the manual, and not what is tested here.
+//! Disaster recovery. Clients are paused meanwhile: writes acknowledged only by the lost nodes are
+//! lost, as documented, and that is not tested here.
 
 use std::time::Duration;
 
@@ -7,55 +7,55 @@ use anyhow::{Context as _, ensure};
 use tidegate_testkit::eventually;
 
 use super::Scenario;
-use crate::{cluster::USUAL, world::World};
+use crate::{cluster::DEFAULT_CLUSTER, world::World};
 
-const SOON: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// One node of three goes on alone; edges follow it, nodes from before are refused.
+/// One of three nodes becomes a new cluster. Edges follow it, and the old nodes are rejected.
 pub(super) const SURVIVOR: Scenario = Scenario {
     name: "survivor",
-    about: "a majority is lost for good, and the one that is left becomes a cluster of its own",
-    shape: USUAL,
+    description: "a majority is lost for good, and the one that is left becomes a cluster of its own",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
-        quiet(world)?;
+        quiesce(world)?;
         world.cluster.kill(&[1, 2, 3])?;
-        let root_key = world.cluster.place("control-1/root.key");
+        let root_key = world.cluster.run_path("control-1/root.key");
         let task = ["recover", "--force-new-cluster", "--root-key", &root_key];
         let said = world.cluster.control_task(2, &task)?;
         ensure!(said.contains("epoch 2"), "{said}");
-        world.cluster.revive(&[2])?;
+        world.cluster.restart(&[2])?;
 
         let left = world.cluster.node(1)?;
         left.start()?;
-        left.wait_for_end(SOON)?;
+        left.wait_for_exit(TIMEOUT)?;
         ensure!(
             left.log()?.contains("recovered without this node"),
-            "node 1 does not know why it has to stay away"
+            "node 1 did not log why it was evicted"
         );
         world.cluster.forget(1)?;
         world.cluster.forget(3)?;
-        follow(world, 2)
+        resume_in_epoch(world, 2)
     },
 };
 
-/// A backup holds everything as of its revision, and edges follow the cluster that is made of it, although they know keys
-/// and an epoch that are not in it.
+/// A backup holds everything up to its revision. Edges follow the restored cluster even though they
+/// know newer keys and a newer epoch.
 pub(super) const RESTORED: Scenario = Scenario {
     name: "restored",
-    about: "signing keys are stolen and replaced, all nodes are lost, and an older backup becomes a new cluster",
-    shape: USUAL,
+    description: "signing keys are stolen and replaced, all nodes are lost, and an older backup becomes a new cluster",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
-        let full = world.cluster.place("full.backup");
+        let full = world.cluster.run_path("full.backup");
         world.cluster.ok(&["cluster", "backup", "--to", &full])?;
-        world.work.await_writes(50)?;
-        quiet(world)?;
-        let later = world.cluster.place("later.backup");
+        world.workload.await_writes(50)?;
+        quiesce(world)?;
+        let later = world.cluster.run_path("later.backup");
         let backup = ["cluster", "backup", "--to", &later];
         let from = ["--incremental-from", &full];
         world.cluster.ok(&[&backup[..], &from].concat())?;
-        let root_key = world.cluster.place("control-1/root.key");
+        let root_key = world.cluster.run_path("control-1/root.key");
         let rotate = ["cluster", "rotate", "signing-key", "--root-key", &root_key];
         world
             .cluster
@@ -66,60 +66,62 @@ pub(super) const RESTORED: Scenario = Scenario {
     },
 };
 
-/// Writes that were acknowledged after the backup are gone, behind the back of the clients: that must be noticed.
+/// Writes acknowledged after the backup are silently lost, which the checks must detect.
 pub(super) const FORGOTTEN: Scenario = Scenario {
     name: "forgotten-writes",
-    about: "a defect made on purpose: a cluster goes on from an old backup as if nothing had happened",
-    shape: USUAL,
+    description: "a defect made on purpose: a cluster goes on from an old backup as if nothing had happened",
+    spec: DEFAULT_CLUSTER,
     is_short: false,
     run: |world| {
-        let old = world.cluster.place("old.backup");
+        let old = world.cluster.run_path("old.backup");
         world.cluster.ok(&["cluster", "backup", "--to", &old])?;
-        world.work.await_writes(50)?;
-        quiet(world)?;
+        world.workload.await_writes(50)?;
+        quiesce(world)?;
         restore(world, &[&old], 2)
     },
 };
 
-/// Loses all nodes, and makes a new one of a backup.
+/// Kills all nodes and restores a new one from a backup.
 fn restore(world: &mut World, backup: &[&str], epoch: u64) -> anyhow::Result<()> {
-    let root_key = world.cluster.place("control-1/root.key");
+    let root_key = world.cluster.run_path("control-1/root.key");
     world.cluster.kill(&[1, 2, 3])?;
-    // Ids are never used again; edges look for the control plane where it was.
-    world.cluster.succeed(2, 4)?;
+    // Node IDs are never reused. Edges look for the control plane at its old address.
+    world.cluster.replace_node(2, 4)?;
     let number = epoch.to_string();
-    let beginning = ["--root-key", &root_key, "--epoch", &number];
-    let task = [&["restore"], backup, &beginning].concat();
-    let said = world.cluster.control_task(4, &task)?;
-    ensure!(said.contains(&format!("epoch {epoch}")), "{said}");
+    let epoch_args = ["--root-key", &root_key, "--epoch", &number];
+    let task = [&["restore"], backup, &epoch_args].concat();
+    let output = world.cluster.control_task(4, &task)?;
+    ensure!(output.contains(&format!("epoch {epoch}")), "{output}");
     world.cluster.forget(1)?;
     world.cluster.forget(3)?;
-    world.cluster.revive(&[4])?;
-    follow(world, epoch)
+    world.cluster.restart(&[4])?;
+    resume_in_epoch(world, epoch)
 }
 
-/// Lets clients rest, and waits until every node has everything.
-fn quiet(world: &mut World) -> anyhow::Result<()> {
-    world.work.rest()?;
+/// Pauses clients and waits until every node has caught up.
+fn quiesce(world: &mut World) -> anyhow::Result<()> {
+    world.workload.pause()?;
     for id in world.cluster.ids() {
-        // A linearizable read waits until the node has applied all there is.
+        // A linearizable read waits until the node has applied all committed entries.
         world.cluster.await_node(id)?;
     }
-    world.story.note("clients rest, and all nodes are equal");
+    world
+        .timeline
+        .note("clients are paused and all nodes have caught up");
     Ok(())
 }
 
-/// Clients go on, and edges take the new epoch by themselves.
-fn follow(world: &mut World, epoch: u64) -> anyhow::Result<()> {
-    world.work.resume();
-    world.work.await_deployment()?;
+/// Resumes clients and waits for edges to adopt the new epoch.
+fn resume_in_epoch(world: &mut World, epoch: u64) -> anyhow::Result<()> {
+    world.workload.resume();
+    world.workload.await_deployment()?;
     await_epoch(world, epoch)
 }
 
 fn await_epoch(world: &World, epoch: u64) -> anyhow::Result<()> {
-    eventually("edges to know the new epoch", SOON, || {
-        let facts = world.cluster.edges[0].facts()?;
-        let active = facts["active"]["epoch"].as_u64();
-        Ok(active.context("it runs something")? == epoch)
+    eventually("edges to know the new epoch", TIMEOUT, || {
+        let status = world.cluster.edges[0].status()?;
+        let active = status["active"]["epoch"].as_u64();
+        Ok(active.context("the edge has no active configuration")? == epoch)
     })
 }

@@ -1,20 +1,20 @@
 //! The list of scenarios, and lookup by name.
 
-use super::{clocks, crashes, damage, disks, edges, links, members, quotas, recovery};
-use crate::{cluster::Shape, world::World};
+use super::{clocks, corruption, crashes, disks, edges, links, members, quotas, recovery};
+use crate::{cluster::ClusterSpec, world::World};
 
-/// Something that happens to a cluster under load.
+/// A sequence of faults injected into a cluster under load.
 #[derive(Debug)]
 pub struct Scenario {
     /// As in `make chaos SCENARIO=…`.
     pub name: &'static str,
-    /// One line for people.
-    pub about: &'static str,
-    /// What it begins with.
-    pub shape: Shape,
+    /// One-line description.
+    pub description: &'static str,
+    /// Initial cluster configuration.
+    pub spec: ClusterSpec,
     /// Part of every test run.
     pub is_short: bool,
-    /// The faults, one after the other. Whatever is broken at the end is mended by the run.
+    /// Injects the faults. The runner clears any that remain afterwards.
     pub run: fn(&mut World) -> anyhow::Result<()>,
 }
 
@@ -34,8 +34,8 @@ pub const SCENARIOS: &[Scenario] = &[
     disks::FAILED_FSYNC,
     disks::STALLED_DISK,
     disks::FULL_DISK,
-    damage::FLIPPED_BITS,
-    damage::EDITED_RECORD,
+    corruption::FLIPPED_BITS,
+    corruption::EDITED_RECORD,
     members::WIPED_VOTER,
     members::MEMBERS_CHANGE,
     members::SHRUNK,
@@ -45,11 +45,11 @@ pub const SCENARIOS: &[Scenario] = &[
     edges::KILLED_EDGES,
     edges::NO_CONTROL_PLANE,
     edges::REPLAYED_TOKENS,
-    edges::REFUSED_OBJECT,
+    edges::REJECTED_OBJECT,
     quotas::SHARED_LIMITS,
 ];
 
-/// Runs that must be found wrong: they show that the others would be, too.
+/// Scenarios that must fail, to show that the checks detect violations.
 pub const DEFECTS: &[Scenario] = &[recovery::FORGOTTEN];
 
 /// The scenario with this name.

@@ -55,7 +55,7 @@ impl Specification for Register {
     }
 }
 
-/// Names a call until it returns.
+/// Handle of a pending call.
 #[derive(Debug)]
 #[must_use = "a call that never returns has an unknown outcome"]
 pub struct Call {
@@ -91,7 +91,7 @@ impl Inner {
 }
 
 impl History {
-    /// A client begins an operation.
+    /// Records the start of an operation.
     pub fn call(&self, key: &str, operation: Operation) -> Call {
         let mut inner = self.inner.lock();
         let called = inner.tick();
@@ -108,7 +108,7 @@ impl History {
         }
     }
 
-    /// It ended, and this is what it did.
+    /// Records that a call returned, with its outcome.
     pub fn returned(&self, call: Call, operation: Operation) {
         let mut inner = self.inner.lock();
         let returned = Some(inner.tick());
@@ -118,19 +118,19 @@ impl History {
         }
     }
 
-    /// It ended and certainly did nothing.
+    /// Removes a call that definitely had no effect.
     pub fn forget(&self, call: Call) {
         if let Some(record) = self.inner.lock().record(&call) {
             *record = None;
         }
     }
 
-    /// It ended without telling what it did.
+    /// Records that a call's outcome is unknown.
     pub fn unknown(&self, call: Call) {
         drop(call);
     }
 
-    /// Names the registers whose history has no explanation.
+    /// Returns the registers whose history is not linearizable.
     #[must_use]
     pub fn check(&self) -> Vec<String> {
         let inner = self.inner.lock();
@@ -148,11 +148,12 @@ impl Inner {
     }
 }
 
-/// Narrows down when operations without a known outcome can have happened: the search would try every order of them.
+/// Bounds the operations with an unknown outcome, since the search would otherwise try every order
+/// of them.
 ///
-/// One whose value was seen happened before whoever saw it returned. One whose value nobody saw is left out, and with
-/// it every failed swap that it might explain.
-fn settle(records: Vec<Record>) -> Vec<Record> {
+/// One whose value was observed happened before the observer returned. One whose value was never
+/// observed is dropped, along with every failed swap that it might explain.
+fn resolve_unknown(records: Vec<Record>) -> Vec<Record> {
     let (mut settled, open): (Vec<_>, Vec<_>) = records
         .into_iter()
         .partition(|record| record.returned.is_some());
@@ -160,7 +161,7 @@ fn settle(records: Vec<Record>) -> Vec<Record> {
     // The latest first: a swap that turns out to have happened has seen the value of one before it.
     for mut record in open.into_iter().rev() {
         let value = match record.operation {
-            // A read nobody got an answer to says nothing.
+            // A read without a response carries no information.
             Operation::Read(_) => continue,
             Operation::Write(value) | Operation::Swap { value, .. } => value,
         };
@@ -193,7 +194,7 @@ fn settle(records: Vec<Record>) -> Vec<Record> {
 }
 
 fn is_linearizable(records: Vec<Record>) -> bool {
-    let records = settle(records);
+    let records = resolve_unknown(records);
     if records.is_empty() {
         return true;
     }

@@ -1,4 +1,4 @@
-//! What must be true, whatever happened.
+//! Invariant checkers.
 
 pub mod history;
 pub mod model;

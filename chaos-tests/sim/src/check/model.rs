@@ -1,4 +1,5 @@
-//! What the log says every view must be, gathered from all nodes and computed without their trees.
+//! Reference model of the views, built from the changes that all nodes applied and independent of
+//! their trees.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -23,7 +24,7 @@ type Content = Option<(Hash, u64)>;
 pub struct Model {
     verdict: Arc<Verdict>,
     objects: Mutex<BTreeMap<(String, String), BTreeMap<u64, Content>>>,
-    /// What a thief has signed: edges cannot know.
+    /// Positions signed with a stolen key, which edges cannot detect.
     forged: Mutex<Vec<Position>>,
 }
 
@@ -34,7 +35,7 @@ impl fmt::Debug for Model {
 }
 
 impl Model {
-    /// Knows nothing yet.
+    /// Creates an empty model.
     #[must_use]
     pub fn new(verdict: Arc<Verdict>) -> Self {
         Self {
@@ -44,7 +45,7 @@ impl Model {
         }
     }
 
-    /// From now on, edges may run this although no log says so.
+    /// Allows edges to run this position although it is not in the log.
     pub fn forged(&self, position: Position) {
         self.forged.lock().push(position);
     }
@@ -53,37 +54,37 @@ impl Model {
         self.forged.lock().contains(position)
     }
 
-    /// Learns from one change that a node applied.
+    /// Records a change that a node applied.
     pub fn changed(&self, event: &Event) {
         if let Some(change) = &event.live {
             let content = change.object_hash.map(|hash| (hash, change.object_len));
-            self.learn(&change.kind, &change.id, event.revision, content);
+            self.record(&change.kind, &change.id, event.revision, content);
         }
     }
 
-    /// Learns from a state that a node found when it started or was given as a whole.
+    /// Records a state that a node loaded at startup or installed from a snapshot.
     pub fn restored(&self, snapshot: &StateView) {
-        let index = snapshot.applied().expect("memory can be read");
+        let index = snapshot.applied().expect("in-memory reads cannot fail");
         let index = index.map_or(0, |mark| mark.index);
-        let mut gone = self.live_at(index);
+        let mut removed = self.live_at(index);
         let mut after: Option<String> = None;
         loop {
             let page = query::live_objects(snapshot, ENVIRONMENT, after.as_deref(), 100);
-            let page = page.expect("memory can be read");
+            let page = page.expect("in-memory reads cannot fail");
             for object in &page.items {
                 let hash = query::hash_of(&object.record.object_hash).expect("a hash has 32 bytes");
                 let content = Some((hash, object.record.object_len));
-                self.learn(&object.kind, &object.id, object.revision, content);
-                gone.remove(&(object.kind.clone(), object.id.clone()));
+                self.record(&object.kind, &object.id, object.revision, content);
+                removed.remove(&(object.kind.clone(), object.id.clone()));
             }
             after = page.next;
             if after.is_none() {
                 break;
             }
         }
-        // Nobody published anything between their removal and this state.
-        for (kind, id) in gone {
-            self.learn(&kind, &id, index, None);
+        // Nothing was published between their removal and this state.
+        for (kind, id) in removed {
+            self.record(&kind, &id, index, None);
         }
     }
 
@@ -96,11 +97,11 @@ impl Model {
         live.map(|(key, _)| key.clone()).collect()
     }
 
-    fn learn(&self, kind: &str, id: &str, revision: u64, content: Content) {
+    fn record(&self, kind: &str, id: &str, revision: u64, content: Content) {
         let mut objects = self.objects.lock();
         let versions = objects.entry((kind.to_owned(), id.to_owned())).or_default();
-        let known = *versions.entry(revision).or_insert(content);
-        if known != content {
+        let recorded = *versions.entry(revision).or_insert(content);
+        if recorded != content {
             let what = format!("nodes applied {kind} {id} differently at revision {revision}");
             self.verdict.violated(what);
         }
@@ -133,7 +134,7 @@ impl Model {
         }
         if view.tree().root() != self.root_at(position.revision) && !self.is_forged(&position) {
             let what = format!(
-                "edge {edge} runs something else than the log says at revision {}",
+                "edge {edge} runs a view that differs from the log at revision {}",
                 position.revision
             );
             self.verdict.violated(what);

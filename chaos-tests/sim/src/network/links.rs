@@ -10,9 +10,9 @@ use std::{
 use parking_lot::Mutex;
 use tokio::{sync::Notify, time::sleep};
 
-use crate::dice::Dice;
+use crate::rng::SimRng;
 
-/// A place in the network. Nodes count from 1, edges from [`EDGES`].
+/// A network address. Nodes count from 1, edges from [`EDGES`].
 pub type Address = u64;
 
 /// The address of the first edge.
@@ -23,10 +23,10 @@ pub const EDGES: Address = 1_000;
 pub struct Conditions {
     /// One-way delay, in milliseconds.
     pub delay_ms: Range<u64>,
-    /// Messages of a thousand that never arrive.
+    /// Loss rate in permille.
     pub lost_permille: u64,
-    /// Messages of a thousand that arrive twice.
-    pub doubled_permille: u64,
+    /// Duplication rate in permille.
+    pub duplicated_permille: u64,
 }
 
 impl Default for Conditions {
@@ -34,7 +34,7 @@ impl Default for Conditions {
         Self {
             delay_ms: 0..3,
             lost_permille: 0,
-            doubled_permille: 0,
+            duplicated_permille: 0,
         }
     }
 }
@@ -47,9 +47,10 @@ pub struct Network {
 
 #[derive(Debug)]
 struct Shared {
-    dice: Dice,
+    rng: SimRng,
     links: Mutex<Links>,
-    /// No `watch`, which wakes in an order of chance: pieces of one stream would draw their fates in that order.
+    /// Not a `watch`, which wakes in random order: frames of one stream would draw their random
+    /// numbers in that order.
     changed: Notify,
 }
 
@@ -60,9 +61,9 @@ struct Links {
     slow: BTreeMap<(Address, Address), Range<u64>>,
 }
 
-/// What becomes of one message.
+/// Delivery outcome of one message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
+pub enum Delivery {
     /// It never arrives.
     Lost,
     /// It arrives after this delay.
@@ -75,7 +76,7 @@ impl Network {
     pub fn new(seed: u64) -> Self {
         Self {
             shared: Arc::new(Shared {
-                dice: Dice::new(seed),
+                rng: SimRng::new(seed),
                 links: Mutex::default(),
                 changed: Notify::new(),
             }),
@@ -87,10 +88,10 @@ impl Network {
         self.shared.links.lock().conditions = conditions;
     }
 
-    /// Nothing sent from one place arrives at the other any more.
+    /// Drops everything sent from one address to the other.
     pub fn cut(&self, from: Address, to: Address) {
         self.shared.links.lock().cut.insert((from, to));
-        self.announce();
+        self.notify_changed();
     }
 
     /// As [`Network::cut`], both ways.
@@ -100,7 +101,7 @@ impl Network {
     }
 
     /// Cuts every link between two groups.
-    pub fn separate(&self, these: &[Address], those: &[Address]) {
+    pub fn partition(&self, these: &[Address], those: &[Address]) {
         for one in these {
             for other in those {
                 self.cut_both(*one, *other);
@@ -108,7 +109,7 @@ impl Network {
         }
     }
 
-    /// Gives one direction a delay of its own, in milliseconds.
+    /// Sets the delay of one direction, in milliseconds.
     pub fn slow(&self, from: Address, to: Address, delay_ms: Range<u64>) {
         self.shared.links.lock().slow.insert((from, to), delay_ms);
     }
@@ -116,24 +117,24 @@ impl Network {
     /// Restores one direction.
     pub fn restore(&self, from: Address, to: Address) {
         self.shared.links.lock().cut.remove(&(from, to));
-        self.announce();
+        self.notify_changed();
     }
 
     /// Restores everything.
     pub fn heal(&self) {
         *self.shared.links.lock() = Links::default();
-        self.announce();
+        self.notify_changed();
     }
 
-    /// True if nothing gets from one place to the other.
+    /// Returns true if this direction is cut.
     #[must_use]
     pub fn is_cut(&self, from: Address, to: Address) -> bool {
         self.shared.links.lock().cut.contains(&(from, to))
     }
 
-    /// Decides about one message.
+    /// Draws the delivery outcome of one message.
     #[must_use]
-    pub fn fate(&self, from: Address, to: Address) -> Fate {
+    pub fn delivery(&self, from: Address, to: Address) -> Delivery {
         let links = self.shared.links.lock();
         let Conditions {
             delay_ms,
@@ -141,35 +142,36 @@ impl Network {
             ..
         } = &links.conditions;
         let delay_ms = links.slow.get(&(from, to)).unwrap_or(delay_ms).clone();
-        let delay = Duration::from_millis(self.shared.dice.within(delay_ms));
-        let is_lost = self.shared.dice.permille(*lost_permille);
+        let delay = Duration::from_millis(self.shared.rng.range(delay_ms));
+        let is_lost = self.shared.rng.permille(*lost_permille);
         if is_lost || links.cut.contains(&(from, to)) {
-            Fate::Lost
+            Delivery::Lost
         } else {
-            Fate::Arrives(delay)
+            Delivery::Arrives(delay)
         }
     }
 
     /// Decides whether a message arrives twice.
     #[must_use]
-    pub(super) fn is_doubled(&self) -> bool {
-        let chances = self.shared.links.lock().conditions.doubled_permille;
-        self.shared.dice.permille(chances)
+    pub(super) fn is_duplicated(&self) -> bool {
+        let chances = self.shared.links.lock().conditions.duplicated_permille;
+        self.shared.rng.permille(chances)
     }
 
-    /// Takes the time of one message on a connection, which repeats what is lost and waits while the link is cut.
-    pub(super) async fn travel(&self, from: Address, to: Address) {
+    /// Waits for one message to be delivered on a reliable connection, which retransmits and stalls
+    /// while the link is cut.
+    pub(super) async fn transmit(&self, from: Address, to: Address) {
         loop {
-            match self.fate(from, to) {
-                Fate::Arrives(delay) => return sleep(delay).await,
-                // The timeout of a repetition.
-                Fate::Lost if !self.is_cut(from, to) => sleep(Duration::from_millis(200)).await,
-                Fate::Lost => self.shared.changed.notified().await,
+            match self.delivery(from, to) {
+                Delivery::Arrives(delay) => return sleep(delay).await,
+                // Retransmission timeout.
+                Delivery::Lost if !self.is_cut(from, to) => sleep(Duration::from_millis(200)).await,
+                Delivery::Lost => self.shared.changed.notified().await,
             }
         }
     }
 
-    fn announce(&self) {
+    fn notify_changed(&self) {
         self.shared.changed.notify_waiters();
     }
 }

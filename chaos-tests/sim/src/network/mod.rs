@@ -1,4 +1,4 @@
-//! The network between simulated processes: what is lost, late, twice or cut.
+//! The simulated network, with loss, delay, duplication and partitions.
 //!
 //! Directions are separate, so a link may be cut one way only.
 
@@ -7,7 +7,7 @@ mod rpc;
 mod stream;
 
 pub use self::{
-    links::{Address, Conditions, EDGES, Fate, Network},
+    links::{Address, Conditions, Delivery, EDGES, Network},
     rpc::{Endpoints, Wire, raft_address},
     stream::{Duplex, pipe},
 };

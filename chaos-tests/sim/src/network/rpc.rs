@@ -13,21 +13,21 @@ use tokio::{sync::mpsc, time::sleep};
 use tonic::{Status, body::Body};
 use tower::{Service as _, service_fn, util::BoxCloneSyncService};
 
-use super::links::{Address, Fate, Network};
+use super::links::{Address, Delivery, Network};
 use crate::scheduler::Host;
 
-/// Time after which a connection whose peer does not answer counts as broken, as the keep-alive of the product has it.
-const BROKEN_AFTER: Duration = Duration::from_secs(8);
+/// Time after which an unresponsive connection counts as broken, matching the product's keepalive.
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(8);
 /// The calls whose requests are streams.
 const STREAMED: [&str; 2] = ["InstallSnapshot", "Replicate"];
-/// Pieces of a stream that travel at the same time.
+/// Maximum frames of a stream in flight.
 const IN_FLIGHT: usize = 16;
 
 type RaftService = RaftServiceServer<RaftEndpoint>;
-/// A process, and what it answers with.
+/// A process and its service.
 type Listener = (Arc<Host>, RaftService);
 
-/// Who listens on which raft port. Clones share it.
+/// The open Raft ports. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Endpoints {
     listening: Arc<Mutex<BTreeMap<Address, Listener>>>,
@@ -103,66 +103,66 @@ impl Wire {
         let reset = || Status::unavailable("connection reset");
         let response = if is_streamed {
             let response = host.call(call(service, request)).await.ok_or_else(reset)?;
-            response.map(|body| self.stream(to, self.from, made_by(&host, body)))
+            response.map(|body| self.stream(to, self.from, polled_by(&host, body)))
         } else {
-            let response = host.call(answer(service, request)).await;
+            let response = host.call(respond(service, request)).await;
             response.ok_or_else(reset)??
         };
         self.one_way(to, self.from).await?;
         Ok(response)
     }
 
-    /// A request that arrives as a whole, and maybe twice.
+    /// Delivers a unary request, possibly twice.
     async fn deliver(&self, to: Address, request: Request<Body>) -> Result<Request<Body>, Status> {
         let (head, body) = request.into_parts();
         let bytes = body.collect().await?.to_bytes();
-        if self.network.is_doubled()
+        if self.network.is_duplicated()
             && let Some((host, service)) = self.endpoints.find(to)
         {
-            let again = Request::from_parts(head.clone(), whole(bytes.clone()));
-            // Nobody waits for the answer to the second copy.
-            host.run(async move { drop(answer(service, again).await) });
+            let again = Request::from_parts(head.clone(), full_body(bytes.clone()));
+            // The response to the duplicate is discarded.
+            host.run(async move { drop(respond(service, again).await) });
         }
-        Ok(Request::from_parts(head, whole(bytes)))
+        Ok(Request::from_parts(head, full_body(bytes)))
     }
 
-    /// A body whose pieces arrive in order, each after a journey of its own.
+    /// Delays each frame of a body separately, preserving order.
     fn stream(&self, from: Address, to: Address, body: Body) -> Body {
         let network = self.network.clone();
-        let journeys = BodyStream::new(body).map(move |frame| {
+        let delayed = BodyStream::new(body).map(move |frame| {
             let network = network.clone();
             async move {
-                network.travel(from, to).await;
+                network.transmit(from, to).await;
                 frame
             }
         });
-        Body::new(StreamBody::new(journeys.buffered(IN_FLIGHT)))
+        Body::new(StreamBody::new(delayed.buffered(IN_FLIGHT)))
     }
 
     async fn one_way(&self, from: Address, to: Address) -> Result<(), Status> {
-        match self.network.fate(from, to) {
-            Fate::Arrives(delay) => {
+        match self.network.delivery(from, to) {
+            Delivery::Arrives(delay) => {
                 sleep(delay).await;
                 Ok(())
             }
-            Fate::Lost => {
-                sleep(BROKEN_AFTER).await;
-                Err(Status::unavailable("the peer fell silent"))
+            Delivery::Lost => {
+                sleep(KEEPALIVE_TIMEOUT).await;
+                Err(Status::unavailable("the peer timed out"))
             }
         }
     }
 }
 
-fn whole(bytes: Bytes) -> Body {
+fn full_body(bytes: Bytes) -> Body {
     Body::new(Full::new(bytes))
 }
 
-/// A body whose pieces a process makes: none come while it is paused, and they end with it.
-fn made_by(host: &Host, mut body: Body) -> Body {
-    let (made, mut frames) = mpsc::channel(1);
+/// Polls a body inside `host`, so that frames stall while it is paused and stop when it exits.
+fn polled_by(host: &Host, mut body: Body) -> Body {
+    let (sender, mut frames) = mpsc::channel(1);
     host.run(async move {
         while let Some(frame) = body.frame().await {
-            if made.send(frame).await.is_err() {
+            if sender.send(frame).await.is_err() {
                 return;
             }
         }
@@ -178,8 +178,8 @@ async fn call(mut service: RaftService, request: Request<Body>) -> Response<Body
     }
 }
 
-/// Runs in the process that answers; the response leaves it as a whole.
-async fn answer(service: RaftService, request: Request<Body>) -> Result<Response<Body>, Status> {
+/// Runs in the responding process and buffers the whole response.
+async fn respond(service: RaftService, request: Request<Body>) -> Result<Response<Body>, Status> {
     let (head, body) = call(service, request).await.into_parts();
     let body = body.collect().await?;
     Ok(Response::from_parts(head, Body::new(body)))

@@ -11,13 +11,13 @@ const IN_FLIGHT: usize = 64;
 /// One end of a connection.
 #[derive(Debug)]
 pub struct Duplex<Out, In> {
-    /// Towards the other end. Dropping it ends that direction.
+    /// Sends to the other end. Dropping it closes that direction.
     pub outbox: mpsc::Sender<Out>,
-    /// From the other end; ends when the other end is gone.
+    /// Receives from the other end; closes when that end is dropped.
     pub inbox: mpsc::Receiver<In>,
 }
 
-/// Opens a connection between two places. `carrier` is the process that carries the messages.
+/// Opens a connection between two addresses. `carrier` is the process that forwards the messages.
 #[must_use]
 pub fn pipe<There: Send + 'static, Back: Send + 'static>(
     network: &Network,
@@ -46,13 +46,13 @@ fn carry<T: Send + 'static>(
     let network = network.clone();
     carrier.run(async move {
         while let Some(message) = sent.recv().await {
-            network.travel(from, to).await;
+            network.transmit(from, to).await;
             if arrived.send(message).await.is_err() {
                 return;
             }
         }
-        // The end of a connection has to get there too.
-        network.travel(from, to).await;
+        // The close is delayed like a message.
+        network.transmit(from, to).await;
     });
     (sender, receiver)
 }

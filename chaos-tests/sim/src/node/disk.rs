@@ -1,24 +1,24 @@
-//! The log of a simulated node, honest or not.
+//! The log of a simulated node, optionally with an injected bug.
 
 use std::ops::Range;
 
 use tidegate_storage::{
-    Error, LogBackend, LogChange, LogContent, LogMark, MemoryDisk, StoredEntries,
+    Error, LogBackend, LogChange, LogContent, LogPosition, MemoryDisk, StoredEntries,
 };
 
-/// The log of `disk`. A forgetful one says that entries are durable when they are not.
-pub(super) fn log(disk: &MemoryDisk, forgetful: bool) -> Box<dyn LogBackend> {
-    if forgetful {
-        Box::new(Forgetful(disk.log()))
+/// Returns the log of `disk`. With `skip_fsync`, entries are reported durable without an fsync.
+pub(super) fn log(disk: &MemoryDisk, skip_fsync: bool) -> Box<dyn LogBackend> {
+    if skip_fsync {
+        Box::new(NoFsyncLog(disk.log()))
     } else {
         disk.log()
     }
 }
 
-/// What the log would be if appended entries were acknowledged without an fsync.
-struct Forgetful(Box<dyn LogBackend>);
+/// A log that acknowledges appended entries without an fsync.
+struct NoFsyncLog(Box<dyn LogBackend>);
 
-impl LogBackend for Forgetful {
+impl LogBackend for NoFsyncLog {
     fn content(&self) -> Result<LogContent, Error> {
         self.0.content()
     }
@@ -37,7 +37,7 @@ impl LogBackend for Forgetful {
         self.0.write(changes, sync)
     }
 
-    fn reclaim(&self, purged: &LogMark) -> Result<(), Error> {
+    fn reclaim(&self, purged: &LogPosition) -> Result<(), Error> {
         self.0.reclaim(purged)
     }
 }

@@ -2,14 +2,14 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use tidegate_consensus::{Compaction, Consensus, Ground, Member, Options, PeerTls, Timing};
+use tidegate_consensus::{Compaction, Consensus, Member, NodeIo, Options, PeerTls, Timing};
 use tidegate_storage::{LogLimits, LogWriter, MemoryDisk};
 use tokio::time::sleep;
 
 use super::{disk, views::Views};
 use crate::{
+    injected_bug::InjectedBug,
     network::{Address, Wire, raft_address},
-    sabotage::Sabotage,
     scheduler::Host,
     world::World,
 };
@@ -24,18 +24,18 @@ pub struct Node {
     pub id: Address,
     /// Its process.
     pub host: Arc<Host>,
-    /// Its part in consensus.
+    /// Its consensus handle.
     pub consensus: Consensus,
     /// What it publishes to edges.
     pub views: Arc<Views>,
 }
 
-/// What is particular about a node.
+/// Per-node options.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeOptions {
     /// How fast its monotonic clock runs, in permille of the others'.
     pub clock_permille: u32,
-    /// How patient it is, by its own clock.
+    /// Its Raft timing, by its own clock.
     pub timing: Timing,
     /// When it compacts its log.
     pub compaction: Compaction,
@@ -55,7 +55,7 @@ impl Default for NodeOptions {
     }
 }
 
-/// How the members know a node.
+/// Returns the membership record of a node.
 #[must_use]
 pub fn member(id: Address) -> Member {
     Member {
@@ -74,11 +74,11 @@ impl Node {
         disk: MemoryDisk,
         options: NodeOptions,
     ) -> Option<Self> {
-        let log = disk::log(&disk, world.sabotage == Some(Sabotage::EntriesWithoutFsync));
+        let log = disk::log(&disk, world.bug == Some(InjectedBug::EntriesWithoutFsync));
         let opened = disk.open_with_log(log, LogLimits::default());
         let (storage, writer) = opened.expect("a simulated disk can be opened");
         host.run(write_log(world.clone(), writer));
-        let ground = Ground {
+        let io = NodeIo {
             storage,
             connect: Arc::new(Wire {
                 from: id,
@@ -87,7 +87,7 @@ impl Node {
             }),
             compaction: options.compaction,
         };
-        let consensus = Consensus::open_on(ground, consensus_options(id, options)).await;
+        let consensus = Consensus::open_on(io, consensus_options(id, options)).await;
         let consensus = match consensus {
             Ok(consensus) => consensus,
             Err(error) => {
@@ -110,13 +110,13 @@ impl Node {
 /// Writes the log as the thread of a real node does, with the latency of a disk.
 async fn write_log(world: World, writer: LogWriter) {
     loop {
-        // A write waits for the one before, and for the next look.
-        sleep(Duration::from_millis(world.dice.within(2..9))).await;
+        // A write waits for the previous one and for the next poll.
+        sleep(Duration::from_millis(world.rng.range(2..9))).await;
         writer.write_queued();
     }
 }
 
-/// A clock that runs fast is a node that waits less: nothing in consensus asks for the time of day.
+/// Models a fast clock as shorter timeouts, since consensus never reads the wall clock.
 fn consensus_options(id: Address, options: NodeOptions) -> Options {
     let timing = options.timing;
     let local = |duration: Duration| duration * 1000 / options.clock_permille;

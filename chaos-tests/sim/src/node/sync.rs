@@ -10,8 +10,8 @@ use tidegate_sync::{
     keyset_to_wire,
     limits::KEYSET_CHAIN_MAX,
     node::{
-        Delta, Effect, Input, NodeSession, ObjectChange, Opening, PublishedView, ValidHello,
-        Wanted, check_hello,
+        Delta, Effect, Input, NodeSession, ObjectChange, PublishedView, SessionParams, ValidHello,
+        WantedObject, check_hello,
     },
 };
 use tidegate_view::{Hash, SignedKeyset};
@@ -29,27 +29,27 @@ use crate::{
 /// What an edge sends.
 pub type ToNode = EdgeMessage;
 
-/// What a node sends, and what a checker wants to know about it.
+/// A node's message, with metadata for the checker.
 #[derive(Debug, Clone)]
 pub struct ToEdge {
     /// The message.
     pub message: NodeMessage,
-    /// With a beat on an idle stream: what the node believes the edge has by then.
+    /// For a heartbeat on an idle stream: the position that the node assumes the edge has.
     pub delivered: Option<Position>,
 }
 
-/// Interval of beats.
+/// Heartbeat interval.
 pub(crate) const BEAT_MS: u32 = 1_000;
-/// Time an edge has for its first message.
+/// Timeout for an edge's first message.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time this node takes to get as far as an edge that comes from elsewhere.
+/// Time allowed for this node to catch up with an edge that is ahead.
 const ADMISSION_TIMEOUT: Duration = Duration::from_secs(2);
 
 type Link = Duplex<ToEdge, ToNode>;
 
-/// Where a stream takes from what it sends: a node, or an edge that relays.
-pub(crate) trait Supply {
-    /// Who it is.
+/// Source of a stream's content: a node or a relay.
+pub(crate) trait ViewSource {
+    /// Its address.
     fn address(&self) -> Address;
     /// The newest published version.
     fn newest(&self) -> Option<Arc<PublishedView>>;
@@ -58,10 +58,10 @@ pub(crate) trait Supply {
     /// The changes from a root to a version.
     fn delta(&self, from: Hash, to: Arc<PublishedView>) -> Option<Arc<Delta>>;
     /// Objects of a version.
-    fn objects(&self, of: &PublishedView, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>>;
+    fn objects(&self, of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>>;
 }
 
-impl Supply for Node {
+impl ViewSource for Node {
     fn address(&self) -> Address {
         self.id
     }
@@ -78,12 +78,12 @@ impl Supply for Node {
         self.views.delta(from, to)
     }
 
-    fn objects(&self, _of: &PublishedView, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>> {
+    fn objects(&self, _of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
         self.views.objects(wanted)
     }
 }
 
-/// Serves one stream to its end; runs as a task of the node.
+/// Serves one stream until it closes. Runs as a task of the node.
 pub(crate) async fn serve(world: World, node: Node, mut link: Link) {
     let first = timeout(HELLO_TIMEOUT, link.inbox.recv()).await;
     let Ok(Some(EdgeMessage {
@@ -94,20 +94,20 @@ pub(crate) async fn serve(world: World, node: Node, mut link: Link) {
     };
     let hello = match check_hello(hello) {
         Ok(hello) => hello,
-        Err(refused) => return world.violated(format!("a real Hello is refused: {refused}")),
+        Err(error) => return world.violated(format!("a valid Hello was rejected: {error}")),
     };
-    let cluster = query::cluster(&node.consensus.state()).expect("memory can be read");
+    let cluster = query::cluster(&node.consensus.state()).expect("in-memory reads cannot fail");
     let epoch = cluster.map_or(0, |cluster| cluster.value.epoch);
-    // A higher epoch starts the revisions again.
+    // Revisions restart in a higher epoch.
     if let Some(held) = hello.held.filter(|held| held.epoch >= epoch) {
-        let mut grown = node.views.watch_index();
-        let reached = grown.wait_for(|index| *index >= held.revision);
+        let mut applied = node.views.watch_index();
+        let reached = applied.wait_for(|index| *index >= held.revision);
         if !matches!(timeout(ADMISSION_TIMEOUT, reached).await, Ok(Ok(_))) {
             return reject(&link).await;
         }
     }
-    if let Some(opening) = opening(&world, &node, &hello) {
-        follow(&world, &node, link, opening).await;
+    if let Some(session_params) = session_params(&world, &node, &hello) {
+        follow(&world, &node, link, session_params).await;
     }
 }
 
@@ -125,17 +125,17 @@ pub(crate) async fn reject(link: &Link) {
 }
 
 /// `None` while the node does not know the cluster's environment yet.
-fn opening(world: &World, node: &Node, hello: &ValidHello) -> Option<Opening> {
+fn session_params(world: &World, node: &Node, hello: &ValidHello) -> Option<SessionParams> {
     let state = node.consensus.state();
     let environment =
-        query::environment(&state, &hello.environment).expect("memory can be read")?;
+        query::environment(&state, &hello.environment).expect("in-memory reads cannot fail")?;
     let keysets = query::keysets(&state, hello.keyset_version, KEYSET_CHAIN_MAX);
-    let keysets = keysets.expect("memory can be read").into_iter();
+    let keysets = keysets.expect("in-memory reads cannot fail").into_iter();
     let keysets = keysets.map(|record| {
         let signed = SignedKeyset::decode(&record.bytes).expect("a stored keyset is well-formed");
         keyset_to_wire(&signed)
     });
-    Some(Opening {
+    Some(SessionParams {
         stream_id: "stream".to_owned(),
         view_id: VIEW.to_owned(),
         held: hello.held_of(VIEW),
@@ -145,19 +145,24 @@ fn opening(world: &World, node: &Node, hello: &ValidHello) -> Option<Opening> {
         property_key: Bytes::new(),
         sources: Vec::new(),
         beat_ms: BEAT_MS,
-        seed: world.dice.next(),
+        seed: world.rng.next(),
     })
 }
 
-/// Drives the session of one stream until it ends.
-pub(crate) async fn follow(world: &World, supply: &impl Supply, mut link: Link, opening: Opening) {
+/// Drives the session of one stream until it closes.
+pub(crate) async fn follow(
+    world: &World,
+    source: &impl ViewSource,
+    mut link: Link,
+    session_params: SessionParams,
+) {
     let origin = Instant::now();
     let now_ms = || u64::try_from(origin.elapsed().as_millis()).unwrap_or(u64::MAX);
-    let mut published = supply.watch();
-    let mut newest = opening.newest.clone();
-    let (mut session, effects) = NodeSession::open(opening, now_ms());
+    let mut published = source.watch();
+    let mut newest = session_params.newest.clone();
+    let (mut session, effects) = NodeSession::open(session_params, now_ms());
     let mut inputs = Vec::new();
-    if !perform(world, supply, &link, &session, effects, &mut inputs).await {
+    if !perform(world, source, &link, &session, effects, &mut inputs).await {
         return;
     }
     loop {
@@ -172,7 +177,7 @@ pub(crate) async fn follow(world: &World, supply: &impl Supply, mut link: Link, 
                     None => return,
                 },
                 changed = published.changed() => {
-                    let now = supply.newest();
+                    let now = source.newest();
                     let is_newer = position(&now) != position(&newest);
                     newest = now;
                     match &newest {
@@ -185,7 +190,7 @@ pub(crate) async fn follow(world: &World, supply: &impl Supply, mut link: Link, 
             }
         };
         let effects = session.handle(input, now_ms());
-        if !perform(world, supply, &link, &session, effects, &mut inputs).await {
+        if !perform(world, source, &link, &session, effects, &mut inputs).await {
             return;
         }
     }
@@ -195,10 +200,10 @@ fn position(view: &Option<Arc<PublishedView>>) -> Option<Position> {
     view.as_ref().map(|view| view.position)
 }
 
-/// False when the stream has ended.
+/// Performs effects. Returns false once the stream is closed.
 async fn perform(
     world: &World,
-    supply: &impl Supply,
+    source: &impl ViewSource,
     link: &Link,
     session: &NodeSession,
     effects: Vec<Effect>,
@@ -212,7 +217,7 @@ async fn perform(
                     _ => None,
                 };
                 let delivered = beat.and_then(|beat| world.position_of(beat.published.as_ref()));
-                let message = world.liars.pass(supply.address(), message);
+                let message = world.byzantine.intercept(source.address(), message);
                 for message in message {
                     if link
                         .outbox
@@ -225,13 +230,13 @@ async fn perform(
                 }
             }
             Effect::LoadDelta { from, to } => {
-                let delta = supply.delta(from, to);
+                let delta = source.delta(from, to);
                 inputs.push(Input::Delta { from, delta });
             }
             Effect::LoadObjects { of, wanted } => {
-                inputs.push(Input::Objects(supply.objects(&of, wanted)));
+                inputs.push(Input::Objects(source.objects(&of, wanted)));
             }
-            Effect::Report(_) | Effect::Answer(_) => {}
+            Effect::Report(_) | Effect::QueryResponse(_) => {}
             Effect::Close(_) => return false,
         }
     }

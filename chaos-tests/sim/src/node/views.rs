@@ -10,10 +10,10 @@ use parking_lot::Mutex;
 use tidegate_consensus::{AppliedBatch, Consensus, StateDb, StateView};
 use tidegate_control_distribution::views::{
     deltas,
-    forest::{Forest, GrownView, LiveObject, Unpublished},
+    trees::{LiveObject, TrackedView, Unpublished, ViewTrees},
 };
 use tidegate_state::{Event, ResourceKind, Txn, ViewRecord, op::PublishView, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, Wanted};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject};
 use tidegate_view::{EMPTY_ROOT, FORMAT, Hash, Manifest, SignedManifest, Signer as _, ViewTree};
 use tokio::{
     sync::{
@@ -27,43 +27,43 @@ use tokio::{
 };
 
 use crate::{
-    check::model::Model, sabotage::Sabotage, scheduler::Host, trace::note, trust::TRUST_DOMAIN,
-    world::World,
+    check::model::Model, injected_bug::InjectedBug, scheduler::Host, trace::note,
+    trust::TRUST_DOMAIN, world::World,
 };
 
 /// The view of every simulated edge.
 pub const VIEW: &str = "DEFAULT/";
 
-/// Entries read from the state at a time; small, so that pages are turned.
+/// Page size for state reads; small, to exercise pagination.
 const PAGE: usize = 7;
-/// Quiet after a change before it is published.
-const QUIET: Duration = Duration::from_millis(20);
-/// How often a leader looks whether something is unpublished.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// Debounce delay before a change is published.
+const DEBOUNCE: Duration = Duration::from_millis(20);
+/// How often a leader polls for unpublished changes.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// All views of one node.
 #[derive(Debug)]
 pub struct Views {
     state: StateDb,
-    forest: Mutex<Forest>,
-    grown: watch::Sender<u64>,
+    trees: Mutex<ViewTrees>,
+    applied: watch::Sender<u64>,
     published: watch::Sender<u64>,
-    /// What was applied here and the model has not heard of.
-    witnessed: Mutex<Receiver<Arc<AppliedBatch>>>,
+    /// Applied batches that the model has not seen yet.
+    model_events: Mutex<Receiver<Arc<AppliedBatch>>>,
 }
 
 impl Views {
     pub(super) fn start(world: &World, host: &Host, consensus: Consensus) -> Arc<Self> {
         // Subscribed before the first snapshot is read, so that no change falls in between.
         let events = consensus.events();
-        let witnessed = Mutex::new(consensus.events());
+        let model_events = Mutex::new(consensus.events());
         world.model.restored(&consensus.state().snapshot());
         let views = Arc::new(Self {
             state: consensus.state(),
-            forest: Mutex::default(),
-            grown: watch::Sender::new(0),
+            trees: Mutex::default(),
+            applied: watch::Sender::new(0),
             published: watch::Sender::new(0),
-            witnessed,
+            model_events,
         });
         let following = follow(world.clone(), Arc::clone(&views), events);
         host.run(following);
@@ -74,7 +74,7 @@ impl Views {
     /// The newest published version.
     #[must_use]
     pub fn newest(&self) -> Option<Arc<PublishedView>> {
-        self.forest.lock().newest(VIEW)
+        self.trees.lock().newest(VIEW)
     }
 
     /// Wakes when a version was published.
@@ -86,34 +86,35 @@ impl Views {
     /// Follows [`Views::index`].
     #[must_use]
     pub fn watch_index(&self) -> watch::Receiver<u64> {
-        self.grown.subscribe()
+        self.applied.subscribe()
     }
 
     /// Log index up to which the views hold everything.
     #[must_use]
     pub fn index(&self) -> u64 {
-        *self.grown.borrow()
+        *self.applied.borrow()
     }
 
     pub(super) fn delta(&self, from: Hash, target: Arc<PublishedView>) -> Option<Arc<Delta>> {
         let base = if from == EMPTY_ROOT {
             ViewTree::new()
         } else {
-            self.forest.lock().published(VIEW, &from)?.tree.clone()
+            self.trees.lock().published(VIEW, &from)?.tree.clone()
         };
-        let made = deltas::make(&self.state, &base, target).expect("memory can be read");
+        let made =
+            deltas::compute(&self.state, &base, target).expect("in-memory reads cannot fail");
         made.map(Arc::new)
     }
 
-    pub(super) fn objects(&self, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>> {
-        deltas::read_objects(&self.state, wanted).expect("memory can be read")
+    pub(super) fn objects(&self, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+        deltas::read_objects(&self.state, wanted).expect("in-memory reads cannot fail")
     }
 
-    /// Tells the model everything that was applied here.
-    pub fn testify(&self, model: &Model) {
-        let mut witnessed = self.witnessed.lock();
+    /// Feeds the model everything applied on this node.
+    pub fn update_model(&self, model: &Model) {
+        let mut model_events = self.model_events.lock();
         loop {
-            match witnessed.try_recv() {
+            match model_events.try_recv() {
                 Ok(batch) if batch.reset => model.restored(&self.state.snapshot()),
                 Ok(batch) => batch.events.iter().for_each(|event| model.changed(event)),
                 Err(TryRecvError::Lagged(_)) => model.restored(&self.state.snapshot()),
@@ -122,10 +123,10 @@ impl Views {
         }
     }
 
-    fn grow(&self) {
-        let (index, forest) = grow_forest(&self.state.snapshot());
-        *self.forest.lock() = forest;
-        self.grown.send_replace(index);
+    fn rebuild(&self) {
+        let (index, forest) = build_trees(&self.state.snapshot());
+        *self.trees.lock() = forest;
+        self.applied.send_replace(index);
         self.published.send_modify(|count| *count += 1);
     }
 
@@ -135,27 +136,27 @@ impl Views {
             return;
         }
         for event in batch.events.iter().filter(|event| event.revision > floor) {
-            let is_skipped = world.sabotage == Some(Sabotage::SkippedChanges)
+            let is_skipped = world.bug == Some(InjectedBug::SkippedChanges)
                 && event.live.is_some()
                 && event.revision % 5 == 0;
             if !is_skipped {
                 self.follow_event(world, event);
             }
         }
-        self.grown.send_replace(batch.index);
+        self.applied.send_replace(batch.index);
     }
 
     fn follow_event(&self, world: &World, event: &Event) {
-        let mut forest = self.forest.lock();
+        let mut forest = self.trees.lock();
         if let Some(change) = &event.live {
             forest.change(event.revision, change);
         }
         if event.kind == ResourceKind::View && !forest.has(&event.id) {
             // The snapshot may be ahead of the event; the view then skips what it holds already.
             let snapshot = self.state.snapshot();
-            let record = query::view(&snapshot, &event.id).expect("memory can be read");
+            let record = query::view(&snapshot, &event.id).expect("in-memory reads cannot fail");
             if let Some(record) = record {
-                forest.add(event.id.clone(), grow_view(&snapshot, &record.value));
+                forest.add(event.id.clone(), build_view(&snapshot, &record.value));
             }
         }
         if let Some(manifest) = &event.published {
@@ -168,7 +169,7 @@ impl Views {
 }
 
 async fn follow(world: World, views: Arc<Views>, mut events: Receiver<Arc<AppliedBatch>>) {
-    views.grow();
+    views.rebuild();
     loop {
         match events.recv().await {
             Ok(batch) if batch.reset => {
@@ -177,31 +178,31 @@ async fn follow(world: World, views: Arc<Views>, mut events: Receiver<Arc<Applie
                     "a raft snapshot replaced the state up to {}",
                     batch.index
                 );
-                views.grow();
+                views.rebuild();
             }
             Ok(batch) => views.follow(&world, &batch),
-            Err(RecvError::Lagged(_)) => views.grow(),
+            Err(RecvError::Lagged(_)) => views.rebuild(),
             Err(RecvError::Closed) => return,
         }
     }
 }
 
 async fn publish(world: World, views: Arc<Views>, consensus: Consensus) {
-    let mut grown = views.grown.subscribe();
+    let mut applied = views.applied.subscribe();
     loop {
         // Whichever comes first: a new leader publishes what the old one did not.
-        let _ = timeout(LOOK_INTERVAL, grown.changed()).await;
-        sleep(QUIET).await;
+        let _ = timeout(POLL_INTERVAL, applied.changed()).await;
+        sleep(DEBOUNCE).await;
         if !consensus.status().is_leader {
             continue;
         }
         let index = views.index();
-        let cluster = query::cluster(&views.state).expect("memory can be read");
+        let cluster = query::cluster(&views.state).expect("in-memory reads cannot fail");
         let epoch = cluster.map_or(1, |cluster| cluster.value.epoch);
-        let unpublished = views.forest.lock().unpublished(index, epoch);
+        let unpublished = views.trees.lock().unpublished(index, epoch);
         for view in unpublished {
             let txn = manifest(&world, &view, epoch, index);
-            // Unknown outcomes are tried again with what is newest then.
+            // After an unknown outcome, the next round publishes the newest content.
             let outcome = consensus.propose(txn, Duration::from_secs(5)).await;
             note!(world, "revision {index} is published: {outcome:?}");
         }
@@ -247,13 +248,13 @@ fn manifest(world: &World, view: &Unpublished, epoch: u64, index: u64) -> Txn {
     }
 }
 
-fn grow_forest(snapshot: &StateView) -> (u64, Forest) {
-    let mut forest = Forest::default();
-    let views = query::views(snapshot, None, PAGE).expect("memory can be read");
+fn build_trees(snapshot: &StateView) -> (u64, ViewTrees) {
+    let mut forest = ViewTrees::default();
+    let views = query::views(snapshot, None, PAGE).expect("in-memory reads cannot fail");
     for record in views.items {
         let view_id = record.value.view_id.clone();
-        let mut view = grow_view(snapshot, &record.value);
-        let manifest = query::manifest(snapshot, &view_id).expect("memory can be read");
+        let mut view = build_view(snapshot, &record.value);
+        let manifest = query::manifest(snapshot, &view_id).expect("in-memory reads cannot fail");
         if let Some(manifest) = manifest.map(|manifest| manifest.value) {
             let published = tidegate_state::PublishedView {
                 view_id: manifest.view_id,
@@ -274,13 +275,13 @@ fn grow_forest(snapshot: &StateView) -> (u64, Forest) {
     (index_of(snapshot), forest)
 }
 
-fn grow_view(snapshot: &StateView, record: &ViewRecord) -> GrownView {
+fn build_view(snapshot: &StateView, record: &ViewRecord) -> TrackedView {
     let index = index_of(snapshot);
-    let mut view = GrownView::new(record, index).expect("the tags are well-formed");
+    let mut view = TrackedView::new(record, index).expect("the tags are well-formed");
     let mut after: Option<String> = None;
     loop {
         let page = query::live_objects(snapshot, &record.environment, after.as_deref(), PAGE);
-        let page = page.expect("memory can be read");
+        let page = page.expect("in-memory reads cannot fail");
         let objects = page.items.iter().map(|found| {
             LiveObject::read(&record.environment, found).expect("hashes have 32 bytes")
         });
@@ -293,6 +294,6 @@ fn grow_view(snapshot: &StateView, record: &ViewRecord) -> GrownView {
 }
 
 fn index_of(snapshot: &StateView) -> u64 {
-    let applied = snapshot.applied().expect("memory can be read");
+    let applied = snapshot.applied().expect("in-memory reads cannot fail");
     applied.map_or(0, |mark| mark.index)
 }

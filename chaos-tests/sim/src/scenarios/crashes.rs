@@ -1,4 +1,4 @@
-//! Nodes that die, stand still or lose their disks.
+//! Node crashes, pauses and disk failures.
 
 use super::registry::Scenario;
 use crate::{
@@ -9,7 +9,7 @@ use crate::{
 /// The leader, any voter, a majority, all.
 pub(super) const KILLED: Scenario = Scenario {
     name: "killed",
-    about: "SIGKILL of the leader, of any node, of a majority and of all",
+    description: "SIGKILL of the leader, of any node, of a majority and of all",
     nodes: 3,
     run: |world| Box::pin(async move { crashes(&world, Crash::Kill).await }),
 };
@@ -17,7 +17,7 @@ pub(super) const KILLED: Scenario = Scenario {
 /// As before, with the loss of everything that was not synced.
 pub(super) const POWER_CUT: Scenario = Scenario {
     name: "power-cut",
-    about: "the same, and what no fsync covered is lost",
+    description: "the same, and what no fsync covered is lost",
     nodes: 3,
     run: |world| Box::pin(async move { crashes(&world, Crash::PowerCut).await }),
 };
@@ -34,10 +34,10 @@ async fn crashes(world: &World, how: Crash) {
     crash(world, &world.machines(), how).await;
 }
 
-/// A leader that wakes up long after others have taken over must not answer a read from its memory.
+/// A deposed leader that resumes after a long pause must not serve a stale read.
 pub(super) const PAUSED_LEADER: Scenario = Scenario {
     name: "paused-leader",
-    about: "SIGSTOP of the leader for longer than an election takes, then SIGCONT",
+    description: "SIGSTOP of the leader for longer than an election takes, then SIGCONT",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -49,10 +49,11 @@ pub(super) const PAUSED_LEADER: Scenario = Scenario {
     },
 };
 
-/// A node whose disk fails ends; one whose disk is nearly full refuses writes and goes on reading.
+/// A node whose disk fails exits. One whose disk is nearly full rejects writes and keeps serving
+/// reads.
 pub(super) const BROKEN_DISKS: Scenario = Scenario {
     name: "broken-disks",
-    about: "writes fail with an I/O error or a full disk, on one node after the other",
+    description: "writes fail with an I/O error or a full disk, on one node after the other",
     nodes: 3,
     run: |world| {
         Box::pin(async move {

@@ -1,4 +1,4 @@
-//! Edges that were away, are slow, come from elsewhere or are lied to.
+//! Edges that reconnect, are slow, are ahead of their node, or receive bad data.
 
 use super::registry::Scenario;
 use crate::{
@@ -10,19 +10,19 @@ use crate::{
 /// An edge gets every change it missed, deletions too, whether or not a node still has its version.
 pub(super) const RESUMING: Scenario = Scenario {
     name: "resuming-edges",
-    about: "edges that were away for a few changes or for more than nodes remember",
+    description: "edges that were away for a few changes or for more than nodes remember",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
             for changes in [5, 90, 20] {
                 separate_edges(&world);
                 change(&world, changes).await;
-                // A node that starts again remembers one published version only.
-                if world.dice.permille(500) {
+                // A restarted node has only one published version.
+                if world.rng.permille(500) {
                     crash(&world, &world.machines(), Crash::Kill).await;
                 }
                 for edge in world.edges() {
-                    if world.dice.permille(500) {
+                    if world.rng.permille(500) {
                         world.fault(format_args!("edge {} restarts", edge.address));
                         world.restart_edge(edge.address);
                     }
@@ -45,10 +45,10 @@ fn separate_edges(world: &World) {
 
 async fn change(world: &World, changes: usize) {
     for _ in 0..changes {
-        let Some(node) = world.dice.pick(&world.nodes()).cloned() else {
+        let Some(node) = world.rng.pick(&world.nodes()).cloned() else {
             continue;
         };
-        if world.dice.permille(150) {
+        if world.rng.permille(150) {
             remove(world, &node).await;
         } else {
             deploy(world, &node).await;
@@ -56,10 +56,10 @@ async fn change(world: &World, changes: usize) {
     }
 }
 
-/// A stream that starves loses nothing: the edge skips versions and ends with the newest.
+/// A slow stream loses nothing: the edge skips versions and reaches the newest.
 pub(super) const SLOW: Scenario = Scenario {
     name: "slow-edges",
-    about: "messages to edges take up to two seconds while everything changes",
+    description: "messages to edges take up to two seconds while everything changes",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -76,17 +76,17 @@ pub(super) const SLOW: Scenario = Scenario {
     },
 };
 
-/// An edge that comes from a node that is further is never served something older.
+/// An edge that is ahead of its new node is never served an older version.
 pub(super) const AHEAD: Scenario = Scenario {
     name: "edges-ahead",
-    about: "edges move to a node that has not applied what they run",
+    description: "edges move to a node that has not applied what they run",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
             for _ in 0..2 {
                 let behind = any(&world);
                 world.fault(format_args!(
-                    "all edges move to node {behind}, which hears nothing new"
+                    "all edges move to node {behind}, which receives no new entries"
                 ));
                 for other in world.machines() {
                     if other != behind {
@@ -110,29 +110,29 @@ pub(super) const AHEAD: Scenario = Scenario {
     },
 };
 
-/// No lie becomes active, and the truth gets through once somebody tells it.
+/// Bad data is never activated, and correct data gets through once a node sends it.
 pub(super) const LYING_NODES: Scenario = Scenario {
     name: "lying-nodes",
-    about: "old, damaged, mixed, cut and endless answers from a node or a relay before it",
+    description: "stale, corrupt, mixed, truncated and flooded responses from a node or a relay",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
             for _ in 0..3 {
                 let liar = any(&world);
                 world.fault(format_args!("node {liar} lies to edges"));
-                world.liars.set(liar, true);
+                world.byzantine.set(liar, true);
                 change(&world, 15).await;
                 wait(&world, 1_000..3_000).await;
-                world.liars.set(liar, false);
+                world.byzantine.set(liar, false);
             }
         })
     },
 };
 
-/// Edges that follow through another one get everything, whatever becomes of that one, and believe none of its lies.
+/// Relayed edges get every update whatever happens to the relay, and trust none of its bad data.
 pub(super) const RELAYED: Scenario = Scenario {
     name: "relayed-edges",
-    about: "edges follow through another edge, which restarts, is cut off and lies",
+    description: "edges follow through another edge, which restarts, is cut off and lies",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -156,10 +156,10 @@ pub(super) const RELAYED: Scenario = Scenario {
             wait(&world, 500..3_000).await;
             heal(&world);
             world.fault(format_args!("the relay lies"));
-            world.liars.set(relay, true);
+            world.byzantine.set(relay, true);
             change(&world, 20).await;
             wait(&world, 1_000..3_000).await;
-            world.liars.set(relay, false);
+            world.byzantine.set(relay, false);
         })
     },
 };

@@ -1,18 +1,18 @@
-//! Networks that lose, delay, double or hide.
+//! Networks that drop, delay, duplicate or partition.
 
 use super::registry::Scenario;
 use crate::{
     faults::{
-        any, bad_links, bridge, deafen_leader, depose_leader, heal, leader_or_any, move_away,
-        one_way, ring, split, spread_out, swizzle, wait,
+        any, bad_links, bridge, cut_leader_inbound, delay_follower, depose_leader, heal,
+        leader_or_any, one_way, ring, split, spread_over_regions, swizzle, wait,
     },
     trace::note,
 };
 
-/// A minority takes no write, and there is one history.
+/// A minority accepts no write, and history does not fork.
 pub(super) const PARTITIONS: Scenario = Scenario {
     name: "partitions",
-    about: "minorities cut off, rings of neighbours, halves that share one node",
+    description: "minorities cut off, rings of neighbours, halves that share one node",
     nodes: 5,
     run: |world| {
         Box::pin(async move {
@@ -28,7 +28,7 @@ pub(super) const PARTITIONS: Scenario = Scenario {
 /// What a leader decides after others have replaced it must not be written.
 pub(super) const DEPOSED_LEADER: Scenario = Scenario {
     name: "deposed-leader",
-    about: "a leader that is cut off decides on writes while others lead, and comes back",
+    description: "a leader that is cut off decides on writes while others lead, and comes back",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -40,10 +40,10 @@ pub(super) const DEPOSED_LEADER: Scenario = Scenario {
     },
 };
 
-/// Links that work one way only must neither make leaders come and go, nor keep one that can do nothing.
+/// One-way links must neither cause leader flapping nor keep a leader that cannot commit.
 pub(super) const ONE_WAY: Scenario = Scenario {
     name: "one-way",
-    about: "a node that hears nothing, or that nobody hears",
+    description: "a node that cannot receive, or cannot send",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -51,7 +51,7 @@ pub(super) const ONE_WAY: Scenario = Scenario {
                 one_way(&world, leader_or_any(&world), inwards).await;
                 one_way(&world, any(&world), inwards).await;
             }
-            deafen_leader(&world).await;
+            cut_leader_inbound(&world).await;
         })
     },
 };
@@ -59,7 +59,7 @@ pub(super) const ONE_WAY: Scenario = Scenario {
 /// Edges that reach some nodes only keep what they have and get the rest from those.
 pub(super) const REGION_CUT_OFF: Scenario = Scenario {
     name: "region-cut-off",
-    about: "the leader cannot reach one region, others can",
+    description: "the leader cannot reach one region, others can",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -80,10 +80,10 @@ pub(super) const REGION_CUT_OFF: Scenario = Scenario {
     },
 };
 
-/// Half of everything is lost, the rest is late, doubled and out of order.
+/// Up to half of all messages are lost; the rest are delayed, duplicated and reordered.
 pub(super) const BAD_LINKS: Scenario = Scenario {
     name: "bad-links",
-    about: "up to half of all messages lost, 75 ± 50 ms late, doubled, out of order",
+    description: "up to half of all messages lost, 75 ± 50 ms late, doubled, out of order",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -95,27 +95,27 @@ pub(super) const BAD_LINKS: Scenario = Scenario {
     },
 };
 
-/// A node on another continent follows like the others, although it never answers between two heartbeats.
+/// A node on another continent keeps up, although its round trip exceeds the heartbeat interval.
 pub(super) const FAR_AWAY: Scenario = Scenario {
     name: "far-away",
-    about: "one node is 60 to 90 ms away from the others, in each direction",
+    description: "one node is 60 to 90 ms away from the others, in each direction",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
-            move_away(&world).await;
+            delay_follower(&world).await;
             heal(&world);
         })
     },
 };
 
-/// Voters that are all far from each other keep their leader, with the timing that is made for them.
+/// Geo-distributed voters keep their leader under the WAN timing.
 pub(super) const REGIONS: Scenario = Scenario {
     name: "regions",
-    about: "all nodes are 70 to 100 ms from each other, in each direction",
+    description: "all nodes are 70 to 100 ms from each other, in each direction",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
-            spread_out(&world).await;
+            spread_over_regions(&world).await;
             heal(&world);
         })
     },
@@ -124,7 +124,7 @@ pub(super) const REGIONS: Scenario = Scenario {
 /// FoundationDB's favourite.
 pub(super) const SWIZZLE: Scenario = Scenario {
     name: "swizzle",
-    about: "links stop one by one and come back in another order",
+    description: "links stop one by one and come back in another order",
     nodes: 5,
     run: |world| {
         Box::pin(async move {

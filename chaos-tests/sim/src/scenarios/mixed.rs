@@ -11,31 +11,31 @@ use crate::{
     world::{Crash, World},
 };
 
-/// Three or more faults in each of two rows.
+/// Two concurrent sequences of three or more faults each.
 pub(super) const EVERYTHING: Scenario = Scenario {
     name: "everything",
-    about: "two rows of random faults at the same time",
+    description: "two rows of random faults at the same time",
     nodes: 5,
     run: |world| {
         Box::pin(async move {
-            join(row(&world), row(&world)).await;
+            join(fault_sequence(&world), fault_sequence(&world)).await;
         })
     },
 };
 
-async fn row(world: &World) {
+async fn fault_sequence(world: &World) {
     for _ in 0..3 {
         wait(world, 100..800).await;
-        one(world).await;
+        random_fault(world).await;
     }
 }
 
-async fn one(world: &World) {
-    match world.dice.within(0..15) {
+async fn random_fault(world: &World) {
+    match world.rng.range(0..15) {
         0 => crash(world, &[leader_or_any(world)], Crash::Kill).await,
         1 => crash(world, &[leader_or_any(world)], Crash::PowerCut).await,
         2 => {
-            let (some, _) = divide(world, world.dice.index(6));
+            let (some, _) = divide(world, world.rng.index(6));
             crash(world, &some, Crash::PowerCut).await;
         }
         3 => freeze(world, leader_or_any(world), 300..4_000).await,
@@ -51,7 +51,7 @@ async fn one(world: &World) {
         13 => nearly_full_disk(world, leader_or_any(world)).await,
         _ => {
             let edges = world.edges();
-            if let Some(edge) = world.dice.pick(&edges) {
+            if let Some(edge) = world.rng.pick(&edges) {
                 world.fault(format_args!("edge {} restarts", edge.address));
                 world.restart_edge(edge.address);
             }

@@ -1,9 +1,9 @@
-//! What is simulated: one entry per scenario, with what must hold besides the rules of every run.
+//! The simulated scenarios, each with its own additional invariants.
 //!
-//! Every run demands: acknowledged writes are there in the end, one result per idempotency key, revisions
-//! that follow real time, linearizable registers, decisions that know of what was acknowledged, equal
-//! states at equal positions, edges that only go forward and run what the log says, beats that tell the
-//! truth, no panic, and a cluster that is whole and serves again once the faults end.
+//! Every run checks: acknowledged writes persist, each idempotency key has one result, revisions
+//! follow real time, registers are linearizable, decisions see all acknowledged writes, states are
+//! equal at equal positions, edges only move forward and match the log, heartbeats are accurate,
+//! nothing panics, and the cluster converges and serves once the faults stop.
 
 mod clocks;
 mod crashes;

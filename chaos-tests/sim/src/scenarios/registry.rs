@@ -12,11 +12,11 @@ use crate::world::World;
 pub struct Scenario {
     /// Its name, for choosing it.
     pub name: &'static str,
-    /// What happens in it.
-    pub about: &'static str,
+    /// One-line description.
+    pub description: &'static str,
     /// Nodes of the cluster.
     pub nodes: u64,
-    /// Injects the faults; the run ends some time after it returns.
+    /// Injects the faults. The run finishes some time after it returns.
     pub run: fn(World) -> BoxFuture<'static, ()>,
 }
 

@@ -11,7 +11,7 @@ use crate::{
 /// A node that crashes amid a Raft snapshot has the old state or the new one.
 pub(super) const INTERRUPTED: Scenario = Scenario {
     name: "interrupted-snapshots",
-    about: "crashes of both ends while Raft snapshots are built, sent, received and installed",
+    description: "crashes of both ends while Raft snapshots are built, sent, received and installed",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -20,7 +20,7 @@ pub(super) const INTERRUPTED: Scenario = Scenario {
                 heal(&world);
                 for _ in 0..3 {
                     wait(&world, 5..400).await;
-                    let victim = if world.dice.permille(700) {
+                    let victim = if world.rng.permille(700) {
                         late
                     } else {
                         leader_or_any(&world)
@@ -35,7 +35,7 @@ pub(super) const INTERRUPTED: Scenario = Scenario {
 /// A follower that gets one snapshot, falls behind again at once and gets another.
 pub(super) const LATE_FOLLOWER: Scenario = Scenario {
     name: "late-follower",
-    about: "a follower cut off until it needs a Raft snapshot, twice in a row",
+    description: "a follower cut off until it needs a Raft snapshot, twice in a row",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
@@ -60,7 +60,7 @@ async fn leave_behind(world: &World) -> Address {
     for _ in 0..80 {
         let others = world.nodes().into_iter().filter(|node| node.id != late);
         let others: Vec<_> = others.collect();
-        if let Some(node) = world.dice.pick(&others) {
+        if let Some(node) = world.rng.pick(&others) {
             deploy(world, node).await;
         }
     }

@@ -21,13 +21,13 @@ use crate::{
 /// An edge that missed keysets follows the whole chain.
 pub(super) const ROTATED_KEYS: Scenario = Scenario {
     name: "rotated-keys",
-    about: "the signing key is replaced again and again while some edges are away",
+    description: "the signing key is replaced again and again while some edges are away",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
             for _ in 0..3 {
                 let edges = world.edges();
-                if let Some(away) = world.dice.pick(&edges) {
+                if let Some(away) = world.rng.pick(&edges) {
                     world.fault(format_args!("edge {} is away", away.address));
                     for node in world.machines() {
                         world.network.cut_both(away.address, node);
@@ -41,26 +41,26 @@ pub(super) const ROTATED_KEYS: Scenario = Scenario {
     },
 };
 
-/// Edges that believed a thief come back by themselves once the epoch was raised.
+/// Edges that trusted a stolen key recover on their own once the epoch is raised.
 pub(super) const STOLEN_KEY: Scenario = Scenario {
     name: "stolen-key",
-    about: "a thief publishes revision 2^63; then the epoch is raised and the key replaced",
+    description: "a thief publishes revision 2^63; then the epoch is raised and the key replaced",
     nodes: 3,
     run: |world| {
         Box::pin(async move {
             change(&world).await;
             wait(&world, 500..1_500).await;
             world.fault(format_args!("the signing key is stolen"));
-            let forged = world.thief.steal(&*world.trust.signer());
+            let forged = world.forger.impersonate(&*world.trust.signer());
             world.model.forged(forged);
             for edge in world.edges() {
                 world.restart_edge(edge.address);
             }
             wait(&world, 2_000..5_000).await;
-            world.thief.vanish();
+            world.forger.stop();
             let is_fooled = |edge: &Edge| edge.active() == Some(forged);
             if !world.edges().iter().any(is_fooled) {
-                world.violated("the thief has fooled nobody".to_owned());
+                world.violated("no edge activated the forged view".to_owned());
             }
             let next = world.trust.next_keyset(KeyChange::Replace { epoch: 2 });
             put_keyset(&world, 2).await;
@@ -77,7 +77,7 @@ async fn rotate(world: &World) {
     let key_id = next.key_id().to_owned();
     world.trust.sign_with(next);
     world.fault(format_args!("manifests are signed with {key_id}"));
-    // What the old key signed is worth nothing once it is revoked.
+    // Manifests signed by the old key are invalid once it is revoked.
     while !is_used(world, &key_id) {
         change(world).await;
         sleep(Duration::from_millis(100)).await;
@@ -95,7 +95,7 @@ fn is_used(world: &World, key_id: &str) -> bool {
 }
 
 async fn change(world: &World) {
-    if let Some(node) = world.dice.pick(&world.nodes()) {
+    if let Some(node) = world.rng.pick(&world.nodes()) {
         deploy(world, node).await;
     }
 }
@@ -118,13 +118,13 @@ async fn put_keyset(world: &World, epoch: u64) {
     ];
     let txn = transaction(world, &format!("keyset-{version}"), ops);
     loop {
-        let Some(node) = world.dice.pick(&world.nodes()).cloned() else {
+        let Some(node) = world.rng.pick(&world.nodes()).cloned() else {
             sleep(Duration::from_millis(100)).await;
             continue;
         };
         if let Outcome::Replied(reply) = propose(world, &node, txn.clone()).await {
             if !matches!(reply, Reply::Done { .. }) {
-                world.violated(format!("the log refuses a keyset: {reply:?}"));
+                world.violated(format!("a keyset was rejected: {reply:?}"));
             }
             return;
         }

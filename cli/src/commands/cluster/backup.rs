@@ -1,4 +1,4 @@
-//! `cluster backup`: keeps what a node streams; checks backups without a cluster.
+//! `cluster backup`: saves a backup streamed by a node, and verifies backups offline.
 
 use std::{
     fs,
@@ -9,32 +9,32 @@ use serde_json::json;
 use tidegate_backup::{BackupFile, BackupWriter, Index, SignedIndex, find_chunk, records};
 use tidegate_proto::admin::v1::{BackupIndex, BackupRequest, backup_part::Kind};
 
-use super::{dispatch::Client, shape::size};
+use super::{dispatch::Client, formatting::size};
 use crate::{
     args::{BackupArgs, Global},
     failure::Failure,
     output, private_file, timestamp,
 };
 
-/// Room for a part of a backup beyond its largest chunk.
+/// Message overhead allowed on top of the largest chunk.
 const ENVELOPE_BYTES: usize = 1024 * 1024;
 
-/// Makes a backup and checks it.
-pub(super) async fn make(
+/// Creates a backup and verifies it.
+pub(super) async fn create(
     global: &Global,
     cluster: Client,
     arguments: &BackupArgs,
 ) -> Result<(), Failure> {
     let target = arguments.to.as_deref().ok_or_else(|| {
-        Failure::usage("where to? Give --to FILE, or a directory with / at its end")
+        Failure::usage("missing destination: pass --to FILE, or a directory ending in /")
     })?;
-    if names_folder(target) {
+    if has_trailing_slash(target) {
         let explain =
-            |error| Failure::refused(format!("cannot make {}: {error}", target.display()));
-        private_file::make_folder(target).map_err(explain)?;
+            |error| Failure::failed(format!("cannot create {}: {error}", target.display()));
+        private_file::create_dir(target).map_err(explain)?;
     }
     let older = open(&arguments.incremental_from)?;
-    // The name of a file in a directory is known at the end only.
+    // The final file name depends on the index, which arrives last.
     let path = match target.is_dir() {
         true => target.join(format!("tidegate-{}.backup", uuid::Uuid::new_v4())),
         false => target.to_owned(),
@@ -66,7 +66,7 @@ pub(super) async fn make(
                     key_id,
                 };
             }
-            None => return Err(Failure::unreachable("the node stopped in the middle")),
+            None => return Err(Failure::unreachable("the backup stream closed early")),
         }
     };
     let (index, _) = signed.verify(None).map_err(|error| explain(&error))?;
@@ -78,10 +78,10 @@ pub(super) async fn make(
     let mut files = open(std::slice::from_ref(&path))?;
     files.extend(older);
     check_chunks(&files, &index)?;
-    say(global, &path, &index)
+    print_summary(global, &path, &index)
 }
 
-/// Checks backups without a cluster: every byte, and who signed it.
+/// Verifies the content and signature of backups without a cluster.
 pub(super) fn verify(
     global: &Global,
     files: &[PathBuf],
@@ -90,12 +90,12 @@ pub(super) fn verify(
     let pin = trust.map(|path| {
         let text = tidegate_input::read_text(path)?;
         text.parse()
-            .map_err(|error| Failure::refused(format!("{}: {error}", path.display())))
+            .map_err(|error| Failure::failed(format!("{}: {error}", path.display())))
     });
     let pin = pin.transpose()?;
     let opened = open(files)?;
     let (Some(newest), Some(path)) = (opened.first(), files.first()) else {
-        return Err(Failure::usage("which file?"));
+        return Err(Failure::usage("no backup file given"));
     };
     let (index, own) = newest
         .index()
@@ -103,16 +103,16 @@ pub(super) fn verify(
         .map_err(|error| explain(&error))?;
     check_chunks(&opened, &index)?;
     if pin.is_none() {
-        output::remark(&format!(
-            "signed under trust pin {own}; to demand that of your cluster: --trust trust.pin"
+        output::note(&format!(
+            "signed under trust pin {own}; to require your cluster's pin: --trust trust.pin"
         ));
     }
-    say(global, path, &index)
+    print_summary(global, path, &index)
 }
 
 /// Whether a path ends with a slash. Without that rule the first of many backups to a missing directory would become a file of
 /// that name, and the second would fail.
-fn names_folder(path: &Path) -> bool {
+fn has_trailing_slash(path: &Path) -> bool {
     path.as_os_str().as_encoded_bytes().ends_with(b"/")
 }
 
@@ -123,12 +123,12 @@ fn open(files: &[PathBuf]) -> Result<Vec<BackupFile>, Failure> {
         .map_err(|error| explain(&error))
 }
 
-/// Reads every chunk: a backup that cannot be restored is none.
+/// Reads every chunk, to ensure that the backup can be restored.
 fn check_chunks(files: &[BackupFile], index: &Index) -> Result<(), Failure> {
     for id in &index.chunks {
         let chunk = find_chunk(files, id).map_err(|error| explain(&error))?;
         if records(&chunk).any(|record| record.is_none()) {
-            return Err(Failure::refused("a record of the backup is cut off"));
+            return Err(Failure::failed("a record in the backup is truncated"));
         }
     }
     Ok(())
@@ -149,7 +149,7 @@ fn name_after_content(path: &Path, folder: &Path, index: &Index) -> Result<PathB
     Ok(named)
 }
 
-fn say(global: &Global, path: &Path, index: &Index) -> Result<(), Failure> {
+fn print_summary(global: &Global, path: &Path, index: &Index) -> Result<(), Failure> {
     let bytes = fs::metadata(path)?.len();
     let value = json!({
         "file": path,
@@ -170,5 +170,5 @@ fn hex(bytes: &[u8]) -> String {
 
 fn explain(error: &dyn std::error::Error) -> Failure {
     let cause = error.source().map(|cause| format!(": {cause}"));
-    Failure::refused(format!("{error}{}", cause.unwrap_or_default()))
+    Failure::failed(format!("{error}{}", cause.unwrap_or_default()))
 }

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
     cluster_service_client::ClusterServiceClient, finding::Severity,
 };
 
-use super::{backup, rotate, shape};
+use super::{backup, formatting, rotate};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
     connection::{self, Cluster},
@@ -38,18 +38,18 @@ pub(in crate::commands) async fn run(
         ClusterCommand::Status => status(global, &mut cluster).await,
         ClusterCommand::Members => {
             let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
-            let rows = status.members.iter().map(shape::member).collect();
-            output::list(global.output, shape::MEMBER_COLUMNS, rows)
+            let rows = status.members.iter().map(formatting::member).collect();
+            output::list(global.output, formatting::MEMBER_COLUMNS, rows)
         }
         ClusterCommand::Add { address } => add(global, &mut cluster, address).await,
         ClusterCommand::Promote { node } => {
             let request = MemberRequest { node_id: node };
-            voters(&cluster.promote_member(request).await?.into_inner());
+            print_voters(&cluster.promote_member(request).await?.into_inner());
             output::done(global.output, "node", &node.to_string(), "votes")
         }
         ClusterCommand::Demote { node } => {
             let request = MemberRequest { node_id: node };
-            voters(&cluster.demote_member(request).await?.into_inner());
+            print_voters(&cluster.demote_member(request).await?.into_inner());
             output::done(global.output, "node", &node.to_string(), "is a learner")
         }
         ClusterCommand::Replace { node, with } => {
@@ -57,21 +57,21 @@ pub(in crate::commands) async fn run(
                 node_id: node,
                 with_node: with,
             };
-            voters(&cluster.replace_member(request).await?.into_inner());
+            print_voters(&cluster.replace_member(request).await?.into_inner());
             let what = format!("replaced by node {with}");
             output::done(global.output, "node", &node.to_string(), &what)
         }
         ClusterCommand::Remove { node } => {
             let request = MemberRequest { node_id: node };
-            voters(&cluster.remove_member(request).await?.into_inner());
+            print_voters(&cluster.remove_member(request).await?.into_inner());
             output::done(global.output, "node", &node.to_string(), "removed")
         }
         ClusterCommand::Repair => {
             let repaired = cluster.repair_members(RepairMembersRequest {}).await?;
             let repaired = repaired.into_inner();
             let value = json!({ "voters": repaired.voters });
-            voters(&repaired);
-            output::outcome(global.output, "the change of voters is finished", &value)
+            print_voters(&repaired);
+            output::outcome(global.output, "membership change completed", &value)
         }
         ClusterCommand::RaiseLevel => raise_level(global, &mut cluster).await,
         ClusterCommand::TransferLeader { to } => transfer_leader(global, &mut cluster, to).await,
@@ -82,23 +82,24 @@ pub(in crate::commands) async fn run(
         }) => rotate::signing_key(global, cluster, &root_key, compromised).await,
         ClusterCommand::Doctor => doctor(global, &mut cluster).await,
         ClusterCommand::Backup { arguments, .. } => {
-            // A backup takes as long as the state is large.
+            // No timeout: a backup's duration grows with the state.
             let unbounded = connection::connect_unbounded(global).await?;
-            backup::make(global, ClusterServiceClient::new(unbounded), &arguments).await
+            backup::create(global, ClusterServiceClient::new(unbounded), &arguments).await
         }
         ClusterCommand::Restore { .. } => Ok(()),
     }
 }
 
-/// Asks before a connection is opened, which nobody would keep alive while a person thinks.
+/// Prompts before connecting, because the prompt blocks the runtime that keeps the connection
+/// alive.
 fn confirm(global: &Global, command: &ClusterCommand) -> Result<(), Failure> {
     let what = match command {
         ClusterCommand::Replace { node, with } => format!("replace node {node} by node {with}"),
         ClusterCommand::Remove { node } => format!("remove node {node}"),
-        ClusterCommand::RaiseLevel => "leave the older releases behind".to_owned(),
+        ClusterCommand::RaiseLevel => "raise the feature level and prevent downgrades".to_owned(),
         ClusterCommand::Rotate(RotateCommand::SigningKey {
             compromised: true, ..
-        }) => "revoke the keys that have signed so far".to_owned(),
+        }) => "revoke all previous signing keys".to_owned(),
         _ => return Ok(()),
     };
     output::confirm(global, &what)
@@ -109,12 +110,12 @@ async fn add(global: &Global, cluster: &mut Client, address: String) -> Result<(
         raft_address: address,
     };
     let member = cluster.add_member(request).await?.into_inner();
-    output::remark(&format!(
-        "node {0} is a learner; to let it vote: tidegate cluster promote {0}",
+    output::note(&format!(
+        "node {0} is a learner; to promote it: tidegate cluster promote {0}",
         member.id
     ));
-    let row = shape::member(&member);
-    output::list(global.output, shape::MEMBER_COLUMNS, vec![row])
+    let row = formatting::member(&member);
+    output::list(global.output, formatting::MEMBER_COLUMNS, vec![row])
 }
 
 async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
@@ -124,7 +125,7 @@ async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failur
         format!("feature level {} → {}", raised.before, raised.after)
     } else {
         format!(
-            "feature level {} is all that the members have",
+            "feature level {} is already the highest that all members support",
             raised.before
         )
     };
@@ -140,61 +141,59 @@ async fn transfer_leader(global: &Global, cluster: &mut Client, to: u64) -> Resu
     output::done(global.output, "node", &leader, "leads")
 }
 
-fn voters(response: &MembersResponse) {
+fn print_voters(response: &MembersResponse) {
     let ids: Vec<String> = response.voters.iter().map(u64::to_string).collect();
-    output::remark(&format!("voters: {}", ids.join(", ")));
+    output::note(&format!("voters: {}", ids.join(", ")));
 }
 
 async fn status(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
     let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
     if matches!(global.output, Format::Json | Format::Yaml) {
-        return output::one(global.output, &shape::cluster(&status));
+        return output::one(global.output, &formatting::cluster(&status));
     }
-    output::line(&shape::headline(&status))?;
-    let rows = status.members.iter().map(shape::member).collect();
-    output::list(global.output, shape::MEMBER_COLUMNS, rows)?;
+    output::line(&formatting::headline(&status))?;
+    let rows = status.members.iter().map(formatting::member).collect();
+    output::list(global.output, formatting::MEMBER_COLUMNS, rows)?;
     if status.leader_id == 0 {
-        output::remark(
-            "nothing can be written until a majority of the voters is back; if it is lost for good: \
-             tidegate-control recover --force-new-cluster",
+        output::note(
+            "writes are unavailable until a majority of voters is back; if it is permanently \
+             lost: tidegate-control recover --force-new-cluster",
         );
     }
     Ok(())
 }
 
-/// Prints what is wrong; fails when something does not work.
+/// Prints the findings. Fails if any is an error.
 async fn doctor(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
     let diagnosis = cluster.diagnose(DiagnoseRequest {}).await?.into_inner();
     if matches!(global.output, Format::Json | Format::Yaml) {
-        output::one(global.output, &shape::diagnosis(&diagnosis))?;
+        output::one(global.output, &formatting::diagnosis(&diagnosis))?;
     } else if diagnosis.findings.is_empty() {
-        output::line(&format!("{} checks, nothing found", diagnosis.checks))?;
+        output::line(&format!("{} checks, no problems found", diagnosis.checks))?;
     } else {
         for finding in &diagnosis.findings {
-            output::line(&shape::finding_text(finding))?;
+            output::line(&formatting::finding_text(finding))?;
         }
     }
     let is_error = |severity| severity == Severity::Error;
     let errors = diagnosis.findings.iter().map(|finding| finding.severity());
     match errors.filter(|severity| is_error(*severity)).count() {
         0 => Ok(()),
-        1 => Err(Failure::refused("one thing does not work")),
-        count => Err(Failure::refused(format!("{count} things do not work"))),
+        1 => Err(Failure::failed("1 error found")),
+        count => Err(Failure::failed(format!("{count} errors found"))),
     }
 }
 
-/// A restored node is made by the program that runs it.
+/// Delegates to `tidegate-control restore`.
 fn restore(arguments: &[std::ffi::OsString]) -> Result<(), Failure> {
     let program = dev::sibling("tidegate-control")?;
     let status = Command::new(&program)
         .arg("restore")
         .args(arguments)
         .status()
-        .map_err(|error| {
-            Failure::refused(format!("cannot start {}: {error}", program.display()))
-        })?;
+        .map_err(|error| Failure::failed(format!("cannot start {}: {error}", program.display())))?;
     if status.success() {
         return Ok(());
     }
-    Err(Failure::refused("nothing was restored"))
+    Err(Failure::failed("nothing was restored"))
 }

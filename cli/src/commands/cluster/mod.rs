@@ -1,8 +1,8 @@
-//! `cluster …`: who is in the control plane, how it is, what is wrong, and its backups.
+//! `cluster …`: membership, status, diagnosis and backups.
 
 mod backup;
 mod dispatch;
+mod formatting;
 mod rotate;
-mod shape;
 
 pub(super) use dispatch::run;

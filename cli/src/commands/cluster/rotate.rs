@@ -1,4 +1,4 @@
-//! `cluster rotate`: another authority or signing key, while the cluster runs.
+//! `cluster rotate`: rotates the CA or the signing key without downtime.
 
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub(super) async fn authority(global: &Global, mut cluster: Client) -> Result<()
     let rotated = cluster.rotate_authority(request).await?.into_inner();
     let until = timestamp::to_text(rotated.previous_until_ms);
     let sentence = format!(
-        "authority {} issues certificates now; those of the one before are accepted until {}",
+        "authority {} now issues certificates; the previous one's are accepted until {}",
         rotated.number,
         until.as_deref().unwrap_or_default()
     );
@@ -28,7 +28,7 @@ pub(super) async fn authority(global: &Global, mut cluster: Client) -> Result<()
     output::outcome(global.output, &sentence, &value)
 }
 
-/// The roots sign here: their keys never leave this machine.
+/// Signs the new keyset locally, so that the root keys never leave this machine.
 pub(super) async fn signing_key(
     global: &Global,
     mut cluster: Client,
@@ -37,7 +37,7 @@ pub(super) async fn signing_key(
 ) -> Result<(), Failure> {
     let roots = root_keys.iter().map(|path| {
         let explain = |error: &dyn std::fmt::Display| {
-            Failure::refused(format!("cannot use {}: {error}", path.display()))
+            Failure::failed(format!("cannot use {}: {error}", path.display()))
         };
         let pkcs8 = tidegate_input::read_bytes(path, tidegate_input::TEXT_BYTES_MAX)?;
         FileSigner::from_pkcs8(&pkcs8).map_err(|error| explain(&error))
@@ -49,14 +49,13 @@ pub(super) async fn signing_key(
         is_compromised,
     };
     let prepared = cluster.prepare_signing_key(request).await?.into_inner();
-    let explain = |error: &dyn std::fmt::Display| {
-        Failure::refused(format!("cannot sign the keyset: {error}"))
-    };
+    let explain =
+        |error: &dyn std::fmt::Display| Failure::failed(format!("cannot sign the keyset: {error}"));
     let keyset = Keyset::decode(&prepared.keyset).map_err(|error| explain(&error))?;
     let previous = SignedKeyset::decode(&prepared.previous).map_err(|error| explain(&error))?;
-    if !may_be_signed(&keyset, &previous, &roots, is_compromised) {
-        return Err(Failure::refused(
-            "the control plane asks the roots to sign more than a new signing key, or belongs to others: nothing was signed",
+    if !is_safe_to_sign(&keyset, &previous, &roots, is_compromised) {
+        return Err(Failure::failed(
+            "the proposed keyset changes more than the signing key, or belongs to another cluster: nothing was signed",
         ));
     }
     let signed = SignedKeyset::sign(&keyset, &roots).map_err(|error| explain(&error))?;
@@ -66,20 +65,21 @@ pub(super) async fn signing_key(
     };
     let rotated = cluster.rotate_signing_key(request).await?.into_inner();
     let revoked = if is_compromised {
-        "; edges believe nothing that other keys have signed"
+        "; edges no longer trust signatures of earlier keys"
     } else {
         ""
     };
     let sentence = format!(
-        "key {} signs now, by keyset {}{revoked}",
+        "key {} is now the signing key, in keyset {}{revoked}",
         rotated.key_id, rotated.version
     );
     let value = json!({ "key": rotated.key_id, "keyset": rotated.version });
     output::outcome(global.output, &sentence, &value)
 }
 
-/// A control plane that was taken over must not get new roots signed by the old ones.
-fn may_be_signed(
+/// Validates the proposed keyset, so that a compromised control plane cannot get new roots signed
+/// by the old ones.
+fn is_safe_to_sign(
     keyset: &Keyset,
     previous: &SignedKeyset,
     roots: &[&dyn Signer],
@@ -93,11 +93,11 @@ fn may_be_signed(
         let key = root.public_key();
         before.roots.iter().any(|known| known.public_key == key)
     });
-    let is_asked_for = match keyset.online_keys.as_slice() {
-        [next] if is_compromised => *keyset == before.after_theft(next.clone()),
+    let matches_request = match keyset.online_keys.as_slice() {
+        [next] if is_compromised => *keyset == before.after_compromise(next.clone()),
         _ => !is_compromised && keyset.only_replaces_online_keys(&before),
     };
-    is_signed && are_roots && is_asked_for
+    is_signed && are_roots && matches_request
 }
 
 #[cfg(test)]
@@ -142,7 +142,7 @@ mod tests {
         let sign = |keyset: &Keyset, by: &FileSigner| SignedKeyset::sign(keyset, &[by]).unwrap();
         let genuine = sign(&before, &mine);
         let check = |keyset: &Keyset, previous: &SignedKeyset, root: &FileSigner| {
-            may_be_signed(keyset, previous, &[root], false)
+            is_safe_to_sign(keyset, previous, &[root], false)
         };
         assert!(check(&next, &genuine, &mine));
         assert!(!check(&next, &genuine, &other));
@@ -156,15 +156,15 @@ mod tests {
         };
         assert!(!check(&skipped, &genuine, &mine));
 
-        // Revoking keys is signed when it is asked for, and nothing less is then.
-        let after_theft = before.after_theft(next.online_keys[0].clone());
+        // Revocation is signed only when requested, and then nothing else is.
+        let after_theft = before.after_compromise(next.online_keys[0].clone());
         for (keyset, is_compromised, expected) in [
             (&after_theft, true, true),
             (&after_theft, false, false),
             (&next, true, false),
             (&taken_over, true, false),
         ] {
-            let signed = may_be_signed(keyset, &genuine, &[&mine], is_compromised);
+            let signed = is_safe_to_sign(keyset, &genuine, &[&mine], is_compromised);
             assert_eq!(signed, expected, "{keyset:?}");
         }
     }

@@ -1,5 +1,5 @@
-//! Ordinary Kafka clients, each a script of its own that does what its library can and tells what it saw. Names in what
-//! they tell lack the prefix of the run, so that two runs can be compared.
+//! Real Kafka clients, each a script that exercises its library and prints a report. Reports omit
+//! the run's name prefix, so that two runs can be compared.
 
 use std::{
     path::{Path, PathBuf},
@@ -10,12 +10,12 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 use tidegate_testkit::kafka::tools;
 
-/// Seconds for all that a client does.
-const PATIENCE_S: &str = "180";
-/// Seconds for a process that runs until its test ends it, should the test be gone before.
-const COMPANION_PATIENCE_S: &str = "900";
+/// Timeout for a client script, in seconds.
+const TIMEOUT_S: &str = "180";
+/// Timeout for a background process, in seconds, in case its test dies without stopping it.
+const BACKGROUND_TIMEOUT_S: &str = "900";
 
-/// Runs a program that resolves names by another file than `/etc/hosts`.
+/// Runs a program with a replacement for `/etc/hosts`.
 const WITH_HOSTS: &str = r#"mount --bind "$0" /etc/hosts && exec "$@""#;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,19 +27,20 @@ pub(crate) enum Client {
     Java,
 }
 
-/// How a client connects.
+/// Connection settings of a client.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Way {
+pub(crate) struct ClientSettings {
     pub(crate) servers: String,
     /// Mechanism, user and password.
     pub(crate) login: Option<[String; 3]>,
-    /// Where the user gets tokens for the password; without it the tokens of `OAUTHBEARER` are signed with that.
+    /// Where the user exchanges the password for tokens. If unset, `OAUTHBEARER` tokens are signed
+    /// with the password.
     pub(crate) issuer: Option<String>,
-    /// Whom to trust, for TLS.
+    /// CA certificate, for TLS.
     pub(crate) authority: Option<PathBuf>,
-    /// A certificate to show, after its key.
+    /// File with the client's key and certificate.
     pub(crate) identity: Option<PathBuf>,
-    /// A file in the form of `/etc/hosts` that says where names lead.
+    /// Replacement for `/etc/hosts`.
     pub(crate) hosts: Option<PathBuf>,
 }
 
@@ -52,13 +53,17 @@ impl Client {
         Self::KafkaJs,
     ];
 
-    /// What the client sees: a report for each of its steps. All it creates on the cluster begins with `prefix`, which is
-    /// left out of the report.
-    pub(crate) fn see(self, way: &Way, prefix: &str) -> anyhow::Result<Value> {
-        report(self.command(way, prefix)?, prefix).with_context(|| format!("{self:?}"))
+    /// Runs the client and returns a report per step. Everything it creates starts with `prefix`,
+    /// which the report omits.
+    pub(crate) fn run(
+        self,
+        client_settings: &ClientSettings,
+        prefix: &str,
+    ) -> anyhow::Result<Value> {
+        report(self.command(client_settings, prefix)?, prefix).with_context(|| format!("{self:?}"))
     }
 
-    fn command(self, way: &Way, prefix: &str) -> anyhow::Result<Command> {
+    fn command(self, client_settings: &ClientSettings, prefix: &str) -> anyhow::Result<Command> {
         let jars = format!("{}/jars/*", tools()?.display());
         let java = [
             "java",
@@ -75,82 +80,87 @@ impl Client {
             Self::KafkaJs => (&["node"][..], "kafkajs.js"),
             Self::Java => (&java[..], "JavaClient.java"),
         };
-        let mut command = way.command(program, script)?;
+        let mut command = client_settings.command(program, script)?;
         if self == Self::Java {
-            command.arg(prefix).args(way.properties());
+            command.arg(prefix).args(client_settings.properties());
         } else {
-            command.arg(way.settings(prefix).to_string());
+            command.arg(client_settings.settings(prefix).to_string());
         }
         Ok(command)
     }
 }
 
-/// Starts a client that writes until it is ended, and then reads all of it. Its last line is `complete` if everything was
-/// there once and in order; the others say how far it is.
-pub(crate) fn write_steadily(way: &Way, prefix: &str) -> anyhow::Result<Child> {
-    let mut command = way.command_within(COMPANION_PATIENCE_S, &["python"], "steady.py")?;
-    command.arg(way.settings(prefix).to_string());
+/// Starts a client that produces until it is stopped and then consumes everything. It prints
+/// progress, and finally `complete` if every message arrived once and in order.
+pub(crate) fn write_steadily(
+    client_settings: &ClientSettings,
+    prefix: &str,
+) -> anyhow::Result<Child> {
+    let mut command =
+        client_settings.command_within(BACKGROUND_TIMEOUT_S, &["python"], "steady.py")?;
+    command.arg(client_settings.settings(prefix).to_string());
     Ok(command.stdout(Stdio::piped()).spawn()?)
 }
 
-/// Starts a client that writes and reads at the same time until it is ended. Its last line is `complete` if nothing went wrong; the
-/// others say how far it is.
-pub(crate) fn echo(way: &Way) -> anyhow::Result<Child> {
-    let mut command = way.command(&["python"], "echo.py")?;
-    command.arg(way.settings("echo-").to_string());
+/// Starts a client that produces and consumes until it is stopped. It prints progress, and finally
+/// `complete` if there were no errors.
+pub(crate) fn echo(client_settings: &ClientSettings) -> anyhow::Result<Child> {
+    let mut command = client_settings.command(&["python"], "echo.py")?;
+    command.arg(client_settings.settings("echo-").to_string());
     Ok(command.stdout(Stdio::piped()).spawn()?)
 }
 
-/// Starts a client that does nothing but log in: its lines are `in`, and `out` with the reason whenever it is refused.
-pub(crate) fn log_in(way: &Way) -> anyhow::Result<Child> {
-    let mut command = way.command(&["python"], "login.py")?;
-    command.arg(way.settings("login-").to_string());
+/// Starts a client that only logs in. It prints `in`, or `out` with the reason when it is rejected.
+pub(crate) fn log_in(client_settings: &ClientSettings) -> anyhow::Result<Child> {
+    let mut command = client_settings.command(&["python"], "login.py")?;
+    command.arg(client_settings.settings("login-").to_string());
     Ok(command.stdout(Stdio::piped()).spawn()?)
 }
 
 /// Starts an authorisation server; see `issuer.py`.
 pub(crate) fn issue_tokens() -> anyhow::Result<Child> {
     let mut command =
-        Way::default().command_within(COMPANION_PATIENCE_S, &["python"], "issuer.py")?;
+        ClientSettings::default().command_within(BACKGROUND_TIMEOUT_S, &["python"], "issuer.py")?;
     Ok(command.stdout(Stdio::piped()).spawn()?)
 }
 
 /// Starts a schema registry; see `registry.py`.
 pub(crate) fn register_schemas() -> anyhow::Result<Child> {
-    let way = Way::default();
-    let mut command = way.command_within(COMPANION_PATIENCE_S, &["python"], "registry.py")?;
+    let client_settings = ClientSettings::default();
+    let mut command =
+        client_settings.command_within(BACKGROUND_TIMEOUT_S, &["python"], "registry.py")?;
     Ok(command.stdout(Stdio::piped()).spawn()?)
 }
 
-/// What becomes of records that name their schema; see `schemas.py`.
-pub(crate) fn name_schemas(way: &Way) -> anyhow::Result<Value> {
-    let mut command = way.command(&["python"], "schemas.py")?;
-    command.arg(way.settings("schemas-").to_string());
+/// Returns the outcomes of records that reference a schema; see `schemas.py`.
+pub(crate) fn name_schemas(client_settings: &ClientSettings) -> anyhow::Result<Value> {
+    let mut command = client_settings.command(&["python"], "schemas.py")?;
+    command.arg(client_settings.settings("schemas-").to_string());
     report(command, "schemas-")
 }
 
-/// How fast a client writes and reads, and whether it is told to wait; see `limits.py`.
-pub(crate) fn hurry(way: &Way) -> anyhow::Result<Value> {
-    let mut command = way.command(&["python"], "limits.py")?;
-    command.arg(way.settings("limits-").to_string());
+/// Measures a client's throughput and whether it is throttled; see `limits.py`.
+pub(crate) fn measure_throttling(client_settings: &ClientSettings) -> anyhow::Result<Value> {
+    let mut command = client_settings.command(&["python"], "limits.py")?;
+    command.arg(client_settings.settings("limits-").to_string());
     report(command, "limits-")
 }
 
-/// What became of records that policies look into; see `records.py`.
-pub(crate) fn pass_records(way: &Way) -> anyhow::Result<Value> {
-    let mut command = way.command(&["python"], "records.py")?;
-    command.arg(way.settings("records-").to_string());
+/// Returns the outcomes of records that policies inspect; see `records.py`.
+pub(crate) fn pass_records(client_settings: &ClientSettings) -> anyhow::Result<Value> {
+    let mut command = client_settings.command(&["python"], "records.py")?;
+    command.arg(client_settings.settings("records-").to_string());
     report(command, "records-")
 }
 
 /// Whether a client is served at all.
-pub(crate) fn is_served(way: &Way) -> anyhow::Result<bool> {
-    let mut command = way.command(&["python"], "served.py")?;
-    command.arg(way.settings("").to_string());
+pub(crate) fn is_served(client_settings: &ClientSettings) -> anyhow::Result<bool> {
+    let mut command = client_settings.command(&["python"], "served.py")?;
+    command.arg(client_settings.settings("").to_string());
     Ok(report(command, "served-")?["served"].is_number())
 }
 
-/// Runs a script to its end and reads its report, without the prefix of the run.
+/// Runs a script to completion and parses its report, with the run's prefix removed.
 fn report(mut command: Command, prefix: &str) -> anyhow::Result<Value> {
     let output = command.output()?;
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -159,8 +169,8 @@ fn report(mut command: Command, prefix: &str) -> anyhow::Result<Value> {
     serde_json::from_str(&text).with_context(|| format!("{text}{errors}"))
 }
 
-impl Way {
-    /// Without a login and without TLS.
+impl ClientSettings {
+    /// No authentication and no TLS.
     pub(crate) fn plain(servers: impl Into<String>) -> Self {
         Self {
             servers: servers.into(),
@@ -168,9 +178,9 @@ impl Way {
         }
     }
 
-    /// A script that an interpreter runs, with the libraries it needs and names as this way has them.
+    /// Builds the command for a script, with its libraries and this configuration's hosts file.
     fn command(&self, interpreter: &[&str], script: &str) -> anyhow::Result<Command> {
-        self.command_within(PATIENCE_S, interpreter, script)
+        self.command_within(TIMEOUT_S, interpreter, script)
     }
 
     fn command_within(
@@ -233,7 +243,7 @@ impl Way {
         settings
     }
 
-    /// The settings of Java clients.
+    /// Returns the properties for Java clients.
     pub(crate) fn properties(&self) -> Vec<String> {
         let mut properties = vec![
             format!("bootstrap.servers={}", self.servers),
@@ -245,14 +255,14 @@ impl Way {
                 "OAUTHBEARER" => "oauthbearer.OAuthBearerLoginModule",
                 _ => "scram.ScramLoginModule",
             };
-            let account = match &self.issuer {
+            let credentials = match &self.issuer {
                 Some(_) => String::new(),
                 None => format!(" username=\"{user}\" password=\"{password}\""),
             };
             properties.extend([
                 format!("sasl.mechanism={mechanism}"),
                 format!(
-                    "sasl.jaas.config=org.apache.kafka.common.security.{module} required{account};"
+                    "sasl.jaas.config=org.apache.kafka.common.security.{module} required{credentials};"
                 ),
             ]);
             if let Some(issuer) = &self.issuer {

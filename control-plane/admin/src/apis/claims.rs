@@ -1,47 +1,48 @@
-//! Listener claims as stored text, and which stored claims a draft could collide with.
+//! Stored form of listener claims, and lookup of the claims that a draft could conflict with.
 //!
-//! Two APIs collide when a claim of one begins with a claim of the other. The replicated rules enforce this under concurrent
-//! writes; the check here comes first because it gives better errors. It looks claims up by text and by prefix, so its cost
-//! does not depend on the number of APIs.
+//! Two APIs conflict when a claim of one is a prefix of a claim of the other. The state machine
+//! enforces this under concurrent writes; this check runs first because it gives better errors. It
+//! looks claims up by text and by prefix, so its cost does not depend on the number of APIs.
 //!
-//! | An API that listens on | claims |
-//! |---|---|
-//! | the path `/a` of every host | `/a/` |
-//! | the path `/a` of the host `h` | `h/a/` |
-//! | the host `h`, for Kafka | `tls://h/` |
-//! | the host `h`, for TCP | `tls://h/tcp/` |
+//! The stored forms are:
+//! - `/a/` for the path `/a` on every host
+//! - `h/a/` for the path `/a` on the host `h`
+//! - `tls://h/` for the Kafka host `h`
+//! - `tls://h/tcp/` for the TCP host `h`
 //!
-//! Kafka clients call the brokers of `h` by names of their own: `broker-7-h` stands below `h`, as `tls://h/broker-7/`.
+//! Kafka brokers of `h` have their own host names: `broker-7-h` is stored below `h`, as
+//! `tls://h/broker-7/`.
 
 use tidegate_model::{Violation, validate::ListenerClaim};
 use tidegate_state::{StateReader, TXN_CLAIM_SLASHES_MAX, query};
 
-use crate::Fault;
+use crate::AdminError;
 
-/// Claims read below one path: one is enough to refuse a draft, a few make a better message.
+/// Maximum claims read below one path. One is enough to reject a draft; a few make a better
+/// message.
 const DESCENDANTS_MAX: usize = 8;
-/// Claims read at once.
+/// Page size when reading claims.
 const PAGE: usize = 64;
 
-/// Begins the stored form of a claim that is a host alone (matched by SNI).
+/// Prefix of a host-only claim, which is matched by SNI.
 const HOST_ONLY: &str = "tls://";
-/// Ends the stored form of a host that has no brokers.
+/// Suffix of a claim on a host without brokers.
 const TCP: &str = "/tcp/";
 
-/// The stored form of what an API listens on; it always ends in a slash.
+/// Returns the stored form of a claim, which always ends in a slash.
 pub(super) fn text(claim: &ListenerClaim) -> String {
     let host = claim.host.as_deref().unwrap_or_default();
     if !claim.path.is_empty() {
         return format!("{host}{}", claim.path);
     }
     match claim.has_brokers {
-        true => format!("{HOST_ONLY}{}/", place(host)),
-        false => format!("{HOST_ONLY}{}{TCP}", place(host)),
+        true => format!("{HOST_ONLY}{}/", host_path(host)),
+        false => format!("{HOST_ONLY}{}{TCP}", host_path(host)),
     }
 }
 
-/// A stored claim as people know it: where in the order of hosts one stands is of no interest to them.
-pub(super) fn shown(stored: &str) -> String {
+/// Formats a stored claim for users, without the internal host hierarchy.
+pub(super) fn display(stored: &str) -> String {
     let claim = parse(stored, String::new(), String::new());
     match claim.host.filter(|_| claim.path.is_empty()) {
         Some(host) => format!("{HOST_ONLY}{host}"),
@@ -49,8 +50,8 @@ pub(super) fn shown(stored: &str) -> String {
     }
 }
 
-/// Where a host stands: `h` for itself, `h/broker-7` for `broker-7-h`.
-fn place(mut host: &str) -> String {
+/// Returns the hierarchical path of a host: `h` for itself, `h/broker-7` for `broker-7-h`.
+fn host_path(mut host: &str) -> String {
     let mut brokers = Vec::new();
     while let Some((broker, of)) = split_broker(host) {
         brokers.push(broker);
@@ -60,7 +61,7 @@ fn place(mut host: &str) -> String {
     parts.collect::<Vec<_>>().join("/")
 }
 
-/// Splits `broker-<id>-<host>` behind the id.
+/// Splits `broker-<id>-<host>` after the ID.
 fn split_broker(host: &str) -> Option<(&str, &str)> {
     let id_and_host = host.strip_prefix("broker-")?;
     let (id, of) = id_and_host.split_once('-')?;
@@ -69,9 +70,9 @@ fn split_broker(host: &str) -> Option<(&str, &str)> {
     (is_id && !of.is_empty()).then_some((broker, of))
 }
 
-/// What is wrong if the claims of an API, in their stored form, are more than can be looked for together with those of the
-/// documents before it.
-pub(super) fn excess(claims: &[String], before: &[ListenerClaim]) -> Option<Violation> {
+/// Returns a violation if an API's stored claims, together with those of the preceding documents,
+/// exceed the lookup limit.
+pub(super) fn limit_violation(claims: &[String], before: &[ListenerClaim]) -> Option<Violation> {
     let slashes = |claim: &str| claim.matches('/').count();
     let own: usize = claims.iter().map(|claim| slashes(claim)).sum();
     let others: usize = before.iter().map(|claim| slashes(&text(claim))).sum();
@@ -84,17 +85,17 @@ pub(super) fn excess(claims: &[String], before: &[ListenerClaim]) -> Option<Viol
     })
 }
 
-/// All claims of other APIs that those of the API `api_id`, in their stored form, could collide with.
-pub(super) fn rivals(
+/// Returns all claims of other APIs that could conflict with the stored `claims` of `api_id`.
+pub(super) fn competing_claims(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
     claims: &[String],
-) -> Result<Vec<ListenerClaim>, Fault> {
-    let mut rivals = Vec::new();
-    for wanted in claims {
-        let mut holders = at_or_below(state, environment, wanted, api_id)?;
-        for ancestor in ancestors(wanted) {
+) -> Result<Vec<ListenerClaim>, AdminError> {
+    let mut competing_claims = Vec::new();
+    for prefix in claims {
+        let mut holders = at_or_below(state, environment, prefix, api_id)?;
+        for ancestor in ancestors(prefix) {
             let holder = query::holder_of_claim(state, environment, ancestor)?;
             holders.extend(holder.map(|holder| (ancestor.to_owned(), holder)));
         }
@@ -103,18 +104,20 @@ pub(super) fn rivals(
                 continue;
             }
             let name = query::api(state, environment, &holder)?.map(|api| api.value.name);
-            rivals.push(parse(&found, holder, name.unwrap_or_default()));
+            competing_claims.push(parse(&found, holder, name.unwrap_or_default()));
         }
     }
-    rivals.sort_by(|a, b| (&a.api_id, &a.host, &a.path).cmp(&(&b.api_id, &b.host, &b.path)));
-    rivals.dedup_by(|a, b| (&a.api_id, &a.host, &a.path) == (&b.api_id, &b.host, &b.path));
-    Ok(rivals)
+    competing_claims
+        .sort_by(|a, b| (&a.api_id, &a.host, &a.path).cmp(&(&b.api_id, &b.host, &b.path)));
+    competing_claims
+        .dedup_by(|a, b| (&a.api_id, &a.host, &a.path) == (&b.api_id, &b.host, &b.path));
+    Ok(competing_claims)
 }
 
 fn parse(text: &str, api_id: String, api_name: String) -> ListenerClaim {
-    if let Some(place) = text.strip_prefix(HOST_ONLY) {
-        let without_brokers = place.strip_suffix(TCP);
-        let mut parts = without_brokers.unwrap_or(place).split_terminator('/');
+    if let Some(host_path) = text.strip_prefix(HOST_ONLY) {
+        let without_brokers = host_path.strip_suffix(TCP);
+        let mut parts = without_brokers.unwrap_or(host_path).split_terminator('/');
         let host = parts.next().unwrap_or_default().to_owned();
         let host = parts.fold(host, |host, broker| format!("{broker}-{host}"));
         return ListenerClaim {
@@ -136,24 +139,24 @@ fn parse(text: &str, api_id: String, api_name: String) -> ListenerClaim {
     }
 }
 
-/// What stands above a claim: `/` and `/a/` for `/a/b/`.
+/// Returns the proper prefixes of a claim: `/` and `/a/` for `/a/b/`.
 fn ancestors(claim: &str) -> impl Iterator<Item = &str> {
     let ends = claim.match_indices('/').map(|(at, _)| at + 1);
     let ends = ends.filter(move |end| *end < claim.len());
     ends.map(move |end| &claim[..end])
 }
 
-/// The first few claims at or below `wanted` that other APIs hold.
+/// Returns the first few claims of other APIs at or below `prefix`.
 fn at_or_below(
     state: &dyn StateReader,
     environment: &str,
-    wanted: &str,
+    prefix: &str,
     api_id: &str,
-) -> Result<Vec<(String, String)>, Fault> {
+) -> Result<Vec<(String, String)>, AdminError> {
     let mut found = Vec::new();
     let mut after = None;
     loop {
-        let page = query::claims_from(state, environment, wanted, after.as_deref(), PAGE)?;
+        let page = query::claims_with_prefix(state, environment, prefix, after.as_deref(), PAGE)?;
         let others = page.items.into_iter();
         let others = others.filter(|(_, holder)| holder != api_id);
         found.extend(others.take(DESCENDANTS_MAX - found.len()));
@@ -174,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_stored_form_reads_back() {
+    fn stored_form_round_trips() {
         let (kafka, other) = (true, false);
         for (host, path, has_brokers, stored) in [
             (None, "/", other, "/"),
@@ -207,12 +210,12 @@ mod tests {
                 Some(host) => format!("tls://{host}"),
                 None => stored.to_owned(),
             };
-            assert_eq!(shown(stored), known);
+            assert_eq!(display(stored), known);
         }
     }
 
     #[test]
-    fn documents_count_together() {
+    fn limit_spans_all_documents() {
         let claim = ListenerClaim {
             api_id: "a".to_owned(),
             api_name: "A".to_owned(),
@@ -221,14 +224,17 @@ mod tests {
             has_brokers: false,
         };
         let own = |path: &str| [path.to_owned()];
-        assert_eq!(excess(&own("/a/"), std::slice::from_ref(&claim)), None);
-        let found = excess(&own("/a/b/"), &[claim]).unwrap();
+        assert_eq!(
+            limit_violation(&own("/a/"), std::slice::from_ref(&claim)),
+            None
+        );
+        let found = limit_violation(&own("/a/b/"), &[claim]).unwrap();
         assert_eq!((&*found.path, &*found.value), ("listeners", "50001"));
     }
 
     /// There are two APIs with two claims each.
     #[test]
-    fn rivals_stand_above_and_below_and_siblings_do_not_matter() {
+    fn finds_ancestors_and_descendants_but_not_siblings() {
         let mut state = MemoryState::new();
         let environment = "DEFAULT".to_owned();
         let put = |id: &str, claims: [&str; 2]| PutApi {
@@ -240,23 +246,23 @@ mod tests {
                 ..ApiRecord::default()
             },
         };
-        let made = PutEnvironment {
+        let created = PutEnvironment {
             id: environment.clone(),
             api_key_pepper: vec![1; 32].into(),
         };
         let txn = Txn {
             ops: vec![
-                made.into(),
+                created.into(),
                 put("a", ["/a/b/", "/a/b/c/"]).into(),
                 put("d", ["/d/", "/a-b/"]).into(),
             ],
             ..Txn::default()
         };
         state.commit(apply(&state, 1, &txn).unwrap().writes);
-        let check = |api: &str, wanted: &str, expected: &[&str]| {
-            let found = rivals(&state, &environment, api, &[wanted.to_owned()]).unwrap();
+        let check = |api: &str, prefix: &str, expected: &[&str]| {
+            let found = competing_claims(&state, &environment, api, &[prefix.to_owned()]).unwrap();
             let paths: Vec<_> = found.iter().map(|rival| rival.path.as_str()).collect();
-            assert_eq!(paths, expected, "{wanted}");
+            assert_eq!(paths, expected, "{prefix}");
         };
         check("new", "/a/", &["/a/b/", "/a/b/c/"]);
         check("new", "/a/b/c/d/", &["/a/b/", "/a/b/c/"]);

@@ -1,4 +1,5 @@
-//! A closed plan stays closed, whatever an old file or deployment says. Reopening one could give anonymous callers access.
+//! Keeps closed plans closed, even if an old file or deployment has them open. Reopening one could
+//! give anonymous callers access.
 //!
 //! The exception is a plan that only a rollback closed: the rollback itself must be reversible.
 
@@ -8,9 +9,10 @@ use tidegate_model::{Notice, document::entry_key};
 use tidegate_state::ApiRecord;
 
 use super::definition::{PlanStage, plan_id, plan_name, plans_of};
-use crate::{Fault, lookup};
+use crate::{AdminError, lookup};
 
-/// Closed plans that are remembered after their removal from the draft; the oldest are forgotten first.
+/// Maximum number of closed plans remembered after removal from the draft. The oldest are dropped
+/// first.
 const REMOVED_MAX: usize = 100;
 
 /// The plans of a stored API that cannot be reopened.
@@ -21,26 +23,26 @@ pub(super) struct ClosedPlans {
 }
 
 impl ClosedPlans {
-    pub(super) fn of(record: &ApiRecord) -> Result<Self, Fault> {
+    pub(super) fn of(record: &ApiRecord) -> Result<Self, AdminError> {
         let mut plans = removed(record)?;
-        let offer = lookup::offer(record)?;
+        let summary = lookup::type_and_plans(record)?;
         let is_rolled_back = |plan: &Value| {
             let mut ids = record.rolled_back_plan_ids.iter();
             ids.any(|id| plan_id(plan) == Some(id))
         };
-        let closed = plans_of(&offer).iter();
+        let closed = plans_of(&summary).iter();
         let closed = closed.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
         plans.extend(closed.filter(|plan| !is_rolled_back(plan)).map(identity));
         Ok(Self { plans })
     }
 
-    /// True if `plan` has the id of one of them.
+    /// Returns whether `plan` has the ID of a closed plan.
     pub(super) fn contains(&self, plan: &Value) -> bool {
         let mut plans = self.plans.iter();
         plans.any(|closed| plan_id(closed) == plan_id(plan))
     }
 
-    /// Closes those of them that `document` would reopen, and returns a notice for each.
+    /// Closes the plans that `document` would reopen, and returns a notice for each.
     pub(super) fn enforce(&self, document: &mut Value) -> Vec<Notice> {
         let plans = document.get_mut("plans").and_then(Value::as_array_mut);
         let mut notices = Vec::new();
@@ -53,7 +55,8 @@ impl ClosedPlans {
         notices
     }
 
-    /// Returns those that `document` does not have, as [`ApiRecord::removed_closed_plans`] stores them.
+    /// Returns the closed plans missing from `document`, in the form of
+    /// [`ApiRecord::removed_closed_plans`].
     pub(super) fn missing_from(&self, document: &Value) -> Vec<Bytes> {
         let present = plans_of(document);
         let is_missing = |closed: &&Value| {
@@ -69,15 +72,16 @@ impl ClosedPlans {
 }
 
 /// Returns the closed plans that were removed from a draft, with the fields that identify each.
-pub(super) fn removed(record: &ApiRecord) -> Result<Vec<Value>, Fault> {
+pub(super) fn removed(record: &ApiRecord) -> Result<Vec<Value>, AdminError> {
     let plans = record.removed_closed_plans.iter();
     let plans: Result<_, _> = plans.map(|plan| serde_json::from_slice(plan)).collect();
-    plans.map_err(|error| Fault::Internal(format!("closed plan of API {}: {error}", record.id)))
+    plans
+        .map_err(|error| AdminError::Internal(format!("closed plan of API {}: {error}", record.id)))
 }
 
-/// Describes how the rollback that deployed `result` treated plans: `wanted` is the deployment it went back to, and `before`
-/// the one it replaced.
-pub(super) fn rollback_notices(wanted: &Value, before: &Value, result: &Value) -> Vec<Notice> {
+/// Describes how the rollback that deployed `result` treated plans. `target` is the deployment it
+/// restored, and `before` the one it replaced.
+pub(super) fn rollback_notices(target: &Value, before: &Value, result: &Value) -> Vec<Notice> {
     let not_in = |document: &Value, plan: &Value| {
         let mut plans = plans_of(document).iter();
         plans.all(|other| plan_id(other) != plan_id(plan))
@@ -86,14 +90,14 @@ pub(super) fn rollback_notices(wanted: &Value, before: &Value, result: &Value) -
         Notice::new(code, "", format!("plan {:?} {what}", plan_name(plan)))
     };
     let mut notices = Vec::new();
-    for plan in plans_of(wanted) {
+    for plan in plans_of(target) {
         if not_in(result, plan) {
             notices.push(stays_closed(String::new(), plan));
         } else if not_in(before, plan) {
             notices.push(notice("plan-restored", plan, "is served again"));
         }
     }
-    for plan in plans_of(before).iter().filter(|plan| not_in(wanted, plan)) {
+    for plan in plans_of(before).iter().filter(|plan| not_in(target, plan)) {
         let what = "is not part of that deployment, and no longer served";
         notices.push(notice("plan-withdrawn", plan, what));
     }

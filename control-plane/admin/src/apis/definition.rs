@@ -1,4 +1,4 @@
-//! What a canonical document becomes when it is restored, updated or given ids. Pure JSON work.
+//! Pure JSON transformations of canonical documents: restore, update and ID assignment.
 
 use std::collections::BTreeSet;
 
@@ -6,12 +6,13 @@ use serde_json::{Map, Value};
 pub(super) use tidegate_model::deployed_part::deployed_part;
 use tidegate_model::{
     Notice,
-    deployed_part::{OWN_PREFIX, is_management, is_plan_management},
+    deployed_part::{EXTENSION_PREFIX, is_management_field, is_plan_management_field},
     document::entry_key,
 };
 
-/// Members that an update of the definition alone leaves as they are: they have calls of their own, or are nobody's to set.
-const MEMBERS_OF_OTHERS: &[&str] = &[
+/// Fields that a definition-only update preserves, because they have their own calls or are
+/// read-only.
+const PRESERVED_FIELDS: &[&str] = &[
     "apiBackground",
     "apiMedia",
     "apiPicture",
@@ -27,10 +28,10 @@ const MEMBERS_OF_OTHERS: &[&str] = &[
     "primaryOwner",
 ];
 
-/// The draft set back to what `deployed` holds.
+/// Returns the draft reset to `deployed`, and the IDs of the plans that this closes.
 ///
-/// Management members and staging plans stay as they are, live plans that the deployment does not
-/// have are closed (their ids are in the second value), the others are reset to it.
+/// Management fields and staging plans are kept. Live plans that the deployment lacks are closed,
+/// and the others are reset to it.
 pub(super) fn restored(draft: &Value, deployed: &Value) -> (Value, Vec<String>) {
     let (Value::Object(draft), Value::Object(deployed)) = (draft, deployed) else {
         return (deployed.clone(), Vec::new());
@@ -41,7 +42,7 @@ pub(super) fn restored(draft: &Value, deployed: &Value) -> (Value, Vec<String>) 
         result.insert(name.clone(), value.clone());
     }
     for (name, value) in draft {
-        if is_management(name) {
+        if is_management_field(name) {
             result.insert(name.clone(), value.clone());
         }
     }
@@ -55,9 +56,12 @@ fn restored_plans(draft: Option<&Value>, deployed: Option<&Value>) -> (Vec<Value
     let mut closed = Vec::new();
     let mut plans = Vec::new();
     for mut plan in deployed.iter().cloned() {
-        let kept = draft.iter().find(|other| plan_id(other) == plan_id(&plan));
-        if let (Value::Object(plan), Some(Value::Object(kept))) = (&mut plan, kept) {
-            for (name, value) in kept.iter().filter(|(name, _)| is_plan_management(name)) {
+        let existing = draft.iter().find(|other| plan_id(other) == plan_id(&plan));
+        if let (Value::Object(plan), Some(Value::Object(existing))) = (&mut plan, existing) {
+            for (name, value) in existing
+                .iter()
+                .filter(|(name, _)| is_plan_management_field(name))
+            {
                 plan.insert(name.clone(), value.clone());
             }
         }
@@ -79,22 +83,23 @@ fn restored_plans(draft: Option<&Value>, deployed: Option<&Value>) -> (Vec<Value
     (plans, closed)
 }
 
-/// A definition that replaces the one in `stored`, with the plans and all else that others look after.
+/// Merges a new definition with the plans and preserved fields of `stored`.
 pub(super) fn updated(definition: &Value, stored: &Value) -> Value {
     let (Value::Object(definition), Value::Object(stored)) = (definition, stored) else {
         return definition.clone();
     };
     let mut result = definition.clone();
     for (name, value) in stored {
-        let is_kept = MEMBERS_OF_OTHERS.contains(&name.as_str()) || name.starts_with(OWN_PREFIX);
-        if name == "plans" || (is_kept && !definition.contains_key(name)) {
+        let is_preserved =
+            PRESERVED_FIELDS.contains(&name.as_str()) || name.starts_with(EXTENSION_PREFIX);
+        if name == "plans" || (is_preserved && !definition.contains_key(name)) {
             result.insert(name.clone(), value.clone());
         }
     }
     Value::Object(result)
 }
 
-/// Where a plan is in its life.
+/// Lifecycle status of a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PlanStage {
     Staging,
@@ -104,7 +109,7 @@ pub(crate) enum PlanStage {
 }
 
 impl PlanStage {
-    /// Reads the status of a plan; staging unless it says otherwise.
+    /// Reads the status of a plan. The default is staging.
     pub(crate) fn of(plan: &Value) -> Self {
         let status = plan
             .get("status")
@@ -127,13 +132,13 @@ impl PlanStage {
         }
     }
 
-    /// True if edges see such a plan.
+    /// Returns whether a plan with this status is deployed to edges.
     pub(super) fn is_live(self) -> bool {
         matches!(self, Self::Published | Self::Deprecated)
     }
 
-    /// True if a plan may go from `self` to `next` (as in Gravitee APIM 4.6).
-    pub(super) fn may_become(self, next: Self) -> bool {
+    /// Returns whether a plan may move from `self` to `next` (as in Gravitee APIM 4.6).
+    pub(super) fn can_transition_to(self, next: Self) -> bool {
         match next {
             Self::Staging => false,
             Self::Published => self == Self::Staging,
@@ -143,18 +148,18 @@ impl PlanStage {
     }
 
     pub(super) fn write(self, plan: &mut Value) {
-        if let Value::Object(members) = plan {
-            members.insert("status".to_owned(), Value::from(self.as_str()));
+        if let Value::Object(fields) = plan {
+            fields.insert("status".to_owned(), Value::from(self.as_str()));
         }
     }
 }
 
-/// Id of a plan, if it has one.
+/// Returns the ID of a plan, if it has one.
 pub(crate) fn plan_id(plan: &Value) -> Option<&str> {
     text(plan, "id")
 }
 
-/// Name of a plan, else its id.
+/// Returns the name of a plan, or else its ID.
 pub(super) fn plan_name(plan: &Value) -> &str {
     text(plan, "name").or(plan_id(plan)).unwrap_or_default()
 }
@@ -165,15 +170,15 @@ pub(super) fn plans_of(document: &Value) -> &[Value] {
     plans.map_or(&[], Vec::as_slice)
 }
 
-/// A text member, unless it is empty.
-pub(crate) fn text<'a>(value: &'a Value, member: &str) -> Option<&'a str> {
+/// Returns a string field, unless it is empty.
+pub(crate) fn text<'a>(value: &'a Value, field: &str) -> Option<&'a str> {
     value
-        .get(member)
+        .get(field)
         .and_then(Value::as_str)
         .filter(|text| !text.is_empty())
 }
 
-/// Finds a plan of a document by id, else by name.
+/// Finds a plan of a document by ID, then by name.
 pub(crate) fn find_plan<'a>(document: &'a mut Value, plan: &str) -> Option<&'a mut Value> {
     let plans = document.get_mut("plans")?.as_array_mut()?;
     let at = plans
@@ -187,12 +192,13 @@ pub(crate) fn find_plan<'a>(document: &'a mut Value, plan: &str) -> Option<&'a m
     plans.get_mut(at)
 }
 
-/// Gives `document` the id `api_id` and every plan an id that no other API of the environment has.
+/// Sets the ID of `document` to `api_id` and gives every plan an ID that is unique in the
+/// environment.
 ///
-/// A plan without id takes that of its twin among the `stored` plans, so that applying a document twice changes
-/// nothing: the plan with the same cross id, else with the same key in a Kubernetes manifest, else
-/// with the same name. A plan id for which `taken` is true is replaced and kept as
-/// `crossId`; a plan of `stored` with that cross id lends its own. `new_id` makes fresh ids.
+/// A plan without an ID takes that of its match among the `stored` plans, so that applying a
+/// document is idempotent. Plans are matched by cross ID, then by key in a Kubernetes manifest,
+/// then by name. A plan ID for which `taken` is true is moved to `crossId` and replaced, with the
+/// ID of the `stored` plan that has that cross ID if there is one. `new_id` generates fresh IDs.
 pub(super) fn assign_ids(
     document: &mut Value,
     api_id: &str,
@@ -201,8 +207,8 @@ pub(super) fn assign_ids(
     new_id: &mut dyn FnMut() -> String,
 ) -> Vec<Notice> {
     let mut notices = Vec::new();
-    if let Value::Object(members) = document {
-        members.insert("id".to_owned(), Value::from(api_id));
+    if let Value::Object(fields) = document {
+        fields.insert("id".to_owned(), Value::from(api_id));
     }
     let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) else {
         return notices;
@@ -218,12 +224,12 @@ pub(super) fn assign_ids(
         if given.as_deref().is_some_and(|id| !taken(id)) {
             continue;
         }
-        let twin = find_twin(plan, stored, &used);
-        let id = twin
+        let stored_plan = find_stored_plan(plan, stored, &used);
+        let id = stored_plan
             .and_then(plan_id)
             .map_or_else(&mut *new_id, str::to_owned);
         used.insert(id.clone());
-        let Value::Object(members) = plan else {
+        let Value::Object(fields) = plan else {
             continue;
         };
         if let Some(given) = given {
@@ -235,15 +241,19 @@ pub(super) fn assign_ids(
                      old one as crossId"
                 ),
             });
-            members.insert("crossId".to_owned(), Value::from(given));
+            fields.insert("crossId".to_owned(), Value::from(given));
         }
-        members.insert("id".to_owned(), Value::from(id));
+        fields.insert("id".to_owned(), Value::from(id));
     }
     notices
 }
 
-/// Finds the stored plan that `plan` stands for, among those whose ids are not `used`.
-fn find_twin<'a>(plan: &Value, stored: &'a [Value], used: &BTreeSet<String>) -> Option<&'a Value> {
+/// Finds the stored plan that corresponds to `plan`, among those whose IDs are not `used`.
+fn find_stored_plan<'a>(
+    plan: &Value,
+    stored: &'a [Value],
+    used: &BTreeSet<String>,
+) -> Option<&'a Value> {
     let is_closed = |plan: &Value| PlanStage::of(plan) == PlanStage::Closed;
     let best = |matches: &dyn Fn(&Value) -> bool| {
         let free = stored.iter();
@@ -260,10 +270,10 @@ fn find_twin<'a>(plan: &Value, stored: &'a [Value], used: &BTreeSet<String>) -> 
     if let Some(taken_id) = plan_id(plan) {
         return best(&|other| text(other, "crossId") == Some(taken_id));
     }
-    let same = |other: &Value, member| {
-        text(other, member).is_some() && text(other, member) == text(plan, member)
+    let same = |other: &Value, field| {
+        text(other, field).is_some() && text(other, field) == text(plan, field)
     };
-    // The Kubernetes form knows plans by their key, which outlives a change of name.
+    // Kubernetes manifests identify plans by key, which survives a rename.
     let key = entry_key(plan);
     best(&|other| same(other, "crossId"))
         .or_else(|| best(&|other| key.is_some() && entry_key(other) == key))
@@ -291,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restored_draft_deploys_to_the_same_content_again() {
+    fn restored_draft_deploys_same_content() {
         let old = deployed_part(&draft());
         let mut later = draft();
         later["unknown"] = json!(2);
@@ -312,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn an_update_of_the_definition_leaves_plans_and_pages_alone() {
+    fn update_preserves_plans_and_pages() {
         let stored = json!({
             "name": "A", "description": "old", "plans": [{"id": "p"}], "pages": [1], "crossId": "c",
         });
@@ -327,7 +337,7 @@ mod tests {
         let check = |from: PlanStage, allowed: &[PlanStage]| {
             for next in [Staging, Published, Deprecated, Closed] {
                 assert_eq!(
-                    from.may_become(next),
+                    from.can_transition_to(next),
                     allowed.contains(&next),
                     "{from:?} {next:?}"
                 );
@@ -340,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_without_id_keeps_the_one_it_had() {
+    fn plan_without_id_reuses_stored_id() {
         let stored = json!({"plans": [{"id": "old", "name": "one"}]});
         let mut document = json!({"plans": [{"name": "one"}, {"name": "two"}]});
         let mut next = 0;
@@ -361,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn a_taken_plan_id_is_replaced_once_and_the_same_way_ever_after() {
+    fn taken_plan_id_is_replaced_stably() {
         let document = json!({"plans": [{"id": "shared", "name": "one"}]});
         let taken = |id: &str| id == "shared";
         let mut first = document.clone();

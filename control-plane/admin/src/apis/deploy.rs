@@ -1,4 +1,4 @@
-//! Publishing drafts: deployments, start and stop. Decisions only; nothing is written here.
+//! Prepares the writes that deploy, start and stop APIs. Nothing is proposed here.
 
 use std::collections::BTreeSet;
 
@@ -7,8 +7,8 @@ use serde_json::Value;
 use tidegate_model::{
     ApiId, ApiObject, Violation,
     api::{Api, ApiKind, Listener},
-    asset::Feed,
-    deployed_part::in_draft,
+    asset::DynamicValueSource,
+    deployed_part::map_to_draft,
     validate::operator_templates,
 };
 use tidegate_state::{
@@ -19,26 +19,26 @@ use tidegate_telemetry::clock::now_ms;
 
 use super::{definition::deployed_part, draft::to_bytes};
 use crate::{
-    Decision, Fault,
+    AdminError, PreparedWrite,
     assets::{Groups, References, check_transformation},
     etag, lookup,
 };
 
-/// What a person says about a deployment.
+/// Label and message of a deployment.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Remarks {
+pub(crate) struct DeploymentAnnotation {
     pub label: String,
     pub message: String,
 }
 
-/// Most characters of a label (as in Gravitee APIM 4.6).
+/// Maximum label length in characters (as in Gravitee APIM 4.6).
 const LABEL_CHARS_MAX: usize = 32;
-/// Most characters of a message, so that it fits its bytes in any script.
+/// Maximum message length in characters, chosen to fit the byte limit in any script.
 const MESSAGE_CHARS_MAX: usize = 1024;
 
-impl Remarks {
+impl DeploymentAnnotation {
     /// Checks the lengths of both texts.
-    pub(crate) fn parse(label: &str, message: &str) -> Result<Self, Fault> {
+    pub(crate) fn parse(label: &str, message: &str) -> Result<Self, AdminError> {
         crate::bounded("label", label, 0, LABEL_CHARS_MAX)?;
         crate::bounded("message", message, 0, MESSAGE_CHARS_MAX)?;
         Ok(Self {
@@ -48,27 +48,27 @@ impl Remarks {
     }
 }
 
-/// Decides the deployment of the stored draft. The answer is the API's id.
+/// Prepares the deployment of the stored draft. The response data is the API ID.
 pub(super) fn deploy_draft(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     if_match: &str,
-    remarks: &Remarks,
-) -> Result<Decision, Fault> {
+    annotation: &DeploymentAnnotation,
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, api)?;
-    let what = format!("API {:?}", stored.value.name);
+    let subject = format!("API {:?}", stored.value.name);
     etag::check(
-        &what,
+        &subject,
         etag::of_api(&stored.value, stored.value.started),
         if_match,
     )?;
     let document = lookup::document(&stored.value)?;
-    let mut decision = Decision {
-        answer: stored.value.id.clone().into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: stored.value.id.clone().into(),
+        ..PreparedWrite::default()
     };
-    decision.relies_on(
+    write.require_revision(
         ResourceKind::Api,
         environment,
         &stored.value.id,
@@ -77,34 +77,34 @@ pub(super) fn deploy_draft(
     let number = stored.value.deployed_number + 1;
     let groups = groups(state, environment);
     let deploy =
-        deployment(groups, &stored.value, &document, number, remarks)?.map_err(undeployable)?;
-    decision.ops.push(deploy.into());
-    Ok(decision)
+        deployment(groups, &stored.value, &document, number, annotation)?.map_err(undeployable)?;
+    write.ops.push(deploy.into());
+    Ok(write)
 }
 
-/// Decides that an API starts or stops. Starting one that was never deployed deploys it
-/// (as in Gravitee APIM 4.6).
+/// Prepares starting or stopping an API. Starting one that was never deployed deploys it (as in
+/// Gravitee APIM 4.6).
 pub(super) fn set_started(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     started: bool,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, api)?;
-    let mut decision = Decision::default();
+    let mut write = PreparedWrite::default();
     let live = lookup::live_object(state, environment, &stored.value.id)?;
     let never_deployed = live.is_none();
     if stored.value.started == started && !(started && never_deployed) {
-        return Ok(decision);
+        return Ok(write);
     }
-    decision.relies_on(
+    write.require_revision(
         ResourceKind::Api,
         environment,
         &stored.value.id,
         stored.revision,
     );
     if stored.value.started != started {
-        decision
+        write
             .ops
             .push(state_change(environment, &stored.value.id, live, started)?.into());
     }
@@ -115,31 +115,37 @@ pub(super) fn set_started(
             ..stored.value
         };
         let groups = groups(state, environment);
-        let deploy = deployment(groups, &record, &document, 1, &Remarks::default())?
-            .map_err(undeployable)?;
-        decision.ops.push(deploy.into());
+        let deploy = deployment(
+            groups,
+            &record,
+            &document,
+            1,
+            &DeploymentAnnotation::default(),
+        )?
+        .map_err(undeployable)?;
+        write.ops.push(deploy.into());
     }
-    Ok(decision)
+    Ok(write)
 }
 
-/// The draft of an API as it would be deployed, to be tried.
+/// A draft in deployed form, for a debug request.
 #[derive(Debug)]
-pub(crate) struct Trial {
+pub(crate) struct DebugDraft {
     pub(crate) api_id: String,
-    /// What edges would get, started.
+    /// The object that edges would receive, marked as started.
     pub(crate) object: Bytes,
     pub(crate) tags: Vec<String>,
     /// Tags of each plan.
     pub(crate) plan_tags: Vec<Vec<String>>,
 }
 
-impl Trial {
-    /// Checks the draft as a deployment does.
+impl DebugDraft {
+    /// Validates the draft as a deployment would.
     pub(crate) fn of_draft(
         state: &dyn StateReader,
         environment: &str,
         api: &str,
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, AdminError> {
         let stored = lookup::api(state, environment, api)?.value;
         let document = lookup::document(&stored)?;
         let record = ApiRecord {
@@ -148,13 +154,19 @@ impl Trial {
         };
         let groups = groups(state, environment);
         let number = record.deployed_number + 1;
-        let deploy = deployment(groups, &record, &document, number, &Remarks::default())?
-            .map_err(undeployable)?;
+        let deploy = deployment(
+            groups,
+            &record,
+            &document,
+            number,
+            &DeploymentAnnotation::default(),
+        )?
+        .map_err(undeployable)?;
         let api = Api::from_canonical(&deployed_part(&document)).map_err(undeployable)?;
         let is_http = |listener: &Listener| matches!(listener, Listener::Http(_));
         if api.kind != ApiKind::Proxy || !api.listeners.iter().any(is_http) {
             let message = "only HTTP proxy APIs can be debugged";
-            return Err(Fault::refused("NOT_DEBUGGABLE", message));
+            return Err(AdminError::precondition("NOT_DEBUGGABLE", message));
         }
         Ok(Self {
             api_id: record.id,
@@ -165,13 +177,13 @@ impl Trial {
     }
 }
 
-/// The operation that starts or stops an API; `live` is what edges have of it.
+/// Returns the operation that starts or stops an API. `live` is its deployed object.
 pub(super) fn state_change(
     environment: &str,
     api_id: &str,
     live: Option<ApiObject<Value>>,
     started: bool,
-) -> Result<SetApiState, Fault> {
+) -> Result<SetApiState, AdminError> {
     let object = match live {
         Some(live) => object_bytes(&ApiObject { started, ..live })?,
         None => Bytes::new(),
@@ -184,7 +196,7 @@ pub(super) fn state_change(
     })
 }
 
-/// The groups that are stored, and no others.
+/// Returns a resolver over the stored groups only.
 pub(super) fn groups<'a>(state: &'a dyn StateReader, environment: &'a str) -> Groups<'a> {
     Groups {
         state,
@@ -193,26 +205,26 @@ pub(super) fn groups<'a>(state: &'a dyn StateReader, environment: &'a str) -> Gr
     }
 }
 
-/// The operation that publishes `document` under `number`, or every reason why no edge could run it.
+/// Returns the operation that deploys `document` as `number`, or all violations that prevent it.
 pub(super) fn deployment(
     groups: Groups<'_>,
     record: &ApiRecord,
     document: &Value,
     number: u64,
-    remarks: &Remarks,
-) -> Result<Result<Deploy, Vec<Violation>>, Fault> {
+    annotation: &DeploymentAnnotation,
+) -> Result<Result<Deploy, Vec<Violation>>, AdminError> {
     let definition = deployed_part(document);
-    let refused = |reasons| Ok(Err(in_draft(document, reasons)));
-    // A template stands for a value that may be needed to read the definition at all.
+    let reject = |reasons| Ok(Err(map_to_draft(document, reasons)));
+    // An unresolved template may hide a value that is needed to parse the definition.
     let templates = operator_templates(&definition);
     if !templates.is_empty() {
-        return refused(templates);
+        return reject(templates);
     }
     let api = match Api::from_canonical(&definition) {
         Ok(api) => api,
-        Err(violations) => return refused(violations),
+        Err(violations) => return reject(violations),
     };
-    let mut reasons = reasons_against(&definition, &api);
+    let mut reasons = deployment_violations(&definition, &api);
     let references = match groups.of_deployment(&api)? {
         Ok(references) => references,
         Err(missing) => {
@@ -221,12 +233,12 @@ pub(super) fn deployment(
         }
     };
     if !reasons.is_empty() {
-        return refused(reasons);
+        return reject(reasons);
     }
     let environment = groups.environment;
     let group_ids: BTreeSet<String> = references.values().cloned().collect();
     let id = ApiId::parse(record.id.as_str())
-        .map_err(|error| Fault::Internal(format!("stored API id: {error}")))?;
+        .map_err(|error| AdminError::Internal(format!("stored API id: {error}")))?;
     let object = ApiObject {
         id,
         environment: environment.to_owned(),
@@ -242,8 +254,8 @@ pub(super) fn deployment(
         environment: environment.to_owned(),
         api_id: record.id.clone(),
         number,
-        label: remarks.label.clone(),
-        message: remarks.message.clone(),
+        label: annotation.label.clone(),
+        message: annotation.message.clone(),
         rollback_of: 0,
         object: object_bytes(&object)?,
         tags: api.tags.iter().cloned().collect(),
@@ -255,15 +267,15 @@ pub(super) fn deployment(
     }))
 }
 
-fn reasons_against(definition: &Value, api: &Api) -> Vec<Violation> {
+fn deployment_violations(definition: &Value, api: &Api) -> Vec<Violation> {
     let mut reasons = tidegate_check::undeployable(definition, api);
     match feed_of(api) {
         Ok(None) => {}
         Ok(Some(feed)) => {
-            let place = "services.dynamicProperty.configuration";
+            let path = "services.dynamicProperty.configuration";
             reasons.extend(check_transformation(
                 &feed,
-                &format!("{place}.transformation"),
+                &format!("{path}.transformation"),
             ));
         }
         Err(violations) => reasons.extend(violations),
@@ -271,27 +283,27 @@ fn reasons_against(definition: &Value, api: &Api) -> Vec<Violation> {
     reasons
 }
 
-/// Where properties of an API are fetched, or what is wrong with the service that says so.
-pub(crate) fn feed_of(api: &Api) -> Result<Option<Feed>, Vec<Violation>> {
+/// Returns the dynamic property source of an API, or the violations in its configuration.
+pub(crate) fn feed_of(api: &Api) -> Result<Option<DynamicValueSource>, Vec<Violation>> {
     let Some(service) = &api.services.dynamic_property else {
         return Ok(None);
     };
-    Feed::of_service(service).map_err(|violations| {
-        let place = "services.dynamicProperty";
+    DynamicValueSource::from_service(service).map_err(|violations| {
+        let path = "services.dynamicProperty";
         violations
             .into_iter()
-            .map(|violation| violation.under(place))
+            .map(|violation| violation.under(path))
             .collect()
     })
 }
 
-pub(super) fn undeployable(violations: Vec<Violation>) -> Fault {
-    let what = "the API cannot be deployed";
-    Fault::refused_for("API_NOT_DEPLOYABLE", what, violations)
+pub(super) fn undeployable(violations: Vec<Violation>) -> AdminError {
+    let subject = "the API cannot be deployed";
+    AdminError::precondition_with("API_NOT_DEPLOYABLE", subject, violations)
 }
 
-fn object_bytes(object: &ApiObject<Value>) -> Result<Bytes, Fault> {
+fn object_bytes(object: &ApiObject<Value>) -> Result<Bytes, AdminError> {
     serde_json::to_value(object)
-        .map_err(|error| Fault::Internal(format!("an object does not serialise: {error}")))
+        .map_err(|error| AdminError::Internal(format!("cannot serialise an object: {error}")))
         .and_then(|value| to_bytes(&value))
 }

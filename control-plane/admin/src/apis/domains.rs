@@ -1,19 +1,19 @@
-//! Domains that an installation holds the hosts of its APIs to. Source: Gravitee APIM 4.6.
+//! Restricts the hosts of APIs to configured domains. Source: Gravitee APIM 4.6.
 
 use std::{fmt, str::FromStr};
 
 use serde_json::{Value, json};
 use tidegate_model::{Notice, Violation};
 
-/// Most domains, and the longest name of one (RFC 1035 §2.3.4).
+/// Maximum number of domains, and maximum length of one (RFC 1035 §2.3.4).
 const DOMAINS_MAX: usize = 100;
 const NAME_CHARS_MAX: usize = 253;
 
-/// Domains that HTTP listeners must stay in. Paths without a host get the first one.
+/// Domains that HTTP listeners are restricted to. Paths without a host get the first one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RestrictedDomains(Vec<String>);
 
-/// Text that names no domains.
+/// Error parsing a list of domains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("expected names such as api.example.com, separated by commas")]
 pub struct InvalidDomains;
@@ -46,8 +46,8 @@ impl fmt::Display for RestrictedDomains {
 }
 
 impl RestrictedDomains {
-    /// Gives the HTTP paths of a canonical document without a host the first domain, and marks one path as the one that
-    /// consumers see, if none is. Hosts elsewhere are violations.
+    /// Sets the first domain on HTTP paths without a host, and sets `overrideAccess` on the first
+    /// path if none has it. Hosts outside the domains are violations.
     pub(super) fn apply(&self, document: &mut Value) -> (Vec<Violation>, Vec<Notice>) {
         let (mut violations, mut notices) = (Vec::new(), Vec::new());
         let listeners = document.get_mut("listeners").and_then(Value::as_array_mut);
@@ -61,20 +61,21 @@ impl RestrictedDomains {
                 let Some(path) = path.as_object_mut() else {
                     continue;
                 };
-                let place = format!("listeners[{index}].paths[{position}].host");
+                let location = format!("listeners[{index}].paths[{position}].host");
                 let host = path.get("host").and_then(Value::as_str).unwrap_or_default();
                 if host.is_empty() {
                     let first = &self.0[0];
                     let message = format!("set to {first}: APIs are restricted to domains here");
-                    notices.push(Notice::new("host-restricted", place, message));
+                    notices.push(Notice::new("host-restricted", location, message));
                     path.insert("host".to_owned(), json!(first));
-                } else if !self.contain(host) {
+                } else if !self.contains(host) {
                     let expected = format!("a host in {}", self.0.join(" or "));
-                    violations.push(Violation::new(place, host, expected));
+                    violations.push(Violation::new(location, host, expected));
                 }
             }
-            let is_shown = |path: &Value| path.get("overrideAccess") == Some(&Value::Bool(true));
-            if !paths.iter().any(is_shown)
+            let overrides_access =
+                |path: &Value| path.get("overrideAccess") == Some(&Value::Bool(true));
+            if !paths.iter().any(overrides_access)
                 && let Some(first) = paths.first_mut().and_then(Value::as_object_mut)
             {
                 first.insert("overrideAccess".to_owned(), json!(true));
@@ -83,8 +84,8 @@ impl RestrictedDomains {
         (violations, notices)
     }
 
-    /// Whether a host is one of the domains or below one, on the same port.
-    fn contain(&self, host: &str) -> bool {
+    /// Returns whether `host` is one of the domains or a subdomain, on the same port.
+    fn contains(&self, host: &str) -> bool {
         let host = host.to_lowercase();
         let (name, port) = split_port(&host);
         self.0.iter().any(|domain| {
@@ -95,7 +96,7 @@ impl RestrictedDomains {
     }
 }
 
-/// A host with its port; the usual ports are none.
+/// Splits a host from its port. Ports 80 and 443 count as none.
 fn split_port(host: &str) -> (&str, Option<&str>) {
     match host.rsplit_once(':') {
         Some((name, port)) => (
@@ -111,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hosts_stay_in_the_domains_and_paths_without_one_get_the_first() {
+    fn restricts_hosts_and_defaults_to_first_domain() {
         let domains: RestrictedDomains = "Example.com, other.test:8443".parse().unwrap();
         let mut document = json!({"listeners": [{"type": "http", "paths": [
             {"path": "/a/"},
@@ -131,14 +132,14 @@ mod tests {
         let first = json!({"path": "/a/", "host": "example.com", "overrideAccess": true});
         assert_eq!(paths[0], first);
         assert_eq!(paths[1].get("overrideAccess"), None);
-        // What was sanitised once stays as it is.
+        // Sanitising is idempotent.
         let before = document.clone();
         assert!(domains.apply(&mut document).1.is_empty());
         assert_eq!(document, before);
     }
 
     #[test]
-    fn domains_are_names() {
+    fn validates_domain_names() {
         for text in [
             "",
             ",",

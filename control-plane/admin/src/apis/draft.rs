@@ -1,4 +1,4 @@
-//! From a canonical document to a draft that may be stored: every check that needs no edge.
+//! Validates a canonical document into a storable draft, with every check that needs no edge.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use tidegate_model::{
 use tidegate_state::{ApiRecord, ResourceKind, level, op::PutApi, query};
 
 use super::{claims, closed_plans::ClosedPlans, definition::text};
-use crate::{Decision, Fault, assets::Groups, lookup};
+use crate::{AdminError, PreparedWrite, assets::Groups, lookup};
 
 /// A document that passed all checks.
 #[derive(Debug)]
@@ -20,32 +20,32 @@ pub(super) struct CheckedDraft {
     pub record: ApiRecord,
     pub document: Value,
     pub claims: Vec<ListenerClaim>,
-    /// Remarks on policy configurations, and on plans that stay closed.
+    /// Warnings about policy configurations and plans that stay closed.
     pub notices: Vec<Notice>,
 }
 
-/// Checks `document` against the model, the policies, the environment of `groups` and `also`, the claims of
-/// documents that are stored together with it. All violations are reported, not the first.
+/// Validates `document` against the model, the policies, the environment of `groups`, and
+/// `batch_claims`, the claims of documents stored together with it. Reports all violations.
 ///
-/// Every write of a draft passes here, so this also enforces what an update cannot change: the type of the API stays, and
-/// closed plans stay closed.
+/// Every draft write passes through here, so this also enforces that the API type does not change
+/// and that closed plans stay closed.
 pub(super) fn check(
     groups: Groups<'_>,
     mut document: Value,
     started: bool,
-    also: &[ListenerClaim],
-) -> Result<Result<CheckedDraft, Vec<Violation>>, Fault> {
+    batch_claims: &[ListenerClaim],
+) -> Result<Result<CheckedDraft, Vec<Violation>>, AdminError> {
     let api_id = text(&document, "id").unwrap_or_default();
     let Some(stored) = query::api(groups.state, groups.environment, api_id)? else {
-        return check_content(groups, document, started, also);
+        return check_content(groups, document, started, batch_claims);
     };
-    if let Some(violation) = changed_type(&lookup::offer(&stored.value)?, &document) {
+    if let Some(violation) = changed_type(&lookup::type_and_plans(&stored.value)?, &document) {
         return Ok(Err(vec![violation]));
     }
     let closed = ClosedPlans::of(&stored.value)?;
     let notices = closed.enforce(&mut document);
     let level = query::feature_level(groups.state)?;
-    let checked = check_content(groups, document, started, also)?;
+    let checked = check_content(groups, document, started, batch_claims)?;
     Ok(checked.map(|mut checked| {
         checked.notices.extend(notices);
         if level >= level::CLOSED_PLANS {
@@ -70,22 +70,22 @@ fn check_content(
     groups: Groups<'_>,
     document: Value,
     started: bool,
-    also: &[ListenerClaim],
-) -> Result<Result<CheckedDraft, Vec<Violation>>, Fault> {
+    batch_claims: &[ListenerClaim],
+) -> Result<Result<CheckedDraft, Vec<Violation>>, AdminError> {
     let Groups {
         state, environment, ..
     } = groups;
-    let own = check_api(&listening(&document), &[]).api;
+    let own = check_api(&listener_fields(&document), &[]).api;
     let own = own.as_ref().map(stored_claims).unwrap_or_default();
     let api_id = document
         .get("id")
         .and_then(Value::as_str)
         .unwrap_or_default();
-    let excess = claims::excess(&own, also);
+    let excess = claims::limit_violation(&own, batch_claims);
     let mut others = Vec::new();
     if excess.is_none() {
-        others = claims::rivals(state, environment, api_id, &own)?;
-        others.extend(also.iter().cloned());
+        others = claims::competing_claims(state, environment, api_id, &own)?;
+        others.extend(batch_claims.iter().cloned());
     }
     let Checked {
         api,
@@ -124,26 +124,33 @@ fn check_content(
     }))
 }
 
-/// The members of a document that determine its listener claims. The whole is validated later, when conflicts are known.
-fn listening(document: &Value) -> Value {
-    let members = ["id", "name", "listeners"].into_iter();
-    let members = members.filter_map(|name| Some((name.to_owned(), document.get(name)?.clone())));
-    Value::Object(members.collect())
+/// Returns the fields that determine a document's listener claims. The whole document is validated
+/// later, once conflicts are known.
+fn listener_fields(document: &Value) -> Value {
+    let fields = ["id", "name", "listeners"].into_iter();
+    let fields = fields.filter_map(|name| Some((name.to_owned(), document.get(name)?.clone())));
+    Value::Object(fields.collect())
 }
 
-/// What an API listens on, as records hold it.
+/// Returns the listener claims of an API in stored form.
 fn stored_claims(api: &Api) -> Vec<String> {
     let claims = listener_claims(api);
     let claims: BTreeSet<_> = claims.iter().map(claims::text).collect();
     claims.into_iter().collect()
 }
 
-/// Adds the writing of a checked draft to a decision. `revision` is that of the draft that the check relied on; 0 for none.
-pub(super) fn put(decision: &mut Decision, environment: &str, draft: &CheckedDraft, revision: u64) {
+/// Adds a validated draft to a write. `revision` is that of the stored draft it was checked
+/// against, or 0 if none.
+pub(super) fn put(
+    write: &mut PreparedWrite,
+    environment: &str,
+    draft: &CheckedDraft,
+    revision: u64,
+) {
     let record = draft.record.clone();
-    decision.relies_on(ResourceKind::Api, environment, &record.id, revision);
+    write.require_revision(ResourceKind::Api, environment, &record.id, revision);
     let environment = environment.to_owned();
-    decision.ops.push(
+    write.ops.push(
         PutApi {
             environment,
             record,
@@ -152,9 +159,9 @@ pub(super) fn put(decision: &mut Decision, environment: &str, draft: &CheckedDra
     );
 }
 
-/// The stored form of a document.
-pub(crate) fn to_bytes(document: &Value) -> Result<Bytes, Fault> {
+/// Serialises a document for storage.
+pub(crate) fn to_bytes(document: &Value) -> Result<Bytes, AdminError> {
     serde_json::to_vec(document)
         .map(Bytes::from)
-        .map_err(|error| Fault::Internal(format!("a document does not serialise: {error}")))
+        .map_err(|error| AdminError::Internal(format!("cannot serialise a document: {error}")))
 }

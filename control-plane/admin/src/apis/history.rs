@@ -1,10 +1,10 @@
-//! Looking back: the deployments of an API, what differs between them, documents to take away.
+//! Deployment history, diffs and exports.
 
 use serde_json::{Map, Value};
 use tidegate_model::{
     Api,
     deployment::differences,
-    document::{self, ExportFacts, Spelling},
+    document::{self, DocumentFormat, ExportInfo},
     openapi,
 };
 use tidegate_proto::admin::v1::{
@@ -17,7 +17,7 @@ use super::{
     definition::{deployed_part, text},
     render,
 };
-use crate::{Fault, Page, document_text, etag, lookup};
+use crate::{AdminError, Page, document_text, etag, lookup};
 
 /// Unchanged lines around each change of a text diff.
 const CONTEXT_LINES: usize = 3;
@@ -37,7 +37,7 @@ pub(super) fn list(
     environment: &str,
     request: &ListDeploymentsRequest,
     revision: u64,
-) -> Result<ListDeploymentsResponse, Fault> {
+) -> Result<ListDeploymentsResponse, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
     let api = &stored.value;
     let history = History {
@@ -61,7 +61,7 @@ pub(crate) fn deployments(
     page_size: u32,
     page_token: &str,
     revision: u64,
-) -> Result<ListDeploymentsResponse, Fault> {
+) -> Result<ListDeploymentsResponse, AdminError> {
     let History {
         environment,
         owner,
@@ -72,7 +72,7 @@ pub(crate) fn deployments(
     let before = match page.after.as_deref() {
         None => None,
         Some(key) => Some(u64::from_be_bytes(key.try_into().map_err(|_length| {
-            Fault::field("page_token", "a token of an earlier page of the same list")
+            AdminError::field("page_token", "a token of an earlier page of the same list")
         })?)),
     };
     let found = query::deployments(state, environment, owner, before, page.size)?;
@@ -94,7 +94,7 @@ pub(super) fn compare(
     state: &dyn StateReader,
     environment: &str,
     request: &CompareApiRequest,
-) -> Result<CompareApiResponse, Fault> {
+) -> Result<CompareApiResponse, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
     let from = definition(state, environment, &stored.value, request.from)?;
     let to = definition(state, environment, &stored.value, request.to)?;
@@ -111,17 +111,17 @@ pub(super) fn compare(
         0 => "draft".to_owned(),
         number => format!("deployment {number}"),
     };
-    let text = unified(&from, &to, &side(request.from), &side(request.to));
+    let text = unified_diff(&from, &to, &side(request.from), &side(request.to));
     Ok(CompareApiResponse { differences, text })
 }
 
-/// What deployment `number` gave to edges; for 0 what the draft would give.
+/// Returns the definition of deployment `number`, or the deployable part of the draft if it is 0.
 fn definition(
     state: &dyn StateReader,
     environment: &str,
     api: &ApiRecord,
     number: u64,
-) -> Result<Value, Fault> {
+) -> Result<Value, AdminError> {
     if number == 0 {
         return Ok(deployed_part(&lookup::document(api)?));
     }
@@ -129,13 +129,13 @@ fn definition(
     Ok(lookup::object(state, &record.object_hash)?.definition)
 }
 
-/// A readable diff of two documents; empty when they are equal.
-pub(crate) fn unified(from: &Value, to: &Value, from_name: &str, to_name: &str) -> String {
+/// Returns a unified diff of two documents; empty if they are equal.
+pub(crate) fn unified_diff(from: &Value, to: &Value, from_name: &str, to_name: &str) -> String {
     if from == to {
         return String::new();
     }
     let yaml = |value: &Value| match value {
-        // Nothing is there yet: every line is new.
+        // No previous version: every line is new.
         Value::Null => String::new(),
         value => document::to_yaml(value),
     };
@@ -147,15 +147,15 @@ pub(crate) fn unified(from: &Value, to: &Value, from_name: &str, to_name: &str) 
         .to_string()
 }
 
-/// `value` with its members in the order they have in `like`: an order alone is no difference.
+/// Reorders the fields of `value` to match `like`, so that order alone is not a difference.
 fn in_order_of(like: &Value, value: &Value) -> Value {
     match (like, value) {
         (Value::Object(like), Value::Object(value)) => {
-            let known = like.iter().filter_map(|(name, before)| {
+            let shared = like.iter().filter_map(|(name, before)| {
                 let after = value.get(name)?;
                 Some((name.clone(), in_order_of(before, after)))
             });
-            let mut ordered: Map<String, Value> = known.collect();
+            let mut ordered: Map<String, Value> = shared.collect();
             for (name, new) in value {
                 ordered.entry(name).or_insert_with(|| new.clone());
             }
@@ -176,7 +176,7 @@ pub(super) fn export(
     state: &dyn StateReader,
     environment: &str,
     request: &ExportApiRequest,
-) -> Result<ExportApiResponse, Fault> {
+) -> Result<ExportApiResponse, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
     let record = &stored.value;
     let (canonical, etag) = match request.number {
@@ -186,53 +186,57 @@ pub(super) fn export(
         ),
         number => {
             let deployment = lookup::deployment(state, environment, record, number)?;
-            (historic(state, &deployment.document_hash)?, None)
+            (historic_document(state, &deployment.document_hash)?, None)
         }
     };
     let (spelling, extension) = match request.spelling() {
-        proto::Spelling::Unspecified | proto::Spelling::Tidegate => (Spelling::Native, "yaml"),
-        proto::Spelling::Gravitee => (Spelling::Envelope, "json"),
-        proto::Spelling::Gko => (Spelling::Gko, "yaml"),
-        proto::Spelling::Openapi => return described(&canonical),
+        proto::Spelling::Unspecified | proto::Spelling::Tidegate => {
+            (DocumentFormat::Native, "yaml")
+        }
+        proto::Spelling::Gravitee => (DocumentFormat::Envelope, "json"),
+        proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
+        proto::Spelling::Openapi => return openapi_export(&canonical),
     };
     let api = render::api(state, environment, &stored)?;
-    let facts = ExportFacts {
+    let metadata = ExportInfo {
         etag,
         started: Some(record.started),
         in_sync: (record.deployed_number > 0)
             .then(|| api.deployment_state() == proto::DeploymentState::Deployed),
     };
-    let content = document::export(&canonical, spelling, &facts);
+    let content = document::export(&canonical, spelling, &metadata);
     Ok(document_text::exported(
         content,
         file_name(&canonical, extension),
     ))
 }
 
-/// The API as its callers see it.
-fn described(canonical: &Value) -> Result<ExportApiResponse, Fault> {
-    let api = Api::from_canonical(canonical).map_err(Fault::Invalid)?;
-    let described = openapi(&api, canonical).ok_or_else(|| {
-        let message = "OpenAPI describes HTTP, and the API has no HTTP listener";
-        Fault::refused("NOT_HTTP", message)
+/// Exports the API as an OpenAPI document.
+fn openapi_export(canonical: &Value) -> Result<ExportApiResponse, AdminError> {
+    let api = Api::from_canonical(canonical).map_err(AdminError::Invalid)?;
+    let openapi_export = openapi(&api, canonical).ok_or_else(|| {
+        let message = "cannot export as OpenAPI: the API has no HTTP listener";
+        AdminError::precondition("NOT_HTTP", message)
     })?;
     Ok(document_text::exported(
-        document::to_yaml(&described),
+        document::to_yaml(&openapi_export),
         file_name(canonical, "openapi.yaml"),
     ))
 }
 
-pub(crate) fn historic(state: &dyn StateReader, hash: &[u8]) -> Result<Value, Fault> {
-    let bytes = query::object(state, &query::hash_of(hash)?)?
-        .ok_or_else(|| Fault::Internal("the document of a deployment is missing".to_owned()))?;
+pub(crate) fn historic_document(state: &dyn StateReader, hash: &[u8]) -> Result<Value, AdminError> {
+    let bytes = query::object(state, &query::hash_of(hash)?)?.ok_or_else(|| {
+        AdminError::Internal("the document of a deployment is missing".to_owned())
+    })?;
     serde_json::from_slice(&bytes)
-        .map_err(|error| Fault::Internal(format!("the document of a deployment: {error}")))
+        .map_err(|error| AdminError::Internal(format!("the document of a deployment: {error}")))
 }
 
-/// `<name>-<version>.<extension>`, lower case, other signs as `-` (as in Gravitee APIM 4.6).
+/// Returns `<name>-<version>.<extension>` in lower case, with other characters replaced by `-` (as
+/// in Gravitee APIM 4.6).
 fn file_name(document: &Value, extension: &str) -> String {
-    let part = |member: &str| {
-        let text = text(document, member).unwrap_or("api").to_lowercase();
+    let part = |field: &str| {
+        let text = text(document, field).unwrap_or("api").to_lowercase();
         let plain = |c: char| {
             if c.is_alphanumeric() || c == '.' {
                 c
@@ -252,10 +256,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_diff_shows_what_changed_and_not_where_it_stands() {
+    fn diff_ignores_field_order() {
         let from = json!({"name": "a", "flows": [{"x": 1, "y": 2}], "id": "i"});
         let to = json!({"id": "i", "flows": [{"y": 2, "x": 3}], "name": "a"});
-        let text = unified(&from, &to, "one", "two");
+        let text = unified_diff(&from, &to, "one", "two");
         let changed = |sign: char| {
             let lines = text
                 .lines()
@@ -264,12 +268,12 @@ mod tests {
             lines.map(str::to_owned).collect::<Vec<_>>()
         };
         assert_eq!((changed('-').len(), changed('+').len()), (1, 1), "{text}");
-        let new = unified(&Value::Null, &to, "stored", "two");
+        let new = unified_diff(&Value::Null, &to, "stored", "two");
         assert!(!new.contains("null"), "{new}");
     }
 
     #[test]
-    fn a_file_is_named_after_the_api() {
+    fn file_name_uses_api_name_and_version() {
         let document = json!({"name": "My Shop/API", "apiVersion": "1.0"});
         assert_eq!(file_name(&document, "yaml"), "my-shop-api-1.0.yaml");
     }

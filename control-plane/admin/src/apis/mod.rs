@@ -18,10 +18,10 @@ mod service;
 pub use self::domains::{InvalidDomains, RestrictedDomains};
 pub(crate) use self::service::ApiService;
 pub(super) use self::{
-    apply::Deploys,
+    apply::DeployOutcome,
     definition::{PlanStage, find_plan, plan_id, text},
-    deploy::{Remarks, Trial},
+    deploy::{DebugDraft, DeploymentAnnotation},
     draft::to_bytes,
-    history::{History, deployments, historic, unified},
+    history::{History, deployments, historic_document, unified_diff},
     render::{deployment as render_deployment, notice as render_notice},
 };

@@ -1,4 +1,4 @@
-//! Plans one by one: edits of the draft. Edges see them at the next deployment.
+//! Edits of individual plans in a draft. Edges see them after the next deployment.
 
 use serde_json::{Value, json};
 use tidegate_model::document::{SourceDocument, parse_source};
@@ -12,36 +12,37 @@ use super::{
     deploy::groups,
     draft,
 };
-use crate::{Decision, Fault, lookup};
+use crate::{AdminError, PreparedWrite, lookup};
 
-/// Subscriptions that closing a plan closes in the same transaction.
+/// Maximum number of subscriptions closed in the same transaction as their plan.
 const SUBSCRIPTIONS_MAX: usize = 1000;
-/// Subscriptions read at once.
+/// Page size when reading subscriptions.
 const PAGE: usize = 500;
 
-/// Decides that `plan` (id or name) moves to `next`. The answer is the plan's id.
+/// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
 pub(super) fn advance(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     plan: &str,
     next: PlanStage,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, api)?;
     let mut document = lookup::document(&stored.value)?;
-    let found = find_plan(&mut document, plan).ok_or_else(|| Fault::not_found("plan", plan))?;
+    let found =
+        find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
     let id = plan_id(found).unwrap_or_default().to_owned();
     let stage = PlanStage::of(found);
-    let mut decision = Decision {
-        answer: id.clone().into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: id.clone().into(),
+        ..PreparedWrite::default()
     };
     // Closing a plan that a rollback has closed makes that final.
     if stage == next && !stored.value.rolled_back_plan_ids.contains(&id) {
-        return Ok(decision);
+        return Ok(write);
     }
-    if stage != next && !stage.may_become(next) {
-        return Err(Fault::refused(
+    if stage != next && !stage.can_transition_to(next) {
+        return Err(AdminError::precondition(
             "PLAN_STATE",
             format!("a {} plan cannot become {}", stage.as_str(), next.as_str()),
         ));
@@ -50,93 +51,97 @@ pub(super) fn advance(
     let started = stored.value.started;
     let checked =
         draft::check(groups(state, environment), document, started, &[])?.map_err(|found| {
-            let what = format!("the API is not valid with plan {plan:?} {}", next.as_str());
-            Fault::refused_for("PLAN_REFUSED", what, found)
+            let summary = format!("the API is not valid with plan {plan:?} {}", next.as_str());
+            AdminError::precondition_with("PLAN_REFUSED", summary, found)
         })?;
-    draft::put(&mut decision, environment, &checked, stored.revision);
+    draft::put(&mut write, environment, &checked, stored.revision);
     if next == PlanStage::Closed {
-        close_subscriptions(state, &mut decision, environment, &stored.value.id, &id)?;
+        close_subscriptions(state, &mut write, environment, &stored.value.id, &id)?;
     }
-    Ok(decision)
+    Ok(write)
 }
 
-/// Members of a plan that do not change with its content.
-const KEPT_MEMBERS: &[&str] = &["id", "status", "mode", "type", "crossId", "createdAt"];
+/// Plan fields that an update preserves.
+const PRESERVED_FIELDS: &[&str] = &["id", "status", "mode", "type", "crossId", "createdAt"];
 
-/// Decides that `given` replaces `plan` (id or name), or is a new plan with `new_id` if that is empty. The answer is
-/// the plan's id.
+/// Prepares replacing `plan` (ID or name) with `definition`, or adding it with `new_id` if `plan`
+/// is empty. The response data is the plan ID.
 pub(super) fn put(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     plan: &str,
-    given: &Value,
+    definition: &Value,
     new_id: &str,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, api)?;
     let mut document = lookup::document(&stored.value)?;
-    let mut given = given.clone();
-    let members = given
+    let mut definition = definition.clone();
+    let fields = definition
         .as_object_mut()
-        .ok_or_else(|| Fault::field("plan", "an object"))?;
+        .ok_or_else(|| AdminError::field("plan", "an object"))?;
     let security = if plan.is_empty() {
-        members.entry("id").or_insert_with(|| json!(new_id));
-        members.entry("status").or_insert_with(|| json!("staging"));
-        if ClosedPlans::of(&stored.value)?.contains(&given) {
+        fields.entry("id").or_insert_with(|| json!(new_id));
+        fields.entry("status").or_insert_with(|| json!("staging"));
+        if ClosedPlans::of(&stored.value)?.contains(&definition) {
             let message = "this id belongs to a closed plan; a new plan needs a new id";
-            return Err(Fault::refused("PLAN_STATE", message));
+            return Err(AdminError::precondition("PLAN_STATE", message));
         }
         let plans = document.get_mut("plans").and_then(Value::as_array_mut);
-        let plans = plans.ok_or_else(|| Fault::Internal("a draft without plans".to_owned()))?;
-        plans.push(given.clone());
+        let plans =
+            plans.ok_or_else(|| AdminError::Internal("a draft without plans".to_owned()))?;
+        plans.push(definition.clone());
         None
     } else {
-        let found = find_plan(&mut document, plan).ok_or_else(|| Fault::not_found("plan", plan))?;
-        let kept = KEPT_MEMBERS
+        let found =
+            find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
+        let preserved = PRESERVED_FIELDS
             .iter()
             .filter_map(|name| Some((*name, found.get(*name)?)));
-        members.extend(kept.map(|(name, value)| (name.to_owned(), value.clone())));
+        fields.extend(preserved.map(|(name, value)| (name.to_owned(), value.clone())));
         let mut kind = None;
         if let Some(before) = found.get("security") {
             kind = before.get("type").cloned();
-            let security = members.entry("security").or_insert_with(|| before.clone());
+            let security = fields.entry("security").or_insert_with(|| before.clone());
             if let (Value::Object(security), Some(kind)) = (security, &kind) {
                 security.entry("type").or_insert_with(|| kind.clone());
             }
         }
-        *found = given.clone();
+        *found = definition.clone();
         kind
     };
-    let id = text(&given, "id").unwrap_or_default().to_owned();
+    let id = text(&definition, "id").unwrap_or_default().to_owned();
     let mut document = canonical(&document)?;
     let written = find_plan(&mut document, &id).and_then(|plan| plan.get("security")?.get("type"));
     if security
         .as_ref()
         .is_some_and(|before| written != Some(before))
     {
-        let expected = "the security it has: callers rely on it, so another one is another plan";
-        return Err(Fault::field("security.type", expected));
+        let expected =
+            "the current security type: clients rely on it, so create a new plan to change it";
+        return Err(AdminError::field("security.type", expected));
     }
     store(state, environment, &stored, document, id)
 }
 
-/// Decides that a plan that edges do not have leaves the draft. The answer is its id.
+/// Prepares removing a plan that is not live from the draft. The response data is the plan ID.
 pub(super) fn delete(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     plan: &str,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, api)?;
     let mut document = lookup::document(&stored.value)?;
-    let found = find_plan(&mut document, plan).ok_or_else(|| Fault::not_found("plan", plan))?;
+    let found =
+        find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
     let (id, stage) = (
         plan_id(found).unwrap_or_default().to_owned(),
         PlanStage::of(found),
     );
     if stage.is_live() {
         let message = format!("a {} plan must be closed first", stage.as_str());
-        return Err(Fault::refused("PLAN_STATE", message));
+        return Err(AdminError::precondition("PLAN_STATE", message));
     }
     if let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) {
         plans.retain(|plan| plan_id(plan) != Some(&id));
@@ -144,14 +149,14 @@ pub(super) fn delete(
     store(state, environment, &stored, document, id)
 }
 
-/// A draft in which a part came from outside, in its canonical spelling.
-fn canonical(document: &Value) -> Result<Value, Fault> {
+/// Canonicalises a draft that contains a client-supplied part.
+fn canonical(document: &Value) -> Result<Value, AdminError> {
     let mut parsed =
-        parse_source("plan", document.to_string().as_bytes()).map_err(Fault::Invalid)?;
+        parse_source("plan", document.to_string().as_bytes()).map_err(AdminError::Invalid)?;
     match parsed.pop() {
         Some(SourceDocument::Api(api)) => Ok(api.canonical),
-        _ => Err(Fault::Internal(
-            "a draft does not read as an API".to_owned(),
+        _ => Err(AdminError::Internal(
+            "draft does not parse as an API".to_owned(),
         )),
     }
 }
@@ -162,25 +167,25 @@ fn store(
     stored: &Resource<ApiRecord>,
     document: Value,
     plan_id: String,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let started = stored.value.started;
     let checked = draft::check(groups(state, environment), document, started, &[])?
-        .map_err(Fault::Invalid)?;
-    let mut decision = Decision {
-        answer: plan_id.into(),
-        ..Decision::default()
+        .map_err(AdminError::Invalid)?;
+    let mut write = PreparedWrite {
+        response: plan_id.into(),
+        ..PreparedWrite::default()
     };
-    draft::put(&mut decision, environment, &checked, stored.revision);
-    Ok(decision)
+    draft::put(&mut write, environment, &checked, stored.revision);
+    Ok(write)
 }
 
 fn close_subscriptions(
     state: &dyn StateReader,
-    decision: &mut Decision,
+    write: &mut PreparedWrite,
     environment: &str,
     api_id: &str,
     plan: &str,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     let mut after = None;
     let mut closed = 0;
     loop {
@@ -191,7 +196,7 @@ fn close_subscriptions(
             }
             closed += 1;
             if closed > SUBSCRIPTIONS_MAX {
-                return Err(Fault::refused(
+                return Err(AdminError::precondition(
                     "PLAN_IN_USE",
                     format!(
                         "the plan has more than {SUBSCRIPTIONS_MAX} open subscriptions; close some \
@@ -199,7 +204,7 @@ fn close_subscriptions(
                     ),
                 ));
             }
-            decision.relies_on(
+            write.require_revision(
                 tidegate_state::ResourceKind::Subscription,
                 environment,
                 &found.value.id,
@@ -208,7 +213,7 @@ fn close_subscriptions(
             let mut record = found.value;
             record.set_status(SubscriptionStatus::Closed);
             let environment = environment.to_owned();
-            decision.ops.push(
+            write.ops.push(
                 PutSubscription {
                     environment,
                     record,

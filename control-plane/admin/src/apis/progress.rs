@@ -1,8 +1,8 @@
-//! How far a deployment is on the edges: watched until all entitled ones have it or refused it.
+//! Watches the rollout of a deployment until every entitled edge has activated or rejected it.
 
 use std::{collections::BTreeSet, time::Duration};
 
-use tidegate_control_distribution::edges::{EdgeDirectory, refuses};
+use tidegate_control_distribution::edges::{EdgeDirectory, rejects_object};
 use tidegate_model::AssetKind;
 use tidegate_proto::{
     admin::v1::{
@@ -17,14 +17,15 @@ use tonic::Status;
 
 use super::render;
 use crate::{
-    Call, Fault, Store, assets::stored_kind, edges::is_revoked, entitlement::Entitlement, lookup,
-    resource,
+    AdminError, Call, Store, assets::stored_kind, edges::is_revoked, entitlement::Entitlement,
+    lookup, resource,
 };
 
-/// An edge that is disconnected for longer is not waited for. One that changes nodes pauses for up to 5 s before each attempt.
-const GONE_AFTER: Duration = Duration::from_secs(10);
+/// An edge that is disconnected for longer is not waited for. An edge that switches nodes backs off
+/// for up to 5 s before each attempt.
+const ABSENT_AFTER: Duration = Duration::from_secs(10);
 
-/// A deployment and who should have it.
+/// A deployment and the edges entitled to it.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
     environment: String,
@@ -35,12 +36,12 @@ pub(super) struct Target {
     is_stopped: bool,
 }
 
-/// Reads what is watched; `number` must be in the history.
+/// Reads the deployment to watch; `number` must be in the history.
 pub(super) fn target(
     state: &dyn StateReader,
     environment: &str,
     request: &WatchDeploymentRequest,
-) -> Result<Target, Fault> {
+) -> Result<Target, AdminError> {
     let mut is_stopped = false;
     let (kind, id, record) = match request.asset_kind.as_str() {
         "" => {
@@ -52,12 +53,12 @@ pub(super) fn target(
         kind => {
             let kind: AssetKind = kind
                 .parse()
-                .map_err(|_unknown| Fault::field("asset_kind", "a kind of asset"))?;
+                .map_err(|_unknown| AdminError::field("asset_kind", "a kind of asset"))?;
             let stored = resource::find(state, environment, kind, &request.api)?;
             let owner = stored_kind(kind).owner(&stored.value.id);
             let record = query::deployment(state, environment, &owner, request.number)?;
             let missing = || format!("{}/{}", stored.value.name, request.number);
-            let record = record.ok_or_else(|| Fault::not_found("deployment", &missing()))?;
+            let record = record.ok_or_else(|| AdminError::not_found("deployment", &missing()))?;
             (kind.as_str(), stored.value.id, record)
         }
     };
@@ -72,7 +73,8 @@ pub(super) fn target(
     })
 }
 
-/// Sends the progress whenever it changes, until it is settled, the deadline passes or nobody listens.
+/// Sends the progress on every change, until the rollout settles, the deadline passes or the client
+/// disconnects.
 pub(super) async fn follow(
     store: Store,
     edges: std::sync::Arc<EdgeDirectory>,
@@ -81,11 +83,11 @@ pub(super) async fn follow(
     out: mpsc::Sender<Result<DeploymentProgress, Status>>,
 ) {
     let mut last = None;
-    let mut lookout = edges.lookout();
+    let mut notifier = edges.change_notifier();
     loop {
-        match look(&store, &edges, &call, &target).await {
-            Err(fault) => {
-                let _ = out.send(Err(fault.into())).await;
+        match current_progress(&store, &edges, &call, &target).await {
+            Err(error) => {
+                let _ = out.send(Err(error.into())).await;
                 return;
             }
             Ok(progress) => {
@@ -103,9 +105,9 @@ pub(super) async fn follow(
         }
         tokio::select! {
             _ = out.closed() => return,
-            waited = timeout_at(call.deadline.at(), lookout.next()) => {
+            waited = timeout_at(call.deadline.at(), notifier.next()) => {
                 if waited.is_err() {
-                    let _ = out.send(Err(Fault::Deadline.into())).await;
+                    let _ = out.send(Err(AdminError::Deadline.into())).await;
                     return;
                 }
             }
@@ -113,12 +115,12 @@ pub(super) async fn follow(
     }
 }
 
-async fn look(
+async fn current_progress(
     store: &Store,
     edges: &EdgeDirectory,
     call: &Call,
     target: &Target,
-) -> Result<DeploymentProgress, Fault> {
+) -> Result<DeploymentProgress, AdminError> {
     let Target {
         environment,
         record,
@@ -135,62 +137,66 @@ async fn look(
             )?)
         })
         .await?;
-    let recorded = recorded.map(|record| record.refusals).unwrap_or_default();
-    let refusals: Vec<EdgeRefusal> = recorded.iter().map(render::refusal).collect();
+    let recorded = recorded.map(|record| record.rejections).unwrap_or_default();
+    let rejections: Vec<EdgeRefusal> = recorded.iter().map(render::rejection).collect();
     let now_ms = now_ms();
-    let standings = edges.pick(|edge| standing(target, edge, &refusals, now_ms));
-    let standings = timeout_at(call.deadline.at(), standings).await;
-    let mut standings = standings.map_err(|_elapsed| Fault::Deadline)?;
+    let rollouts = edges.filter_map(|edge| edge_rollout(target, edge, &rejections, now_ms));
+    let rollouts = timeout_at(call.deadline.at(), rollouts).await;
+    let mut rollouts = rollouts.map_err(|_elapsed| AdminError::Deadline)?;
     let state = store.consensus().state();
-    for standing in &mut standings {
-        if let Standing::Entitled {
-            step,
+    for edge_rollout in &mut rollouts {
+        if let EdgeRollout::Entitled {
+            edge_progress,
             connected: false,
-        } = standing
-            && !step.absent
+        } = edge_rollout
+            && !edge_progress.absent
         {
-            step.absent = is_revoked(&state, &step.edge_id)?;
+            edge_progress.absent = is_revoked(&state, &edge_progress.edge_id)?;
         }
     }
-    Ok(progress(target, standings))
+    Ok(progress(target, rollouts))
 }
 
 /// How an edge of the environment relates to the deployment.
 #[derive(Debug, Clone, PartialEq)]
-enum Standing {
+enum EdgeRollout {
     Entitled {
-        step: EdgeProgress,
+        edge_progress: EdgeProgress,
         connected: bool,
     },
-    /// It is connected, and these tags of it exclude the API.
+    /// The edge is connected, but these tags exclude the API.
     Excluded(String),
 }
 
-/// `None` if the edge is of no interest for the deployment.
-fn standing(
+/// Classifies an edge; returns `None` if it is irrelevant to the deployment.
+fn edge_rollout(
     target: &Target,
     edge: &PeerEdge,
-    refusals: &[EdgeRefusal],
+    rejections: &[EdgeRefusal],
     now_ms: u64,
-) -> Option<Standing> {
+) -> Option<EdgeRollout> {
     let connected = edge.connected;
     if !target.entitlement.includes(edge) {
         let is_candidate = connected && edge.environment == target.environment;
-        return is_candidate.then(|| Standing::Excluded(edge.tags.join(",")));
+        return is_candidate.then(|| EdgeRollout::Excluded(edge.tags.join(",")));
     }
-    let mut step = step(target, edge, refusals);
-    let silent = Duration::from_millis(now_ms.saturating_sub(edge.last_seen_ms));
-    let is_awaited = step.phase() == Phase::Pending && !edge.rejected && silent <= GONE_AFTER;
-    step.absent = !connected && !is_awaited;
-    Some(Standing::Entitled { step, connected })
+    let mut edge_progress = edge_progress(target, edge, rejections);
+    let unseen_for = Duration::from_millis(now_ms.saturating_sub(edge.last_seen_ms));
+    let is_awaited =
+        edge_progress.phase() == Phase::Pending && !edge.rejected && unseen_for <= ABSENT_AFTER;
+    edge_progress.absent = !connected && !is_awaited;
+    Some(EdgeRollout::Entitled {
+        edge_progress,
+        connected,
+    })
 }
 
-fn progress(target: &Target, standings: Vec<Standing>) -> DeploymentProgress {
+fn progress(target: &Target, rollouts: Vec<EdgeRollout>) -> DeploymentProgress {
     let (mut edges, mut other_edge_tags) = (Vec::new(), BTreeSet::new());
-    for standing in standings {
-        match standing {
-            Standing::Entitled { step, .. } => edges.push(step),
-            Standing::Excluded(tags) => {
+    for edge_rollout in rollouts {
+        match edge_rollout {
+            EdgeRollout::Entitled { edge_progress, .. } => edges.push(edge_progress),
+            EdgeRollout::Excluded(tags) => {
                 other_edge_tags.insert(tags);
             }
         }
@@ -208,17 +214,17 @@ fn progress(target: &Target, standings: Vec<Standing>) -> DeploymentProgress {
     }
 }
 
-fn step(target: &Target, edge: &PeerEdge, refusals: &[EdgeRefusal]) -> EdgeProgress {
+fn edge_progress(target: &Target, edge: &PeerEdge, rejections: &[EdgeRefusal]) -> EdgeProgress {
     let nack = edge.nacks.iter().find(|nack| {
         nack.kind == target.object.0
             && nack.id == target.object.1
             && nack.object_hash == target.record.object_hash
     });
-    let recorded = refusals
+    let recorded = rejections
         .iter()
-        .find(|refusal| refusal.edge_id == edge.edge_id);
-    let refusal = match nack {
-        // Of many refusals only the first are told with their texts.
+        .find(|rejection| rejection.edge_id == edge.edge_id);
+    let rejection = match nack {
+        // When an edge rejects many objects, only the first rejections carry a message.
         Some(nack) if nack.message.is_empty() && recorded.is_some() => recorded.cloned(),
         Some(nack) => Some(EdgeRefusal {
             edge_id: edge.edge_id.clone(),
@@ -227,25 +233,27 @@ fn step(target: &Target, edge: &PeerEdge, refusals: &[EdgeRefusal]) -> EdgeProgr
             message: nack.message.clone(),
             time_ms: edge.last_seen_ms,
         }),
-        // It refuses many: only the first of them are listed.
-        None if refuses(edge, &target.record.object_hash) => {
+        // When an edge rejects many objects, only the first are listed.
+        None if rejects_object(edge, &target.record.object_hash) => {
             let unlisted = || EdgeRefusal {
                 edge_id: edge.edge_id.clone(),
                 code: "OBJECT_REFUSED".to_owned(),
-                message: "one of many that the edge cannot use; its log says why".to_owned(),
+                message: "one of many objects that the edge rejected; see its log for the reason"
+                    .to_owned(),
                 time_ms: edge.last_seen_ms,
                 ..EdgeRefusal::default()
             };
             Some(recorded.cloned().unwrap_or_else(unlisted))
         }
-        // An edge that is connected has said all that it refuses now; what it refused once may be fine after an upgrade.
+        // A connected edge has reported all its current rejections. A recorded one may be obsolete
+        // after an upgrade.
         None => recorded.filter(|_| !edge.connected).cloned(),
     };
     let revision = target.record.revision;
     let is_active = edge.active_revision >= revision;
     let is_unusable = !is_active && edge.unusable_revision >= revision;
-    let refusal = refusal.or_else(|| is_unusable.then(|| refusal_of_all(edge)));
-    let phase = if refusal.is_some() {
+    let rejection = rejection.or_else(|| is_unusable.then(|| version_rejection(edge)));
+    let phase = if rejection.is_some() {
         Phase::Refused
     } else if is_active {
         Phase::Active
@@ -255,13 +263,13 @@ fn step(target: &Target, edge: &PeerEdge, refusals: &[EdgeRefusal]) -> EdgeProgr
     EdgeProgress {
         edge_id: edge.edge_id.clone(),
         phase: phase.into(),
-        refusal,
+        refusal: rejection,
         absent: false,
     }
 }
 
-/// The edge cannot use the version that has the deployment, whatever in it is the reason.
-fn refusal_of_all(edge: &PeerEdge) -> EdgeRefusal {
+/// Returns the rejection for an edge that rejected the whole version containing the deployment.
+fn version_rejection(edge: &PeerEdge) -> EdgeRefusal {
     EdgeRefusal {
         edge_id: edge.edge_id.clone(),
         code: "VERSION_REFUSED".to_owned(),
@@ -311,16 +319,16 @@ mod tests {
         }
     }
 
-    fn progress_of(edges: &[PeerEdge], refusals: &[EdgeRefusal]) -> DeploymentProgress {
-        let standings = edges
+    fn progress_of(edges: &[PeerEdge], rejections: &[EdgeRefusal]) -> DeploymentProgress {
+        let rollouts = edges
             .iter()
-            .filter_map(|edge| standing(&target(), edge, refusals, u64::MAX));
-        progress(&target(), standings.collect())
+            .filter_map(|edge| edge_rollout(&target(), edge, rejections, u64::MAX));
+        progress(&target(), rollouts.collect())
     }
 
     #[test]
-    fn what_an_edge_refused_once_counts_only_while_it_is_away() {
-        let refusals = [EdgeRefusal {
+    fn recorded_rejection_counts_only_while_disconnected() {
+        let rejections = [EdgeRefusal {
             edge_id: "1".to_owned(),
             ..EdgeRefusal::default()
         }];
@@ -329,13 +337,13 @@ mod tests {
                 connected,
                 ..edge("1", "eu", 10)
             };
-            progress_of(&[edge], &refusals).edges[0].phase()
+            progress_of(&[edge], &rejections).edges[0].phase()
         };
         assert_eq!((phase(false), phase(true)), (Phase::Refused, Phase::Active));
     }
 
     #[test]
-    fn a_deployment_is_settled_when_every_entitled_edge_has_spoken() {
+    fn settles_when_all_entitled_edges_report() {
         let check = |edges: &[PeerEdge], phases: &[Phase], settled: bool| {
             let progress = progress_of(edges, &[]);
             let found: Vec<Phase> = progress.edges.iter().map(EdgeProgress::phase).collect();
@@ -366,11 +374,11 @@ mod tests {
             object_hash: vec![hash; 32].into(),
             ..PeerNack::default()
         };
-        let refused = PeerEdge {
+        let rejection = PeerEdge {
             nacks: vec![nack(1)],
             ..edge("1", "eu", 10)
         };
-        check(&[refused], &[Phase::Refused], true);
+        check(&[rejection], &[Phase::Refused], true);
         let unlisted = PeerEdge {
             refused: vec![1; 32].into(),
             ..edge("1", "eu", 10)
@@ -384,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disconnected_edge_is_absent_unless_it_may_be_changing_nodes() {
+    fn disconnected_edge_is_absent_after_grace_period() {
         let moving = PeerEdge {
             connected: false,
             last_seen_ms: u64::MAX,
@@ -403,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_that_cannot_use_a_version_refuses_all_deployments_in_it() {
+    fn version_rejection_applies_to_all_deployments() {
         let phase = |active_revision, unusable_revision| {
             let edge = PeerEdge {
                 unusable_revision,
@@ -411,8 +419,8 @@ mod tests {
                 ..edge("1", "eu", active_revision)
             };
             let progress = progress_of(&[edge], &[]);
-            let refusal = progress.edges[0].refusal.as_ref();
-            let message = refusal.map(|refusal| refusal.message.clone());
+            let rejection = progress.edges[0].refusal.as_ref();
+            let message = rejection.map(|rejection| rejection.message.clone());
             (progress.edges[0].phase(), progress.settled, message)
         };
         let why = Some("INCOMPATIBLE: no".to_owned());

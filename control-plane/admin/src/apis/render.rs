@@ -1,23 +1,23 @@
-//! Stored records as the messages clients see.
+//! Converts stored records to API messages.
 
 use serde_json::Value;
 use tidegate_model::deployment::out_of_sync;
 use tidegate_proto::admin::v1::{
     Api, ApiState, Deployment, DeploymentState, EdgeRefusal, Notice, Plan,
 };
-use tidegate_state::{ApiRecord, DeploymentRecord, Refusal, Resource, StateReader};
+use tidegate_state::{ApiRecord, DeploymentRecord, EdgeRejection, Resource, StateReader};
 
 use super::{
     claims,
     definition::{PlanStage, plan_id, text},
 };
-use crate::{Fault, assets::fetched, document_text, etag, lookup};
+use crate::{AdminError, assets::fetched, document_text, etag, lookup};
 
 pub(super) fn api(
     state: &dyn StateReader,
     environment: &str,
     api: &Resource<ApiRecord>,
-) -> Result<Api, Fault> {
+) -> Result<Api, AdminError> {
     let record = &api.value;
     let document = lookup::document(record)?;
     let live = lookup::live_object(state, environment, &record.id)?;
@@ -48,7 +48,7 @@ pub(super) fn api(
         entrypoints: record
             .claims
             .iter()
-            .map(|claim| claims::shown(claim))
+            .map(|claim| claims::display(claim))
             .collect(),
         document: record.document.clone(),
         document_text: document_text::of(&record.document),
@@ -97,19 +97,19 @@ pub(crate) fn deployment(record: &DeploymentRecord, live_number: u64) -> Deploym
         revision: record.revision,
         rollback_of: record.rollback_of,
         object_hash: record.object_hash.clone(),
-        refusals: record.refusals.iter().map(refusal).collect(),
+        refusals: record.rejections.iter().map(rejection).collect(),
         current: record.number == live_number,
         notices: Vec::new(),
     }
 }
 
-pub(super) fn refusal(refusal: &Refusal) -> EdgeRefusal {
+pub(super) fn rejection(rejection: &EdgeRejection) -> EdgeRefusal {
     EdgeRefusal {
-        edge_id: refusal.edge_id.clone(),
-        code: refusal.code.clone(),
-        path: refusal.path.clone(),
-        message: refusal.message.clone(),
-        time_ms: refusal.time_ms,
+        edge_id: rejection.edge_id.clone(),
+        code: rejection.code.clone(),
+        path: rejection.path.clone(),
+        message: rejection.message.clone(),
+        time_ms: rejection.time_ms,
     }
 }
 

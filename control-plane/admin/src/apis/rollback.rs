@@ -1,4 +1,4 @@
-//! Setting a draft back to an old deployment. Decisions only; nothing is written here.
+//! Prepares the writes that restore a draft from an earlier deployment. Nothing is proposed here.
 
 use serde_json::Value;
 use tidegate_model::Notice;
@@ -10,53 +10,54 @@ use tidegate_state::{
 use super::{
     closed_plans::{self, STAYS_CLOSED},
     definition::{PlanStage, plan_id, plan_name, plans_of, restored},
-    deploy::{Remarks, deployment, groups, undeployable},
+    deploy::{DeploymentAnnotation, deployment, groups, undeployable},
     draft::{self, CheckedDraft},
 };
-use crate::{Decision, Fault, lookup, resource};
+use crate::{AdminError, PreparedWrite, lookup, resource};
 
-/// Subscriptions read at once while looking for open ones.
+/// Page size when looking for open subscriptions.
 const SUBSCRIPTIONS_PAGE: usize = 500;
 
-/// Decides that the draft is set back to what deployment `number` held. The answer is the API's id: the old
-/// content may bring another name.
+/// Prepares restoring the draft from deployment `number`. The response data is the API ID, since
+/// the old content may have another name.
 pub(super) fn restore(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     number: u64,
-) -> Result<Decision, Fault> {
-    Ok(restored_draft(state, environment, api, number)?.decision)
+) -> Result<PreparedWrite, AdminError> {
+    Ok(restored_draft(state, environment, api, number)?.write)
 }
 
-/// As [`restore`], with a new deployment of the old content.
+/// Like [`restore`], but also deploys the restored content.
 pub(super) fn roll_back(
     state: &dyn StateReader,
     environment: &str,
     api: &str,
     number: u64,
-    remarks: &Remarks,
-) -> Result<Decision, Fault> {
+    annotation: &DeploymentAnnotation,
+) -> Result<PreparedWrite, AdminError> {
     let RestoredDraft {
-        mut decision,
+        mut write,
         checked,
         next_number,
     } = restored_draft(state, environment, api, number)?;
     let groups = groups(state, environment);
     let (record, document) = (&checked.record, &checked.document);
-    let deploy = deployment(groups, record, document, next_number, remarks)?.map_err(|found| {
-        // The old deployment was valid: a plan that stays closed may be why it no longer is.
-        let closed = checked.notices.iter().find(|one| one.code == STAYS_CLOSED);
-        undeployable(found).at(closed.map_or("", |notice| &notice.message))
-    })?;
-    decision.ops.push(
+    let deploy =
+        deployment(groups, record, document, next_number, annotation)?.map_err(|found| {
+            // The old deployment was valid: a plan that stays closed may be why it no longer is.
+            let closed = checked.notices.iter().find(|one| one.code == STAYS_CLOSED);
+            undeployable(found).at(closed.map_or("", |notice| &notice.message))
+        })?;
+    write.ops.push(
         Deploy {
             rollback_of: number,
             ..deploy
         }
         .into(),
     );
-    Ok(decision)
+    Ok(write)
 }
 
 /// Describes what a rollback did to plans; empty for any other deployment.
@@ -64,27 +65,27 @@ pub(super) fn notices(
     state: &dyn StateReader,
     environment: &str,
     record: &DeploymentRecord,
-) -> Result<Vec<Notice>, Fault> {
+) -> Result<Vec<Notice>, AdminError> {
     if record.rollback_of == 0 {
         return Ok(Vec::new());
     }
-    let definition = |number| -> Result<Value, Fault> {
-        // The oldest deployment leaves the history when a new one is made.
+    let definition = |number| -> Result<Value, AdminError> {
+        // The oldest deployment is dropped from the history when a new one is added.
         match query::deployment(state, environment, &record.api_id, number)? {
             Some(found) => Ok(lookup::object(state, &found.object_hash)?.definition),
             None => Ok(Value::Null),
         }
     };
     let result = definition(record.number)?;
-    let wanted = Some(definition(record.rollback_of)?).filter(|wanted| !wanted.is_null());
+    let target = Some(definition(record.rollback_of)?).filter(|target| !target.is_null());
     let before = definition(record.number.saturating_sub(1))?;
-    let wanted = wanted.as_ref().unwrap_or(&result);
-    Ok(closed_plans::rollback_notices(wanted, &before, &result))
+    let target = target.as_ref().unwrap_or(&result);
+    Ok(closed_plans::rollback_notices(target, &before, &result))
 }
 
-/// A draft set back to an old deployment.
+/// A draft restored from an earlier deployment.
 struct RestoredDraft {
-    decision: Decision,
+    write: PreparedWrite,
     checked: CheckedDraft,
     /// Number of the API's next deployment.
     next_number: u64,
@@ -95,7 +96,7 @@ fn restored_draft(
     environment: &str,
     api: &str,
     number: u64,
-) -> Result<RestoredDraft, Fault> {
+) -> Result<RestoredDraft, AdminError> {
     let stored = lookup::api(state, environment, api)?;
     let old = lookup::deployment(state, environment, &stored.value, number)?;
     let old = lookup::object(state, &old.object_hash)?;
@@ -104,15 +105,15 @@ fn restored_draft(
         return Err(plan_in_use(state, environment, &document, &open)?);
     }
     let started = stored.value.started;
-    let what = format!("deployment {number} does not fit the environment any more");
+    let summary = format!("deployment {number} is no longer valid in this environment");
     let mut checked = draft::check(groups(state, environment), document, started, &[])?
-        .map_err(|found| Fault::refused_for("ROLLBACK_REFUSED", &what, found))?;
+        .map_err(|found| AdminError::precondition_with("ROLLBACK_REFUSED", &summary, found))?;
     let name = &checked.record.name;
     let holder = query::api_by_name(state, environment, name)?;
     if holder.is_some_and(|holder| holder.value.id != stored.value.id) {
-        let message = format!("{what}: another API has the name {name:?}");
+        let message = format!("{summary}: another API has the name {name:?}");
         let key = "NAME_TAKEN";
-        return Err(Fault::Exists { key, message });
+        return Err(AdminError::Exists { key, message });
     }
     if query::feature_level(state)? >= level::CLOSED_PLANS {
         closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
@@ -121,13 +122,13 @@ fn restored_draft(
         let ids = plans.filter_map(plan_id).map(str::to_owned);
         checked.record.rolled_back_plan_ids = ids.filter(|id| closed.contains(id)).collect();
     }
-    let mut decision = Decision {
-        answer: stored.value.id.clone().into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: stored.value.id.clone().into(),
+        ..PreparedWrite::default()
     };
-    draft::put(&mut decision, environment, &checked, stored.revision);
+    draft::put(&mut write, environment, &checked, stored.revision);
     Ok(RestoredDraft {
-        decision,
+        write,
         checked,
         next_number: stored.value.deployed_number + 1,
     })
@@ -139,7 +140,7 @@ fn open_subscription(
     environment: &str,
     api: &ApiRecord,
     plans: &[String],
-) -> Result<Option<SubscriptionRecord>, Fault> {
+) -> Result<Option<SubscriptionRecord>, AdminError> {
     if plans.is_empty() {
         return Ok(None);
     }
@@ -167,7 +168,7 @@ fn plan_in_use(
     environment: &str,
     document: &Value,
     open: &SubscriptionRecord,
-) -> Result<Fault, Fault> {
+) -> Result<AdminError, AdminError> {
     let mut plans = plans_of(document).iter();
     let plan = plans.find(|plan| plan_id(plan) == Some(&open.plan_id));
     let application = resource::find(state, environment, Applications, &open.application_id)?;
@@ -177,5 +178,5 @@ fn plan_in_use(
         plan.map_or(open.plan_id.as_str(), plan_name),
         application.value.name,
     );
-    Ok(Fault::refused("PLAN_IN_USE", message))
+    Ok(AdminError::precondition("PLAN_IN_USE", message))
 }

@@ -1,14 +1,14 @@
-//! Finding APIs by what people know of them, in an order and by page number.
+//! API search with sorting and offset pagination.
 
 use tidegate_proto::admin::v1::{Api, ApiOrder, SearchApisRequest, SearchApisResponse};
 use tidegate_state::{ApiRecord, StateReader, query};
 
 use super::render;
-use crate::{Fault, lookup, page};
+use crate::{AdminError, lookup, page};
 
-/// APIs read at once.
+/// Page size when reading APIs.
 const PAGE: usize = 500;
-/// Most ids of one request.
+/// Maximum number of IDs per request.
 const IDS_MAX: usize = 500;
 
 pub(super) fn search(
@@ -16,12 +16,12 @@ pub(super) fn search(
     environment: &str,
     request: &SearchApisRequest,
     revision: u64,
-) -> Result<SearchApisResponse, Fault> {
+) -> Result<SearchApisResponse, AdminError> {
     lookup::environment(state, environment)?;
     if request.ids.len() > IDS_MAX {
-        return Err(Fault::field("ids", &format!("at most {IDS_MAX}")));
+        return Err(AdminError::field("ids", &format!("at most {IDS_MAX}")));
     }
-    // What is sorted and counted is small, whatever the documents are.
+    // Sort and count only keys and IDs, which are small whatever the document size.
     let mut found = match (request.query.as_str(), request.order()) {
         ("", ApiOrder::Unspecified | ApiOrder::Name) => by_name(state, environment)?,
         (text, order) => by_text(state, environment, &text.to_lowercase(), order)?,
@@ -31,7 +31,7 @@ pub(super) fn search(
     if request.descending {
         found.reverse();
     }
-    let (found, total_size) = page::numbered(found, request.skip, request.page_size);
+    let (found, total_size) = page::by_offset(found, request.skip, request.page_size);
     let apis = found.into_iter().map(|(_, id)| {
         let stored = lookup::api(state, environment, &id)?;
         Ok(Api {
@@ -41,34 +41,37 @@ pub(super) fn search(
     });
     Ok(SearchApisResponse {
         revision,
-        apis: apis.collect::<Result<Vec<Api>, Fault>>()?,
+        apis: apis.collect::<Result<Vec<Api>, AdminError>>()?,
         total_size,
     })
 }
 
-/// All APIs with what they are sorted by. Names are indexed: no document is read for that.
-fn by_name(state: &dyn StateReader, environment: &str) -> Result<Vec<(String, String)>, Fault> {
+/// Returns the sort key and ID of every API, from the name index, without reading documents.
+fn by_name(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<Vec<(String, String)>, AdminError> {
     let mut found = Vec::new();
-    page::each(
+    page::for_each(
         |after| query::api_names(state, environment, after, PAGE),
         |(name, id)| found.push((name.to_lowercase(), id)),
     )?;
     Ok(found)
 }
 
-/// The same for those that hold a text, which takes a look at each.
+/// Returns the sort key and ID of every API that contains `needle`. Scans all APIs.
 fn by_text(
     state: &dyn StateReader,
     environment: &str,
-    wanted: &str,
+    needle: &str,
     order: ApiOrder,
-) -> Result<Vec<(String, String)>, Fault> {
+) -> Result<Vec<(String, String)>, AdminError> {
     let mut found = Vec::new();
-    page::each(
+    page::for_each(
         |after| query::apis(state, environment, after, PAGE),
         |api| {
             let record = api.value;
-            if matches(&record, wanted) {
+            if matches(&record, needle) {
                 found.push((sort_key(&record, order), record.id));
             }
         },
@@ -76,10 +79,10 @@ fn by_text(
     Ok(found)
 }
 
-fn matches(record: &ApiRecord, wanted: &str) -> bool {
+fn matches(record: &ApiRecord, needle: &str) -> bool {
     let texts = [&record.id, &record.name].into_iter();
     let mut texts = texts.chain(&record.claims).chain(&record.tags);
-    wanted.is_empty() || texts.any(|text| text.to_lowercase().contains(wanted))
+    needle.is_empty() || texts.any(|text| text.to_lowercase().contains(needle))
 }
 
 fn sort_key(record: &ApiRecord, order: ApiOrder) -> String {

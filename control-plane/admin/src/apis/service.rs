@@ -23,18 +23,18 @@ use tonic::{Request, Response, Status};
 use super::{
     apply,
     definition::{PlanStage, find_plan, text},
-    deploy::{self, Remarks},
+    deploy::{self, DeploymentAnnotation},
     domains::RestrictedDomains,
     history, plans, progress, render, rollback, search,
 };
 use crate::{
-    Call, Committed, Decision, Fault, Intent, Page, Store, client_address, document_text,
-    environment, etag, lookup, mint, subscriptions::follow_on,
+    AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store, client_address,
+    document_text, environment, etag, lookup, mint, subscriptions::propagate_remaining,
 };
 
-/// How long a deployment is watched when the client names no deadline.
-const WATCH_TIME: Duration = Duration::from_secs(60);
-/// Steps of progress waiting for a slow client.
+/// Default timeout for watching a deployment.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
+/// Progress messages buffered for a slow client.
 const PROGRESS_QUEUE: usize = 4;
 
 /// Serves `tidegate.admin.v1.ApiService`.
@@ -48,7 +48,7 @@ pub(crate) struct ApiService {
 }
 
 impl ApiService {
-    /// `domains` are those that APIs must stay in, if there are any.
+    /// Creates the service. If `domains` is set, API hosts are restricted to them.
     pub(crate) fn new(
         store: Store,
         edges: Arc<EdgeDirectory>,
@@ -65,8 +65,8 @@ impl ApiService {
         }
     }
 
-    /// Reads the API that a write was about.
-    async fn answer(
+    /// Reads the API that a write changed.
+    async fn api_response(
         &self,
         call: &Call,
         committed: &Committed,
@@ -82,14 +82,14 @@ impl ApiService {
         ))
     }
 
-    /// Reads the deployment that a write made of the API it told the id of.
-    async fn answer_deployment(
+    /// Reads the deployment that a write created. The write's response data is the API ID.
+    async fn deployment_response(
         &self,
         call: &Call,
         committed: &Committed,
         environment: String,
     ) -> Result<Response<Deployment>, Status> {
-        let api = committed.told();
+        let api = committed.response_text();
         let number = committed.numbers.first().copied().unwrap_or_default();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::api(state, &environment, &api)?;
@@ -99,7 +99,8 @@ impl ApiService {
                 notices: notices.iter().map(render::notice).collect(),
                 ..render::deployment(&record, stored.value.deployed_number)
             };
-            let used = client_address::Use::find(state, &environment, "api", &record.api_id)?;
+            let used =
+                client_address::ClientAddressUse::find(state, &environment, "api", &record.api_id)?;
             Ok((deployment, used))
         };
         let (mut deployment, used) = self.store.read_after(call, committed, work).await?;
@@ -112,16 +113,16 @@ impl ApiService {
     async fn set_started(
         &self,
         call: Call,
-        intent: Intent,
+        idempotency: IdempotentRequest,
         environment: String,
         api: String,
         started: bool,
     ) -> Result<Response<Api>, Status> {
         let (target, name) = (environment.clone(), api.clone());
-        let decide =
+        let prepare =
             move |state: &dyn StateReader| deploy::set_started(state, &target, &name, started);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer(&call, &committed, environment, api).await
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.api_response(&call, &committed, environment, api).await
     }
 
     async fn advance_plan(
@@ -132,30 +133,31 @@ impl ApiService {
     ) -> Result<Response<Plan>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let idempotency =
+            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
         let environment = environment(&body.environment)?;
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
-        let decide =
+        let prepare =
             move |state: &dyn StateReader| plans::advance(state, &target, &api, &plan, next);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_plan(&call, &committed, environment, body.api)
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.plan_response(&call, &committed, environment, body.api)
             .await
     }
 
-    /// Reads the plan that a write told the id of.
-    async fn answer_plan(
+    /// Reads the plan whose ID is the write's response data.
+    async fn plan_response(
         &self,
         call: &Call,
         committed: &Committed,
         environment: String,
         api: String,
     ) -> Result<Response<Plan>, Status> {
-        let plan = committed.told();
+        let plan = committed.response_text();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::api(state, &environment, &api)?;
             let mut document = lookup::document(&stored.value)?;
             let found = find_plan(&mut document, &plan);
-            let found = found.ok_or_else(|| Fault::not_found("plan", &plan))?;
+            let found = found.ok_or_else(|| AdminError::not_found("plan", &plan))?;
             Ok(render::plan(&stored.value.id, found))
         };
         Ok(Response::new(
@@ -176,11 +178,11 @@ impl api_service_server::ApiService for ApiService {
         let keys = &self.property_keys;
         let digest = keys
             .digest(&environment, &body.encode_to_vec())
-            .map_err(Fault::from)?;
-        let intent = Intent::new(&call, "Apply", &body.idempotency_key, &digest)?;
-        let key = keys.key(&environment).map_err(Fault::from)?;
-        let (target, seed, dry_run) = (environment.clone(), intent.seed(), body.dry_run);
-        // Documents may be large: parsing them leaves the threads that serve connections.
+            .map_err(AdminError::from)?;
+        let idempotency = IdempotentRequest::new(&call, "Apply", &body.idempotency_key, &digest)?;
+        let key = keys.key(&environment).map_err(AdminError::from)?;
+        let (target, seed, dry_run) = (environment.clone(), idempotency.seed(), body.dry_run);
+        // Documents can be large, so parse them off the runtime's worker threads.
         let domains = self.domains.clone();
         let parsed = tokio::task::spawn_blocking(move || {
             let parsed = apply::parse(target, key, &body, seed)?;
@@ -191,24 +193,24 @@ impl api_service_server::ApiService for ApiService {
         });
         let parsed = parsed
             .await
-            .map_err(|error| Fault::Internal(error.to_string()))??;
-        let decide = move |state: &dyn StateReader| apply::decide(state, &parsed);
+            .map_err(|error| AdminError::Internal(error.to_string()))??;
+        let prepare = move |state: &dyn StateReader| apply::prepare(state, &parsed);
         let committed = if dry_run {
-            let answer = self.store.read(&call, decide).await?.answer;
+            let response_data = self.store.read(&call, prepare).await?.response;
             Committed {
-                answer,
+                response: response_data,
                 ..Committed::default()
             }
         } else {
-            self.store.write(&call, &intent, decide).await?
+            self.store.write(&call, &idempotency, prepare).await?
         };
         let written = committed.clone();
         let target = environment.clone();
         let work = move |state: &dyn StateReader| {
             let response = apply::complete(state, &target, &written)?;
             let deployed = response.results.iter().filter(|_| !dry_run);
-            let uses =
-                deployed.map(|result| client_address::Use::of_result(state, &target, result));
+            let uses = deployed
+                .map(|result| client_address::ClientAddressUse::of_result(state, &target, result));
             let uses = uses.collect::<Result<Vec<_>, _>>()?;
             Ok((response, uses))
         };
@@ -220,7 +222,15 @@ impl api_service_server::ApiService for ApiService {
         }
         if !dry_run {
             for id in apply::updated_applications(&response) {
-                follow_on(&self.store, &call, &intent, &committed, &environment, id).await?;
+                propagate_remaining(
+                    &self.store,
+                    &call,
+                    &idempotency,
+                    &committed,
+                    &environment,
+                    id,
+                )
+                .await?;
             }
         }
         Ok(Response::new(response))
@@ -249,7 +259,7 @@ impl api_service_server::ApiService for ApiService {
             lookup::environment(state, &environment)?;
             let found = query::apis(state, &environment, page.after_id()?.as_deref(), page.size)?;
             let apis = found.items.iter().map(|api| {
-                // A list is for finding; the documents of 500 APIs would not fit one message.
+                // Lists omit documents: those of 500 APIs would not fit into one message.
                 Ok(Api {
                     document: Default::default(),
                     document_text: String::new(),
@@ -259,7 +269,7 @@ impl api_service_server::ApiService for ApiService {
             });
             Ok(ListApisResponse {
                 revision,
-                apis: apis.collect::<Result<_, Fault>>()?,
+                apis: apis.collect::<Result<_, AdminError>>()?,
                 next_page_token: page.next(found.next.as_deref()),
             })
         };
@@ -289,15 +299,15 @@ impl api_service_server::ApiService for ApiService {
     ) -> Result<Response<DeleteApiResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "DeleteApi",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        let decide = move |state: &dyn StateReader| delete(state, &environment, &body);
-        self.store.write(&call, &intent, decide).await?;
+        let prepare = move |state: &dyn StateReader| delete(state, &environment, &body);
+        self.store.write(&call, &idempotency, prepare).await?;
         Ok(Response::new(DeleteApiResponse {}))
     }
 
@@ -318,20 +328,21 @@ impl api_service_server::ApiService for ApiService {
     ) -> Result<Response<Deployment>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "DeployApi",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        let remarks = Remarks::parse(&body.label, &body.message)?;
+        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
-        let decide = move |state: &dyn StateReader| {
-            deploy::deploy_draft(state, &target, &body.api, &body.if_match, &remarks)
+        let prepare = move |state: &dyn StateReader| {
+            deploy::deploy_draft(state, &target, &body.api, &body.if_match, &annotation)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_deployment(&call, &committed, environment).await
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.deployment_response(&call, &committed, environment)
+            .await
     }
 
     async fn rollback_api(
@@ -341,15 +352,17 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RollbackApi", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "RollbackApi", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
-        let remarks = Remarks::parse(&body.label, &body.message)?;
+        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
-        let decide = move |state: &dyn StateReader| {
-            rollback::roll_back(state, &target, &body.api, body.number, &remarks)
+        let prepare = move |state: &dyn StateReader| {
+            rollback::roll_back(state, &target, &body.api, body.number, &annotation)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_deployment(&call, &committed, environment).await
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.deployment_response(&call, &committed, environment)
+            .await
     }
 
     async fn restore_api(
@@ -359,42 +372,43 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RestoreApi", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "RestoreApi", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
         let target = environment.clone();
-        let decide = move |state: &dyn StateReader| {
+        let prepare = move |state: &dyn StateReader| {
             rollback::restore(state, &target, &body.api, body.number)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let api = committed.told();
-        self.answer(&call, &committed, environment, api).await
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let api = committed.response_text();
+        self.api_response(&call, &committed, environment, api).await
     }
 
     async fn start_api(&self, request: Request<StartApiRequest>) -> Result<Response<Api>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "StartApi",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        self.set_started(call, intent, environment, body.api, true)
+        self.set_started(call, idempotency, environment, body.api, true)
             .await
     }
 
     async fn stop_api(&self, request: Request<StopApiRequest>) -> Result<Response<Api>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "StopApi",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        self.set_started(call, intent, environment, body.api, false)
+        self.set_started(call, idempotency, environment, body.api, false)
             .await
     }
 
@@ -435,7 +449,7 @@ impl api_service_server::ApiService for ApiService {
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader| progress::target(state, &environment, &body);
         let target = self.store.read(&call, work).await?;
-        call.deadline = call.deadline.or(WATCH_TIME);
+        call.deadline = call.deadline.or(WATCH_TIMEOUT);
         let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE);
         let (store, edges) = (self.store.clone(), Arc::clone(&self.edges));
         self.tasks.spawn(
@@ -466,7 +480,7 @@ impl api_service_server::ApiService for ApiService {
     async fn put_plan(&self, request: Request<PutPlanRequest>) -> Result<Response<Plan>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "PutPlan",
             &body.idempotency_key,
@@ -474,13 +488,13 @@ impl api_service_server::ApiService for ApiService {
         )?;
         let environment = environment(&body.environment)?;
         let given = parse_value("plan", &document_text::plan(&body)?);
-        let given = given.map_err(|violation| Fault::Invalid(vec![violation]))?;
-        let new_id = mint::resource_id("plan", &intent.seed());
+        let given = given.map_err(|violation| AdminError::Invalid(vec![violation]))?;
+        let new_id = mint::resource_id("plan", &idempotency.seed());
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
-        let decide =
+        let prepare =
             move |state: &dyn StateReader| plans::put(state, &target, &api, &plan, &given, &new_id);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_plan(&call, &committed, environment, body.api)
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.plan_response(&call, &committed, environment, body.api)
             .await
     }
 
@@ -490,17 +504,17 @@ impl api_service_server::ApiService for ApiService {
     ) -> Result<Response<DeletePlanResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "DeletePlan",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        let decide = move |state: &dyn StateReader| {
+        let prepare = move |state: &dyn StateReader| {
             plans::delete(state, &environment, &body.api, &body.plan)
         };
-        self.store.write(&call, &intent, decide).await?;
+        self.store.write(&call, &idempotency, prepare).await?;
         Ok(Response::new(DeletePlanResponse {}))
     }
 }
@@ -509,15 +523,15 @@ fn delete(
     state: &dyn StateReader,
     environment: &str,
     request: &DeleteApiRequest,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
     let record = &stored.value;
-    let what = format!("API {:?}", record.name);
+    let resource = format!("API {:?}", record.name);
     let current = etag::of_api(record, record.started);
-    etag::check(&what, current, &request.if_match)?;
+    etag::check(&resource, current, &request.if_match)?;
     if !request.close_plans {
         if record.started && record.deployed_number > 0 {
-            return Err(Fault::refused(
+            return Err(AdminError::precondition(
                 "API_STARTED",
                 "stop the API first, or close its plans",
             ));
@@ -530,18 +544,18 @@ fn delete(
             .filter(|plan| PlanStage::of(plan).is_live());
         let names: Vec<&str> = live.filter_map(|plan| text(plan, "name")).collect();
         if !names.is_empty() {
-            return Err(Fault::refused(
+            return Err(AdminError::precondition(
                 "PLAN_OPEN",
                 format!("close these plans first: {}", names.join(", ")),
             ));
         }
     }
-    let mut decision = Decision::default();
-    decision.relies_on(ResourceKind::Api, environment, &record.id, stored.revision);
+    let mut write = PreparedWrite::default();
+    write.require_revision(ResourceKind::Api, environment, &record.id, stored.revision);
     let op = DeleteApi {
         environment: environment.to_owned(),
         id: record.id.clone(),
     };
-    decision.ops.push(op.into());
-    Ok(decision)
+    write.ops.push(op.into());
+    Ok(write)
 }

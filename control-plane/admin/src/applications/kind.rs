@@ -7,9 +7,9 @@ use tidegate_state::{ApplicationRecord, Applications, Resource, StateReader};
 
 use super::validate::validate;
 use crate::{
-    Decision, Fault, mint,
+    AdminError, PreparedWrite, mint,
     resource::{Declarative, Header, Kind, Prepared, Request, by_id_or_name},
-    subscriptions::follow_application,
+    subscriptions::propagate_application,
 };
 
 impl Kind for Applications {
@@ -34,18 +34,18 @@ impl Kind for Applications {
     fn on_put(
         self,
         state: &dyn StateReader,
-        decision: &mut Decision,
+        write: &mut PreparedWrite,
         environment: &str,
         before: Option<&ApplicationRecord>,
         record: &ApplicationRecord,
-    ) -> Result<(), Fault> {
-        // What edges know of the application stands in its subscriptions.
-        let is_other = |known: &ApplicationRecord| {
-            known.client_id != record.client_id
-                || known.client_certificate != record.client_certificate
+    ) -> Result<(), AdminError> {
+        // Edges get an application's credentials through its subscriptions.
+        let credentials_changed = |current: &ApplicationRecord| {
+            current.client_id != record.client_id
+                || current.client_certificate != record.client_certificate
         };
-        if before.is_some_and(is_other) {
-            follow_application(state, decision, environment, record)?;
+        if before.is_some_and(credentials_changed) {
+            propagate_application(state, write, environment, record)?;
         }
         Ok(())
     }
@@ -70,7 +70,7 @@ impl Declarative for Applications {
         self,
         request: Request<'_>,
         header: Header<'_>,
-    ) -> Result<Option<Resource<ApplicationRecord>>, Fault> {
+    ) -> Result<Option<Resource<ApplicationRecord>>, AdminError> {
         by_id_or_name(request, self, header)
     }
 
@@ -81,7 +81,7 @@ impl Declarative for Applications {
         stored: Option<&ApplicationRecord>,
         _before: Option<&Value>,
         seed: &str,
-    ) -> Result<Prepared<Self>, Fault> {
+    ) -> Result<Prepared<Self>, AdminError> {
         let id = stored.map(|stored| &stored.id).or(document.id.as_ref());
         let record = ApplicationRecord {
             id: id

@@ -14,12 +14,12 @@ use tonic::{Request, Response, Status};
 
 use super::validate::validate;
 use crate::{
-    Call, Fault, Intent, Page, Store, environment, lookup, mint, page,
-    resource::{self, Kind as _, Named, calls},
-    subscriptions::follow_on,
+    AdminError, Call, IdempotentRequest, Page, Store, environment, lookup, mint, page,
+    resource::{self, AssetRef, Kind as _, calls},
+    subscriptions::propagate_remaining,
 };
 
-/// Applications read at once.
+/// Page size when reading applications.
 const PAGE: usize = 500;
 
 /// Serves `tidegate.admin.v1.ApplicationService`.
@@ -43,22 +43,23 @@ impl application_service_server::ApplicationService for ApplicationService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "CreateApplication", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "CreateApplication", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
         let record = ApplicationRecord {
-            id: mint::resource_id("application", &intent.seed()),
+            id: mint::resource_id("application", &idempotency.seed()),
             name: body.name,
             description: body.description,
             client_id: body.client_id,
             client_certificate: body.client_certificate,
         };
         validate(&record)?;
-        let named = Named::parse(&environment, Applications, &record.id)?;
-        let decide = move |state: &dyn StateReader| {
+        let named = AssetRef::parse(&environment, Applications, &record.id)?;
+        let prepare = move |state: &dyn StateReader| {
             resource::create(state, &environment, Applications, &record)
         };
-        let store = self.store.brief();
-        let committed = store.write(&call, &intent, decide).await?;
+        let store = self.store.inline();
+        let committed = store.write(&call, &idempotency, prepare).await?;
         let created = calls::get_after(&store, &call, &committed, named, RENDER).await?;
         Ok(Response::new(created))
     }
@@ -69,8 +70,8 @@ impl application_service_server::ApplicationService for ApplicationService {
     ) -> Result<Response<Application>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let named = Named::parse(&body.environment, Applications, &body.application)?;
-        let found = calls::get(&self.store.brief(), &call, named, RENDER).await?;
+        let named = AssetRef::parse(&body.environment, Applications, &body.application)?;
+        let found = calls::get(&self.store.inline(), &call, named, RENDER).await?;
         Ok(Response::new(found))
     }
 
@@ -116,32 +117,33 @@ impl application_service_server::ApplicationService for ApplicationService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "UpdateApplication", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "UpdateApplication", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
-        let store = match concerns_edges(&self.store.consensus().state(), &environment, &body) {
-            // Its subscriptions follow, which may be many.
+        let store = match affects_edges(&self.store.consensus().state(), &environment, &body) {
+            // Its subscriptions are updated too, and there may be many.
             true => self.store.clone(),
-            false => self.store.brief(),
+            false => self.store.inline(),
         };
-        let named = Named::parse(&environment, Applications, &body.application)?;
-        let decide = move |state: &dyn StateReader| {
+        let named = AssetRef::parse(&environment, Applications, &body.application)?;
+        let prepare = move |state: &dyn StateReader| {
             resource::update(state, &named, &body.if_match, |stored| {
                 updated(stored, &body)
             })
         };
-        let committed = store.write(&call, &intent, decide).await?;
-        let (target, id) = (environment.clone(), committed.told());
+        let committed = store.write(&call, &idempotency, prepare).await?;
+        let (target, id) = (environment.clone(), committed.response_text());
         let work = move |state: &dyn StateReader| {
             let stored = resource::find(state, &target, Applications, &id)?;
             let id = &stored.value.id;
-            let held = query::subscriptions_of_application(state, &target, id, None, 1)?;
-            Ok((render(&stored), !held.items.is_empty()))
+            let subscriptions = query::subscriptions_of_application(state, &target, id, None, 1)?;
+            Ok((render(&stored), !subscriptions.items.is_empty()))
         };
-        let brief = self.store.brief();
-        let (application, is_subscribed) = brief.read_after(&call, &committed, work).await?;
+        let inline_store = self.store.inline();
+        let (application, is_subscribed) = inline_store.read_after(&call, &committed, work).await?;
         if is_subscribed {
             let (store, id) = (&self.store, &application.id);
-            follow_on(store, &call, &intent, &committed, &environment, id).await?;
+            propagate_remaining(store, &call, &idempotency, &committed, &environment, id).await?;
         }
         Ok(Response::new(application))
     }
@@ -153,30 +155,31 @@ impl application_service_server::ApplicationService for ApplicationService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "DeleteApplication", &body.idempotency_key, &content)?;
-        let named = Named::parse(&body.environment, Applications, &body.application)?;
-        calls::delete(&self.store.brief(), &call, &intent, named).await?;
+        let idempotency =
+            IdempotentRequest::new(&call, "DeleteApplication", &body.idempotency_key, &content)?;
+        let named = AssetRef::parse(&body.environment, Applications, &body.application)?;
+        calls::delete(&self.store.inline(), &call, &idempotency, named).await?;
         Ok(Response::new(DeleteApplicationResponse {}))
     }
 }
 
-/// True if a request changes what edges know of an application, as far as this node has applied.
-fn concerns_edges(
+/// Returns whether a request changes fields that edges use, judging by this node's applied state.
+fn affects_edges(
     state: &dyn StateReader,
     environment: &str,
     request: &UpdateApplicationRequest,
 ) -> bool {
-    let known = resource::find(state, environment, Applications, &request.application);
-    known.is_ok_and(|known| {
-        known.value.client_id != request.client_id
-            || known.value.client_certificate != request.client_certificate
+    let current = resource::find(state, environment, Applications, &request.application);
+    current.is_ok_and(|current| {
+        current.value.client_id != request.client_id
+            || current.value.client_certificate != request.client_certificate
     })
 }
 
 fn updated(
     stored: &ApplicationRecord,
     request: &UpdateApplicationRequest,
-) -> Result<ApplicationRecord, Fault> {
+) -> Result<ApplicationRecord, AdminError> {
     let record = ApplicationRecord {
         id: stored.id.clone(),
         name: request.name.clone(),
@@ -193,22 +196,22 @@ fn search(
     environment: &str,
     request: &SearchApplicationsRequest,
     revision: u64,
-) -> Result<SearchApplicationsResponse, Fault> {
+) -> Result<SearchApplicationsResponse, AdminError> {
     lookup::environment(state, environment)?;
-    let wanted = request.query.to_lowercase();
+    let needle = request.query.to_lowercase();
     let mut found = Vec::new();
-    page::each(
+    page::for_each(
         // Names are indexed: only applications of the page are read.
         |after| Applications.names(state, environment, after, PAGE),
         |(name, id)| {
             let name = name.to_lowercase();
-            if name.contains(&wanted) {
+            if name.contains(&needle) {
                 found.push((name, id));
             }
         },
     )?;
     found.sort();
-    let (found, total_size) = page::numbered(found, request.skip, request.page_size);
+    let (found, total_size) = page::by_offset(found, request.skip, request.page_size);
     let applications = found.into_iter().map(|(_, id)| {
         Ok(render(&resource::find(
             state,
@@ -219,7 +222,7 @@ fn search(
     });
     Ok(SearchApplicationsResponse {
         revision,
-        applications: applications.collect::<Result<_, Fault>>()?,
+        applications: applications.collect::<Result<_, AdminError>>()?,
         total_size,
     })
 }

@@ -3,26 +3,26 @@
 use tidegate_model::Violation;
 use tidegate_state::ApplicationRecord;
 
-use crate::{Fault, bounded, bounded_name};
+use crate::{AdminError, bounded, bounded_name};
 
-/// Most characters of a name.
+/// Maximum name length in characters.
 const NAME_CHARS_MAX: usize = 128;
-/// Most characters of a description.
+/// Maximum description length in characters.
 const DESCRIPTION_CHARS_MAX: usize = 4096;
-/// Most characters of an OAuth client id.
+/// Maximum length of an OAuth client ID in characters.
 const CLIENT_ID_CHARS_MAX: usize = 256;
-/// Most bytes of a PEM certificate.
+/// Maximum size of a PEM certificate.
 const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
 
 /// Fails with every violation of a record.
-pub(super) fn validate(record: &ApplicationRecord) -> Result<(), Fault> {
+pub(super) fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
     let mut violations = Vec::new();
     for checked in [
         bounded_name("name", &record.name, 1, NAME_CHARS_MAX),
         bounded("description", &record.description, 0, DESCRIPTION_CHARS_MAX),
         bounded_name("client_id", &record.client_id, 0, CLIENT_ID_CHARS_MAX),
     ] {
-        if let Err(Fault::Invalid(found)) = checked {
+        if let Err(AdminError::Invalid(found)) = checked {
             violations.extend(found);
         }
     }
@@ -39,7 +39,7 @@ pub(super) fn validate(record: &ApplicationRecord) -> Result<(), Fault> {
     }
     match violations.is_empty() {
         true => Ok(()),
-        false => Err(Fault::Invalid(violations)),
+        false => Err(AdminError::Invalid(violations)),
     }
 }
 

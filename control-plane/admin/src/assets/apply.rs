@@ -1,17 +1,17 @@
-//! Storing asset documents as drafts, and deploying them in the same transaction.
+//! Stores asset documents as drafts, and deploys them in the same transaction.
 
 use serde_json::{Value, json};
 use tidegate_model::{
     Asset, AssetKind, Violation,
     asset::ORGANIZATION_ID,
-    document::{AssetDocument, manage},
+    document::{AssetDocument, set_manager},
 };
 use tidegate_state::{AssetRecord, Collection as _, Op, Resource};
 
 use super::{NewGroup, deploy, document_of, parse_definition, stored_kind};
 use crate::{
-    Fault,
-    apis::{Deploys, to_bytes},
+    AdminError,
+    apis::{DeployOutcome, to_bytes},
     mint,
     resource::{
         Applied, Declarative, Header, Prepared, Request, by_id_or_name, check_name_is_free,
@@ -34,7 +34,7 @@ impl Declarative for AssetKind {
         self,
         request: Request<'_>,
         header: Header<'_>,
-    ) -> Result<Option<Resource<AssetRecord>>, Fault> {
+    ) -> Result<Option<Resource<AssetRecord>>, AdminError> {
         if self == Self::Organization {
             return Ok(stored_kind(self).get(
                 request.state,
@@ -54,10 +54,10 @@ impl Declarative for AssetKind {
         stored: Option<&AssetRecord>,
         before: Option<&Value>,
         seed: &str,
-    ) -> Result<Prepared<Self>, Fault> {
+    ) -> Result<Prepared<Self>, AdminError> {
         let mut canonical = with_id(document, stored, &mint::resource_id("asset", seed));
-        manage(&mut canonical, before, request.managed_by)?;
-        let asset = checked(self, &canonical, stored)?;
+        set_manager(&mut canonical, before, request.managed_by)?;
+        let asset = validate(self, &canonical, stored)?;
         let mut notices = document.notices.clone();
         notices.extend(tidegate_policies::validate_asset(&asset).1);
         Ok(Prepared {
@@ -68,75 +68,75 @@ impl Declarative for AssetKind {
         })
     }
 
-    /// The deployment, if one is asked for and there is something new to deploy.
+    /// Prepares a deployment, if one is requested and there is something new to deploy.
     fn deploy(
         self,
         request: Request<'_>,
         document: &AssetDocument,
         stored: Option<&AssetRecord>,
         prepared: &Prepared<Self>,
-    ) -> Result<(Deploys, Option<Op>), Fault> {
+    ) -> Result<(DeployOutcome, Option<Op>), AdminError> {
         let is_wanted = request.deploys && document.desired_deployed != Some(false);
         let Some(canonical) = prepared.canonical.as_ref().filter(|_| is_wanted) else {
-            return Ok((Deploys::No, None));
+            return Ok((DeployOutcome::Skipped, None));
         };
         let Request {
             state,
             environment,
-            remarks,
+            annotation,
             ..
         } = request;
         let asset = &prepared.definition;
         if let Some(stored) = stored
             && deploy::is_live(state, environment, stored, asset, canonical)?
         {
-            return Ok((Deploys::Already(stored.deployed_number), None));
+            return Ok((DeployOutcome::UpToDate(stored.deployed_number), None));
         }
         let violations = tidegate_check::undeployable_asset(canonical, asset);
         if !violations.is_empty() {
-            return Err(Fault::Invalid(violations));
+            return Err(AdminError::Invalid(violations));
         }
         let deployed_number = stored.map_or(0, |stored| stored.deployed_number);
         let record = AssetRecord {
             deployed_number,
             ..prepared.record.clone()
         };
-        let op = deploy::deployment(state, environment, &record, asset, canonical, remarks)?;
-        Ok((Deploys::Now(op.number), Some(op.into())))
+        let op = deploy::deployment(state, environment, &record, asset, canonical, annotation)?;
+        Ok((DeployOutcome::Deployed(op.number), Some(op.into())))
     }
 }
 
-/// The document with its id and a name.
+/// Returns the document with an ID and a name.
 fn with_id(document: &AssetDocument, stored: Option<&AssetRecord>, new_id: &str) -> Value {
     let id = match (stored, &document.id, document.kind) {
         (_, _, AssetKind::Organization) => ORGANIZATION_ID.to_owned(),
         (Some(stored), _, _) => stored.id.clone(),
         (None, Some(id), _) => id.clone(),
-        // Expressions call a dictionary by its id: it follows from the name, as in the reference.
+        // Expressions refer to a dictionary by ID, which is derived from the name, as in Gravitee.
         (None, None, AssetKind::Dictionary) => tidegate_model::slug(&document.name),
         (None, None, AssetKind::SharedPolicyGroup) => new_id.to_owned(),
     };
     let mut canonical = document.canonical.clone();
-    if let Value::Object(members) = &mut canonical {
-        // A wrong id of an organisation stays, to be refused.
-        let keeps = document.kind == AssetKind::Organization && document.id.is_some();
-        if !keeps {
-            members.insert("id".to_owned(), json!(id));
+    if let Value::Object(fields) = &mut canonical {
+        // Keep an organisation's explicit ID, so that a wrong one is rejected.
+        let keeps_id = document.kind == AssetKind::Organization && document.id.is_some();
+        if !keeps_id {
+            fields.insert("id".to_owned(), json!(id));
         }
         if document.kind == AssetKind::Organization {
-            members.entry("name").or_insert_with(|| json!(id));
+            fields.entry("name").or_insert_with(|| json!(id));
         }
     }
     canonical
 }
 
-/// The asset, or every violation of its document.
-fn checked(
+/// Validates an asset document, returning all violations.
+fn validate(
     kind: AssetKind,
     canonical: &Value,
     stored: Option<&AssetRecord>,
-) -> Result<Asset, Fault> {
-    let asset = Asset::from_canonical(kind, canonical).map_err(Fault::Invalid)?;
+) -> Result<Asset, AdminError> {
+    let asset = Asset::from_canonical(kind, canonical).map_err(AdminError::Invalid)?;
     let (mut violations, _) = tidegate_check::check_asset(canonical, &asset);
     if let Some(feed) = deploy::feed_of(&asset) {
         let path = "provider.configuration.specification";
@@ -145,7 +145,7 @@ fn checked(
     if let (Asset::SharedPolicyGroup(group), Some(stored)) = (&asset, stored) {
         let before = parse_definition(kind, &document_of(stored)?)?;
         if let Asset::SharedPolicyGroup(before) = before {
-            // APIs that use it are deployed for what it was.
+            // APIs that use the group were deployed against its current phase and API type.
             for (path, is, was) in [
                 ("phase", group.phase.as_str(), before.phase.as_str()),
                 ("apiType", group.api_kind.as_str(), before.api_kind.as_str()),
@@ -160,11 +160,11 @@ fn checked(
     if violations.is_empty() {
         Ok(asset)
     } else {
-        Err(Fault::Invalid(violations))
+        Err(AdminError::Invalid(violations))
     }
 }
 
-fn record_of(asset: &Asset, canonical: &Value) -> Result<AssetRecord, Fault> {
+fn record_of(asset: &Asset, canonical: &Value) -> Result<AssetRecord, AdminError> {
     let text = |name: &str| {
         let text = canonical.get(name).and_then(Value::as_str);
         text.unwrap_or_default().to_owned()
@@ -194,7 +194,7 @@ pub(crate) fn group_of(applied: Applied<AssetKind>) -> Option<NewGroup> {
             id: record.id,
             cross_id: record.alias,
             group,
-            is_deployed: matches!(applied.deploys, Deploys::Now(_)),
+            is_deployed: matches!(applied.deploys, DeployOutcome::Deployed(_)),
         }),
         Asset::Dictionary(_) | Asset::Organization(_) => None,
     }

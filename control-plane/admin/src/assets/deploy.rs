@@ -1,4 +1,4 @@
-//! Publishing assets: decisions only; nothing is written here.
+//! Prepares the writes that deploy assets. Nothing is proposed here.
 
 use std::collections::BTreeMap;
 
@@ -7,47 +7,47 @@ use serde_json::Value;
 use tidegate_jolt::Transformation;
 use tidegate_model::{
     Asset, AssetKind, DictionaryObject, OrganizationObject, SharedPolicyGroupObject, Violation,
-    asset::{Dictionary, DictionarySource, Feed},
+    asset::{Dictionary, DictionarySource, DynamicValueSource},
 };
 use tidegate_state::{AssetRecord, Resource, StateReader, op::DeployAsset, query};
 
 use super::{document_of, live_object, object, parse_definition, stored_kind};
 use crate::{
-    Decision, Fault,
-    apis::{Remarks, to_bytes},
-    resource::{Kind as _, relies_on},
+    AdminError, PreparedWrite,
+    apis::{DeploymentAnnotation, to_bytes},
+    resource::{Kind as _, require_revision},
 };
 
-/// Members that no edge needs.
-const MANAGEMENT: &[&str] = &["description", "prerequisiteMessage", "x-tidegate-metadata"];
+/// Management fields, which edges do not need.
+const MANAGEMENT_FIELDS: &[&str] = &["description", "prerequisiteMessage", "x-tidegate-metadata"];
 
-/// Decides the deployment of the stored draft.
+/// Prepares the deployment of the stored draft.
 pub(super) fn deploy_draft(
     state: &dyn StateReader,
     environment: &str,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
     if_match: &str,
-    remarks: &Remarks,
-) -> Result<Decision, Fault> {
+    annotation: &DeploymentAnnotation,
+) -> Result<PreparedWrite, AdminError> {
     let record = &stored.value;
     kind.check_etag(record, if_match)?;
-    let mut decision = Decision::default();
-    relies_on(&mut decision, environment, kind, stored);
+    let mut write = PreparedWrite::default();
+    require_revision(&mut write, environment, kind, stored);
     let document = document_of(record)?;
     let asset = parse_definition(kind, &document)?;
     let violations = tidegate_check::undeployable_asset(&document, &asset);
     if !violations.is_empty() {
         return Err(undeployable(kind, violations));
     }
-    let op = deployment(state, environment, record, &asset, &document, remarks)?;
-    decision.ops.push(op.into());
-    Ok(decision)
+    let op = deployment(state, environment, record, &asset, &document, annotation)?;
+    write.ops.push(op.into());
+    Ok(write)
 }
 
-fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> Fault {
-    let what = format!("the {kind} cannot be deployed");
-    Fault::refused_for("ASSET_NOT_DEPLOYABLE", what, violations)
+fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
+    let subject = format!("the {kind} cannot be deployed");
+    AdminError::precondition_with("ASSET_NOT_DEPLOYABLE", subject, violations)
 }
 
 /// The operation that publishes an asset under its next number.
@@ -57,8 +57,8 @@ pub(super) fn deployment(
     record: &AssetRecord,
     asset: &Asset,
     document: &Value,
-    remarks: &Remarks,
-) -> Result<DeployAsset, Fault> {
+    annotation: &DeploymentAnnotation,
+) -> Result<DeployAsset, AdminError> {
     let id = record.id.as_str();
     let number = record.deployed_number + 1;
     let object = match asset {
@@ -82,21 +82,21 @@ pub(super) fn deployment(
         kind: stored_kind(asset.kind()).into(),
         id: id.to_owned(),
         number,
-        label: remarks.label.clone(),
-        message: remarks.message.clone(),
+        label: annotation.label.clone(),
+        message: annotation.message.clone(),
         object,
         has_feed: feed_of(asset).is_some(),
     })
 }
 
-/// True if edges have exactly what a deployment of `document` would give them.
+/// Returns whether the deployed object equals what deploying `document` would produce.
 pub(super) fn is_live(
     state: &dyn StateReader,
     environment: &str,
     record: &AssetRecord,
     asset: &Asset,
     document: &Value,
-) -> Result<bool, Fault> {
+) -> Result<bool, AdminError> {
     if !record.is_deployed {
         return Ok(false);
     }
@@ -105,7 +105,8 @@ pub(super) fn is_live(
         return Ok(false);
     };
     if let Asset::Dictionary(dictionary) = asset {
-        // Entries of a dynamic one come and go without a deployment; where they come from must be the same.
+        // A dynamic dictionary's entries change without a deployment, so compare its source
+        // instead.
         let newest = newest_document(state, environment, kind, record)?;
         let is_same =
             newest.is_some_and(|newest| deployed_part(&newest) == deployed_part(document));
@@ -120,13 +121,13 @@ pub(super) fn is_live(
     Ok(live.get("definition") == Some(&deployed_part(document)))
 }
 
-/// The draft that was deployed last.
+/// Returns the most recently deployed draft.
 fn newest_document(
     state: &dyn StateReader,
     environment: &str,
     kind: AssetKind,
     record: &AssetRecord,
-) -> Result<Option<Value>, Fault> {
+) -> Result<Option<Value>, AdminError> {
     let owner = stored_kind(kind).owner(&record.id);
     match query::deployment(state, environment, &owner, record.deployed_number)? {
         Some(deployment) => object(state, &deployment.document_hash).map(Some),
@@ -134,11 +135,11 @@ fn newest_document(
     }
 }
 
-/// What of a document reaches edges.
+/// Returns the part of a document that is sent to edges.
 fn deployed_part(document: &Value) -> Value {
     let mut part = document.clone();
-    if let Value::Object(members) = &mut part {
-        members.retain(|name, _| !MANAGEMENT.contains(&name.as_str()));
+    if let Value::Object(fields) = &mut part {
+        fields.retain(|name, _| !MANAGEMENT_FIELDS.contains(&name.as_str()));
     }
     part
 }
@@ -159,13 +160,13 @@ fn dictionary_object(
     }
 }
 
-/// The entries that edges get at a deployment: a dynamic dictionary begins with what was fetched last.
+/// Returns the entries to deploy. A dynamic dictionary starts with the last fetched ones.
 fn entries(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
     dictionary: &Dictionary,
-) -> Result<BTreeMap<String, String>, Fault> {
+) -> Result<BTreeMap<String, String>, AdminError> {
     match &dictionary.source {
         DictionarySource::Manual(entries) => Ok(entries.clone()),
         DictionarySource::Dynamic(_) => {
@@ -177,8 +178,8 @@ fn entries(
     }
 }
 
-/// Where the entries of an asset are fetched.
-pub(super) fn feed_of(asset: &Asset) -> Option<&Feed> {
+/// Returns the source of an asset's dynamic entries.
+pub(super) fn feed_of(asset: &Asset) -> Option<&DynamicValueSource> {
     match asset {
         Asset::Dictionary(Dictionary {
             source: DictionarySource::Dynamic(feed),
@@ -188,8 +189,8 @@ pub(super) fn feed_of(asset: &Asset) -> Option<&Feed> {
     }
 }
 
-/// Compiles the transformation of a feed, to say what is wrong with it.
-pub(crate) fn check_transformation(feed: &Feed, path: &str) -> Option<Violation> {
+/// Compiles the transformation of a feed and returns any violation.
+pub(crate) fn check_transformation(feed: &DynamicValueSource, path: &str) -> Option<Violation> {
     let specification = feed.transformation.as_ref()?;
     let error = Transformation::compile(specification).err()?;
     Some(Violation::new(
@@ -199,8 +200,8 @@ pub(crate) fn check_transformation(feed: &Feed, path: &str) -> Option<Violation>
     ))
 }
 
-fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, Fault> {
+fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, AdminError> {
     serde_json::to_value(object)
-        .map_err(|error| Fault::Internal(format!("an object does not serialise: {error}")))
+        .map_err(|error| AdminError::Internal(format!("cannot serialise an object: {error}")))
         .and_then(|value| to_bytes(&value))
 }

@@ -1,4 +1,5 @@
-//! The shared policy groups that the steps of an API name: which they are, and whether it can run them.
+//! Resolves the shared policy groups that an API's steps refer to, and checks that the API can run
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,12 +11,12 @@ use tidegate_model::{
 use tidegate_state::{AssetKind as StoredKind, Collection as _, StateReader};
 
 use super::{deployed_definition, parse_definition};
-use crate::Fault;
+use crate::AdminError;
 
-/// Longest reference that is looked up, in bytes.
+/// Maximum length of a group reference in bytes.
 const REFERENCE_BYTES_MAX: usize = 512;
 
-/// A group that is stored in the same transaction, before the APIs that name it.
+/// A group stored in the same transaction, before the APIs that refer to it.
 #[derive(Debug, Clone)]
 pub(crate) struct NewGroup {
     pub id: String,
@@ -25,7 +26,7 @@ pub(crate) struct NewGroup {
     pub is_deployed: bool,
 }
 
-/// The groups of an environment, as an API sees them.
+/// Resolves group references in an environment.
 #[derive(Clone, Copy)]
 pub(crate) struct Groups<'a> {
     pub state: &'a dyn StateReader,
@@ -33,19 +34,20 @@ pub(crate) struct Groups<'a> {
     pub new: &'a [NewGroup],
 }
 
-/// What a reference leads to.
-struct Found {
+/// A resolved reference.
+struct ResolvedGroup {
     id: String,
-    /// What edges run; `None` while it is not deployed.
+    /// The deployed definition; `None` if the group is not deployed.
     deployed: Option<SharedPolicyGroup>,
 }
 
-/// The groups an API is deployed with: what its steps call each → its id.
+/// Group IDs of a deployed API, keyed by the reference used in its steps.
 pub(crate) type References = BTreeMap<String, String>;
 
 impl Groups<'_> {
-    /// Ids of the groups that a draft names and that exist, and a notice for every other reference.
-    pub(crate) fn of_draft(&self, api: &Api) -> Result<(Vec<String>, Vec<Notice>), Fault> {
+    /// Returns the IDs of the existing groups that a draft refers to, and a notice for each
+    /// unresolved reference.
+    pub(crate) fn of_draft(&self, api: &Api) -> Result<(Vec<String>, Vec<Notice>), AdminError> {
         let mut ids = BTreeSet::new();
         let mut notices = Vec::new();
         for (path, step) in steps(api) {
@@ -67,11 +69,11 @@ impl Groups<'_> {
         Ok((ids.into_iter().collect(), notices))
     }
 
-    /// The groups that a deployment runs, or why it cannot.
+    /// Resolves the groups that a deployment runs, or returns the violations.
     pub(crate) fn of_deployment(
         &self,
         api: &Api,
-    ) -> Result<Result<References, Vec<Violation>>, Fault> {
+    ) -> Result<Result<References, Vec<Violation>>, AdminError> {
         let mut references = References::new();
         let mut violations = Vec::new();
         for (path, step) in enabled_steps(api) {
@@ -81,12 +83,12 @@ impl Groups<'_> {
             let phase = path.rsplit('.').next().unwrap_or_default();
             let phase = phase.split('[').next().unwrap_or_default();
             let found = self.find(reference)?;
-            match found.map(|found| judged(api, phase, found)) {
+            match found.map(|found| check_compatible(api, phase, found)) {
                 Some(Ok(id)) => {
                     references.insert(reference.to_owned(), id);
                 }
-                refused => {
-                    let expected = match refused {
+                failure => {
+                    let expected = match failure {
                         Some(Err(expected)) => expected,
                         _ => "a shared policy group that exists".to_owned(),
                     };
@@ -102,8 +104,8 @@ impl Groups<'_> {
         })
     }
 
-    /// The group with an id, else the one with a cross id.
-    fn find(&self, reference: &str) -> Result<Option<Found>, Fault> {
+    /// Finds a group by ID, then by cross ID.
+    fn find(&self, reference: &str) -> Result<Option<ResolvedGroup>, AdminError> {
         if reference.is_empty()
             || reference.len() > REFERENCE_BYTES_MAX
             || reference.chars().any(char::is_control)
@@ -112,24 +114,24 @@ impl Groups<'_> {
         }
         let new = |test: &dyn Fn(&&NewGroup) -> bool| self.new.iter().find(test);
         if let Some(group) = new(&|group| group.id == reference) {
-            return self.found(&group.id).map(Some);
+            return self.resolve(&group.id).map(Some);
         }
         let kind = StoredKind::SharedPolicyGroup;
         if let Some(stored) = kind.get(self.state, self.environment, reference)? {
-            return self.found(&stored.value.id).map(Some);
+            return self.resolve(&stored.value.id).map(Some);
         }
         if let Some(group) = new(&|group| group.cross_id == reference) {
-            return self.found(&group.id).map(Some);
+            return self.resolve(&group.id).map(Some);
         }
         let by_alias = kind.by_key(self.state, self.environment, reference)?;
         match by_alias {
-            Some(stored) => self.found(&stored.value.id).map(Some),
+            Some(stored) => self.resolve(&stored.value.id).map(Some),
             None => Ok(None),
         }
     }
 
-    /// What is deployed of a group, after the transaction.
-    fn found(&self, id: &str) -> Result<Found, Fault> {
+    /// Returns a group with its deployed definition as of after the transaction.
+    fn resolve(&self, id: &str) -> Result<ResolvedGroup, AdminError> {
         let new = self.new.iter().find(|group| group.id == id);
         let deployed = match new.filter(|new| new.is_deployed) {
             Some(new) => Some(new.group.clone()),
@@ -144,15 +146,16 @@ impl Groups<'_> {
                     })
             }
         };
-        Ok(Found {
+        Ok(ResolvedGroup {
             id: id.to_owned(),
             deployed,
         })
     }
 }
 
-/// The id of a group that may run in a phase of an API, or what would be needed instead.
-fn judged(api: &Api, phase: &str, found: Found) -> Result<String, String> {
+/// Returns the group's ID if it can run in `phase` of `api`, or else a description of what is
+/// expected.
+fn check_compatible(api: &Api, phase: &str, found: ResolvedGroup) -> Result<String, String> {
     let Some(group) = found.deployed else {
         return Err("a deployed shared policy group: deploy this one first".to_owned());
     };
@@ -174,12 +177,12 @@ fn judged(api: &Api, phase: &str, found: Found) -> Result<String, String> {
     Ok(found.id)
 }
 
-/// Every step of an API with its place.
+/// Returns every step of an API with its path.
 fn steps(api: &Api) -> impl Iterator<Item = (String, &Step)> {
     flows(api).flat_map(|(path, flow)| steps_of(path, flow))
 }
 
-/// The steps that would run.
+/// Returns the enabled steps of enabled flows.
 fn enabled_steps(api: &Api) -> impl Iterator<Item = (String, &Step)> {
     flows(api)
         .filter(|(_, flow)| flow.enabled)

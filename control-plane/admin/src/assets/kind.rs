@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde_json::Value;
 use tidegate_model::{
     AssetKind,
-    document::{ExportFacts, Spelling, export_asset},
+    document::{DocumentFormat, ExportInfo, export_asset},
 };
 use tidegate_state::{AssetKind as StoredKind, AssetRecord};
 
@@ -31,12 +31,17 @@ impl Kind for AssetKind {
         Some(&record.document)
     }
 
-    fn export(self, canonical: &Value, spelling: Spelling, facts: &ExportFacts) -> Option<String> {
-        export_asset(self, canonical, spelling, facts)
+    fn export(
+        self,
+        canonical: &Value,
+        spelling: DocumentFormat,
+        metadata: &ExportInfo,
+    ) -> Option<String> {
+        export_asset(self, canonical, spelling, metadata)
     }
 }
 
-/// The kind as the replicated rules know it.
+/// Converts an asset kind to that of the state machine.
 pub(crate) const fn stored_kind(kind: AssetKind) -> StoredKind {
     match kind {
         AssetKind::SharedPolicyGroup => StoredKind::SharedPolicyGroup,

@@ -1,4 +1,4 @@
-//! Stored assets as the messages clients see.
+//! Converts stored assets to API messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,18 +8,18 @@ use tidegate_proto::admin::v1::{self as proto, Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, Resource, StateReader, key::Index, query};
 
 use super::{deploy, document_of, object, parse_definition, stored_kind};
-use crate::{Fault, apis, document_text, resource::Kind as _};
+use crate::{AdminError, apis, document_text, resource::Kind as _};
 
-/// Users named at most.
+/// Maximum number of dependent APIs listed.
 const USERS_MAX: usize = 100;
 
-/// An asset with its document and entries.
+/// Renders an asset with its document and entries.
 pub(super) fn asset(
     state: &dyn StateReader,
     environment: &str,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
-) -> Result<Asset, Fault> {
+) -> Result<Asset, AdminError> {
     let record = &stored.value;
     Ok(Asset {
         document: record.document.clone(),
@@ -30,13 +30,13 @@ pub(super) fn asset(
     })
 }
 
-/// An asset as lists show it.
+/// Renders an asset for a list.
 pub(super) fn summary(
     state: &dyn StateReader,
     environment: &str,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
-) -> Result<Asset, Fault> {
+) -> Result<Asset, AdminError> {
     let record = &stored.value;
     let document = document_of(record)?;
     let definition = parse_definition(kind, &document)?;
@@ -62,18 +62,18 @@ pub(super) fn summary(
     })
 }
 
-/// One deployment of an asset.
+/// Renders one deployment of an asset.
 pub(super) fn deployment(
     state: &dyn StateReader,
     environment: &str,
     kind: AssetKind,
     record: &AssetRecord,
     number: u64,
-) -> Result<Deployment, Fault> {
+) -> Result<Deployment, AdminError> {
     let owner = stored_kind(kind).owner(&record.id);
     let found = query::deployment(state, environment, &owner, number)?;
     let found = found
-        .ok_or_else(|| Fault::not_found("deployment", &format!("{}/{number}", record.name)))?;
+        .ok_or_else(|| AdminError::not_found("deployment", &format!("{}/{number}", record.name)))?;
     let live = if record.is_deployed {
         record.deployed_number
     } else {
@@ -85,13 +85,13 @@ pub(super) fn deployment(
     })
 }
 
-/// What was fetched for a dictionary (`dictionary`) or an API (`properties`).
+/// Returns the fetched values of a dictionary (kind `dictionary`) or an API (kind `properties`).
 pub(crate) fn fetched(
     state: &dyn StateReader,
     environment: &str,
     kind: &str,
     id: &str,
-) -> Result<Option<Feed>, Fault> {
+) -> Result<Option<Feed>, AdminError> {
     let Some(stored) = query::feed(state, environment, kind, id)? else {
         return Ok(None);
     };
@@ -102,7 +102,7 @@ pub(crate) fn fetched(
             let mut object = object(state, &record.object_hash)?;
             let entries = object.get_mut("entries").map(Value::take);
             serde_json::from_value(entries.unwrap_or_default())
-                .map_err(|error| Fault::Internal(format!("fetched entries: {error}")))?
+                .map_err(|error| AdminError::Internal(format!("fetched entries: {error}")))?
         }
     };
     Ok(Some(Feed {
@@ -118,7 +118,7 @@ fn users(
     environment: &str,
     kind: AssetKind,
     id: &str,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, AdminError> {
     if kind != AssetKind::SharedPolicyGroup {
         return Ok(Vec::new());
     }

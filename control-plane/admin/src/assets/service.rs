@@ -16,10 +16,10 @@ use tonic::{Request, Response, Status};
 
 use super::{deploy, render, stored_kind};
 use crate::{
-    Call, Committed, Decision, Fault, Intent, Page, Store,
-    apis::{self, Remarks},
-    client_address, environment, reach,
-    resource::{self, Named, calls},
+    AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store,
+    apis::{self, DeploymentAnnotation},
+    await_propagation, client_address, environment,
+    resource::{self, AssetRef, calls},
 };
 
 /// Serves `tidegate.admin.v1.AssetService`.
@@ -34,10 +34,11 @@ impl AssetService {
         Self { store, edges }
     }
 
-    /// Gives the edges a moment, so that who deploys and calls at once meets the change.
-    async fn reach(&self, named: &Named<AssetKind>, committed: &Committed) {
-        let (environment, revision) = (named.environment.as_str(), committed.revision);
-        reach::all_edges(&self.edges, environment, revision).await;
+    /// Waits briefly for the change to reach the edges, so that a request right after the
+    /// deployment sees it.
+    async fn wait_for_edges(&self, asset_ref: &AssetRef<AssetKind>, committed: &Committed) {
+        let (environment, revision) = (asset_ref.environment.as_str(), committed.revision);
+        await_propagation::all_edges(&self.edges, environment, revision).await;
     }
 }
 
@@ -49,8 +50,8 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<Asset>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let asset = calls::get(&self.store, &call, named, render::asset).await?;
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset = calls::get(&self.store, &call, asset_ref, render::asset).await?;
         Ok(Response::new(asset))
     }
 
@@ -80,10 +81,11 @@ impl asset_service_server::AssetService for AssetService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "DeleteAsset", &body.idempotency_key, &content)?;
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let committed = calls::delete(&self.store, &call, &intent, named.clone()).await?;
-        self.reach(&named, &committed).await;
+        let idempotency =
+            IdempotentRequest::new(&call, "DeleteAsset", &body.idempotency_key, &content)?;
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let committed = calls::delete(&self.store, &call, &idempotency, asset_ref.clone()).await?;
+        self.wait_for_edges(&asset_ref, &committed).await;
         Ok(Response::new(DeleteAssetResponse {}))
     }
 
@@ -93,8 +95,8 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<ExportApiResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let work = move |state: &dyn StateReader| export(state, &named, &body);
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let work = move |state: &dyn StateReader| export(state, &asset_ref, &body);
         Ok(Response::new(self.store.read(&call, work).await?))
     }
 
@@ -105,25 +107,37 @@ impl asset_service_server::AssetService for AssetService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "DeployAsset", &body.idempotency_key, &content)?;
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let remarks = Remarks::parse(&body.label, &body.message)?;
-        let target = named.clone();
-        let decide = move |state: &dyn StateReader| {
-            let (environment, if_match) = (named.environment.as_str(), body.if_match.as_str());
-            let stored = named.find(state)?;
-            let decision =
-                deploy::deploy_draft(state, environment, named.kind, &stored, if_match, &remarks)?;
-            Ok(decision)
+        let idempotency =
+            IdempotentRequest::new(&call, "DeployAsset", &body.idempotency_key, &content)?;
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
+        let target = asset_ref.clone();
+        let prepare = move |state: &dyn StateReader| {
+            let (environment, if_match) = (asset_ref.environment.as_str(), body.if_match.as_str());
+            let stored = asset_ref.find(state)?;
+            let write = deploy::deploy_draft(
+                state,
+                environment,
+                asset_ref.kind,
+                &stored,
+                if_match,
+                &annotation,
+            )?;
+            Ok(write)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.reach(&target, &committed).await;
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.wait_for_edges(&target, &committed).await;
         let number = committed.numbers.first().copied().unwrap_or_default();
         let work = move |state: &dyn StateReader| {
             let stored = target.find(state)?;
             let (environment, kind, record) = (&target.environment, target.kind, &stored.value);
             let deployment = render::deployment(state, environment, kind, record, number)?;
-            let used = client_address::Use::find(state, environment, kind.as_str(), &record.id)?;
+            let used = client_address::ClientAddressUse::find(
+                state,
+                environment,
+                kind.as_str(),
+                &record.id,
+            )?;
             Ok((deployment, used))
         };
         let (mut deployment, used) = self.store.read_after(&call, &committed, work).await?;
@@ -140,26 +154,27 @@ impl asset_service_server::AssetService for AssetService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "UndeployAsset", &body.idempotency_key, &content)?;
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let target = named.clone();
-        let decide = move |state: &dyn StateReader| {
-            let stored = named.find(state)?;
-            let mut decision = Decision::default();
+        let idempotency =
+            IdempotentRequest::new(&call, "UndeployAsset", &body.idempotency_key, &content)?;
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let target = asset_ref.clone();
+        let prepare = move |state: &dyn StateReader| {
+            let stored = asset_ref.find(state)?;
+            let mut write = PreparedWrite::default();
             if stored.value.is_deployed {
-                let (environment, kind) = (named.environment.clone(), named.kind);
-                resource::relies_on(&mut decision, &environment, kind, &stored);
+                let (environment, kind) = (asset_ref.environment.clone(), asset_ref.kind);
+                resource::require_revision(&mut write, &environment, kind, &stored);
                 let op = WithdrawAsset {
                     environment,
                     kind: stored_kind(kind).into(),
                     id: stored.value.id,
                 };
-                decision.ops.push(op.into());
+                write.ops.push(op.into());
             }
-            Ok(decision)
+            Ok(write)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.reach(&target, &committed).await;
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.wait_for_edges(&target, &committed).await;
         let asset = calls::get_after(&self.store, &call, &committed, target, render::asset).await?;
         Ok(Response::new(asset))
     }
@@ -170,16 +185,16 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<ListDeploymentsResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let named = Named::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let work = move |state: &dyn StateReader, revision| {
-            let stored = named.find(state)?;
-            let owner = stored_kind(named.kind).owner(&stored.value.id);
+            let stored = asset_ref.find(state)?;
+            let owner = stored_kind(asset_ref.kind).owner(&stored.value.id);
             let newest = stored
                 .value
                 .is_deployed
                 .then_some(stored.value.deployed_number);
             let history = apis::History {
-                environment: &named.environment,
+                environment: &asset_ref.environment,
                 owner: &owner,
                 live: newest.unwrap_or_default(),
             };
@@ -193,29 +208,29 @@ impl asset_service_server::AssetService for AssetService {
 
 fn export(
     state: &dyn StateReader,
-    named: &Named<AssetKind>,
+    asset_ref: &AssetRef<AssetKind>,
     request: &ExportAssetRequest,
-) -> Result<ExportApiResponse, Fault> {
-    let stored = named.find(state)?;
+) -> Result<ExportApiResponse, AdminError> {
+    let stored = asset_ref.find(state)?;
     let earlier = match request.number {
         0 => None,
         number => {
-            let owner = stored_kind(named.kind).owner(&stored.value.id);
-            let deployment = query::deployment(state, &named.environment, &owner, number)?;
+            let owner = stored_kind(asset_ref.kind).owner(&stored.value.id);
+            let deployment = query::deployment(state, &asset_ref.environment, &owner, number)?;
             let missing = || format!("{}/{number}", stored.value.name);
             let deployment =
-                deployment.ok_or_else(|| Fault::not_found("deployment", &missing()))?;
-            Some(apis::historic(state, &deployment.document_hash)?)
+                deployment.ok_or_else(|| AdminError::not_found("deployment", &missing()))?;
+            Some(apis::historic_document(state, &deployment.document_hash)?)
         }
     };
-    resource::export(named.kind, &stored.value, earlier, request.spelling())
+    resource::export(asset_ref.kind, &stored.value, earlier, request.spelling())
 }
 
-fn kind_of(kind: proto::AssetKind) -> Result<AssetKind, Fault> {
+fn kind_of(kind: proto::AssetKind) -> Result<AssetKind, AdminError> {
     match kind {
         proto::AssetKind::SharedPolicyGroup => Ok(AssetKind::SharedPolicyGroup),
         proto::AssetKind::Dictionary => Ok(AssetKind::Dictionary),
         proto::AssetKind::Organization => Ok(AssetKind::Organization),
-        proto::AssetKind::Unspecified => Err(Fault::field("kind", "a kind of asset")),
+        proto::AssetKind::Unspecified => Err(AdminError::field("kind", "a kind of asset")),
     }
 }

@@ -1,6 +1,6 @@
-//! Warns of deployments that rely on the client address while an edge lets any client choose its own.
+//! Warns about deployments that rely on the client address while an edge lets any client forge it.
 
 mod scan;
 mod warning;
 
-pub(super) use self::warning::{REMEDY, Use, warning};
+pub(super) use self::warning::{ClientAddressUse, REMEDY, warning};

@@ -1,4 +1,4 @@
-//! Finds what in a deployed definition relies on the client address.
+//! Finds uses of the client address in a deployed definition.
 
 use serde_json::Value;
 
@@ -28,7 +28,7 @@ pub(super) fn first_use(definition: &Value) -> Option<&'static str> {
         .or_else(|| plans().find_map(|plan| find(plan, is_keyless(plan))))
 }
 
-/// `is_keyless` says whether anonymous callers pass here: limits count them by address.
+/// `is_keyless` is set where anonymous clients are admitted, which limits count by address.
 fn find(value: &Value, is_keyless: bool) -> Option<&'static str> {
     match value {
         Value::String(text) => {
@@ -58,10 +58,10 @@ fn of_step(step: &Value, is_keyless: bool) -> Option<&'static str> {
     }
 }
 
-/// Compares in any spelling: `KEY_LESS` and `key-less` are `keyless`.
-fn has_type(value: &Value, wanted: &str) -> bool {
+/// Compares types ignoring case and separators: `KEY_LESS` and `key-less` match `keyless`.
+fn has_type(value: &Value, expected: &str) -> bool {
     text(value, "type")
-        .is_some_and(|kind| kind.replace(['-', '_'], "").eq_ignore_ascii_case(wanted))
+        .is_some_and(|kind| kind.replace(['-', '_'], "").eq_ignore_ascii_case(expected))
 }
 
 #[cfg(test)]
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn filters_expressions_and_limits_of_anonymous_callers_rely_on_the_address() {
+    fn detects_filters_expressions_and_keyless_limits() {
         let flows = |step: Value| json!([{"request": [step]}]);
         let plan =
             |security: &str, flows: Value| json!({"security": {"type": security}, "flows": flows});

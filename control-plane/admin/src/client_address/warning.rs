@@ -10,28 +10,28 @@ use tidegate_proto::{
 use tidegate_state::{StateReader, query};
 
 use super::scan;
-use crate::{Fault, entitlement::Entitlement};
+use crate::{AdminError, entitlement::Entitlement};
 
-/// What to do about it.
+/// Remedy shown with the warning.
 pub(crate) const REMEDY: &str =
     "set --trusted-proxies on the edges to the networks of your proxies, or to \"\" without any";
 
 /// A deployed API or asset that relies on the client address.
 #[derive(Debug)]
-pub(crate) struct Use {
-    /// The first thing in it that does, such as `ip-filtering`.
+pub(crate) struct ClientAddressUse {
+    /// The first feature that relies on it, such as `ip-filtering`.
     feature: &'static str,
     entitlement: Entitlement,
 }
 
-impl Use {
+impl ClientAddressUse {
     /// Examines the live object of this kind and id. For an API that includes the shared policy groups it runs.
     pub(crate) fn find(
         state: &dyn StateReader,
         environment: &str,
         kind: &str,
         id: &str,
-    ) -> Result<Option<Self>, Fault> {
+    ) -> Result<Option<Self>, AdminError> {
         let Some(live) = query::live(state, environment, kind, id)? else {
             return Ok(None);
         };
@@ -54,7 +54,7 @@ impl Use {
         {
             if feature.is_none() {
                 let kind = AssetKind::SharedPolicyGroup.as_str();
-                feature = Self::find(state, environment, kind, group)?.map(|used| used.feature);
+                feature = Self::find(state, environment, kind, group)?.map(|usage| usage.feature);
             }
         }
         Ok(feature.map(|feature| Self {
@@ -63,12 +63,12 @@ impl Use {
         }))
     }
 
-    /// Examines what an applied document has deployed.
+    /// Examines the object that an applied document deployed.
     pub(crate) fn of_result(
         state: &dyn StateReader,
         environment: &str,
         result: &ApplyResult,
-    ) -> Result<Option<Self>, Fault> {
+    ) -> Result<Option<Self>, AdminError> {
         if result.deployment.is_none() {
             return Ok(None);
         }
@@ -78,16 +78,19 @@ impl Use {
         Self::find(state, environment, kind, &result.id)
     }
 
-    /// True if clients of `edge` can forge the address that it relies on.
+    /// Returns whether clients of `edge` can forge the address.
     pub(crate) fn is_exposed_on(&self, edge: &PeerEdge) -> bool {
         edge.connected && edge.trusts_all_clients && self.entitlement.includes(edge)
     }
 }
 
 /// Returns the warning for a deployment, if it is exposed on any edge. Other nodes are queried only if `used` is set.
-pub(crate) async fn warning(edges: &EdgeDirectory, used: Option<Use>) -> Option<Notice> {
-    let used = used?;
-    let exposed = edges.pick(|edge| used.is_exposed_on(edge).then(|| edge.edge_id.clone()));
+pub(crate) async fn warning(
+    edges: &EdgeDirectory,
+    usage: Option<ClientAddressUse>,
+) -> Option<Notice> {
+    let usage = usage?;
+    let exposed = edges.filter_map(|edge| usage.is_exposed_on(edge).then(|| edge.edge_id.clone()));
     let exposed = exposed.await;
     let first = exposed.iter().min()?;
     let edges = match exposed.len() - 1 {
@@ -99,7 +102,7 @@ pub(crate) async fn warning(edges: &EdgeDirectory, used: Option<Use>) -> Option<
         path: String::new(),
         message: format!(
             "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
-            used.feature
+            usage.feature
         ),
     })
 }

@@ -1,4 +1,5 @@
-//! Streams the whole state as of one revision; the caller keeps it. See `tidegate-backup` for what a backup is.
+//! Streams the whole state at one revision for the caller to store. See `tidegate-backup` for the
+//! format.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -15,14 +16,14 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::service::ClusterService;
-use crate::{Call, Fault};
+use crate::{AdminError, Call};
 
 /// Chunks read ahead of the network.
 const PARTS_AHEAD: usize = 4;
 
 type Parts = mpsc::Sender<Result<BackupPart, Status>>;
 
-/// Why a backup ends early.
+/// Error that aborts a backup.
 #[derive(Debug, thiserror::Error)]
 enum BackupError {
     #[error(transparent)]
@@ -33,32 +34,33 @@ enum BackupError {
     Sign(#[from] SignError),
     #[error("there is no cluster yet")]
     NoCluster,
-    #[error("the caller is gone")]
-    Gone,
+    #[error("the client disconnected")]
+    Disconnected,
 }
 
 impl ClusterService {
-    /// Starts a backup that holds everything acknowledged before the call, without the chunks the caller has.
+    /// Starts a backup of everything acknowledged before the call, omitting the chunks that the
+    /// caller already has.
     pub(super) async fn back_up(
         &self,
         call: &Call,
         known: &[u8],
-    ) -> Result<ReceiverStream<Result<BackupPart, Status>>, Fault> {
+    ) -> Result<ReceiverStream<Result<BackupPart, Status>>, AdminError> {
         let (known, rest) = known.as_chunks::<32>();
         if !rest.is_empty() {
-            return Err(Fault::field("known_chunks", "ids of 32 bytes each"));
+            return Err(AdminError::field("known_chunks", "ids of 32 bytes each"));
         }
         let known: HashSet<Hash> = known.iter().copied().collect();
-        let only = Arc::clone(&self.backing_up).try_acquire_owned();
-        let only = only.map_err(|_taken| {
-            let message = "this node makes a backup already; wait, or ask another node";
-            Fault::refused("BACKUP_RUNNING", message)
+        let permit = Arc::clone(&self.backup_permit).try_acquire_owned();
+        let permit = permit.map_err(|_taken| {
+            let message = "a backup is already running on this node; wait, or use another node";
+            AdminError::precondition("BACKUP_RUNNING", message)
         })?;
         let consensus = self.store.consensus();
-        consensus.read_index(call.deadline.left()).await?;
+        consensus.read_index(call.deadline.remaining()).await?;
         let view = consensus.state().snapshot();
         let signer = self.signing.current();
-        let signer = signer.map_err(|error| Fault::Internal(error.to_string()))?;
+        let signer = signer.map_err(|error| AdminError::Internal(error.to_string()))?;
         let (parts, stream) = mpsc::channel(PARTS_AHEAD);
         tokio::task::spawn_blocking(move || {
             let last = match send_chunks(&view, &known, &*signer, &parts) {
@@ -68,14 +70,14 @@ impl ClusterService {
                     key_id: signed.key_id,
                 }))),
                 Err(error) => {
-                    tracing::warn!(%error, "backup not finished");
-                    let text = format!("the backup was not finished: {error}");
+                    tracing::warn!(%error, "backup failed");
+                    let text = format!("backup failed: {error}");
                     Err(Status::internal(text))
                 }
             };
-            // Whoever has the last part may ask for the next backup at once.
-            drop((view, only));
-            // Fails when the caller is gone, which is the usual reason of errors.
+            // Release first: a client that has the last part may start the next backup immediately.
+            drop((view, permit));
+            // Fails if the client has disconnected, which is the usual cause of an error here.
             let _ = parts.blocking_send(last);
         });
         Ok(ReceiverStream::new(stream))
@@ -86,7 +88,7 @@ fn part(kind: Kind) -> BackupPart {
     BackupPart { kind: Some(kind) }
 }
 
-/// Sends everything but the index, which it gives.
+/// Sends all chunks and returns the signed index.
 fn send_chunks(
     view: &StateView,
     known: &HashSet<Hash>,
@@ -102,7 +104,7 @@ fn send_chunks(
             return Ok(());
         }
         let sent = parts.blocking_send(Ok(part(Kind::Chunk(chunk))));
-        sent.map_err(|_closed| BackupError::Gone)
+        sent.map_err(|_closed| BackupError::Disconnected)
     };
     let mut chunker = Chunker::default();
     view.visit_records::<BackupError>(|table, key, value| add(chunker.push(table, key, value)))?;

@@ -1,4 +1,4 @@
-//! What is wrong with the cluster, and the command that mends it.
+//! Cluster diagnostics: finds problems and suggests a remedy for each.
 
 use std::time::Duration;
 
@@ -10,40 +10,40 @@ use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
 use super::{doctor_edges, service::ClusterService};
-use crate::{Call, Fault, has_joined_by, lasting_join_tokens};
+use crate::{AdminError, Call, has_joined_with, long_lived_join_tokens};
 
-/// Entries a member may lack without anybody being told.
+/// Maximum replication lag, in entries, that is not reported.
 const LAG_MAX: u64 = 1_000;
-/// Difference of clocks from which on tokens and certificates are judged differently by different nodes.
-const CLOCKS_APART_MS: u64 = 2_000;
+/// Clock skew above which nodes may disagree on the validity of tokens and certificates.
+const CLOCK_SKEW_MAX_MS: u64 = 2_000;
 const HOUR_MS: u64 = 60 * 60 * 1000;
-/// Certificates are renewed long before only so much is left of them.
-const CERTIFICATE_LEFT_MS: u64 = HOUR_MS;
-/// Time that operators get to replace a join token where new edges read it.
-const JOIN_TOKEN_LEFT_MS: u64 = 14 * 24 * HOUR_MS;
-/// Names listed in one finding.
+/// Warning threshold for certificate expiry. Renewal normally happens much earlier.
+const CERTIFICATE_WARNING_MS: u64 = HOUR_MS;
+/// Warning threshold for join token expiry, which gives operators time to replace the token.
+const JOIN_TOKEN_WARNING_MS: u64 = 14 * 24 * HOUR_MS;
+/// Maximum number of names listed in one finding.
 const NAMES_MAX: usize = 5;
-/// The only remedy without a majority: every change of members needs one.
-const RECOVER: &str = "bring back enough voters; if they are lost for good, stop all nodes and run on the one with the \
-                       newest data: tidegate-control recover --force-new-cluster";
+/// The only remedy without a quorum, since every membership change needs one.
+const RECOVER: &str = "restart enough voters; if they are permanently lost, stop all nodes and run on the one with \
+ the newest data: tidegate-control recover --force-new-cluster";
 
 impl ClusterService {
-    pub(super) async fn diagnosis(&self, call: &Call) -> Result<Diagnosis, Fault> {
+    pub(super) async fn diagnosis(&self, call: &Call) -> Result<Diagnosis, AdminError> {
         let status = self.status(call).await?;
         let listed = self.edges.list().await.into_iter().map(|(_, edge)| edge);
         let check = |state: &dyn StateReader| doctor_edges::check(state, listed.collect());
         let (listed, of_edges) = self.store.read_local(call, check).await?;
         // A linearizable read would fail without a leader, which is one of the things to diagnose.
         let state = self.store.consensus().state();
-        let join_tokens = lasting_join_tokens(&state)?;
+        let join_tokens = long_lived_join_tokens(&state)?;
         let mut edges = Vec::new();
         for edge in listed {
             // Pods and autoscaled machines disappear all the time.
-            if edge.connected || !has_joined_by(&state, &edge.edge_id, &join_tokens)? {
+            if edge.connected || !has_joined_with(&state, &edge.edge_id, &join_tokens)? {
                 edges.push(edge);
             }
         }
-        let mut diagnosis = diagnose(&Facts {
+        let mut diagnosis = diagnose(&CheckContext {
             status: &status,
             edges: &edges,
             join_tokens: &join_tokens,
@@ -54,12 +54,12 @@ impl ClusterService {
     }
 }
 
-/// Everything that is looked at; each check tells what it finds.
-const CHECKS: &[fn(&Facts<'_>, &mut Vec<Finding>)] = &[
+/// All checks. Each appends its findings.
+const CHECKS: &[fn(&CheckContext<'_>, &mut Vec<Finding>)] = &[
     leader,
     quorum,
     voters,
-    unfinished,
+    membership_change,
     members,
     disks,
     clocks,
@@ -67,29 +67,29 @@ const CHECKS: &[fn(&Facts<'_>, &mut Vec<Finding>)] = &[
     join_tokens,
     releases,
     edges_behind,
-    edges_refusing,
+    edge_rejections,
     edge_caches,
 ];
 
-struct Facts<'a> {
+struct CheckContext<'a> {
     status: &'a ClusterStatus,
     edges: &'a [PeerEdge],
-    /// Long-lived ones that still have uses.
+    /// Long-lived join tokens that have uses left.
     join_tokens: &'a [TokenRecord],
     now_ms: u64,
 }
 
-impl Facts<'_> {
+impl CheckContext<'_> {
     fn voters(&self) -> impl Iterator<Item = &Member> {
         let members = self.status.members.iter();
         members.filter(|member| member.role == "voter")
     }
 }
 
-fn diagnose(facts: &Facts<'_>) -> Diagnosis {
+fn diagnose(context: &CheckContext<'_>) -> Diagnosis {
     let mut findings = Vec::new();
     for check in CHECKS {
-        check(facts, &mut findings);
+        check(context, &mut findings);
     }
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     Diagnosis {
@@ -128,30 +128,32 @@ fn ids<'a>(members: impl Iterator<Item = &'a Member>) -> String {
     names(ids.iter().map(String::as_str))
 }
 
-fn leader(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    if facts.status.leader_id != 0 {
+fn leader(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    if context.status.leader_id != 0 {
         return;
     }
     found.push(finding(
         Severity::Error,
         "NO_LEADER",
-        "no leader: nothing can be written, edges go on with what they have",
+        "no leader: writes are unavailable, and edges keep serving their current configuration",
         RECOVER,
     ));
 }
 
-fn quorum(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let voters = facts.voters().count();
-    let alive = facts.voters().filter(|voter| voter.reachable).count();
-    let dead = ids(facts.voters().filter(|voter| !voter.reachable));
+fn quorum(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let voters = context.voters().count();
+    let alive = context.voters().filter(|voter| voter.reachable).count();
+    let dead = ids(context.voters().filter(|voter| !voter.reachable));
     let needed = voters / 2 + 1;
     if alive >= voters || voters == 0 {
         return;
     }
-    let remedy = "bring it back, or replace it: tidegate cluster replace NODE --with NEW. If it runs and was off while the \
-                  authority was rotated, stop it and give it a copy of another node's cluster.key";
-    let message =
-        format!("{alive} of {voters} voters answer, {needed} are needed; {dead} is silent");
+    let remedy = "restart it, or replace it: tidegate cluster replace NODE --with NEW. If it is running but \
+     was down during a CA rotation, stop it and give it a copy of another node's \
+     cluster.key";
+    let message = format!(
+        "{alive} of {voters} voters are reachable, {needed} are needed; {dead} is unreachable"
+    );
     if alive < needed {
         found.push(finding(Severity::Error, "NO_QUORUM", message, RECOVER));
     } else if alive == needed {
@@ -167,39 +169,42 @@ fn quorum(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     }
 }
 
-fn voters(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let count = facts.voters().count();
+fn voters(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let count = context.voters().count();
     if count == 1 {
         found.push(finding(
             Severity::Notice,
             "ONE_VOTER",
-            "there is one voter: without it nothing can be written, and its disk is the only one",
+            "there is only one voter: if it fails, writes stop, and its disk has the only copy of the data",
             "add two nodes and promote them: tidegate cluster add HOST:PORT, tidegate cluster promote NODE",
         ));
     } else if count.is_multiple_of(2) && count > 0 {
-        let message = format!("{count} voters survive no more failures than {}", count - 1);
+        let message = format!(
+            "{count} voters tolerate no more failures than {}",
+            count - 1
+        );
         let remedy = "promote one more, or demote one: tidegate cluster promote|demote NODE";
         found.push(finding(Severity::Notice, "EVEN_VOTERS", message, remedy));
     }
 }
 
-fn unfinished(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    if facts.status.changing {
+fn membership_change(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    if context.status.changing {
         found.push(finding(
             Severity::Warning,
             "CHANGE_UNFINISHED",
-            "a change of voters is under way or was cut off; until it is finished writes need both majorities",
-            "if it stays: tidegate cluster repair",
+            "a membership change is in progress or was interrupted; until it finishes, writes need both majorities",
+            "if this persists: tidegate cluster repair",
         ));
     }
 }
 
-fn members(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let silent = |member: &&Member| member.role != "voter" && !member.reachable;
-    let learners = ids(facts.status.members.iter().filter(silent));
+fn members(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let is_unreachable = |member: &&Member| member.role != "voter" && !member.reachable;
+    let learners = ids(context.status.members.iter().filter(is_unreachable));
     if !learners.is_empty() {
-        let message = format!("{learners} does not answer");
-        let remedy = "start it, or let it go: tidegate cluster remove NODE";
+        let message = format!("{learners} is unreachable");
+        let remedy = "start it, or remove it: tidegate cluster remove NODE";
         found.push(finding(
             Severity::Warning,
             "LEARNER_SILENT",
@@ -207,7 +212,7 @@ fn members(facts: &Facts<'_>, found: &mut Vec<Finding>) {
             remedy,
         ));
     }
-    for member in facts
+    for member in context
         .status
         .members
         .iter()
@@ -219,8 +224,8 @@ fn members(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     }
 }
 
-fn disks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    for member in facts
+fn disks(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    for member in context
         .status
         .members
         .iter()
@@ -230,7 +235,7 @@ fn disks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
         let free_mib = free >> 20;
         if free < reserve {
             let message = format!(
-                "the disk of node {} is nearly full ({free_mib} MiB free): it takes no writes as leader",
+                "the disk of node {} is nearly full ({free_mib} MiB free): it rejects writes as leader",
                 member.id
             );
             let remedy = if member.leader {
@@ -241,12 +246,12 @@ fn disks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
             found.push(finding(Severity::Error, "DISK_FULL", message, remedy));
         } else if free < reserve.saturating_add(member.snapshot_bytes) {
             let message = format!(
-                "the disk of node {} has {free_mib} MiB left, too few for the next Raft snapshot: its log grows until it \
-                 can be made",
+                "the disk of node {} has {free_mib} MiB left, not enough for the next Raft \
+                 snapshot: its log grows until there is space",
                 member.id
             );
             let needed_mib = reserve.saturating_add(member.snapshot_bytes) >> 20;
-            let remedy = format!("free some space, until {needed_mib} MiB are left");
+            let remedy = format!("free some space, until {needed_mib} MiB are available");
             found.push(finding(
                 Severity::Warning,
                 "SNAPSHOT_NO_ROOM",
@@ -255,16 +260,16 @@ fn disks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
             ));
         } else if free < reserve.saturating_mul(4) {
             let message = format!("the disk of node {} has {free_mib} MiB left", member.id);
-            let remedy = format!("free some space; writes end at {} MiB", reserve >> 20);
+            let remedy = format!("free some space; writes stop at {} MiB", reserve >> 20);
             found.push(finding(Severity::Warning, "DISK_LOW", message, remedy));
         }
     }
 }
 
-fn clocks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    for member in &facts.status.members {
-        let apart = member.clock_ahead_ms.unsigned_abs();
-        if apart > CLOCKS_APART_MS {
+fn clocks(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    for member in &context.status.members {
+        let skew_ms = member.clock_ahead_ms.unsigned_abs();
+        if skew_ms > CLOCK_SKEW_MAX_MS {
             let side = if member.clock_ahead_ms > 0 {
                 "ahead of"
             } else {
@@ -273,51 +278,51 @@ fn clocks(facts: &Facts<'_>, found: &mut Vec<Finding>) {
             let message = format!(
                 "the clock of node {} is {} s {side} that of node {}",
                 member.id,
-                apart / 1000,
-                facts.status.node_id
+                skew_ms / 1000,
+                context.status.node_id
             );
-            let remedy = "synchronise the clocks (NTP): dates of tokens, keys and certificates depend on them";
+            let remedy = "synchronise the clocks (NTP): the validity of tokens, keys and certificates depends on them";
             found.push(finding(Severity::Warning, "CLOCKS_APART", message, remedy));
         }
     }
 }
 
-fn certificates(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let members = facts.status.members.iter();
+fn certificates(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let members = context.status.members.iter();
     for member in members.filter(|member| member.certificate_ends_ms != 0) {
-        let left_ms = member.certificate_ends_ms.saturating_sub(facts.now_ms);
-        if left_ms > CERTIFICATE_LEFT_MS {
+        let left_ms = member.certificate_ends_ms.saturating_sub(context.now_ms);
+        if left_ms > CERTIFICATE_WARNING_MS {
             continue;
         }
         let (severity, what) = match left_ms {
             0 => (Severity::Error, "has expired"),
-            _ => (Severity::Warning, "ends soon and was not renewed"),
+            _ => (Severity::Warning, "expires soon and was not renewed"),
         };
         let message = format!("the certificate of node {} {what}", member.id);
-        let remedy =
-            "nodes renew theirs by themselves: its log says under CERTIFICATE why it did not";
+        let remedy = "nodes renew their certificates automatically: see the CERTIFICATE alarm in its log for the cause";
         found.push(finding(severity, "CERTIFICATE_ENDS", message, remedy));
     }
 }
 
-fn join_tokens(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    for token in facts.join_tokens {
+fn join_tokens(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    for token in context.join_tokens {
         let left_ms = token.expires_ms.unwrap_or(u64::MAX);
-        let left_ms = left_ms.saturating_sub(facts.now_ms);
-        if left_ms > JOIN_TOKEN_LEFT_MS {
+        let left_ms = left_ms.saturating_sub(context.now_ms);
+        if left_ms > JOIN_TOKEN_WARNING_MS {
             continue;
         }
         let TokenRecord { id, name, .. } = token;
-        let ends = match left_ms / HOUR_MS {
-            0 => "has ended, or is about to".to_owned(),
+        let expiry = match left_ms / HOUR_MS {
+            0 => "has expired, or is about to".to_owned(),
             hours => {
                 let left = Duration::from_secs(hours * 3600);
-                format!("ends in {}", humantime::format_duration(left))
+                format!("expires in {}", humantime::format_duration(left))
             }
         };
-        let message = format!("the join token {id} ({name}) {ends}: it lets in nobody after that");
+        let message =
+            format!("the join token {id} ({name}) {expiry}: edges cannot join with it after that");
         let remedy = format!(
-            "put another bundle where new edges find this one (tidegate token create), then: tidegate token revoke {id}"
+            "replace the join bundle that new edges use (tidegate token create), then: tidegate token revoke {id}"
         );
         found.push(finding(
             Severity::Warning,
@@ -328,8 +333,8 @@ fn join_tokens(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     }
 }
 
-fn releases(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let status = facts.status;
+fn releases(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let status = context.status;
     let mut versions: Vec<&str> = status
         .members
         .iter()
@@ -340,14 +345,14 @@ fn releases(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     versions.dedup();
     if versions.len() > 1 {
         let message = format!("the nodes run different releases: {}", versions.join(", "));
-        let remedy = "finish the upgrade, one node after the other";
+        let remedy = "finish the upgrade, one node at a time";
         found.push(finding(Severity::Notice, "MIXED_RELEASES", message, remedy));
     } else if status.feature_level_available > status.feature_level {
         let message = format!(
             "all nodes have feature level {}, the cluster uses {}",
             status.feature_level_available, status.feature_level
         );
-        let remedy = "when no downgrade is wanted any more: tidegate cluster raise-level";
+        let remedy = "once you no longer need to downgrade: tidegate cluster raise-level";
         found.push(finding(
             Severity::Notice,
             "LEVEL_AVAILABLE",
@@ -357,35 +362,35 @@ fn releases(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     }
 }
 
-fn edges_behind(facts: &Facts<'_>, found: &mut Vec<Finding>) {
+fn edges_behind(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     let is_behind =
         |edge: &&PeerEdge| edge.connected && edge.active_revision < edge.published_revision;
     let behind = names(
-        facts
+        context
             .edges
             .iter()
             .filter(is_behind)
             .map(|edge| edge.edge_id.as_str()),
     );
     if !behind.is_empty() {
-        let message = format!("edges have not taken the newest configuration: {behind}");
-        let remedy = "normal for a moment after a deployment; else: tidegate edges describe EDGE";
+        let message = format!("edges have not activated the latest configuration: {behind}");
+        let remedy = "normal just after a deployment; otherwise: tidegate edges describe EDGE";
         found.push(finding(Severity::Notice, "EDGES_BEHIND", message, remedy));
     }
-    let gone = facts.edges.iter().filter(|edge| !edge.connected);
-    let gone = names(gone.map(|edge| edge.edge_id.as_str()));
-    if !gone.is_empty() {
-        let message = format!("edges were here today and are not connected: {gone}");
-        let remedy = "if they still run, they serve what they had: look at their logs and their way to the nodes";
+    let disconnected = context.edges.iter().filter(|edge| !edge.connected);
+    let disconnected = names(disconnected.map(|edge| edge.edge_id.as_str()));
+    if !disconnected.is_empty() {
+        let message = format!("edges seen in the last day are disconnected: {disconnected}");
+        let remedy = "if they are still running, they serve their last configuration: check their logs and their connectivity to the nodes";
         found.push(finding(Severity::Warning, "EDGES_GONE", message, remedy));
     }
 }
 
-fn edges_refusing(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let refusing = facts.edges.iter().filter(|edge| !edge.nacks.is_empty());
-    let refusing = names(refusing.map(|edge| edge.edge_id.as_str()));
-    if !refusing.is_empty() {
-        let message = format!("edges could not use some objects: {refusing}");
+fn edge_rejections(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let rejecting = context.edges.iter().filter(|edge| !edge.nacks.is_empty());
+    let rejecting = names(rejecting.map(|edge| edge.edge_id.as_str()));
+    if !rejecting.is_empty() {
+        let message = format!("edges rejected some objects: {rejecting}");
         let remedy = "see which and why: tidegate edges describe EDGE";
         found.push(finding(
             Severity::Warning,
@@ -396,13 +401,13 @@ fn edges_refusing(facts: &Facts<'_>, found: &mut Vec<Finding>) {
     }
 }
 
-fn edge_caches(facts: &Facts<'_>, found: &mut Vec<Finding>) {
-    let stale = facts.edges.iter().filter(|edge| edge.cache_stale);
+fn edge_caches(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let stale = context.edges.iter().filter(|edge| edge.cache_stale);
     let stale = names(stale.map(|edge| edge.edge_id.as_str()));
     if !stale.is_empty() {
         let message =
             format!("edges cannot write their cache, and need a node to restart: {stale}");
-        let remedy = "free space in their data directory, or fix what their CACHE alarm names; they retry by themselves";
+        let remedy = "free space in their data directory, or fix the cause in their CACHE alarm; they retry automatically";
         found.push(finding(
             Severity::Warning,
             "EDGE_CACHE_STALE",
@@ -440,29 +445,29 @@ mod tests {
         }
     }
 
-    fn findings(status: &ClusterStatus, edges: &[PeerEdge], ends: &[u64]) -> Vec<Finding> {
+    fn findings(status: &ClusterStatus, edges: &[PeerEdge], expiry: &[u64]) -> Vec<Finding> {
         let token = |ends_ms: &u64| TokenRecord {
             id: "t1".to_owned(),
             expires_ms: Some(*ends_ms),
             ..TokenRecord::default()
         };
-        let join_tokens: Vec<TokenRecord> = ends.iter().map(token).collect();
-        let facts = Facts {
+        let join_tokens: Vec<TokenRecord> = expiry.iter().map(token).collect();
+        let context = CheckContext {
             status,
             edges,
             join_tokens: &join_tokens,
             now_ms: NOW_MS,
         };
-        diagnose(&facts).findings
+        diagnose(&context).findings
     }
 
     #[test]
-    fn a_join_token_that_waits_for_newcomers_is_named_before_and_after_it_ends() {
+    fn reports_expiring_and_expired_join_tokens() {
         let of = |ends_ms| findings(&healthy(), &[], &[ends_ms]);
-        assert!(of(NOW_MS + JOIN_TOKEN_LEFT_MS + 1).is_empty());
+        assert!(of(NOW_MS + JOIN_TOKEN_WARNING_MS + 1).is_empty());
         for (ends_ms, expected) in [
-            (NOW_MS + 50 * HOUR_MS, "ends in 2days 2h"),
-            (NOW_MS - HOUR_MS, "has ended"),
+            (NOW_MS + 50 * HOUR_MS, "expires in 2days 2h"),
+            (NOW_MS - HOUR_MS, "has expired"),
         ] {
             let found = of(ends_ms);
             assert_eq!(found[0].code, "JOIN_TOKEN_ENDS");
@@ -472,13 +477,13 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_found_where_nothing_is_wrong() {
+    fn healthy_cluster_has_no_findings() {
         let findings = findings(&healthy(), &[], &[]);
         assert!(findings.is_empty(), "{findings:?}");
     }
 
     #[test]
-    fn each_trouble_has_a_name_and_a_remedy() {
+    fn each_finding_has_code_and_remedy() {
         let check = |change: fn(&mut ClusterStatus), expected: &[&str]| {
             let mut status = healthy();
             change(&mut status);
@@ -546,7 +551,7 @@ mod tests {
     }
 
     #[test]
-    fn edges_are_named_and_many_are_counted() {
+    fn lists_edges_and_counts_the_rest() {
         let edge = |number: u64, connected| PeerEdge {
             edge_id: format!("e{number}"),
             connected,

@@ -11,24 +11,25 @@ use tidegate_state::{Collection as _, StateReader, query};
 
 use super::doctor::{finding, names};
 use crate::{
-    Fault,
+    AdminError,
     assets::stored_kind,
-    client_address::{self, Use},
+    client_address::{self, ClientAddressUse},
     edges::state_of,
     page,
 };
 
 /// The result of each check.
-pub(super) type Checked = [Option<Finding>; 3];
+pub(super) type CheckResults = [Option<Finding>; 3];
 
-/// APIs and assets read at once.
+/// Page size when reading APIs and assets.
 const PAGE: usize = 200;
 
-/// Runs the checks. Also returns the edges that other checks should see: revoked and rejected ones are not missing.
+/// Runs the checks. Also returns the edges for the other checks, without revoked and rejected ones,
+/// which do not count as missing.
 pub(super) fn check(
     state: &dyn StateReader,
     listed: Vec<PeerEdge>,
-) -> Result<(Vec<PeerEdge>, Checked), Fault> {
+) -> Result<(Vec<PeerEdge>, CheckResults), AdminError> {
     let (mut edges, mut rejected, mut duplicates) = (Vec::new(), Vec::new(), Vec::new());
     for edge in listed {
         match state_of(state, &edge)? {
@@ -48,7 +49,7 @@ pub(super) fn check(
             "EDGES_REJECTED",
             "the control plane rejects the settings of edges",
             &rejected,
-            "see why, then correct the edge or let it join with another token: tidegate edges describe EDGE",
+            "see the reason, then correct the edge or rejoin it with another token: tidegate edges describe EDGE",
         ),
         warning(
             "EDGES_DUPLICATE",
@@ -67,7 +68,7 @@ pub(super) fn check(
 }
 
 /// Adds the results to a diagnosis, most severe findings first.
-pub(super) fn add(diagnosis: &mut Diagnosis, checked: Checked) {
+pub(super) fn add(diagnosis: &mut Diagnosis, checked: CheckResults) {
     for result in checked {
         diagnosis.checks += 1;
         diagnosis.findings.extend(result);
@@ -76,14 +77,14 @@ pub(super) fn add(diagnosis: &mut Diagnosis, checked: Checked) {
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
 }
 
-fn warning(code: &str, what: &str, found: &[String], remedy: &str) -> Option<Finding> {
-    let message = format!("{what}: {}", names(found.iter().map(String::as_str)));
+fn warning(code: &str, summary: &str, found: &[String], remedy: &str) -> Option<Finding> {
+    let message = format!("{summary}: {}", names(found.iter().map(String::as_str)));
     (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
 }
 
 /// Lists the APIs and organisations that rely on an address that clients of some edge can forge.
-fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, Fault> {
-    // One edge stands for all with the same view.
+fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, AdminError> {
+    // One edge represents all edges with the same view.
     let mut trusting = BTreeMap::<&str, BTreeMap<&str, &PeerEdge>>::new();
     for edge in edges
         .iter()
@@ -95,17 +96,17 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, F
     let mut exposed = Vec::new();
     for (environment, edges) in trusting {
         let mut objects = Vec::new();
-        page::each(
+        page::for_each(
             |after| query::apis(state, environment, after, PAGE),
             |api| objects.push(("api", api.value.id, api.value.name)),
         )?;
         let kind = AssetKind::Organization;
-        page::each(
+        page::for_each(
             |after| stored_kind(kind).list(state, environment, after, PAGE),
             |asset| objects.push((kind.as_str(), asset.value.id, asset.value.name)),
         )?;
         for (kind, id, name) in objects {
-            let used = Use::find(state, environment, kind, &id)?;
+            let used = ClientAddressUse::find(state, environment, kind, &id)?;
             if used.is_some_and(|used| edges.values().any(|edge| used.is_exposed_on(edge))) {
                 exposed.push(format!("{kind} {name:?}"));
             }

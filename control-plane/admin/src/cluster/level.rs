@@ -1,33 +1,33 @@
-//! Raising the feature level once every member is upgraded.
+//! Raises the feature level once every member is upgraded.
 
 use tidegate_proto::admin::v1::RaiseFeatureLevelResponse;
 use tidegate_state::{ResourceKind, op::SetFeatureLevel, query};
 
 use super::service::ClusterService;
-use crate::{Call, Decision, Fault, Intent};
+use crate::{AdminError, Call, IdempotentRequest, PreparedWrite};
 
 impl ClusterService {
-    /// Raises the level to the lowest of all members. A member that does not answer may be of an older release, which
-    /// would stop at the first entry it does not know: then nothing is raised.
+    /// Raises the level to the lowest of all members. Fails if a member is unreachable: it might
+    /// run an older release, which would stop at the first unknown entry.
     pub(super) async fn raise_level(
         &self,
         call: &Call,
-    ) -> Result<RaiseFeatureLevelResponse, Fault> {
-        let described = self.peers.describe_members().await;
+    ) -> Result<RaiseFeatureLevelResponse, AdminError> {
+        let statuses = self.peers.describe_members().await;
         let members = self.store.consensus().status().members;
-        let silent: Vec<String> = members
+        let unreachable: Vec<String> = members
             .iter()
-            .filter(|member| !described.contains_key(&member.id))
+            .filter(|member| !statuses.contains_key(&member.id))
             .map(|member| member.id.to_string())
             .collect();
-        if !silent.is_empty() {
+        if !unreachable.is_empty() {
             let message = format!(
-                "node {} does not answer, so nobody knows its release; bring it back or remove it first",
-                silent.join(", node ")
+                "node {} is unreachable, so its release is unknown; restart it or remove it first",
+                unreachable.join(", node ")
             );
-            return Err(Fault::refused("MEMBER_UNREACHABLE", message));
+            return Err(AdminError::precondition("MEMBER_UNREACHABLE", message));
         }
-        let levels = described.values().map(|member| member.node.feature_level);
+        let levels = statuses.values().map(|member| member.node.feature_level);
         let after = levels.min().unwrap_or(1);
         let before = self
             .store
@@ -39,17 +39,18 @@ impl ClusterService {
                 after: before,
             });
         }
-        let intent = Intent::new(call, "RaiseFeatureLevel", "", &after.to_be_bytes())?;
-        let decide = move |state: &dyn tidegate_state::StateReader| {
-            let mut decision = Decision::default();
+        let idempotency =
+            IdempotentRequest::new(call, "RaiseFeatureLevel", "", &after.to_be_bytes())?;
+        let prepare = move |state: &dyn tidegate_state::StateReader| {
+            let mut write = PreparedWrite::default();
             let revision = query::cluster(state)?.map_or(0, |cluster| cluster.revision);
-            decision.relies_on(ResourceKind::Cluster, "", "", revision);
+            write.require_revision(ResourceKind::Cluster, "", "", revision);
             if query::feature_level(state)? < after {
-                decision.ops.push(SetFeatureLevel { level: after }.into());
+                write.ops.push(SetFeatureLevel { level: after }.into());
             }
-            Ok(decision)
+            Ok(write)
         };
-        self.store.write(call, &intent, decide).await?;
+        self.store.write(call, &idempotency, prepare).await?;
         Ok(RaiseFeatureLevelResponse { before, after })
     }
 }

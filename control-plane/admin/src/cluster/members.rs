@@ -1,10 +1,10 @@
-//! Changing who is a member. What consensus decides by itself is whether a change is safe; here are the steps around it:
-//! who a new node is, leadership that has to move first, ids that are never used again.
+//! Membership changes. Consensus checks that a change is safe; this module does the surrounding
+//! steps: identifying a new node, transferring leadership first, and retiring node IDs.
 
 use std::time::Duration;
 
-use tidegate_consensus::{Member as Peer, MemberChange, MembersError};
-use tidegate_control_peers::{Described, Scope};
+use tidegate_consensus::{Member as Peer, MemberChange, MembershipChangeError};
+use tidegate_control_peers::{AddressScope, PeerStatus};
 use tidegate_proto::{
     admin::v1::{Member, MembersResponse},
     raft::v1::NodeDescription,
@@ -13,28 +13,28 @@ use tidegate_state::{NodeRecord, StateReader, Txn, level, op::PutNode, query};
 use tidegate_telemetry::clock::now_ms;
 
 use super::service::ClusterService;
-use crate::{Call, Decision, Fault, Intent};
+use crate::{AdminError, Call, IdempotentRequest, PreparedWrite};
 
-/// Pause between two looks at a node that is being filled.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Poll interval while a new node catches up.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl ClusterService {
-    /// Adds the node that listens at `address` as a learner, and waits until it has the state.
-    pub(super) async fn add(&self, call: &Call, address: &str) -> Result<Member, Fault> {
+    /// Adds the node at `address` as a learner and waits until it has caught up.
+    pub(super) async fn add(&self, call: &Call, address: &str) -> Result<Member, AdminError> {
         let Some((host, _port)) = address
             .rsplit_once(':')
             .filter(|(host, _)| !host.is_empty())
         else {
-            return Err(Fault::field("raft_address", "expected HOST:PORT"));
+            return Err(AdminError::field("raft_address", "expected HOST:PORT"));
         };
         let members = self.store.consensus().status().members;
-        may_meet(&members, address)?;
-        let Described { node, .. } = self.peers.describe(address).await.map_err(|error| {
+        check_reachable(&members, address)?;
+        let PeerStatus { node, .. } = self.peers.describe(address).await.map_err(|error| {
             let message = format!(
-                "no node of this cluster answers at {address}: start it with --join ({})",
+                "no node of this cluster responds at {address}: start it with --join ({})",
                 error.message()
             );
-            Fault::Unreachable {
+            AdminError::Unreachable {
                 key: "NODE_UNREACHABLE",
                 message,
             }
@@ -45,59 +45,67 @@ impl ClusterService {
             grpc_address: format!("{host}:{}", node.grpc_port),
         };
         if !members.iter().any(|member| member.id == added.id) {
-            self.record_newcomer(call, node).await?;
+            self.record_new_node(call, node).await?;
             let change = MemberChange::Add(added.clone());
             self.change(call, &change).await?;
         }
-        self.await_filled(call, address).await?;
+        self.await_caught_up(call, address).await?;
         let members = self.status(call).await?.members;
         let member = members.into_iter().find(|member| member.id == added.id);
-        member.ok_or_else(|| Fault::not_found("node", &added.id.to_string()))
+        member.ok_or_else(|| AdminError::not_found("node", &added.id.to_string()))
     }
 
-    /// Writes who a new node is, if it may come.
-    async fn record_newcomer(&self, call: &Call, node: NodeDescription) -> Result<(), Fault> {
+    /// Validates a new node and records its identity.
+    async fn record_new_node(&self, call: &Call, node: NodeDescription) -> Result<(), AdminError> {
         let record = NodeRecord {
             id: node.node_id,
             incarnation: node.incarnation.clone(),
             region: node.region.clone(),
             is_removed: false,
         };
-        let decide = move |state: &dyn StateReader| {
-            may_come(state, &node)?;
-            let mut decision = Decision::default();
+        let prepare = move |state: &dyn StateReader| {
+            check_joinable(state, &node)?;
+            let mut write = PreparedWrite::default();
             let record = record.clone();
-            decision.ops.push(PutNode { record }.into());
-            Ok(decision)
+            write.ops.push(PutNode { record }.into());
+            Ok(write)
         };
-        let intent = Intent::new(call, "AddMember", "", &[])?;
-        self.store.write(call, &intent, decide).await?;
+        let idempotency = IdempotentRequest::new(call, "AddMember", "", &[])?;
+        self.store.write(call, &idempotency, prepare).await?;
         Ok(())
     }
 
-    /// Returns when the node at `address` has applied what the cluster had when this was called.
-    async fn await_filled(&self, call: &Call, address: &str) -> Result<(), Fault> {
-        let wanted = self.store.consensus().status().committed;
+    /// Waits until the node at `address` has applied everything committed before this call.
+    async fn await_caught_up(&self, call: &Call, address: &str) -> Result<(), AdminError> {
+        let committed = self.store.consensus().status().committed;
         loop {
             let described = self.peers.describe(address).await;
-            if described.is_ok_and(|described| described.node.applied >= wanted) {
+            if described.is_ok_and(|described| described.node.applied >= committed) {
                 return Ok(());
             }
-            if call.deadline.left() <= LOOK_EVERY {
-                return Err(Fault::refused(
+            if call.deadline.remaining() <= POLL_INTERVAL {
+                return Err(AdminError::precondition(
                     "STILL_FILLING",
-                    "the node is a learner now and is still being filled; see tidegate cluster status",
+                    "the node was added as a learner and is still catching up; see tidegate cluster status",
                 ));
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    pub(super) async fn promote(&self, call: &Call, node: u64) -> Result<MembersResponse, Fault> {
+    pub(super) async fn promote(
+        &self,
+        call: &Call,
+        node: u64,
+    ) -> Result<MembersResponse, AdminError> {
         self.change(call, &MemberChange::Promote(node)).await
     }
 
-    pub(super) async fn demote(&self, call: &Call, node: u64) -> Result<MembersResponse, Fault> {
+    pub(super) async fn demote(
+        &self,
+        call: &Call,
+        node: u64,
+    ) -> Result<MembersResponse, AdminError> {
         self.release_leadership(call, node).await?;
         self.change(call, &MemberChange::Demote(node)).await
     }
@@ -107,17 +115,21 @@ impl ClusterService {
         call: &Call,
         old: u64,
         new: u64,
-    ) -> Result<MembersResponse, Fault> {
+    ) -> Result<MembersResponse, AdminError> {
         let leaving = self.member(old);
         self.release_leadership(call, old).await?;
         let replaced = self
             .change(call, &MemberChange::Replace { old, new })
             .await?;
-        self.bury(call, old, leaving).await?;
+        self.retire(call, old, leaving).await?;
         Ok(replaced)
     }
 
-    pub(super) async fn remove(&self, call: &Call, node: u64) -> Result<MembersResponse, Fault> {
+    pub(super) async fn remove(
+        &self,
+        call: &Call,
+        node: u64,
+    ) -> Result<MembersResponse, AdminError> {
         let leaving = self.member(node);
         let is_half_removed = leaving.is_none() && {
             let work = move |state: &dyn StateReader| Ok(query::node(state, node)?);
@@ -130,18 +142,22 @@ impl ClusterService {
             self.release_leadership(call, node).await?;
             self.change(call, &MemberChange::Remove(node)).await?
         };
-        self.bury(call, node, leaving).await?;
+        self.retire(call, node, leaving).await?;
         Ok(removed)
     }
 
-    pub(super) async fn repair(&self, call: &Call) -> Result<MembersResponse, Fault> {
+    pub(super) async fn repair(&self, call: &Call) -> Result<MembersResponse, AdminError> {
         self.change(call, &MemberChange::Settle).await
     }
 
-    async fn change(&self, call: &Call, change: &MemberChange) -> Result<MembersResponse, Fault> {
+    async fn change(
+        &self,
+        call: &Call,
+        change: &MemberChange,
+    ) -> Result<MembersResponse, AdminError> {
         let consensus = self.store.consensus();
         consensus
-            .change_members(change, call.deadline.left())
+            .change_members(change, call.deadline.remaining())
             .await?;
         Ok(self.voters())
     }
@@ -157,8 +173,9 @@ impl ClusterService {
         members.into_iter().find(|member| member.id == node)
     }
 
-    /// A leader that stops voting would leave its followers to an election.
-    async fn release_leadership(&self, call: &Call, node: u64) -> Result<(), Fault> {
+    /// Transfers leadership away from `node`. A leader that simply stopped voting would force an
+    /// election.
+    async fn release_leadership(&self, call: &Call, node: u64) -> Result<(), AdminError> {
         let status = self.store.consensus().status();
         if status.leader_id == Some(node) && status.voters.len() > 1 {
             self.move_leader(call, None).await?;
@@ -166,10 +183,10 @@ impl ClusterService {
         Ok(())
     }
 
-    /// Spends the id of a node that has left, and tells the node to stop.
-    async fn bury(&self, call: &Call, id: u64, node: Option<Peer>) -> Result<(), Fault> {
+    /// Retires the ID of a removed node and tells the node to stop.
+    async fn retire(&self, call: &Call, id: u64, node: Option<Peer>) -> Result<(), AdminError> {
         let consensus = self.store.consensus();
-        // An older cluster has no records; its operators keep ids apart themselves.
+        // An older cluster has no node records; its operators must avoid reusing IDs themselves.
         if query::feature_level(&consensus.state())? >= level::NODE_RECORDS {
             let record = NodeRecord {
                 id,
@@ -182,46 +199,48 @@ impl ClusterService {
                 ops: vec![PutNode { record }.into()],
                 ..Txn::default()
             };
-            // Without reading first: if this is the node that has left, it gets no entries any more.
-            consensus.propose(txn, call.deadline.left()).await?;
+            // Propose without reading first: if this is the removed node, it no longer receives
+            // entries.
+            consensus.propose(txn, call.deadline.remaining()).await?;
         }
         if let Some(node) = node
-            && let Err(error) = self.store.consensus().tell_removed(&node).await
+            && let Err(error) = self.store.consensus().notify_removed(&node).await
         {
-            tracing::info!(node = id, %error, "a removed node learns it when it comes back");
+            tracing::info!(node = id, %error, "cannot notify the removed node; it will find out when it reconnects");
         }
         Ok(())
     }
 }
 
-/// Refuses a node at an address from which it would look for the members in vain: on its own machine, where it would
-/// even find itself.
-fn may_meet(members: &[Peer], address: &str) -> Result<(), Fault> {
-    let scope = Scope::of(address);
-    if scope == Scope::Unspecified {
+/// Rejects a node that could not reach the members from `address`, for example because their
+/// loopback addresses would lead to its own machine.
+fn check_reachable(members: &[Peer], address: &str) -> Result<(), AdminError> {
+    let scope = AddressScope::of(address);
+    if scope == AddressScope::Unspecified {
         let expected = "the address by which others reach the node";
-        return Err(Fault::field("raft_address", expected));
+        return Err(AdminError::field("raft_address", expected));
     }
-    let hidden = members
+    let unreachable = members
         .iter()
-        .find(|member| Scope::of(&member.raft_address) < scope);
+        .find(|member| AddressScope::of(&member.raft_address) < scope);
     let Some(Peer {
         id, raft_address, ..
-    }) = hidden
+    }) = unreachable
     else {
         return Ok(());
     };
     let message = format!(
-        "node {id} is known as {raft_address}, where other machines do not find it. Replace it by one with an address that \
-         they reach; a node alone can be stopped and told its address: tidegate-control recover --force-new-cluster \
+        "node {id} is known as {raft_address}, which other machines cannot reach. Replace it \
+         with a node that has a reachable address; a single node can be stopped and given its \
+         address: tidegate-control recover --force-new-cluster \
          --advertise HOST"
     );
-    Err(Fault::refused("MEMBER_OUT_OF_REACH", message))
+    Err(AdminError::precondition("MEMBER_OUT_OF_REACH", message))
 }
 
-/// Refuses a node that would not fit, with what to change.
-fn may_come(state: &dyn StateReader, node: &NodeDescription) -> Result<(), Fault> {
-    let refuse = |key, message: String| Err(Fault::refused(key, message));
+/// Rejects an incompatible node, with a remedy.
+fn check_joinable(state: &dyn StateReader, node: &NodeDescription) -> Result<(), AdminError> {
+    let reject = |key, message: String| Err(AdminError::precondition(key, message));
     let cluster = query::cluster(state)?.map(|cluster| cluster.value);
     let cluster = cluster.unwrap_or_default();
     if node.cluster_id != cluster.cluster_id {
@@ -229,44 +248,48 @@ fn may_come(state: &dyn StateReader, node: &NodeDescription) -> Result<(), Fault
             "the node belongs to cluster {:?}, this is {:?}: start it with an empty --data-dir and a join bundle of this one",
             node.cluster_id, cluster.cluster_id
         );
-        return refuse("OTHER_CLUSTER", message);
+        return reject("OTHER_CLUSTER", message);
     }
-    let known = query::nodes(state)?;
-    let before = known.iter().find(|record| record.id == node.node_id);
+    let records = query::nodes(state)?;
+    let before = records.iter().find(|record| record.id == node.node_id);
     if before.is_some_and(|before| before.is_removed || before.incarnation != node.incarnation) {
         let message = format!(
-            "id {} was used before, and ids are never used again: start the node with an empty --data-dir and a new join \
-             bundle",
+            "id {} was used before, and ids are never reused: start the node with an empty \
+             --data-dir and a new join bundle",
             node.node_id
         );
-        return refuse("NODE_ID_USED", message);
+        return reject("NODE_ID_USED", message);
     }
     if node.initialized && before.is_none() {
-        let message = "the node has data of its own: start it with an empty --data-dir".to_owned();
-        return refuse("NODE_NOT_EMPTY", message);
+        let message = "the node already has data: start it with an empty --data-dir".to_owned();
+        return reject("NODE_NOT_EMPTY", message);
     }
     if node.feature_level < cluster.feature_level {
         let message = format!(
             "the node's release has feature level {}, the cluster uses {}: upgrade the node first",
             node.feature_level, cluster.feature_level
         );
-        return refuse("NODE_TOO_OLD", message);
+        return reject("NODE_TOO_OLD", message);
     }
     if cluster.feature_level < level::NODE_RECORDS {
         let message =
             "the cluster is at an older feature level: tidegate cluster raise-level first";
-        return refuse("FEATURE_LEVEL", message.to_owned());
+        return reject("FEATURE_LEVEL", message.to_owned());
     }
     Ok(())
 }
 
-impl From<MembersError> for Fault {
-    fn from(error: MembersError) -> Self {
+impl From<MembershipChangeError> for AdminError {
+    fn from(error: MembershipChangeError) -> Self {
         match error {
-            MembersError::Refused(message) => Self::refused("MEMBERS_UNCHANGED", message),
-            MembersError::NoLeader => Self::NoLeader,
-            MembersError::Shutdown => Self::Shutdown,
-            MembersError::Unknown(_) => Self::refused("MEMBERS_UNKNOWN", error.to_string()),
+            MembershipChangeError::Rejected(message) => {
+                Self::precondition("MEMBERS_UNCHANGED", message)
+            }
+            MembershipChangeError::NoLeader => Self::NoLeader,
+            MembershipChangeError::Shutdown => Self::Shutdown,
+            MembershipChangeError::Unknown(_) => {
+                Self::precondition("MEMBERS_UNKNOWN", error.to_string())
+            }
         }
     }
 }
@@ -281,7 +304,7 @@ mod tests {
 
     use super::*;
 
-    /// Nodes 1 and 2 are known, 2 is gone.
+    /// Nodes 1 and 2 are recorded, and 2 is removed.
     fn state(feature_level: u32) -> MemoryState {
         let node = |id, is_removed| -> Op {
             let record = NodeRecord {
@@ -315,15 +338,15 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_is_let_in_only_where_it_finds_the_members() {
-        let check = |known: &str, address: &str, fits: bool| {
+    fn new_node_must_reach_members() {
+        let check = |records: &str, address: &str, fits: bool| {
             let member = Peer {
                 id: 1,
-                raft_address: known.to_owned(),
-                grpc_address: known.to_owned(),
+                raft_address: records.to_owned(),
+                grpc_address: records.to_owned(),
             };
-            let judged = may_meet(&[member], address);
-            assert_eq!(judged.is_ok(), fits, "{known}, {address}: {judged:?}");
+            let judged = check_reachable(&[member], address);
+            assert_eq!(judged.is_ok(), fits, "{records}, {address}: {judged:?}");
         };
         check("10.0.0.1:7401", "10.0.0.2:7401", true);
         check("10.0.0.1:7401", "127.0.0.1:7501", true);
@@ -335,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_fits_or_is_told_what_to_change() {
+    fn rejects_incompatible_node_with_remedy() {
         let check = |feature_level, change: fn(&mut NodeDescription), expected: &str| {
             let mut node = NodeDescription {
                 node_id: 3,
@@ -345,19 +368,22 @@ mod tests {
                 ..NodeDescription::default()
             };
             change(&mut node);
-            match may_come(&state(feature_level), &node) {
+            match check_joinable(&state(feature_level), &node) {
                 Ok(()) => assert_eq!(expected, "", "{node:?}"),
-                Err(fault) => {
-                    let told = fault.to_string();
-                    assert!(!expected.is_empty() && told.contains(expected), "{told}");
+                Err(error) => {
+                    let error_text = error.to_string();
+                    assert!(
+                        !expected.is_empty() && error_text.contains(expected),
+                        "{error_text}"
+                    );
                 }
             }
         };
         let level = level::SUPPORTED;
         check(level, |_| (), "");
         check(level, |node| node.cluster_id.clear(), "this is \"c\"");
-        check(level, |node| node.node_id = 2, "never used again");
-        check(level, |node| node.node_id = 1, "never used again");
+        check(level, |node| node.node_id = 2, "never reused");
+        check(level, |node| node.node_id = 1, "never reused");
         check(level, |node| node.initialized = true, "empty --data-dir");
         check(level, |node| node.feature_level = 1, "upgrade the node");
         check(1, |_| (), "raise-level");

@@ -1,4 +1,4 @@
-//! The control-plane cluster itself: who is in it, how it is, and its backups.
+//! The cluster service: membership, status, key rotation and backups.
 
 mod backup;
 mod doctor;

@@ -21,7 +21,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::rotation::Rotation;
-use crate::{Call, Fault, Intent, Store};
+use crate::{AdminError, Call, IdempotentRequest, Store};
 
 /// Serves `tidegate.admin.v1.ClusterService`.
 pub(crate) struct ClusterService {
@@ -30,8 +30,8 @@ pub(crate) struct ClusterService {
     pub(super) edges: Arc<EdgeDirectory>,
     pub(super) signing: Arc<SigningKeys>,
     rotation: Rotation,
-    /// Held by the one backup that may be under way on this node.
-    pub(super) backing_up: Arc<Semaphore>,
+    /// Limits this node to one backup at a time.
+    pub(super) backup_permit: Arc<Semaphore>,
 }
 
 impl std::fmt::Debug for ClusterService {
@@ -43,7 +43,7 @@ impl std::fmt::Debug for ClusterService {
 }
 
 impl ClusterService {
-    /// `signing` vouches for backups.
+    /// Creates the service. `signing` signs backups.
     pub(crate) fn new(
         store: Store,
         edges: Arc<EdgeDirectory>,
@@ -57,17 +57,17 @@ impl ClusterService {
             edges,
             signing,
             rotation,
-            backing_up: Arc::new(Semaphore::new(1)),
+            backup_permit: Arc::new(Semaphore::new(1)),
         }
     }
 
-    /// Moves leadership, to the most advanced other voter if `to` is `None`.
-    pub(super) async fn move_leader(&self, call: &Call, to: Option<u64>) -> Result<(), Fault> {
+    /// Transfers leadership, to the most up-to-date other voter if `to` is `None`.
+    pub(super) async fn move_leader(&self, call: &Call, to: Option<u64>) -> Result<(), AdminError> {
         let moved = self.store.consensus().transfer_leader(to);
         timeout_at(call.deadline.at(), moved)
             .await
-            .map_err(|_elapsed| Fault::Deadline)?
-            .map_err(|error| Fault::refused("TRANSFER_FAILED", error.to_string()))
+            .map_err(|_elapsed| AdminError::Deadline)?
+            .map_err(|error| AdminError::precondition("TRANSFER_FAILED", error.to_string()))
     }
 }
 
@@ -92,7 +92,7 @@ impl cluster_service_server::ClusterService for ClusterService {
         if let Some(to) = to
             && !members.iter().any(|member| member.id == to)
         {
-            return Err(Fault::not_found("node", &to.to_string()).into());
+            return Err(AdminError::not_found("node", &to.to_string()).into());
         }
         self.move_leader(&call, to).await?;
         Ok(Response::new(TransferLeaderResponse {}))
@@ -104,10 +104,10 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<RotateAuthorityResponse>, Status> {
         let call = Call::of(&request)?;
         let key = request.into_inner().idempotency_key;
-        let intent = Intent::new(&call, "RotateAuthority", &key, b"")?;
+        let idempotency = IdempotentRequest::new(&call, "RotateAuthority", &key, b"")?;
         let rotation = self.rotation.clone();
-        let decide = move |state: &dyn StateReader| rotation.authority(state);
-        let committed = self.store.write(&call, &intent, decide).await?;
+        let prepare = move |state: &dyn StateReader| rotation.authority(state);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
         let work = |state: &dyn StateReader| Ok(query::authorities(state)?);
         let authorities = self.store.read_after(&call, &committed, work).await?;
         let previous = authorities.iter().rev().nth(1);
@@ -119,7 +119,7 @@ impl cluster_service_server::ClusterService for ClusterService {
         };
         tracing::info!(
             number = response.number,
-            "another certificate authority issues"
+            "rotated the certificate authority"
         );
         Ok(Response::new(response))
     }
@@ -133,11 +133,11 @@ impl cluster_service_server::ClusterService for ClusterService {
             idempotency_key: key,
             is_compromised,
         } = request.into_inner();
-        let intent = Intent::new(&call, "PrepareSigningKey", &key, b"")?;
+        let idempotency = IdempotentRequest::new(&call, "PrepareSigningKey", &key, b"")?;
         let rotation = self.rotation.clone();
-        let decide = move |state: &dyn StateReader| rotation.signing_key(state);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let (rotation, public_key) = (self.rotation.clone(), committed.answer.clone());
+        let prepare = move |state: &dyn StateReader| rotation.signing_key(state);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let (rotation, public_key) = (self.rotation.clone(), committed.response.clone());
         let work =
             move |state: &dyn StateReader| rotation.next_keyset(state, &public_key, is_compromised);
         let (previous, keyset) = self.store.read_after(&call, &committed, work).await?;
@@ -154,14 +154,15 @@ impl cluster_service_server::ClusterService for ClusterService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RotateSigningKey", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "RotateSigningKey", &body.idempotency_key, &content)?;
         let signed = SignedKeyset::decode(&body.signed_keyset)
-            .map_err(|error| Fault::field("signed_keyset", &error.to_string()))?;
-        let decide = move |state: &dyn StateReader| Rotation::keyset(state, &signed);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let response = RotateSigningKeyResponse::decode(committed.answer.clone())
-            .map_err(|error| Fault::Internal(error.to_string()))?;
-        tracing::info!(key_id = response.key_id, "another key signs views");
+            .map_err(|error| AdminError::field("signed_keyset", &error.to_string()))?;
+        let prepare = move |state: &dyn StateReader| Rotation::keyset(state, &signed);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let response = RotateSigningKeyResponse::decode(committed.response.clone())
+            .map_err(|error| AdminError::Internal(error.to_string()))?;
+        tracing::info!(key_id = response.key_id, "rotated the view signing key");
         Ok(Response::new(response))
     }
 

@@ -1,40 +1,41 @@
-//! How the cluster is: what this node knows, and what every member says about itself.
+//! Cluster status: this node's view, combined with what each member reports.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use tidegate_consensus::Status as Consensus;
-use tidegate_control_peers::Described;
+use tidegate_control_peers::PeerStatus;
 use tidegate_proto::admin::v1::{ClusterStatus, Member};
 use tidegate_state::{ClusterRecord, StateReader, query};
 
 use super::service::ClusterService;
-use crate::{Call, Fault};
+use crate::{AdminError, Call};
 
-/// Time a leader gets to prove that a majority follows it, when this node does not reach one itself.
+/// Timeout for the leader to confirm its quorum when this node cannot reach one itself.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl ClusterService {
-    /// Answers from this node and the members it reaches: it must say something when the cluster has no leader, too.
-    pub(super) async fn status(&self, call: &Call) -> Result<ClusterStatus, Fault> {
+    /// Builds the status from this node and the reachable members, so that it works without a
+    /// leader.
+    pub(super) async fn status(&self, call: &Call) -> Result<ClusterStatus, AdminError> {
         let work = |state: &dyn StateReader| Ok(query::cluster(state)?);
         let cluster = self.store.read_local(call, work).await?;
         let cluster = cluster.map(|cluster| cluster.value).unwrap_or_default();
-        let described = self.peers.describe_members().await;
+        let peer_status = self.peers.describe_members().await;
         let consensus = self.store.consensus();
         // A node remembers its last leader until another one is elected, which never happens without a majority.
-        let has_leader = is_leader_plausible(&consensus.status(), &described) || {
-            let timeout = CONFIRM_TIMEOUT.min(call.deadline.left() / 2);
+        let has_leader = is_leader_plausible(&consensus.status(), &peer_status) || {
+            let timeout = CONFIRM_TIMEOUT.min(call.deadline.remaining() / 2);
             consensus.read_index(timeout).await.is_ok()
         };
         let mut status = consensus.status();
         status.leader_id = status.leader_id.filter(|_| has_leader);
-        Ok(summary(cluster, &status, &described))
+        Ok(summary(cluster, &status, &peer_status))
     }
 }
 
 /// Whether the last known leader and a majority of the voters respond to this node.
-fn is_leader_plausible(status: &Consensus, described: &BTreeMap<u64, Described>) -> bool {
-    let responds = |id: &u64| described.contains_key(id);
+fn is_leader_plausible(status: &Consensus, peer_status: &BTreeMap<u64, PeerStatus>) -> bool {
+    let responds = |id: &u64| peer_status.contains_key(id);
     let responding = status.voters.iter().filter(|id| responds(id)).count();
     status.leader_id.as_ref().is_some_and(responds) && responding > status.voters.len() / 2
 }
@@ -42,13 +43,13 @@ fn is_leader_plausible(status: &Consensus, described: &BTreeMap<u64, Described>)
 fn summary(
     cluster: ClusterRecord,
     status: &Consensus,
-    described: &BTreeMap<u64, Described>,
+    peer_status: &BTreeMap<u64, PeerStatus>,
 ) -> ClusterStatus {
-    // The newest entry anybody knows of: this node may be cut off, or behind.
-    let applied = described.values().map(|member| member.node.applied);
+    // The latest index known to any member: this node may be partitioned or lagging.
+    let applied = peer_status.values().map(|member| member.node.applied);
     let newest = applied.fold(status.committed, u64::max);
     let members = status.members.iter().map(|member| {
-        let known = Member {
+        let base = Member {
             id: member.id,
             raft_address: member.raft_address.clone(),
             grpc_address: member.grpc_address.clone(),
@@ -62,12 +63,12 @@ fn summary(
             matched_index: status.matched.get(&member.id).copied().unwrap_or_default(),
             ..Member::default()
         };
-        match described.get(&member.id) {
-            Some(described) => with_description(known, described, newest),
-            None => known,
+        match peer_status.get(&member.id) {
+            Some(peer_status) => with_peer_status(base, peer_status, newest),
+            None => base,
         }
     });
-    let levels = described.values().map(|member| member.node.feature_level);
+    let levels = peer_status.values().map(|member| member.node.feature_level);
     ClusterStatus {
         cluster_id: cluster.cluster_id,
         epoch: cluster.epoch,
@@ -83,8 +84,8 @@ fn summary(
     }
 }
 
-fn with_description(known: Member, described: &Described, newest: u64) -> Member {
-    let node = &described.node;
+fn with_peer_status(base: Member, peer_status: &PeerStatus, newest: u64) -> Member {
+    let node = &peer_status.node;
     Member {
         reachable: true,
         region: node.region.clone(),
@@ -95,8 +96,8 @@ fn with_description(known: Member, described: &Described, newest: u64) -> Member
         disk_free_bytes: node.disk_free_bytes,
         disk_reserve_bytes: node.disk_reserve_bytes,
         snapshot_bytes: node.snapshot_bytes,
-        clock_ahead_ms: described.clock_ahead_ms,
+        clock_ahead_ms: peer_status.clock_ahead_ms,
         certificate_ends_ms: node.certificate_ends_ms,
-        ..known
+        ..base
     }
 }

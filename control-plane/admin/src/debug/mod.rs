@@ -1,7 +1,7 @@
-//! Trying drafts: one request through an API that is not deployed, on one edge.
+//! Debug requests: runs one request through an undeployed draft on one edge.
 //!
-//! What an edge runs must be signed, so the draft travels in an order: signed like a view, for that edge alone, and for
-//! one run that the edge itself has opened with a challenge.
+//! Edges run only signed content, so the draft is sent in a request that is signed like a view. It
+//! is valid for that edge only, and for one run, which the edge opens with a challenge.
 
 mod request;
 mod service;

@@ -1,29 +1,29 @@
-//! What a request must look like before an edge sees it.
+//! Validates a debug request before it is sent to an edge.
 
 use http::{HeaderName, HeaderValue, Method, Uri};
 use tidegate_proto::report::v1::HttpRequest;
 
-use crate::Fault;
+use crate::AdminError;
 
-/// Longest path and query, in bytes.
+/// Maximum length of path and query in bytes.
 const TARGET_BYTES_MAX: usize = 8 * 1024;
-/// Most header fields, and their bytes together.
+/// Maximum number of header fields, and their maximum total size.
 const HEADERS_MAX: usize = 100;
 const HEADER_BYTES_MAX: usize = 64 * 1024;
-/// Longest body.
+/// Maximum body size.
 const BODY_BYTES_MAX: usize = 1024 * 1024;
 
-/// Gives the request back if a client could send it, within bounds.
-pub(super) fn checked(request: HttpRequest) -> Result<HttpRequest, Fault> {
-    let wrong = |field: &str, expected: &str| Err(Fault::field(field, expected));
+/// Returns the request if it is well formed and within the limits.
+pub(super) fn validate(request: HttpRequest) -> Result<HttpRequest, AdminError> {
+    let invalid = |field: &str, expected: &str| Err(AdminError::field(field, expected));
     let method = Method::from_bytes(request.method.as_bytes());
     if !method.is_ok_and(|method| method != Method::CONNECT) {
-        return wrong("request.method", "an HTTP method other than CONNECT");
+        return invalid("request.method", "an HTTP method other than CONNECT");
     }
     let target = &request.target;
     let is_origin = target.starts_with('/') && target.parse::<Uri>().is_ok();
     if !is_origin || target.len() > TARGET_BYTES_MAX {
-        return wrong(
+        return invalid(
             "request.target",
             "path and query, beginning with / and at most 8 KiB",
         );
@@ -33,20 +33,20 @@ pub(super) fn checked(request: HttpRequest) -> Result<HttpRequest, Fault> {
         .map(|field| field.name.len() + field.value.len())
         .sum();
     if request.headers.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
-        return wrong("request.headers", "at most 100 fields and 64 KiB");
+        return invalid("request.headers", "at most 100 fields and 64 KiB");
     }
     for (index, field) in request.headers.iter().enumerate() {
-        let is_fine = HeaderName::from_bytes(field.name.as_bytes()).is_ok()
+        let is_valid = HeaderName::from_bytes(field.name.as_bytes()).is_ok()
             && HeaderValue::from_str(&field.value).is_ok();
-        if !is_fine {
-            return wrong(
+        if !is_valid {
+            return invalid(
                 &format!("request.headers[{index}]"),
                 "a header name, and a value of one line",
             );
         }
     }
     if request.body.len() > BODY_BYTES_MAX {
-        return wrong("request.body", "at most 1 MiB");
+        return invalid("request.body", "at most 1 MiB");
     }
     Ok(request)
 }
@@ -70,14 +70,14 @@ mod tests {
     }
 
     #[test]
-    fn requests_that_no_client_could_send_are_refused_with_the_field() {
+    fn rejects_malformed_request_with_field() {
         let fine = request("POST", "/a?b=c", ("Host", "a"));
-        assert_eq!(checked(fine.clone()).unwrap(), fine);
+        assert_eq!(validate(fine.clone()).unwrap(), fine);
         let large = HttpRequest {
             body: vec![0; BODY_BYTES_MAX + 1].into(),
             ..fine.clone()
         };
-        for (wrong, field) in [
+        for (invalid, field) in [
             (request("", "/a", ("a", "b")), "request.method"),
             (request("CONNECT", "/a", ("a", "b")), "request.method"),
             (request("GET", "a", ("a", "b")), "request.target"),
@@ -87,7 +87,7 @@ mod tests {
             (request("GET", "/a", ("a", "b\r\nc")), "request.headers[0]"),
             (large, "request.body"),
         ] {
-            let Err(Fault::Invalid(violations)) = checked(wrong) else {
+            let Err(AdminError::Invalid(violations)) = validate(invalid) else {
                 panic!("{field} was not refused");
             };
             assert_eq!(violations[0].path, field);

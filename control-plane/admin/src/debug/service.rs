@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use bytes::Bytes;
 use prost::Message as _;
 use tidegate_control_auth::keys::SigningKeys;
-use tidegate_control_distribution::edges::{AskError, EdgeDirectory};
+use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_model::{Violation, tags::TagSelector};
 use tidegate_proto::{
     admin::v1::{DebugApiRequest, DebugApiResponse, debug_service_server},
@@ -15,21 +15,21 @@ use tidegate_proto::{
 };
 use tidegate_state::{StateReader, query};
 use tidegate_telemetry::clock::now_ms;
-use tidegate_view::{Hash, OBJECT_BYTES_MAX, Order, SignedOrder};
+use tidegate_view::{DebugRequest, Hash, OBJECT_BYTES_MAX, SignedDebugRequest};
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
 use super::request;
-use crate::{Call, Fault, Store, apis::Trial, environment};
+use crate::{AdminError, Call, Store, apis::DebugDraft, environment};
 
-/// Edges that are asked in turn if the caller names none.
-const EDGES_TRIED: usize = 3;
-/// Time an edge has for its challenge.
-const CHALLENGE_TIME: Duration = Duration::from_secs(5);
-/// Longest time of the request itself.
+/// Number of edges to try in turn if the caller names none.
+const EDGE_ATTEMPTS_MAX: usize = 3;
+/// Timeout for an edge's challenge.
+const CHALLENGE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum duration of the debugged request.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(60);
-/// Part of the call's time that is kept for everything but the request.
-const KEPT_TIME: Duration = Duration::from_secs(1);
+/// Part of the call's deadline reserved for everything but the request.
+const DEADLINE_MARGIN: Duration = Duration::from_secs(1);
 
 /// Serves `tidegate.admin.v1.DebugService`.
 pub(crate) struct DebugService {
@@ -44,8 +44,8 @@ impl std::fmt::Debug for DebugService {
     }
 }
 
-/// An edge that has opened a run.
-struct Opened {
+/// A debug run opened by an edge.
+struct DebugSession {
     node: u64,
     edge_id: String,
     challenge: Hash,
@@ -56,76 +56,83 @@ impl DebugService {
         Self { store, edges, keys }
     }
 
-    /// Finds an edge for the trial and gets its challenge.
+    /// Selects an edge for the draft and obtains its challenge.
     async fn open(
         &self,
         call: &Call,
-        trial: &Trial,
+        draft: &DebugDraft,
         environment: &str,
-        named: &str,
-    ) -> Result<Opened, Fault> {
+        edge_name: &str,
+    ) -> Result<DebugSession, AdminError> {
         let edges = timeout_at(call.deadline.at(), self.edges.list()).await;
-        let edges = edges.map_err(|_elapsed| Fault::Deadline)?;
-        let candidates = candidates(edges, trial, environment, named)?;
-        let mut last = Fault::refused(
-            "NO_EDGE",
-            "no edge that is connected is entitled to this API",
-        );
-        for (node, edge_id) in candidates.into_iter().take(EDGES_TRIED) {
-            let deadline = call.deadline.at().min(Instant::now() + CHALLENGE_TIME);
-            let question = ask::Kind::Challenge(ChallengeAsk {});
-            let asked = self.edges.ask(node, &edge_id, question, deadline).await;
-            match asked {
+        let edges = edges.map_err(|_elapsed| AdminError::Deadline)?;
+        let candidates = candidates(edges, draft, environment, edge_name)?;
+        let mut last =
+            AdminError::precondition("NO_EDGE", "no connected edge is entitled to this API");
+        for (node, edge_id) in candidates.into_iter().take(EDGE_ATTEMPTS_MAX) {
+            let deadline = call.deadline.at().min(Instant::now() + CHALLENGE_TIMEOUT);
+            let query_kind = ask::Kind::Challenge(ChallengeAsk {});
+            let result = self.edges.query(node, &edge_id, query_kind, deadline).await;
+            match result {
                 Ok(answer::Kind::Challenge(challenge)) => {
-                    let challenge = Hash::try_from(challenge.as_ref())
-                        .map_err(|_wrong_length| unanswered(&edge_id, AskError::Unsupported))?;
-                    return Ok(Opened {
+                    let challenge =
+                        Hash::try_from(challenge.as_ref()).map_err(|_wrong_length| {
+                            edge_unreachable(&edge_id, QueryError::Unsupported)
+                        })?;
+                    return Ok(DebugSession {
                         node,
                         edge_id,
                         challenge,
                     });
                 }
-                Ok(_) => last = unanswered(&edge_id, AskError::Unsupported),
-                Err(error) => last = unanswered(&edge_id, error),
+                Ok(_) => last = edge_unreachable(&edge_id, QueryError::Unsupported),
+                Err(error) => last = edge_unreachable(&edge_id, error),
             }
         }
         Err(last)
     }
 
-    /// Signs an order of `content` for the edge and waits for what becomes of it.
-    async fn run(&self, call: &Call, opened: &Opened, content: Bytes) -> Result<Trace, Fault> {
+    /// Signs `content` for the edge and waits for the trace.
+    async fn run(
+        &self,
+        call: &Call,
+        session: &DebugSession,
+        content: Bytes,
+    ) -> Result<Trace, AdminError> {
         let trust_domain = self
             .store
             .read_local(call, |state| Ok(query::cluster(state)?))
             .await?
-            .ok_or_else(|| Fault::Internal("there is no cluster".to_owned()))?
+            .ok_or_else(|| AdminError::Internal("there is no cluster".to_owned()))?
             .value
             .trust_domain;
-        let order = Order {
+        let order = DebugRequest {
             trust_domain,
-            edge_id: opened.edge_id.clone(),
-            challenge: opened.challenge,
+            edge_id: session.edge_id.clone(),
+            challenge: session.challenge,
             issued_ms: now_ms(),
             content,
         };
-        let signed = SignedOrder::sign(&order, &*self.keys.current()?)?;
-        let question = ask::Kind::Debug(tidegate_sync::order_to_wire(signed));
+        let signed = SignedDebugRequest::sign(&order, &*self.keys.current()?)?;
+        let query_kind = ask::Kind::Debug(tidegate_sync::debug_request_to_wire(signed));
         let deadline = call.deadline.at();
-        let asked = self
+        let result = self
             .edges
-            .ask(opened.node, &opened.edge_id, question, deadline);
-        let asked = asked.await;
-        let ran = match asked.map_err(|error| unanswered(&opened.edge_id, error))? {
-            answer::Kind::Debug(ran) => ran.kind,
+            .query(session.node, &session.edge_id, query_kind, deadline);
+        let result = result.await;
+        let outcome = match result.map_err(|error| edge_unreachable(&session.edge_id, error))? {
+            answer::Kind::Debug(outcome) => outcome.kind,
             answer::Kind::Endpoints(_)
             | answer::Kind::KafkaSessions(_)
             | answer::Kind::Challenge(_)
             | answer::Kind::Busy(_) => None,
         };
-        match ran {
+        match outcome {
             Some(debug_result::Kind::Trace(trace)) => Ok(*trace),
-            Some(debug_result::Kind::Refused(refusal)) => Err(refused(&opened.edge_id, refusal)),
-            None => Err(unanswered(&opened.edge_id, AskError::Unsupported)),
+            Some(debug_result::Kind::Refused(rejection)) => {
+                Err(rejection_error(&session.edge_id, rejection))
+            }
+            None => Err(edge_unreachable(&session.edge_id, QueryError::Unsupported)),
         }
     }
 }
@@ -144,97 +151,101 @@ impl debug_service_server::DebugService for DebugService {
             request,
         } = request.into_inner();
         let environment = environment(&target)?;
-        let request = request::checked(request.unwrap_or_default())?;
+        let request = request::validate(request.unwrap_or_default())?;
         let target = environment.clone();
-        let work = move |state: &dyn StateReader| Trial::of_draft(state, &target, &api);
-        let trial = self.store.read(&call, work).await?;
-        let opened = self.open(&call, &trial, &environment, &edge).await?;
-        let left = call.deadline.left();
-        let time = left.saturating_sub(KEPT_TIME.min(left / 4));
+        let work = move |state: &dyn StateReader| DebugDraft::of_draft(state, &target, &api);
+        let draft = self.store.read(&call, work).await?;
+        let session = self.open(&call, &draft, &environment, &edge).await?;
+        let left = call.deadline.remaining();
+        let time = left.saturating_sub(DEADLINE_MARGIN.min(left / 4));
         let time_ms = time.min(REQUEST_TIME_MAX).as_millis();
         let content = DebugOrder {
-            object: trial.object,
+            object: draft.object,
             request: Some(request),
             time_ms: u32::try_from(time_ms).unwrap_or(u32::MAX),
         };
         if content.encoded_len() > OBJECT_BYTES_MAX {
-            let message = "the definition and the request are too large together";
-            return Err(Fault::refused("TOO_LARGE", message).into());
+            let message = "the definition and the request together exceed the size limit";
+            return Err(AdminError::precondition("TOO_LARGE", message).into());
         }
-        let (actor, api, edge) = (&call.identity.name, trial.api_id, &opened.edge_id);
-        tracing::info!(actor, api, edge, "a draft is debugged");
+        let (actor, api, edge) = (&call.identity.name, draft.api_id, &session.edge_id);
+        tracing::info!(actor, api, edge, "debugging a draft");
         let content = Bytes::from(content.encode_to_vec());
-        let trace = self.run(&call, &opened, content).await?;
+        let trace = self.run(&call, &session, content).await?;
         Ok(Response::new(DebugApiResponse {
-            edge: opened.edge_id,
+            edge: session.edge_id,
             api,
             trace: Some(trace),
         }))
     }
 }
 
-/// The named edge, or all connected ones that would get the API; by id.
+/// Returns the named edge, or else all connected edges entitled to the API, sorted by ID.
 fn candidates(
     edges: Vec<(u64, PeerEdge)>,
-    trial: &Trial,
+    draft: &DebugDraft,
     environment: &str,
-    named: &str,
-) -> Result<Vec<(u64, String)>, Fault> {
+    edge_name: &str,
+) -> Result<Vec<(u64, String)>, AdminError> {
     let set = |tags: &[String]| tags.iter().cloned().collect::<BTreeSet<_>>();
-    let tags = set(&trial.tags);
-    let plan_tags: Vec<_> = trial.plan_tags.iter().map(|tags| set(tags)).collect();
+    let tags = set(&draft.tags);
+    let plan_tags: Vec<_> = draft.plan_tags.iter().map(|tags| set(tags)).collect();
     let is_entitled = |edge: &PeerEdge| {
         edge.environment == environment
             && TagSelector::parse(&edge.tags)
                 .is_ok_and(|selector| selector.entitles(&tags, &plan_tags))
     };
-    if named.is_empty() {
-        let fit = edges.into_iter();
-        let fit = fit.filter(|(_, edge)| edge.connected && is_entitled(edge));
-        let mut fit: Vec<_> = fit.map(|(node, edge)| (node, edge.edge_id)).collect();
-        fit.sort_by(|(_, one), (_, other)| one.cmp(other));
-        return Ok(fit);
+    if edge_name.is_empty() {
+        let eligible = edges.into_iter();
+        let eligible = eligible.filter(|(_, edge)| edge.connected && is_entitled(edge));
+        let mut eligible: Vec<_> = eligible.map(|(node, edge)| (node, edge.edge_id)).collect();
+        eligible.sort_by(|(_, one), (_, other)| one.cmp(other));
+        return Ok(eligible);
     }
-    let found = edges.into_iter().find(|(_, edge)| edge.edge_id == named);
-    let (node, edge) = found.ok_or_else(|| Fault::not_found("edge", named))?;
+    let found = edges
+        .into_iter()
+        .find(|(_, edge)| edge.edge_id == edge_name);
+    let (node, edge) = found.ok_or_else(|| AdminError::not_found("edge", edge_name))?;
     if !is_entitled(&edge) {
-        return Err(Fault::refused(
+        return Err(AdminError::precondition(
             "EDGE_NOT_ENTITLED",
-            format!("edge {named:?} would not get this API: its tags or its environment differ"),
+            format!(
+                "edge {edge_name:?} is not entitled to this API: its tags or its environment differ"
+            ),
         ));
     }
     if !edge.connected {
-        return Err(unanswered(named, AskError::NotConnected));
+        return Err(edge_unreachable(edge_name, QueryError::NotConnected));
     }
     Ok(vec![(node, edge.edge_id)])
 }
 
-fn unanswered(edge: &str, error: AskError) -> Fault {
-    Fault::Unreachable {
+fn edge_unreachable(edge: &str, error: QueryError) -> AdminError {
+    AdminError::Unreachable {
         key: "EDGE_UNREACHABLE",
         message: format!("edge {edge:?} cannot debug now: {error}"),
     }
 }
 
-/// What the edge has against the draft or the request.
-fn refused(edge: &str, refusal: DebugRefusal) -> Fault {
+/// Converts an edge's rejection of the draft or the request.
+fn rejection_error(edge: &str, rejection: DebugRefusal) -> AdminError {
     let DebugRefusal {
         code,
         path,
         message,
-    } = refusal;
+    } = rejection;
     match code.as_str() {
-        "NO_SUCH_PATH" => Fault::Invalid(vec![Violation::new("request.target", "", message)]),
-        "INVALID_DEFINITION" => Fault::Refused {
+        "NO_SUCH_PATH" => AdminError::Invalid(vec![Violation::new("request.target", "", message)]),
+        "INVALID_DEFINITION" => AdminError::FailedPrecondition {
             key: "EDGE_REFUSES",
             message: if path.is_empty() {
-                format!("edge {edge:?} refuses the draft: {message}")
+                format!("edge {edge:?} rejected the draft: {message}")
             } else {
-                format!("edge {edge:?} refuses the draft: {path}: {message}")
+                format!("edge {edge:?} rejected the draft: {path}: {message}")
             },
             violations: Vec::new(),
         },
-        _ => Fault::refused("EDGE_REFUSES", format!("edge {edge:?}: {message}")),
+        _ => AdminError::precondition("EDGE_REFUSES", format!("edge {edge:?}: {message}")),
     }
 }
 
@@ -254,8 +265,8 @@ mod tests {
     }
 
     #[test]
-    fn only_connected_edges_that_would_get_the_api_are_asked() {
-        let trial = Trial {
+    fn selects_connected_entitled_edges() {
+        let draft = DebugDraft {
             api_id: "a".to_owned(),
             object: Bytes::new(),
             tags: vec!["eu".to_owned()],
@@ -269,20 +280,23 @@ mod tests {
                 edge("gone", &["eu"], false),
             ]
         };
-        let choose = |named: &str| candidates(edges(), &trial, "DEFAULT", named);
+        let choose = |edge_name: &str| candidates(edges(), &draft, "DEFAULT", edge_name);
         let any = choose("").unwrap();
         assert_eq!(any, [(1, "a".to_owned()), (1, "c".to_owned())]);
         assert_eq!(choose("c").unwrap(), [(1, "c".to_owned())]);
-        assert!(matches!(choose("x"), Err(Fault::NotFound { .. })));
-        assert!(matches!(choose("gone"), Err(Fault::Unreachable { .. })));
-        let refused = choose("b");
+        assert!(matches!(choose("x"), Err(AdminError::NotFound { .. })));
         assert!(matches!(
-            refused,
-            Err(Fault::Refused {
+            choose("gone"),
+            Err(AdminError::Unreachable { .. })
+        ));
+        let rejection_error = choose("b");
+        assert!(matches!(
+            rejection_error,
+            Err(AdminError::FailedPrecondition {
                 key: "EDGE_NOT_ENTITLED",
                 ..
             })
         ));
-        assert!(candidates(edges(), &trial, "OTHER", "").unwrap().is_empty());
+        assert!(candidates(edges(), &draft, "OTHER", "").unwrap().is_empty());
     }
 }

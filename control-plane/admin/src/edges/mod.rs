@@ -1,4 +1,4 @@
-//! Edge gateways as the whole cluster sees them, and where sharding tags are used.
+//! The edge service: cluster-wide view of edges, and usage of sharding tags.
 
 mod render;
 mod service;

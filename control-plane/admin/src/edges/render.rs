@@ -1,4 +1,4 @@
-//! Edges as clients see them: what nodes know from streams, completed from the replicated state.
+//! Converts edges to API messages, combining stream state with replicated state.
 
 use tidegate_control_distribution::edges::is_duplicate;
 use tidegate_model::AssetKind;
@@ -9,9 +9,9 @@ use tidegate_proto::{
 use tidegate_state::{ReadError, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 
-use crate::{Fault, lookup, resource};
+use crate::{AdminError, lookup, resource};
 
-/// True if the edge of this name was revoked, and has not joined again.
+/// Returns whether the edge was revoked and has not rejoined.
 pub(crate) fn is_revoked(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
     let identity = query::identity(state, &format!("edge/{name}"))?;
     Ok(identity.is_some_and(|identity| identity.value.revoked_ms.is_some()))
@@ -32,18 +32,22 @@ pub(crate) fn state_of(state: &dyn StateReader, edge: &PeerEdge) -> Result<EdgeS
     })
 }
 
-pub(super) fn edge(state: &dyn StateReader, node_id: u64, edge: PeerEdge) -> Result<Edge, Fault> {
+pub(super) fn edge(
+    state: &dyn StateReader,
+    node_id: u64,
+    edge: PeerEdge,
+) -> Result<Edge, AdminError> {
     let edge_state = state_of(state, &edge)?;
     let mut published = edge.published_revision;
     if !edge.connected {
-        // Only the stream of an edge keeps its entry up to date.
+        // An entry is only kept up to date while the edge's stream is open.
         let manifest = query::manifest(state, &edge.view_id)?;
         published = manifest.map_or(published, |manifest| manifest.value.revision);
     }
-    let refusals = edge.nacks.into_iter();
-    let refusals = refusals.map(|nack| refusal(state, &edge.environment, nack));
-    let refusals = refusals.collect::<Result<Vec<_>, _>>()?;
-    let last_refusal = match refusals.first().filter(|first| !first.name.is_empty()) {
+    let rejections = edge.nacks.into_iter();
+    let rejections = rejections.map(|nack| rejection(state, &edge.environment, nack));
+    let rejections = rejections.collect::<Result<Vec<_>, _>>()?;
+    let last_rejection = match rejections.first().filter(|first| !first.name.is_empty()) {
         Some(ObjectRefusal { kind, id, name, .. }) => {
             let (by_id, by_name) = (format!("{kind} {id}:"), format!("{kind} {name:?}:"));
             edge.last_refusal.replacen(&by_id, &by_name, 1)
@@ -51,7 +55,7 @@ pub(super) fn edge(state: &dyn StateReader, node_id: u64, edge: PeerEdge) -> Res
         None => edge.last_refusal,
     };
     Ok(Edge {
-        refusals,
+        refusals: rejections,
         id: edge.edge_id,
         region: edge.region,
         tags: edge.tags,
@@ -60,7 +64,7 @@ pub(super) fn edge(state: &dyn StateReader, node_id: u64, edge: PeerEdge) -> Res
         state: edge_state.into(),
         revision: edge.active_revision,
         lag: published.saturating_sub(edge.active_revision),
-        last_refusal,
+        last_refusal: last_rejection,
         last_refusal_ms: edge.last_refusal_ms,
         last_seen_ms: edge.last_seen_ms,
         connected_since_ms: edge.connected_since_ms,
@@ -75,11 +79,11 @@ pub(super) fn edge(state: &dyn StateReader, node_id: u64, edge: PeerEdge) -> Res
     })
 }
 
-fn refusal(
+fn rejection(
     state: &dyn StateReader,
     environment: &str,
     nack: PeerNack,
-) -> Result<ObjectRefusal, Fault> {
+) -> Result<ObjectRefusal, AdminError> {
     let name = match (nack.kind.as_str(), nack.kind.parse::<AssetKind>()) {
         ("api" | "properties", _) => {
             lookup::api(state, environment, &nack.id).map(|api| api.value.name)
@@ -90,7 +94,7 @@ fn refusal(
         (_, Err(_no_asset)) => Ok(String::new()),
     };
     let name = match name {
-        Err(Fault::NotFound { .. }) => String::new(),
+        Err(AdminError::NotFound { .. }) => String::new(),
         name => name?,
     };
     Ok(ObjectRefusal {

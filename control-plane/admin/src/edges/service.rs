@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use prost::Message as _;
 use serde_json::Value;
-use tidegate_control_distribution::edges::{AskError, EdgeDirectory};
+use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_proto::{
     admin::v1::{
         Edge, EdgeKafkaSessions, GetEdgeRequest, ListEdgesRequest, ListEdgesResponse,
@@ -21,12 +21,12 @@ use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
 use super::render;
-use crate::{Call, Decision, Fault, Intent, Store, environment, lookup};
+use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment, lookup};
 
-/// APIs read at once while counting tags.
+/// Page size when counting tags.
 const PAGE: usize = 200;
-/// Time an edge has to tell about its endpoints; what else is known of it is shown without.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+/// Timeout for an edge query. If it expires, the edge is shown without the queried data.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Serves `tidegate.admin.v1.EdgeService`.
 #[derive(Debug)]
@@ -40,32 +40,32 @@ impl EdgeService {
         Self { store, edges }
     }
 
-    async fn list(&self, call: &Call) -> Result<Vec<(u64, PeerEdge)>, Fault> {
+    async fn list(&self, call: &Call) -> Result<Vec<(u64, PeerEdge)>, AdminError> {
         let mut edges = timeout_at(call.deadline.at(), self.edges.list())
             .await
-            .map_err(|_elapsed| Fault::Deadline)?;
+            .map_err(|_elapsed| AdminError::Deadline)?;
         edges.sort_by(|(_, a), (_, b)| a.edge_id.cmp(&b.edge_id));
         Ok(edges)
     }
 
-    /// What an edge knows of its endpoints: asked for when somebody wants to see it, and kept nowhere.
-    async fn watched(
+    /// Queries an edge for the health of its endpoints. The result is not stored.
+    async fn endpoint_report(
         &self,
         call: &Call,
         node: u64,
         edge: &PeerEdge,
-    ) -> Result<EndpointReport, AskError> {
-        let deadline = call.deadline.at().min(Instant::now() + ANSWER_TIMEOUT);
-        let question = ask::Kind::Endpoints(EndpointsAsk {});
-        let asked = self.edges.ask(node, &edge.edge_id, question, deadline);
-        match asked.await? {
+    ) -> Result<EndpointReport, QueryError> {
+        let deadline = call.deadline.at().min(Instant::now() + QUERY_TIMEOUT);
+        let query_kind = ask::Kind::Endpoints(EndpointsAsk {});
+        let queried = self.edges.query(node, &edge.edge_id, query_kind, deadline);
+        match queried.await? {
             answer::Kind::Endpoints(report) => Ok(report),
-            answer::Kind::Busy(_) => Err(AskError::Busy),
-            _ => Err(AskError::Unsupported),
+            answer::Kind::Busy(_) => Err(QueryError::Busy),
+            _ => Err(QueryError::Unsupported),
         }
     }
 
-    /// The clients of a native API on one edge.
+    /// Queries one edge for the client sessions of a native API.
     async fn sessions(
         &self,
         call: &Call,
@@ -73,20 +73,20 @@ impl EdgeService {
         edge: PeerEdge,
         api_id: String,
     ) -> EdgeKafkaSessions {
-        let deadline = call.deadline.at().min(Instant::now() + ANSWER_TIMEOUT);
-        let question = ask::Kind::KafkaSessions(KafkaSessionsAsk { api_id });
-        let asked = self.edges.ask(node, &edge.edge_id, question, deadline);
-        let answered = match asked.await {
+        let deadline = call.deadline.at().min(Instant::now() + QUERY_TIMEOUT);
+        let query_kind = ask::Kind::KafkaSessions(KafkaSessionsAsk { api_id });
+        let queried = self.edges.query(node, &edge.edge_id, query_kind, deadline);
+        let result = match queried.await {
             Ok(answer::Kind::KafkaSessions(sessions)) => Ok(sessions),
-            Ok(answer::Kind::Busy(_)) => Err(AskError::Busy),
-            Ok(_) => Err(AskError::Unsupported),
+            Ok(answer::Kind::Busy(_)) => Err(QueryError::Busy),
+            Ok(_) => Err(QueryError::Unsupported),
             Err(error) => Err(error),
         };
-        let unanswered = answered.as_ref().err().map(ToString::to_string);
+        let query_error = result.as_ref().err().map(ToString::to_string);
         EdgeKafkaSessions {
             edge_id: edge.edge_id,
-            sessions: answered.ok(),
-            unanswered: unanswered.unwrap_or_default(),
+            sessions: result.ok(),
+            unanswered: query_error.unwrap_or_default(),
         }
     }
 }
@@ -117,11 +117,12 @@ impl edge_service_server::EdgeService for EdgeService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RevokeEdge", &body.idempotency_key, &content)?;
-        let decide = move |state: &dyn StateReader| revocation(state, &body.id);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let response = RevokeEdgeResponse::decode(committed.answer)
-            .map_err(|error| Fault::Internal(error.to_string()))?;
+        let idempotency =
+            IdempotentRequest::new(&call, "RevokeEdge", &body.idempotency_key, &content)?;
+        let prepare = move |state: &dyn StateReader| revocation(state, &body.id);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let response = RevokeEdgeResponse::decode(committed.response)
+            .map_err(|error| AdminError::Internal(error.to_string()))?;
         Ok(Response::new(response))
     }
 
@@ -133,13 +134,13 @@ impl edge_service_server::EdgeService for EdgeService {
             .await?
             .into_iter()
             .find(|(_, edge)| edge.edge_id == id);
-        let (node, edge) = found.ok_or_else(|| Fault::not_found("edge", &id))?;
-        let watched = self.watched(&call, node, &edge).await;
-        let unanswered = watched.as_ref().err().map(ToString::to_string);
+        let (node, edge) = found.ok_or_else(|| AdminError::not_found("edge", &id))?;
+        let watched = self.endpoint_report(&call, node, &edge).await;
+        let query_error = watched.as_ref().err().map(ToString::to_string);
         let work = move |state: &dyn StateReader| render::edge(state, node, edge);
         Ok(Response::new(Edge {
             watched: watched.ok(),
-            unanswered: unanswered.unwrap_or_default(),
+            unanswered: query_error.unwrap_or_default(),
             ..self.store.read_local(&call, work).await?
         }))
     }
@@ -157,11 +158,11 @@ impl edge_service_server::EdgeService for EdgeService {
             move |state: &dyn StateReader| Ok(lookup::api(state, &target, &body.api)?.value.id);
         let api: String = self.store.read(&call, find).await?;
         let edges = self.list(&call).await?.into_iter();
-        let asked = edges
+        let queried = edges
             .filter(|(_, edge)| edge.connected && edge.environment == environment)
             .map(|(node, edge)| self.sessions(&call, node, edge, api.clone()));
-        // All at once: an edge that is slow delays nobody else.
-        let edges = futures::future::join_all(asked).await;
+        // Query concurrently, so that a slow edge does not delay the others.
+        let edges = futures::future::join_all(queried).await;
         Ok(Response::new(ListKafkaSessionsResponse { edges, revision }))
     }
 
@@ -173,7 +174,9 @@ impl edge_service_server::EdgeService for EdgeService {
         let environment = environment(&request.into_inner().environment)?;
         let edges = self.list(&call).await?;
         let target = environment.clone();
-        let work = move |state: &dyn StateReader, revision| Ok((count(state, &target)?, revision));
+        let work = move |state: &dyn StateReader, revision| {
+            Ok((count_tag_uses(state, &target)?, revision))
+        };
         let (mut uses, revision) = self.store.read_with_revision(&call, work).await?;
         for (_, edge) in edges
             .iter()
@@ -191,7 +194,10 @@ impl edge_service_server::EdgeService for EdgeService {
     }
 }
 
-fn count(state: &dyn StateReader, environment: &str) -> Result<BTreeMap<String, TagUse>, Fault> {
+fn count_tag_uses(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<BTreeMap<String, TagUse>, AdminError> {
     let mut uses = BTreeMap::new();
     let mut after = None;
     loop {
@@ -200,7 +206,7 @@ fn count(state: &dyn StateReader, environment: &str) -> Result<BTreeMap<String, 
             for tag in &api.value.tags {
                 entry(&mut uses, tag).apis += 1;
             }
-            for tag in plan_tags(&lookup::offer(&api.value)?) {
+            for tag in plan_tags(&lookup::type_and_plans(&api.value)?) {
                 entry(&mut uses, tag).plans += 1;
             }
         }
@@ -218,8 +224,8 @@ fn entry<'a>(uses: &'a mut BTreeMap<String, TagUse>, tag: &str) -> &'a mut TagUs
     })
 }
 
-fn plan_tags(offer: &Value) -> impl Iterator<Item = &str> {
-    let plans = offer
+fn plan_tags(summary: &Value) -> impl Iterator<Item = &str> {
+    let plans = summary
         .get("plans")
         .and_then(Value::as_array)
         .into_iter()
@@ -230,31 +236,32 @@ fn plan_tags(offer: &Value) -> impl Iterator<Item = &str> {
         .filter_map(Value::as_str)
 }
 
-/// Decides to revoke an edge. Its token may let in others, which the caller should know.
-fn revocation(state: &dyn StateReader, name: &str) -> Result<Decision, Fault> {
+/// Prepares the revocation of an edge. The response reports whether its join token can still admit
+/// other edges.
+fn revocation(state: &dyn StateReader, name: &str) -> Result<PreparedWrite, AdminError> {
     let id = format!("edge/{name}");
-    let is_known = !name.chars().any(char::is_control);
-    let identity = match is_known {
+    let is_valid_name = !name.chars().any(char::is_control);
+    let identity = match is_valid_name {
         true => query::identity(state, &id)?,
         false => None,
     };
-    let identity = identity.ok_or_else(|| Fault::not_found("edge", name))?;
+    let identity = identity.ok_or_else(|| AdminError::not_found("edge", name))?;
     let token = query::token(state, &identity.value.token_id)?;
     let token_is_open = token.is_some_and(|token| {
         let expires_ms = token.value.expires_ms;
         token.value.uses_left != Some(0) && expires_ms.is_none_or(|expires| expires > now_ms())
     });
-    let answer = RevokeEdgeResponse {
+    let response = RevokeEdgeResponse {
         token_id: identity.value.token_id,
         token_is_open,
     };
-    let mut decision = Decision {
-        answer: answer.encode_to_vec().into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: response.encode_to_vec().into(),
+        ..PreparedWrite::default()
     };
     if identity.value.revoked_ms.is_none() {
-        decision.relies_on(ResourceKind::Identity, "", &id, identity.revision);
-        decision.ops.push(RevokeIdentity { id }.into());
+        write.require_revision(ResourceKind::Identity, "", &id, identity.revision);
+        write.ops.push(RevokeIdentity { id }.into());
     }
-    Ok(decision)
+    Ok(write)
 }

@@ -1,4 +1,4 @@
-//! Counters of limits that edges keep together.
+//! The quota service: counters of cluster-wide limits.
 
 mod names;
 mod service;

@@ -1,4 +1,4 @@
-//! Names for the ids in the keys of counters.
+//! Resolves the IDs in counter keys to names.
 
 use std::collections::{HashMap, hash_map::Entry};
 
@@ -6,10 +6,10 @@ use tidegate_control_quota::KeyParts;
 use tidegate_proto::admin::v1::Quota;
 use tidegate_state::{Applications, Collection as _, StateReader, query};
 
-use crate::{Fault, lookup, subscriptions::plan_names};
+use crate::{AdminError, lookup, subscriptions::plan_names};
 
-/// Fills `name` and `api_name`. An id whose plan or subscription is gone stays as it is.
-pub(super) fn add_names(state: &dyn StateReader, quotas: &mut [Quota]) -> Result<(), Fault> {
+/// Fills in `name` and `api_name`. The ID of a deleted plan or subscription is left as is.
+pub(super) fn add_names(state: &dyn StateReader, quotas: &mut [Quota]) -> Result<(), AdminError> {
     let mut plans = HashMap::new();
     for quota in quotas {
         let (environment, parts) = (&quota.environment, KeyParts::of(&quota.key));
@@ -31,16 +31,17 @@ fn api_and_plan(
     state: &dyn StateReader,
     environment: &str,
     plan: &str,
-) -> Result<(String, String), Fault> {
+) -> Result<(String, String), AdminError> {
     let Some(api) = query::api_of_plan(state, environment, plan)? else {
         return Ok((String::new(), plan.to_owned()));
     };
-    let name = plan_names(&lookup::offer(&api.value)?).remove(plan);
+    let name = plan_names(&lookup::type_and_plans(&api.value)?).remove(plan);
     Ok((api.value.name, name.unwrap_or_else(|| plan.to_owned())))
 }
 
-/// The name of a subscription's application. On a plan without keys `id` is an address, and is returned as it is.
-fn client(state: &dyn StateReader, environment: &str, id: &str) -> Result<String, Fault> {
+/// Returns the name of a subscription's application. On a keyless plan, `id` is an address and is
+/// returned unchanged.
+fn client(state: &dyn StateReader, environment: &str, id: &str) -> Result<String, AdminError> {
     let application = match query::subscription(state, environment, id)? {
         Some(found) => Applications.get(state, environment, &found.value.application_id)?,
         None => None,

@@ -12,7 +12,7 @@ use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
 use super::names;
-use crate::{Call, Fault, Store, environment, lookup};
+use crate::{AdminError, Call, Store, environment, lookup};
 
 /// Serves `tidegate.admin.v1.QuotaService`.
 #[derive(Debug)]
@@ -26,15 +26,19 @@ impl QuotaService {
         Self { store, quotas }
     }
 
-    /// The environment a request names, which must exist.
-    async fn environment(&self, call: &Call, given: &str) -> Result<String, Fault> {
-        let id = environment(given)?;
+    /// Resolves the environment of a request, which must exist.
+    async fn environment(&self, call: &Call, requested: &str) -> Result<String, AdminError> {
+        let id = environment(requested)?;
         let found = move |state: &dyn StateReader| lookup::environment(state, &id);
         Ok(self.store.read_local(call, found).await?.value.id)
     }
 
     /// Adds names to counters of one environment.
-    async fn named(&self, call: &Call, mut quotas: Vec<Quota>) -> Result<Vec<Quota>, Fault> {
+    async fn with_names(
+        &self,
+        call: &Call,
+        mut quotas: Vec<Quota>,
+    ) -> Result<Vec<Quota>, AdminError> {
         let work = move |state: &dyn StateReader| {
             names::add_names(state, &mut quotas)?;
             Ok(quotas)
@@ -48,18 +52,20 @@ impl QuotaService {
         call: &Call,
         key: &str,
         response: impl Future<Output = Result<Option<Quota>, GetError>>,
-    ) -> Result<Quota, Fault> {
+    ) -> Result<Quota, AdminError> {
         let found = timeout_at(call.deadline.at(), response).await;
-        let found = found.map_err(|_elapsed| Fault::Deadline)?;
+        let found = found.map_err(|_elapsed| AdminError::Deadline)?;
         let found = found.map_err(|error| match error {
-            GetError::State(error) => Fault::Read(error),
-            GetError::Silent { .. } | GetError::NotReset { .. } => Fault::Unreachable {
-                key: "OWNER_UNREACHABLE",
-                message: error.to_string(),
-            },
+            GetError::State(error) => AdminError::Read(error),
+            GetError::OwnerUnreachable { .. } | GetError::NotReset { .. } => {
+                AdminError::Unreachable {
+                    key: "OWNER_UNREACHABLE",
+                    message: error.to_string(),
+                }
+            }
         })?;
-        let quota = self.named(call, Vec::from_iter(found)).await?.pop();
-        quota.ok_or_else(|| Fault::not_found("quota with a running window", key))
+        let quota = self.with_names(call, Vec::from_iter(found)).await?.pop();
+        quota.ok_or_else(|| AdminError::not_found("quota with a running window", key))
     }
 }
 
@@ -77,10 +83,10 @@ impl quota_service_server::QuotaService for QuotaService {
         };
         let revision = self.store.local_revision();
         let listed = timeout_at(call.deadline.at(), self.quotas.list(&request)).await;
-        let listed = listed.map_err(|_elapsed| Fault::Deadline)?;
-        let listed = listed.map_err(Fault::from)?;
+        let listed = listed.map_err(|_elapsed| AdminError::Deadline)?;
+        let listed = listed.map_err(AdminError::from)?;
         Ok(Response::new(ListQuotasResponse {
-            quotas: self.named(&call, listed.quotas).await?,
+            quotas: self.with_names(&call, listed.quotas).await?,
             revision,
             ..listed
         }))
@@ -117,7 +123,7 @@ impl quota_service_server::QuotaService for QuotaService {
                 "a reset needs feature level {}: upgrade all nodes, then run tidegate cluster raise-level",
                 level::EXACT_QUOTA_MARKS
             );
-            return Err(Fault::refused("FEATURE_LEVEL", message).into());
+            return Err(AdminError::precondition("FEATURE_LEVEL", message).into());
         }
         let before = self
             .response(&call, &key, self.quotas.reset(request))

@@ -4,31 +4,31 @@ use tidegate_model::Notice;
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
 use tidegate_state::{NamedRecord as _, Op};
 
-use super::{Declarative, Header, Kind, Prepared, Record, Request, put, relies_on};
+use super::{Declarative, Header, Kind, Prepared, Record, Request, put, require_revision};
 use crate::{
-    Decision, EditConflict, Fault,
-    apis::{Deploys, render_notice, unified},
+    AdminError, EditConflict, PreparedWrite,
+    apis::{DeployOutcome, render_notice, unified_diff},
 };
 
 /// What a document becomes.
 pub(crate) struct Applied<K: Declarative> {
     pub result: ApplyResult,
     pub prepared: Prepared<K>,
-    pub deploys: Deploys,
-    /// Bytes of the draft and the published object.
+    pub deploys: DeployOutcome,
+    /// Total size of the draft and the published object.
     pub bytes: usize,
 }
 
 /// Adds to a decision that a document is stored, unless nothing changes, and deployed if that is requested.
 ///
-/// Fails with [`Fault::Invalid`] if the document is wrong.
+/// Fails with [`AdminError::Invalid`] if the document is wrong.
 pub(crate) fn apply<K: Declarative>(
     request: Request<'_>,
-    decision: &mut Decision,
+    write: &mut PreparedWrite,
     kind: K,
     document: &K::Document,
     seed: &str,
-) -> Result<Applied<K>, Fault> {
+) -> Result<Applied<K>, AdminError> {
     let (environment, header) = (request.environment, K::header(document));
     let stored = kind.target(request, header)?;
     let old = stored.as_ref().map(|stored| &stored.value);
@@ -46,20 +46,20 @@ pub(crate) fn apply<K: Declarative>(
     match unchanged {
         None => put(
             request.state,
-            decision,
+            write,
             environment,
             kind,
             stored.as_ref(),
             record,
         )?,
-        Some(stored) if deployment.is_some() => relies_on(decision, environment, kind, stored),
+        Some(stored) if deployment.is_some() => require_revision(write, environment, kind, stored),
         Some(_) => {}
     }
     let published = match &deployment {
         Some(Op::DeployAsset(op)) => op.object.len(),
         _ => 0,
     };
-    decision.ops.extend(deployment);
+    write.ops.extend(deployment);
     let outcome = match (old, unchanged) {
         (None, _) => Outcome::Created,
         (Some(_), Some(_)) => Outcome::Unchanged,
@@ -67,7 +67,7 @@ pub(crate) fn apply<K: Declarative>(
     };
     let diff = match &prepared.canonical {
         Some(after) if request.is_dry_run => {
-            unified(&before.unwrap_or_default(), after, "stored", header.name)
+            unified_diff(&before.unwrap_or_default(), after, "stored", header.name)
         }
         _ => String::new(),
     };
@@ -77,7 +77,7 @@ pub(crate) fn apply<K: Declarative>(
             id: record.id().to_owned(),
             name: record.name().to_owned(),
             outcome: outcome.into(),
-            // Equal documents may be written in another order: what counts is what is stored.
+            // Equal documents may differ in field order, so take the etag from the stored one.
             etag: kind.etag(unchanged.map_or(record, |stored| &stored.value)),
             notices: prepared.notices.iter().map(render_notice).collect(),
             diff,
@@ -89,13 +89,13 @@ pub(crate) fn apply<K: Declarative>(
     })
 }
 
-/// Refuses to overwrite what the author of the document has not seen.
+/// Rejects a write that would overwrite changes which the document's author has not seen.
 fn check_etag<K: Kind>(
     kind: K,
     header: Header<'_>,
     stored: Option<&Record<K>>,
-) -> Result<Option<Notice>, Fault> {
-    let Some(yours) = header.etag else {
+) -> Result<Option<Notice>, AdminError> {
+    let Some(expected) = header.etag else {
         return Ok(None);
     };
     let Some(stored) = stored else {
@@ -106,13 +106,13 @@ fn check_etag<K: Kind>(
         return Ok(Some(Notice::new("stale-etag", "metadata.etag", message)));
     };
     let current = kind.etag(stored);
-    if yours == current {
+    if expected == current {
         return Ok(None);
     }
-    Err(Fault::Conflict(Box::new(EditConflict {
+    Err(AdminError::Conflict(Box::new(EditConflict {
         resource: format!("{} {:?}", kind.name(), header.name),
         current,
-        yours: yours.to_owned(),
+        expected_etag: expected.to_owned(),
         changes: Vec::new(),
     })))
 }

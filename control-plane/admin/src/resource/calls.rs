@@ -2,12 +2,12 @@
 
 use tidegate_state::{Resource, StateReader};
 
-use super::{Kind, Named, Record};
-use crate::{Call, Committed, Decision, Fault, Intent, Page, Store};
+use super::{AssetRef, Kind, Record};
+use crate::{AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store};
 
 /// Converts a stored resource of an environment to the message of its service.
 pub(crate) type Render<K, T> =
-    fn(&dyn StateReader, &str, K, &Resource<Record<K>>) -> Result<T, Fault>;
+    fn(&dyn StateReader, &str, K, &Resource<Record<K>>) -> Result<T, AdminError>;
 
 /// One page of a list, with the revision that it was read at.
 pub(crate) struct Listed<T> {
@@ -20,9 +20,9 @@ pub(crate) struct Listed<T> {
 pub(crate) async fn get<K: Kind, T: Send + 'static>(
     store: &Store,
     call: &Call,
-    named: Named<K>,
+    named: AssetRef<K>,
     render: Render<K, T>,
-) -> Result<T, Fault> {
+) -> Result<T, AdminError> {
     let work = move |state: &dyn StateReader| {
         render(state, &named.environment, named.kind, &named.find(state)?)
     };
@@ -34,9 +34,9 @@ pub(crate) async fn get_after<K: Kind, T: Send + 'static>(
     store: &Store,
     call: &Call,
     committed: &Committed,
-    named: Named<K>,
+    named: AssetRef<K>,
     render: Render<K, T>,
-) -> Result<T, Fault> {
+) -> Result<T, AdminError> {
     let work = move |state: &dyn StateReader| {
         render(state, &named.environment, named.kind, &named.find(state)?)
     };
@@ -51,7 +51,7 @@ pub(crate) async fn list<K: Kind, T: Send + 'static>(
     kind: K,
     page: Page,
     render: Render<K, T>,
-) -> Result<Listed<T>, Fault> {
+) -> Result<Listed<T>, AdminError> {
     let work = move |state: &dyn StateReader, revision| {
         let found = super::list(state, &environment, kind, &page)?;
         let items = found.items.iter();
@@ -69,11 +69,11 @@ pub(crate) async fn list<K: Kind, T: Send + 'static>(
 pub(crate) async fn delete<K: Kind>(
     store: &Store,
     call: &Call,
-    intent: &Intent,
-    named: Named<K>,
-) -> Result<Committed, Fault> {
+    intent: &IdempotentRequest,
+    named: AssetRef<K>,
+) -> Result<Committed, AdminError> {
     let decide = move |state: &dyn StateReader| {
-        let (stored, mut decision) = (named.find(state)?, Decision::default());
+        let (stored, mut decision) = (named.find(state)?, PreparedWrite::default());
         super::delete(
             state,
             &mut decision,

@@ -6,19 +6,19 @@ use tidegate_state::{Collection as _, NamedRecord as _, Op, Resource, StateReade
 
 use super::{Kind, Record};
 use crate::{
-    Fault,
-    apis::{Deploys, Remarks},
+    AdminError,
+    apis::{DeployOutcome, DeploymentAnnotation},
 };
 
-/// What all documents of a request have in common.
+/// Parameters shared by all documents of a request.
 #[derive(Clone, Copy)]
 pub(crate) struct Request<'a> {
     pub state: &'a dyn StateReader,
     pub environment: &'a str,
-    pub remarks: &'a Remarks,
+    pub annotation: &'a DeploymentAnnotation,
     pub deploys: bool,
     pub is_dry_run: bool,
-    /// Who manages what the documents describe; may be empty.
+    /// Manager of the described resources; may be empty.
     pub managed_by: &'a str,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Prepared<K: Declarative> {
     pub notices: Vec<Notice>,
 }
 
-/// A kind whose resources `apply` creates and updates. A hook reports a wrong document as [`Fault::Invalid`].
+/// A kind whose resources `apply` creates and updates. A hook reports a wrong document as [`AdminError::Invalid`].
 pub(crate) trait Declarative: Kind {
     /// A document as it was read from a file.
     type Document;
@@ -56,7 +56,7 @@ pub(crate) trait Declarative: Kind {
         self,
         request: Request<'_>,
         header: Header<'_>,
-    ) -> Result<Option<Resource<Record<Self>>>, Fault> {
+    ) -> Result<Option<Resource<Record<Self>>>, AdminError> {
         let stored = by_id_or_name(request, self, header)?;
         check_name_is_free(request, self, header)?;
         Ok(stored)
@@ -70,7 +70,7 @@ pub(crate) trait Declarative: Kind {
         stored: Option<&Record<Self>>,
         before: Option<&Value>,
         seed: &str,
-    ) -> Result<Prepared<Self>, Fault>;
+    ) -> Result<Prepared<Self>, AdminError>;
 
     /// Returns whether the resource is deployed, and the operation if this request deploys it.
     fn deploy(
@@ -79,8 +79,8 @@ pub(crate) trait Declarative: Kind {
         _document: &Self::Document,
         _stored: Option<&Record<Self>>,
         _prepared: &Prepared<Self>,
-    ) -> Result<(Deploys, Option<Op>), Fault> {
-        Ok((Deploys::No, None))
+    ) -> Result<(DeployOutcome, Option<Op>), AdminError> {
+        Ok((DeployOutcome::Skipped, None))
     }
 }
 
@@ -89,7 +89,7 @@ pub(crate) fn by_id_or_name<K: Kind>(
     request: Request<'_>,
     kind: K,
     header: Header<'_>,
-) -> Result<Option<Resource<Record<K>>>, Fault> {
+) -> Result<Option<Resource<Record<K>>>, AdminError> {
     let Some(id) = header.id else {
         return by_name(request, kind, header.name);
     };
@@ -104,13 +104,13 @@ pub(crate) fn check_name_is_free<K: Kind>(
     request: Request<'_>,
     kind: K,
     header: Header<'_>,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     if let Some(id) = header.id
         && let Some(other) = by_name(request, kind, header.name)?
         && other.value.id() != id
     {
         let expected = format!(
-            "a name of its own: the {} {:?} has this one already",
+            "a unique name: the {} {:?} already has this one",
             kind.name(),
             other.value.id()
         );
@@ -123,7 +123,7 @@ fn by_name<K: Kind>(
     request: Request<'_>,
     kind: K,
     name: &str,
-) -> Result<Option<Resource<Record<K>>>, Fault> {
+) -> Result<Option<Resource<Record<K>>>, AdminError> {
     // Validation reports such a name; it must not become part of a storage key first.
     if check_name(name).is_err() {
         return Ok(None);

@@ -1,12 +1,12 @@
 //! Exporting a resource as a file.
 
 use serde_json::Value;
-use tidegate_model::document::{ExportFacts, Spelling};
+use tidegate_model::document::{DocumentFormat, ExportInfo};
 use tidegate_proto::admin::v1::{self as proto, ExportApiResponse};
 use tidegate_state::NamedRecord as _;
 
 use super::{Kind, Record};
-use crate::{Fault, document_text};
+use crate::{AdminError, document_text};
 
 /// Exports the document of `record` with its etag, or an earlier version of it without one.
 pub(crate) fn export<K: Kind>(
@@ -14,30 +14,32 @@ pub(crate) fn export<K: Kind>(
     record: &Record<K>,
     earlier: Option<Value>,
     spelling: proto::Spelling,
-) -> Result<ExportApiResponse, Fault> {
+) -> Result<ExportApiResponse, AdminError> {
     let (canonical, etag) = match earlier {
         Some(earlier) => (Some(earlier), None),
         None => (kind.canonical(record)?, Some(kind.etag(record))),
     };
     let (spelling, extension) = match spelling {
-        proto::Spelling::Unspecified | proto::Spelling::Tidegate => (Spelling::Native, "yaml"),
-        proto::Spelling::Gravitee => (Spelling::Envelope, "json"),
-        proto::Spelling::Gko => (Spelling::Gko, "yaml"),
+        proto::Spelling::Unspecified | proto::Spelling::Tidegate => {
+            (DocumentFormat::Native, "yaml")
+        }
+        proto::Spelling::Gravitee => (DocumentFormat::Envelope, "json"),
+        proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
         proto::Spelling::Openapi => {
-            return Err(Fault::field(
+            return Err(AdminError::field(
                 "spelling",
                 "tidegate, gravitee or gko: only APIs have OpenAPI",
             ));
         }
     };
-    let facts = ExportFacts {
+    let metadata = ExportInfo {
         etag,
-        ..ExportFacts::default()
+        ..ExportInfo::default()
     };
-    let content = canonical.and_then(|canonical| kind.export(&canonical, spelling, &facts));
+    let content = canonical.and_then(|canonical| kind.export(&canonical, spelling, &metadata));
     let content = content.ok_or_else(|| {
         let message = format!("a {} cannot be exported in this format", kind.name());
-        Fault::refused("NO_SUCH_SPELLING", message)
+        AdminError::precondition("NO_SUCH_SPELLING", message)
     })?;
     let name = tidegate_model::slug(record.name());
     let file_name = format!("{}-{name}.{extension}", kind.name());

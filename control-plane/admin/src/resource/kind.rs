@@ -3,10 +3,10 @@
 use bytes::Bytes;
 use prost::Message as _;
 use serde_json::Value;
-use tidegate_model::document::{ExportFacts, Spelling, export_manifest};
+use tidegate_model::document::{DocumentFormat, ExportInfo, export_manifest};
 use tidegate_state::{Collection, NamedRecord as _, StateReader};
 
-use crate::{Decision, Fault, etag};
+use crate::{AdminError, PreparedWrite, etag};
 
 /// What is stored for each resource of a kind.
 pub(crate) type Record<K> = <<K as Kind>::Collection as Collection>::Record;
@@ -33,11 +33,11 @@ pub(crate) trait Kind: Copy + Send + Sync + 'static {
     fn on_put(
         self,
         _state: &dyn StateReader,
-        _decision: &mut Decision,
+        _decision: &mut PreparedWrite,
         _environment: &str,
         _before: Option<&Record<Self>>,
         _record: &Record<Self>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         Ok(())
     }
 
@@ -45,17 +45,22 @@ pub(crate) trait Kind: Copy + Send + Sync + 'static {
     fn on_delete(
         self,
         _state: &dyn StateReader,
-        _decision: &mut Decision,
+        _decision: &mut PreparedWrite,
         _environment: &str,
         _record: &Record<Self>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         Ok(())
     }
 
     /// Writes a canonical document in a format. Returns `None` if the format has no such kind.
-    fn export(self, canonical: &Value, spelling: Spelling, facts: &ExportFacts) -> Option<String> {
-        export_manifest(self.manifest_kind(), canonical, facts)
-            .filter(|_| spelling == Spelling::Native)
+    fn export(
+        self,
+        canonical: &Value,
+        spelling: DocumentFormat,
+        info: &ExportInfo,
+    ) -> Option<String> {
+        export_manifest(self.manifest_kind(), canonical, info)
+            .filter(|_| spelling == DocumentFormat::Native)
     }
 
     /// Returns the etag of a record: a digest of its document if it has one, so that deployments do not change it.
@@ -67,16 +72,16 @@ pub(crate) trait Kind: Copy + Send + Sync + 'static {
     }
 
     /// Parses the document of a record.
-    fn canonical(self, record: &Record<Self>) -> Result<Option<Value>, Fault> {
+    fn canonical(self, record: &Record<Self>) -> Result<Option<Value>, AdminError> {
         let parsed = self
             .document(record)
             .map(|json| serde_json::from_slice(json));
-        let corrupt = |error| Fault::Internal(format!("draft of {}: {error}", record.id()));
+        let corrupt = |error| AdminError::Internal(format!("draft of {}: {error}", record.id()));
         parsed.transpose().map_err(corrupt)
     }
 
     /// Fails with a conflict unless `if_match` is empty or the etag of `record`.
-    fn check_etag(self, record: &Record<Self>, if_match: &str) -> Result<(), Fault> {
+    fn check_etag(self, record: &Record<Self>, if_match: &str) -> Result<(), AdminError> {
         let what = format!("{} {:?}", self.name(), record.name());
         etag::check(&what, self.etag(record), if_match)
     }

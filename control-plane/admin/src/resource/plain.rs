@@ -2,16 +2,16 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_model::document::{PlainDocument, PlainKind, manage};
+use tidegate_model::document::{PlainDocument, PlainKind, set_manager};
 use tidegate_state::{DocumentRecord, Documents, StateReader};
 
 use super::{Declarative, Header, Kind, Prepared, Request};
-use crate::{Decision, Fault, apis::to_bytes, mint};
+use crate::{AdminError, PreparedWrite, apis::to_bytes, mint};
 
 /// What is particular to one plain kind.
 ///
 /// Hooks run before the write is proposed, and again after a conflict. Whatever a hook reads and depends on, it adds to the
-/// decision with [`relies_on`](super::relies_on). To refer to a resource whose deletion checks for references,
+/// decision with [`require_revision`](super::require_revision). To refer to a resource whose deletion checks for references,
 /// [`put`](super::put) it unchanged: a deletion that was decided before then conflicts, and is decided again.
 pub(crate) trait PlainHooks: Sync {
     /// Returns its names and validation.
@@ -34,11 +34,11 @@ pub(crate) trait PlainHooks: Sync {
     fn on_put(
         &self,
         _state: &dyn StateReader,
-        _decision: &mut Decision,
+        _decision: &mut PreparedWrite,
         _environment: &str,
         _before: Option<&DocumentRecord>,
         _record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         Ok(())
     }
 
@@ -46,10 +46,10 @@ pub(crate) trait PlainHooks: Sync {
     fn on_delete(
         &self,
         _state: &dyn StateReader,
-        _decision: &mut Decision,
+        _decision: &mut PreparedWrite,
         _environment: &str,
         _record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         Ok(())
     }
 }
@@ -65,7 +65,7 @@ impl Plain {
         id: &str,
         name: &str,
         canonical: &mut Value,
-    ) -> Result<DocumentRecord, Fault> {
+    ) -> Result<DocumentRecord, AdminError> {
         canonical["id"] = id.into();
         canonical["name"] = name.into();
         Ok(DocumentRecord {
@@ -103,21 +103,21 @@ impl Kind for Plain {
     fn on_put(
         self,
         state: &dyn StateReader,
-        decision: &mut Decision,
+        decision: &mut PreparedWrite,
         environment: &str,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         self.0.on_put(state, decision, environment, before, record)
     }
 
     fn on_delete(
         self,
         state: &dyn StateReader,
-        decision: &mut Decision,
+        decision: &mut PreparedWrite,
         environment: &str,
         record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         self.0.on_delete(state, decision, environment, record)
     }
 }
@@ -141,13 +141,13 @@ impl Declarative for Plain {
         stored: Option<&DocumentRecord>,
         before: Option<&Value>,
         seed: &str,
-    ) -> Result<Prepared<Self>, Fault> {
+    ) -> Result<Prepared<Self>, AdminError> {
         let id = stored.map(|stored| &stored.id).or(document.id.as_ref());
         let id = id
             .cloned()
             .unwrap_or_else(|| mint::resource_id(self.name(), seed));
         let mut canonical = document.canonical.clone();
-        manage(&mut canonical, before, request.managed_by)?;
+        set_manager(&mut canonical, before, request.managed_by)?;
         Ok(Prepared {
             record: self.record(&id, &document.name, &mut canonical)?,
             canonical: Some(canonical),

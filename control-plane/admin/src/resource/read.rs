@@ -3,18 +3,18 @@
 use tidegate_state::{Collection as _, Resource, StateReader, query};
 
 use super::{Kind, Record};
-use crate::{Fault, Page, environment, lookup};
+use crate::{AdminError, Page, environment, lookup};
 
 /// The resource that a request names.
 #[derive(Debug, Clone)]
-pub(crate) struct Named<K> {
+pub(crate) struct AssetRef<K> {
     pub environment: String,
     pub kind: K,
     pub name: String,
 }
 
-impl<K: Kind> Named<K> {
-    pub(crate) fn parse(environment_id: &str, kind: K, name: &str) -> Result<Self, Fault> {
+impl<K: Kind> AssetRef<K> {
+    pub(crate) fn parse(environment_id: &str, kind: K, name: &str) -> Result<Self, AdminError> {
         Ok(Self {
             environment: environment(environment_id)?,
             kind,
@@ -22,7 +22,7 @@ impl<K: Kind> Named<K> {
         })
     }
 
-    pub(crate) fn find(&self, state: &dyn StateReader) -> Result<Resource<Record<K>>, Fault> {
+    pub(crate) fn find(&self, state: &dyn StateReader) -> Result<Resource<Record<K>>, AdminError> {
         find(state, &self.environment, self.kind, &self.name)
     }
 }
@@ -33,7 +33,7 @@ pub(crate) fn find<K: Kind>(
     environment: &str,
     kind: K,
     name: &str,
-) -> Result<Resource<Record<K>>, Fault> {
+) -> Result<Resource<Record<K>>, AdminError> {
     lookup::check(kind.name(), name)?;
     let collection = kind.collection();
     if let Some(found) = collection.get(state, environment, name)? {
@@ -45,7 +45,7 @@ pub(crate) fn find<K: Kind>(
         return Ok(found);
     }
     let found = collection.by_name(state, environment, name)?;
-    found.ok_or_else(|| Fault::not_found(kind.name(), name))
+    found.ok_or_else(|| AdminError::not_found(kind.name(), name))
 }
 
 /// Returns one page of resources, ordered by id.
@@ -54,7 +54,7 @@ pub(crate) fn list<K: Kind>(
     environment: &str,
     kind: K,
     page: &Page,
-) -> Result<query::Page<Resource<Record<K>>>, Fault> {
+) -> Result<query::Page<Resource<Record<K>>>, AdminError> {
     lookup::environment(state, environment)?;
     let (collection, after) = (kind.collection(), page.after_id()?);
     Ok(collection.list(state, environment, after.as_deref(), page.size)?)

@@ -9,7 +9,7 @@ use super::{
     plain::{Plain, PlainHooks},
     put,
 };
-use crate::{Decision, Fault};
+use crate::{AdminError, PreparedWrite};
 
 pub(crate) const NOTEBOOKS: Plain = Plain(&Notebooks);
 pub(crate) const NOTES: Plain = Plain(&Notes);
@@ -32,17 +32,20 @@ impl PlainHooks for Notebooks {
     fn on_delete(
         &self,
         state: &dyn StateReader,
-        _decision: &mut Decision,
+        _decision: &mut PreparedWrite,
         environment: &str,
         record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         let (notes, prefix) = (NOTES.collection(), format!("{}/", record.id));
         match notes
             .keys_from(state, environment, &prefix, None, 1)?
             .items
             .pop()
         {
-            Some((_, id)) => Err(Fault::refused("IN_USE", format!("note {id} is in it"))),
+            Some((_, id)) => Err(AdminError::precondition(
+                "IN_USE",
+                format!("note {id} is in it"),
+            )),
             None => Ok(()),
         }
     }
@@ -74,11 +77,11 @@ impl PlainHooks for Notes {
     fn on_put(
         &self,
         state: &dyn StateReader,
-        decision: &mut Decision,
+        decision: &mut PreparedWrite,
         environment: &str,
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         let (id, _) = record.keys[0].split_once('/').unwrap();
         let notebook = find(state, environment, NOTEBOOKS, id)?;
         // Writing the notebook unchanged makes this write and a concurrent deletion conflict, in either order.

@@ -2,8 +2,8 @@
 
 use tidegate_state::{Collection as _, NamedRecord as _, Resource, StateReader, level, query};
 
-use super::{Kind, Named, Record};
-use crate::{Decision, Fault, lookup};
+use super::{AssetRef, Kind, Record};
+use crate::{AdminError, PreparedWrite, lookup};
 
 /// Decides to create a resource. Its id must derive from the idempotency key: it then exists only if this call was done.
 pub(crate) fn create<K: Kind>(
@@ -11,9 +11,9 @@ pub(crate) fn create<K: Kind>(
     environment: &str,
     kind: K,
     record: &Record<K>,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     lookup::environment(state, environment)?;
-    let mut decision = Decision::default();
+    let mut decision = PreparedWrite::default();
     let stored = kind.collection().get(state, environment, record.id())?;
     if stored.is_none() {
         put(state, &mut decision, environment, kind, None, record)?;
@@ -24,69 +24,62 @@ pub(crate) fn create<K: Kind>(
 /// Decides to replace a resource with what `edit` makes of it, if `if_match` is empty or its etag. The response is its id.
 pub(crate) fn update<K: Kind>(
     state: &dyn StateReader,
-    named: &Named<K>,
+    named: &AssetRef<K>,
     if_match: &str,
-    edit: impl FnOnce(&Record<K>) -> Result<Record<K>, Fault>,
-) -> Result<Decision, Fault> {
+    edit: impl FnOnce(&Record<K>) -> Result<Record<K>, AdminError>,
+) -> Result<PreparedWrite, AdminError> {
     let (environment, kind) = (&named.environment, named.kind);
     let stored = named.find(state)?;
     kind.check_etag(&stored.value, if_match)?;
     let record = edit(&stored.value)?;
-    let mut decision = Decision {
-        answer: record.id().to_owned().into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: record.id().to_owned().into(),
+        ..PreparedWrite::default()
     };
     if record != stored.value {
-        put(
-            state,
-            &mut decision,
-            environment,
-            kind,
-            Some(&stored),
-            &record,
-        )?;
+        put(state, &mut write, environment, kind, Some(&stored), &record)?;
     }
-    Ok(decision)
+    Ok(write)
 }
 
 /// Adds to a decision that `record` replaces `stored`, or is created.
 pub(crate) fn put<K: Kind>(
     state: &dyn StateReader,
-    decision: &mut Decision,
+    write: &mut PreparedWrite,
     environment: &str,
     kind: K,
     stored: Option<&Resource<Record<K>>>,
     record: &Record<K>,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     let collection = kind.collection();
     let op = collection.put_op(environment, record.clone());
     check_level(state, kind.name(), level::required(&op))?;
     let revision = stored.map_or(0, |stored| stored.revision);
     let precondition = collection.precondition(environment, record.id(), revision);
-    decision.preconditions.push(precondition);
-    decision.ops.push(op);
+    write.preconditions.push(precondition);
+    write.ops.push(op);
     let before = stored.map(|stored| &stored.value);
-    kind.on_put(state, decision, environment, before, record)
+    kind.on_put(state, write, environment, before, record)
 }
 
 /// Adds the deletion of a resource to a decision.
 pub(crate) fn delete<K: Kind>(
     state: &dyn StateReader,
-    decision: &mut Decision,
+    decision: &mut PreparedWrite,
     environment: &str,
     kind: K,
     stored: &Resource<Record<K>>,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     kind.on_delete(state, decision, environment, &stored.value)?;
-    relies_on(decision, environment, kind, stored);
+    require_revision(decision, environment, kind, stored);
     let op = kind.collection().delete_op(environment, stored.value.id());
     decision.ops.push(op);
     Ok(())
 }
 
 /// Adds the precondition that a resource is still as it was read.
-pub(crate) fn relies_on<K: Kind>(
-    decision: &mut Decision,
+pub(crate) fn require_revision<K: Kind>(
+    decision: &mut PreparedWrite,
     environment: &str,
     kind: K,
     stored: &Resource<Record<K>>,
@@ -98,7 +91,7 @@ pub(crate) fn relies_on<K: Kind>(
 
 /// The replicated rules check the level too, but a node of an older release stops on an entry that it cannot decode. So
 /// the operation must not reach the log.
-fn check_level(state: &dyn StateReader, kind: &str, needed: u32) -> Result<(), Fault> {
+fn check_level(state: &dyn StateReader, kind: &str, needed: u32) -> Result<(), AdminError> {
     if needed <= 1 {
         return Ok(());
     }
@@ -106,7 +99,7 @@ fn check_level(state: &dyn StateReader, kind: &str, needed: u32) -> Result<(), F
     if needed > level {
         let message =
             format!("the kind {kind} needs feature level {needed}, the cluster has {level}");
-        return Err(Fault::refused("FEATURE_LEVEL", message));
+        return Err(AdminError::precondition("FEATURE_LEVEL", message));
     }
     Ok(())
 }

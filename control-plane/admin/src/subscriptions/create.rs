@@ -1,4 +1,4 @@
-//! Decides about new subscriptions, one or many together.
+//! Prepares the creation of one or more subscriptions.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
@@ -11,17 +11,17 @@ use tidegate_state::{
 };
 
 use super::{
-    decide::{check_period, put, security_of},
     keys,
-    rotate::{holders, refuse_ended},
+    lifecycle::{check_period, put, security_of},
+    rotate::{holders, reject_invalidated_key},
 };
 use crate::{
-    Committed, Decision, Fault,
+    AdminError, Committed, PreparedWrite,
     apis::{PlanStage, find_plan, plan_id, text},
     lookup, mint, resource,
 };
 
-/// A subscription that a client asks for.
+/// A requested subscription.
 #[derive(Debug, Clone)]
 pub(super) struct NewSubscription {
     api: String,
@@ -30,15 +30,15 @@ pub(super) struct NewSubscription {
     starting_ms: Option<u64>,
     ending_ms: Option<u64>,
     metadata: BTreeMap<String, String>,
-    /// The key that the client chose, or a generated one; empty if none is to be made.
+    /// Custom or generated API key; empty if no key is to be created.
     pub key: String,
     is_custom_key: bool,
-    /// Accepted at once, even if the plan has manual validation.
+    /// Whether to accept it immediately, even if the plan has manual validation.
     is_accepted: bool,
     /// Scoped idempotency key, from which ids are derived.
     pub seed: String,
-    /// Where it stands in the request, for errors; empty if the request is about nothing else.
-    place: String,
+    /// Location in the request, for errors; empty if the request has only this subscription.
+    location: String,
 }
 
 impl NewSubscription {
@@ -48,7 +48,7 @@ impl NewSubscription {
         metadata: BTreeMap<String, String>,
         key: String,
         seed: String,
-        place: String,
+        location: String,
     ) -> Self {
         Self {
             api: request.api,
@@ -61,7 +61,7 @@ impl NewSubscription {
             is_custom_key: !request.api_key.is_empty(),
             is_accepted: request.accept,
             seed,
-            place,
+            location,
         }
     }
 
@@ -92,27 +92,27 @@ impl NewSubscription {
     }
 }
 
-/// Where subscriptions come from.
+/// Origin of the subscriptions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// They are new.
+    /// Newly created.
     New,
-    /// They exist in another system. Deprecated plans accept them, and if the application is subscribed already, that
-    /// subscription gets the key.
+    /// Imported from another system. Deprecated plans accept them, and if the application is
+    /// already subscribed, that subscription gets the key.
     Imported,
 }
 
 /// Ids of subscriptions that existed before, by position in the request.
 pub(super) type Existing = BTreeMap<usize, String>;
 
-/// Decides to create all of `wanted`, or none if one is refused. What an earlier attempt of the same call has created stays as
-/// it is. The answer of the decision is for [`existing`].
+/// Prepares creating all of `requested`, or none if one is rejected. Subscriptions created by an
+/// earlier attempt of the same call are left unchanged. Decode the response data with [`existing`].
 pub(super) fn create(
     state: &dyn StateReader,
     environment: &str,
-    wanted: &[NewSubscription],
+    requested: &[NewSubscription],
     origin: Origin,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let mut creation = Creation {
         state,
         environment,
@@ -123,20 +123,21 @@ pub(super) fn create(
         changed: BTreeMap::new(),
         existing: Existing::new(),
     };
-    for (position, new) in wanted.iter().enumerate() {
+    for (position, new) in requested.iter().enumerate() {
         let added = creation.add(position, new);
-        added.map_err(|fault| fault.at(&new.place))?;
+        added.map_err(|error| error.at(&new.location))?;
     }
     creation.finish()
 }
 
-/// The subscriptions that existed before a committed [`create`].
-pub(super) fn existing(committed: &Committed) -> Result<Existing, Fault> {
-    if committed.answer.is_empty() {
+/// Returns the subscriptions that existed before a committed [`create`].
+pub(super) fn existing(committed: &Committed) -> Result<Existing, AdminError> {
+    if committed.response.is_empty() {
         return Ok(Existing::new());
     }
-    serde_json::from_slice(&committed.answer)
-        .map_err(|error| Fault::Internal(format!("existing subscriptions do not parse: {error}")))
+    serde_json::from_slice(&committed.response).map_err(|error| {
+        AdminError::Internal(format!("existing subscriptions do not parse: {error}"))
+    })
 }
 
 /// The state of one [`create`].
@@ -144,21 +145,21 @@ struct Creation<'a> {
     state: &'a dyn StateReader,
     environment: &'a str,
     origin: Origin,
-    /// By the id or name in the request, so that each is read once.
-    apis: BTreeMap<String, OfferingApi>,
+    /// Keyed by the ID or name in the request, so that each is read once.
+    apis: BTreeMap<String, ApiPlans>,
     applications: BTreeMap<String, Resource<ApplicationRecord>>,
-    /// Subscriptions with a key that a client chose, by its hash.
+    /// Subscriptions that have a custom key, by key hash.
     holders: BTreeMap<String, Vec<SubscriptionRecord>>,
     /// Subscriptions to write, by ids of application and plan.
     changed: BTreeMap<String, BTreeMap<String, Changed>>,
     existing: Existing,
 }
 
-/// An API with its [offer](lookup::offer).
-struct OfferingApi {
+/// An API with its [type and plans](lookup::type_and_plans).
+struct ApiPlans {
     id: String,
     revision: u64,
-    offer: Value,
+    summary: Value,
 }
 
 /// A subscription to write.
@@ -170,7 +171,7 @@ pub(super) struct Changed {
 }
 
 impl Creation<'_> {
-    fn add(&mut self, position: usize, new: &NewSubscription) -> Result<(), Fault> {
+    fn add(&mut self, position: usize, new: &NewSubscription) -> Result<(), AdminError> {
         let (state, environment) = (self.state, self.environment);
         if query::subscription(state, environment, &new.id())?.is_some() {
             return Ok(());
@@ -182,8 +183,8 @@ impl Creation<'_> {
             resource::find(state, environment, Applications, name)
         })?;
         let application = &application.value;
-        let plan = find_plan(&mut api.offer, &new.plan);
-        let plan: &Value = plan.ok_or_else(|| Fault::not_found("plan", &new.plan))?;
+        let plan = find_plan(&mut api.summary, &new.plan);
+        let plan: &Value = plan.ok_or_else(|| AdminError::not_found("plan", &new.plan))?;
         let record = new.record(&api.id, plan, &application.id);
         let plans = self.changed.entry(application.id.clone()).or_default();
         let open = match plans.get(&record.plan_id) {
@@ -213,13 +214,13 @@ impl Creation<'_> {
             }
         };
         if gets_key {
-            let key = new_key(state, environment, &api.offer, new, &changed.record)?;
+            let key = new_key(state, environment, &api.summary, new, &changed.record)?;
             let Some(key) = key else {
                 return Ok(());
             };
             if new.is_custom_key {
                 let (holders, record) = (&mut self.holders, &changed.record);
-                refuse_taken(state, environment, holders, record, &key.hash)?;
+                reject_taken_key(state, environment, holders, record, &key.hash)?;
             }
             changed.record.keys.push(key);
         }
@@ -228,15 +229,15 @@ impl Creation<'_> {
     }
 
     /// Writes the changed subscriptions, and makes the write depend on everything that was read for them.
-    fn finish(mut self) -> Result<Decision, Fault> {
-        let (environment, mut decision) = (self.environment, Decision::default());
+    fn finish(mut self) -> Result<PreparedWrite, AdminError> {
+        let (environment, mut write) = (self.environment, PreparedWrite::default());
         if !self.existing.is_empty() {
             let existing = serde_json::to_vec(&self.existing);
-            let existing = existing.map_err(|error| Fault::Internal(error.to_string()))?;
-            decision.answer = existing.into();
+            let existing = existing.map_err(|error| AdminError::Internal(error.to_string()))?;
+            write.response = existing.into();
         }
         for api in self.apis.values() {
-            decision.relies_on(ResourceKind::Api, environment, &api.id, api.revision);
+            write.require_revision(ResourceKind::Api, environment, &api.id, api.revision);
         }
         // By id, because a request may name an application in several ways.
         let applications = self.applications.into_values();
@@ -246,49 +247,49 @@ impl Creation<'_> {
             if changed.is_empty() {
                 continue;
             }
-            decision.relies_on(ResourceKind::Application, environment, &id, found.revision);
+            write.require_revision(ResourceKind::Application, environment, &id, found.revision);
             for Changed { record, revision } in changed.into_values() {
-                decision.relies_on(
+                write.require_revision(
                     ResourceKind::Subscription,
                     environment,
                     &record.id,
                     revision,
                 );
-                put(&mut decision, environment, record, &found.value)?;
+                put(&mut write, environment, record, &found.value)?;
             }
-            raise_revision(&mut decision, environment, found.value);
+            bump_revision(&mut write, environment, found.value);
         }
-        Ok(decision)
+        Ok(write)
     }
 }
 
-/// Checks a subscription that does not exist yet; returns whether it gets a key now.
+/// Validates a new subscription and returns whether it gets a key now.
 fn check_new(
     new: &NewSubscription,
     plan: &Value,
     record: &SubscriptionRecord,
     application: &ApplicationRecord,
     origin: Origin,
-) -> Result<bool, Fault> {
-    let security = subscribable(plan, application, origin)?;
+) -> Result<bool, AdminError> {
+    let security = check_subscribable(plan, application, origin)?;
     check_period(record)?;
     let is_accepted = record.status() == SubscriptionStatus::Accepted;
     let gets_key = security == "api-key" && is_accepted && !new.key.is_empty();
     if new.is_custom_key && !gets_key {
         let expected = "no key: the plan has no keys, or one is made when it is accepted";
-        return Err(Fault::field("api_key", expected));
+        return Err(AdminError::field("api_key", expected));
     }
     Ok(gets_key)
 }
 
-/// The key to add to `record`; `None` if it has that key already.
+/// Returns the key to add to `record`; `None` if it already has that key.
 fn new_key(
     state: &dyn StateReader,
     environment: &str,
-    offer: &Value,
+    summary: &Value,
     new: &NewSubscription,
     record: &SubscriptionRecord,
-) -> Result<Option<KeyRecord>, Fault> {
+) -> Result<Option<KeyRecord>, AdminError> {
     let pepper = lookup::environment(state, environment)?
         .value
         .api_key_pepper;
@@ -296,27 +297,27 @@ fn new_key(
     if record.keys.iter().any(|known| known.hash == hash) {
         return Ok(None);
     }
-    let key = keys::made(state, environment, offer, &new.key, &new.seed)?;
-    refuse_ended(state, environment, &key)?;
+    let key = keys::new_record(state, environment, summary, &new.key, &new.seed)?;
+    reject_invalidated_key(state, environment, &key)?;
     Ok(Some(key))
 }
 
-/// Refuses to add a key to a subscription if it belongs to others. The replicated rules do so too, but cannot say which of many
-/// subscriptions is wrong.
-fn refuse_taken(
+/// Rejects a key that belongs to other subscriptions. The state machine checks this too, but cannot
+/// identify the offending subscription in a batch.
+fn reject_taken_key(
     state: &dyn StateReader,
     environment: &str,
     known: &mut BTreeMap<String, Vec<SubscriptionRecord>>,
     record: &SubscriptionRecord,
     hash: &str,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     let holders = cached(known, hash, |hash| {
         let holders = holders(state, environment, hash)?.into_iter();
         Ok(holders.map(|holder| holder.value).collect())
     })?;
     if holders
         .iter()
-        .any(|holder| record.shares_no_key_with(holder))
+        .any(|holder| record.forbids_shared_key(holder))
     {
         // The other subscription is not named, so that guessing keys reveals nothing.
         return Err(exists("KEY_TAKEN", "another subscription has the key"));
@@ -329,27 +330,28 @@ fn refuse_taken(
 fn cached<'c, T>(
     cache: &'c mut BTreeMap<String, T>,
     name: &str,
-    read: impl FnOnce(&str) -> Result<T, Fault>,
-) -> Result<&'c mut T, Fault> {
+    read: impl FnOnce(&str) -> Result<T, AdminError>,
+) -> Result<&'c mut T, AdminError> {
     Ok(match cache.entry(name.to_owned()) {
         Entry::Occupied(known) => known.into_mut(),
         Entry::Vacant(vacant) => vacant.insert(read(name)?),
     })
 }
 
-fn read_api(state: &dyn StateReader, environment: &str, api: &str) -> Result<OfferingApi, Fault> {
+fn read_api(state: &dyn StateReader, environment: &str, api: &str) -> Result<ApiPlans, AdminError> {
     let api = lookup::api(state, environment, api)?;
-    Ok(OfferingApi {
-        offer: lookup::offer(&api.value)?,
+    Ok(ApiPlans {
+        summary: lookup::type_and_plans(&api.value)?,
         id: api.value.id,
         revision: api.revision,
     })
 }
 
-/// Writes an application unchanged to raise its revision. Every write that gives it an open subscription depends on that
-/// revision, so of two concurrent ones for the same plan only one succeeds.
-pub(super) fn raise_revision(
-    decision: &mut Decision,
+/// Rewrites an application unchanged to bump its revision. Every write that opens a subscription
+/// for it depends on that revision, so only one of two concurrent writes for the same plan
+/// succeeds.
+pub(super) fn bump_revision(
+    write: &mut PreparedWrite,
     environment: &str,
     record: ApplicationRecord,
 ) {
@@ -358,34 +360,35 @@ pub(super) fn raise_revision(
         environment,
         record,
     };
-    decision.ops.push(put.into());
+    write.ops.push(put.into());
 }
 
-/// Security of a plan that `application` may subscribe to (as in Gravitee APIM 4.6).
-pub(super) fn subscribable(
+/// Checks that `application` may subscribe to `plan` (as in Gravitee APIM 4.6) and returns the
+/// plan's security type.
+pub(super) fn check_subscribable(
     plan: &Value,
     application: &ApplicationRecord,
     origin: Origin,
-) -> Result<String, Fault> {
+) -> Result<String, AdminError> {
     let name = text(plan, "name").unwrap_or_default();
     match (PlanStage::of(plan), origin) {
         (PlanStage::Published, _) | (PlanStage::Deprecated, Origin::Imported) => {}
         (stage, _) => {
             let message = format!("plan {name:?} is {}", stage.as_str());
-            return Err(Fault::refused("PLAN_STATE", message));
+            return Err(AdminError::precondition("PLAN_STATE", message));
         }
     }
     let security = security_of(plan);
     match security.as_str() {
-        "" | "key-less" | "keyless" => Err(Fault::refused(
+        "" | "key-less" | "keyless" => Err(AdminError::precondition(
             "PLAN_NOT_SUBSCRIBABLE",
             format!("plan {name:?} needs no subscription"),
         )),
-        "jwt" | "oauth2" if application.client_id.is_empty() => Err(Fault::refused(
+        "jwt" | "oauth2" if application.client_id.is_empty() => Err(AdminError::precondition(
             "CLIENT_ID_MISSING",
             format!("plan {name:?} needs an application with a client id"),
         )),
-        "mtls" if application.client_certificate.is_empty() => Err(Fault::refused(
+        "mtls" if application.client_certificate.is_empty() => Err(AdminError::precondition(
             "CLIENT_CERTIFICATE_MISSING",
             format!("plan {name:?} needs an application with a client certificate"),
         )),
@@ -393,28 +396,28 @@ pub(super) fn subscribable(
     }
 }
 
-/// Refuses a second open subscription of an application to a plan.
-pub(super) fn refuse_second(
+/// Rejects a second open subscription of an application to a plan.
+pub(super) fn reject_duplicate(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
     plan_id: &str,
     application_id: &str,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     match open_subscription(state, environment, api_id, plan_id, application_id)? {
         None => Ok(()),
         Some(open) => Err(already_subscribed(&open)),
     }
 }
 
-/// The open subscription of an application to a plan.
+/// Finds the open subscription of an application to a plan.
 pub(super) fn open_subscription(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
     plan_id: &str,
     application_id: &str,
-) -> Result<Option<Changed>, Fault> {
+) -> Result<Option<Changed>, AdminError> {
     let found = query::subscriptions_between(state, environment, api_id, application_id)?;
     let open = found
         .into_iter()
@@ -425,19 +428,19 @@ pub(super) fn open_subscription(
     }))
 }
 
-fn already_subscribed(open: &Changed) -> Fault {
+fn already_subscribed(open: &Changed) -> AdminError {
     let message = match open.revision {
-        0 => "the application gets a subscription to this plan twice".to_owned(),
+        0 => "the request subscribes the application to this plan twice".to_owned(),
         _ => {
             let id = &open.record.id;
-            format!("the application has the open subscription {id:?} to this plan")
+            format!("the application already has the open subscription {id:?} to this plan")
         }
     };
     exists("SUBSCRIPTION_EXISTS", &message)
 }
 
-fn exists(key: &'static str, message: &str) -> Fault {
-    Fault::Exists {
+fn exists(key: &'static str, message: &str) -> AdminError {
+    AdminError::Exists {
         key,
         message: message.to_owned(),
     }

@@ -1,4 +1,4 @@
-//! Subscriptions that documents describe: each is there once, however often its document is applied.
+//! Declarative subscriptions. Applying a subscription document is idempotent.
 
 use std::{collections::BTreeMap, slice};
 
@@ -12,42 +12,43 @@ use tidegate_state::{Applications, StateReader, SubscriptionRecord, Subscription
 
 use super::{
     create::{NewSubscription, Origin, create, open_subscription},
-    decide::{Period, security_of, status_name, update},
+    lifecycle::{Period, security_of, status_name, update},
 };
 use crate::{
-    Decision, Fault,
+    AdminError, PreparedWrite,
     apis::{find_plan, plan_id, render_notice},
     lookup, resource,
 };
 
-/// Decides that an application has the subscription of a document until the end that is said there.
+/// Prepares the subscription that a document describes, with its end date.
 ///
-/// A new one is accepted at once, as Gravitee does it, and gets no API key: nobody would see it.
+/// A new one is accepted immediately, as in Gravitee, and gets no API key, since the key could not
+/// be shown.
 pub(crate) fn declare(
     state: &dyn StateReader,
     environment: &str,
     document: &SubscriptionDocument,
     seed: String,
-) -> Result<(ApplyResult, Decision), Fault> {
+) -> Result<(ApplyResult, PreparedWrite), AdminError> {
     let api = lookup::api(state, environment, &document.api.name)?.value;
     let application =
         resource::find(state, environment, Applications, &document.application.name)?.value;
-    let plan = described_plan(&mut lookup::offer(&api)?, &document.plan);
-    let plan = plan.ok_or_else(|| Fault::not_found("plan", &document.plan))?;
+    let plan = described_plan(&mut lookup::type_and_plans(&api)?, &document.plan);
+    let plan = plan.ok_or_else(|| AdminError::not_found("plan", &document.plan))?;
     let plan_id = plan_id(&plan).unwrap_or_default();
     let open = open_subscription(state, environment, &api.id, plan_id, &application.id)?;
     let open = open.map(|open| open.record);
-    let notices = remarks(&plan, open.as_ref());
-    let (id, outcome, decision) = match open {
+    let notices = warnings(&plan, open.as_ref());
+    let (id, outcome, write) = match open {
         Some(SubscriptionRecord { id, .. }) => {
             let period = Period {
                 starting_ms: None,
                 ending_ms: Some(document.ending_ms.unwrap_or_default()),
             };
-            let decision = update(state, environment, &id, period, None)?;
-            match decision.ops.is_empty() {
-                true => (id, Outcome::Unchanged, decision),
-                false => (id, Outcome::Updated, decision),
+            let write = update(state, environment, &id, period, None)?;
+            match write.ops.is_empty() {
+                true => (id, Outcome::Unchanged, write),
+                false => (id, Outcome::Updated, write),
             }
         }
         None => {
@@ -59,10 +60,10 @@ pub(crate) fn declare(
                 accept: true,
                 ..CreateSubscriptionRequest::default()
             };
-            let (key, place) = (String::new(), String::new());
-            let new = NewSubscription::new(request, BTreeMap::new(), key, seed, place);
-            let decision = create(state, environment, slice::from_ref(&new), Origin::Imported)?;
-            (new.id(), Outcome::Created, decision)
+            let (key, location) = (String::new(), String::new());
+            let new = NewSubscription::new(request, BTreeMap::new(), key, seed, location);
+            let write = create(state, environment, slice::from_ref(&new), Origin::Imported)?;
+            (new.id(), Outcome::Created, write)
         }
     };
     let result = ApplyResult {
@@ -78,31 +79,35 @@ pub(crate) fn declare(
             .collect(),
         ..ApplyResult::default()
     };
-    Ok((result, decision))
+    Ok((result, write))
 }
 
-/// The plan that a document means: the one with this key in the manifest of its API, else with this id or name.
-fn described_plan(offer: &mut Value, plan: &str) -> Option<Value> {
-    let plans = offer.get("plans").and_then(Value::as_array);
+/// Finds the plan that a document refers to: by its key in the API's manifest, then by ID or name.
+fn described_plan(summary: &mut Value, plan: &str) -> Option<Value> {
+    let plans = summary.get("plans").and_then(Value::as_array);
     let mut plans = plans.into_iter().flatten();
     let by_key = plans.find(|one| entry_key(one).as_deref() == Some(plan));
     let by_key = by_key.cloned();
-    by_key.or_else(|| find_plan(offer, plan).cloned())
+    by_key.or_else(|| find_plan(summary, plan).cloned())
 }
 
-/// What keeps clients from using a subscription, which is `None` if it is new.
-fn remarks(plan: &Value, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
-    let mut remarks = Vec::new();
+/// Returns notices about anything that keeps clients from using a subscription. `stored` is `None`
+/// for a new one.
+fn warnings(plan: &Value, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
+    let mut warnings = Vec::new();
     if security_of(plan) == "api-key" && stored.is_none_or(|stored| stored.keys.is_empty()) {
-        let message = "it has no API key: `tidegate key renew --subscription ID` makes one";
-        remarks.push(Notice::new("no-api-key", "", message));
+        let message = "it has no API key: create one with `tidegate key renew --subscription ID`";
+        warnings.push(Notice::new("no-api-key", "", message));
     }
     let status = stored.map(SubscriptionRecord::status);
     if let Some(status) = status.filter(|status| *status != SubscriptionStatus::Accepted) {
-        let message = format!("it is {}, and stays so", status_name(status));
-        remarks.push(Notice::new("subscription-state", "", message));
+        let message = format!(
+            "it is {}, and applying does not change that",
+            status_name(status)
+        );
+        warnings.push(Notice::new("subscription-state", "", message));
     }
-    remarks
+    warnings
 }
 
 #[cfg(test)]
@@ -122,11 +127,11 @@ mod tests {
     struct World(MemoryState, u64);
 
     impl World {
-        fn write(&mut self, decision: Decision) {
+        fn write(&mut self, write: PreparedWrite) {
             self.1 += 1;
             let txn = Txn {
-                preconditions: decision.preconditions,
-                ops: decision.ops,
+                preconditions: write.preconditions,
+                ops: write.ops,
                 ..Txn::default()
             };
             let applied = apply(&self.0, self.1, &txn).unwrap();
@@ -134,8 +139,12 @@ mod tests {
             self.0.commit(applied.writes);
         }
 
-        /// What becomes of a document, which is then written.
-        fn declare(&mut self, plan: &str, ending_ms: Option<u64>) -> Result<ApplyResult, Fault> {
+        /// Applies a document and returns its result.
+        fn declare(
+            &mut self,
+            plan: &str,
+            ending_ms: Option<u64>,
+        ) -> Result<ApplyResult, AdminError> {
             let named = |name: &str| ObjectName {
                 name: name.to_owned(),
                 namespace: None,
@@ -149,8 +158,8 @@ mod tests {
                 notices: Vec::new(),
             };
             let seed = self.1.to_string();
-            let (result, decision) = declare(&self.0, ENVIRONMENT, &document, seed)?;
-            self.write(decision);
+            let (result, write) = declare(&self.0, ENVIRONMENT, &document, seed)?;
+            self.write(write);
             Ok(result)
         }
     }
@@ -192,15 +201,15 @@ mod tests {
             .into(),
         ];
         let mut world = World(MemoryState::new(), 0);
-        world.write(Decision {
+        world.write(PreparedWrite {
             ops,
-            ..Decision::default()
+            ..PreparedWrite::default()
         });
         world
     }
 
     #[test]
-    fn a_document_that_is_applied_again_changes_only_the_end() {
+    fn reapplying_changes_only_the_end_date() {
         let mut world = world();
         let first = world.declare("JWT", None).unwrap();
         assert_eq!(first.outcome(), Outcome::Created);
@@ -220,13 +229,13 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_nobody_would_see_is_not_made() {
+    fn creates_no_api_key() {
         let mut world = world();
-        let made = world.declare("Keys", None).unwrap();
-        assert_eq!(made.notices[0].code, "no-api-key");
-        let stored = lookup::subscription(&world.0, ENVIRONMENT, &made.id).unwrap();
+        let created = world.declare("Keys", None).unwrap();
+        assert_eq!(created.notices[0].code, "no-api-key");
+        let stored = lookup::subscription(&world.0, ENVIRONMENT, &created.id).unwrap();
         assert!(stored.value.keys.is_empty());
         let missing = world.declare("Gold", None).unwrap_err();
-        assert!(matches!(missing, Fault::NotFound { kind: "plan", .. }));
+        assert!(matches!(missing, AdminError::NotFound { kind: "plan", .. }));
     }
 }

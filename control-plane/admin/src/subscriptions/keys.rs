@@ -1,4 +1,4 @@
-//! API keys: what is kept of them, and how a set of keys changes. Keys themselves are never stored.
+//! API key records and renewal. The keys themselves are never stored.
 
 use aws_lc_rs::hmac;
 use serde_json::Value;
@@ -6,23 +6,26 @@ use tidegate_sasl::accounts::Accounts;
 use tidegate_state::{KeyRecord, StateReader, level, query};
 use tidegate_telemetry::clock::now_ms;
 
-use crate::{Fault, apis::text, lookup, mint};
+use crate::{AdminError, apis::text, lookup, mint};
 
 /// How long older keys still work after a renewal (as in Gravitee APIM 4.6).
 pub(super) const GRACE_MS: u64 = 2 * 3600 * 1000;
-/// Characters of a key shown for recognition.
+/// Number of key characters shown as a hint.
 const HINT_CHARS: usize = 4;
-/// Shortest and longest key a client may choose, in characters.
+/// Allowed length of a custom key in characters.
 const CUSTOM_CHARS: std::ops::RangeInclusive<usize> = 8..=64;
-/// Keys kept per subscription; dead ones are forgotten first.
-const KEPT_MAX: usize = 64;
+/// Maximum number of keys per subscription. Invalid ones are dropped first.
+const KEYS_MAX: usize = 64;
 
-/// Checks a key that a client chose.
-pub(super) fn check_custom(key: &str) -> Result<(), Fault> {
+/// Validates a custom key.
+pub(super) fn check_custom(key: &str) -> Result<(), AdminError> {
     if CUSTOM_CHARS.contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Ok(());
     }
-    Err(Fault::field("api_key", "8 to 64 visible ASCII characters"))
+    Err(AdminError::field(
+        "api_key",
+        "8 to 64 visible ASCII characters",
+    ))
 }
 
 /// 64 hexadecimal digits of HMAC-SHA256(pepper, key).
@@ -34,25 +37,26 @@ pub(super) fn hash(pepper: &[u8], key: &str) -> String {
         .collect()
 }
 
-/// The record of `key` for a subscription to an API with this [offer](lookup::offer); `seed` is the scoped idempotency key
-/// of the call that makes it.
+/// Creates the record of `key` for a subscription to an API with this
+/// [summary](lookup::type_and_plans). `seed` is the scoped idempotency key of the call.
 ///
-/// For native APIs it also has the SCRAM credentials, which can be derived only while the key itself is known.
-pub(super) fn made(
+/// For native APIs it includes the SCRAM credentials, which can be derived only while the key
+/// itself is known.
+pub(super) fn new_record(
     state: &dyn StateReader,
     environment: &str,
-    offer: &Value,
+    summary: &Value,
     key: &str,
     seed: &str,
-) -> Result<KeyRecord, Fault> {
+) -> Result<KeyRecord, AdminError> {
     let pepper = lookup::environment(state, environment)?
         .value
         .api_key_pepper;
     let mut record = record(&pepper, key, seed, now_ms());
-    let is_native = text(offer, "type").is_some_and(|kind| kind.eq_ignore_ascii_case("native"));
+    let is_native = text(summary, "type").is_some_and(|kind| kind.eq_ignore_ascii_case("native"));
     if is_native && query::feature_level(state)? >= level::SCRAM_KEYS {
         let sealed = Accounts::new(&pepper).seal(key, &record.hash);
-        record.scram = sealed.map_err(|error| Fault::Internal(error.to_string()))?;
+        record.scram = sealed.map_err(|error| AdminError::Internal(error.to_string()))?;
     }
     Ok(record)
 }
@@ -70,12 +74,13 @@ fn record(pepper: &[u8], key: &str, seed: &str, now_ms: u64) -> KeyRecord {
     }
 }
 
-/// True if the key may still be used at `now_ms`.
-pub(super) fn is_alive(key: &KeyRecord, now_ms: u64) -> bool {
+/// Returns whether the key is valid at `now_ms`.
+pub(super) fn is_valid(key: &KeyRecord, now_ms: u64) -> bool {
     key.revoked_ms.is_none() && key.expires_ms.is_none_or(|expires_ms| expires_ms > now_ms)
 }
 
-/// Adds `fresh`; the others end after the grace period, or earlier if they were to.
+/// Adds `fresh`. The other keys expire after the grace period, unless they were due to expire
+/// earlier.
 pub(super) fn renew(keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
     let end_ms = now_ms.saturating_add(GRACE_MS);
     for key in keys.iter_mut().filter(|key| key.revoked_ms.is_none()) {
@@ -85,10 +90,10 @@ pub(super) fn renew(keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
         );
     }
     keys.push(fresh);
-    while keys.len() > KEPT_MAX {
-        // The oldest dead key goes; if none is dead, the oldest of all, which has its end already.
-        let dead = keys.iter().position(|key| !is_alive(key, now_ms));
-        keys.remove(dead.unwrap_or(0));
+    while keys.len() > KEYS_MAX {
+        // Drop the oldest invalid key, or else the oldest key, which already has an expiry.
+        let invalid = keys.iter().position(|key| !is_valid(key, now_ms));
+        keys.remove(invalid.unwrap_or(0));
     }
 }
 
@@ -106,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn only_plain_keys_of_fair_length_may_be_chosen() {
+    fn validates_custom_keys() {
         for key in ["12345678", "abc-DEF_123~!", &"x".repeat(64)] {
             assert!(check_custom(key).is_ok(), "{key}");
         }
@@ -123,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renewal_ends_older_keys_after_the_grace_period_but_never_prolongs_one() {
+    fn renewal_expires_old_keys_without_extending_them() {
         let key = |seed: &str| record(b"pepper", seed, seed, 0);
         let mut keys = vec![key("one"), key("two"), key("three")];
         keys[1].expires_ms = Some(5);
@@ -137,13 +142,13 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_kept_keys_is_bounded() {
+    fn key_count_is_bounded() {
         let mut keys = Vec::new();
         for number in 0..200 {
             let name = format!("key-{number}");
             renew(&mut keys, record(b"pepper", &name, &name, number), number);
         }
-        assert_eq!(keys.len(), KEPT_MAX);
+        assert_eq!(keys.len(), KEYS_MAX);
         assert_eq!(keys.last().unwrap().hint, "-199");
     }
 }

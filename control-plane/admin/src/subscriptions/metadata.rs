@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Fault, bounded};
+use crate::{AdminError, bounded};
 
-/// Most pairs of metadata.
+/// Maximum number of metadata entries.
 const METADATA_MAX: usize = 25;
-/// Most characters of a metadata key or value.
+/// Maximum length of a metadata key or value in characters.
 const METADATA_CHARS_MAX: usize = 1024;
 
-pub(super) fn check_metadata(metadata: &BTreeMap<String, String>) -> Result<(), Fault> {
+pub(super) fn check_metadata(metadata: &BTreeMap<String, String>) -> Result<(), AdminError> {
     if metadata.len() > METADATA_MAX {
-        return Err(Fault::field(
+        return Err(AdminError::field(
             "metadata",
             &format!("at most {METADATA_MAX} pairs"),
         ));

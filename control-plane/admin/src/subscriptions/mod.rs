@@ -1,12 +1,12 @@
 //! Subscriptions of applications to plans, and their API keys.
 
+mod bulk;
 mod create;
-mod decide;
 mod declare;
-mod follow;
 mod keys;
-mod many;
+mod lifecycle;
 mod metadata;
+mod propagate;
 mod render;
 mod rotate;
 mod search;
@@ -15,6 +15,6 @@ mod service;
 pub(crate) use self::service::SubscriptionService;
 pub(super) use self::{
     declare::declare,
-    follow::{follow_application, follow_on},
+    propagate::{propagate_application, propagate_remaining},
     render::plan_names,
 };

@@ -1,4 +1,5 @@
-//! Stored subscriptions as the messages clients see, with the names people know their parts by.
+//! Converts stored subscriptions to API messages, with the names of their API, plan and
+//! application.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +14,12 @@ use tidegate_state::{
 
 use super::keys;
 use crate::{
-    Fault,
+    AdminError,
     apis::{plan_id, text},
     etag, lookup, mint,
 };
 
-/// Names of what the subscriptions of one answer refer to, each looked up once.
+/// Cache of the names that the subscriptions in one response refer to.
 pub(super) struct Names<'a> {
     state: &'a dyn StateReader,
     environment: &'a str,
@@ -43,12 +44,12 @@ impl<'a> Names<'a> {
         }
     }
 
-    fn look_up(&mut self, record: &SubscriptionRecord) -> Result<(), Fault> {
+    fn look_up(&mut self, record: &SubscriptionRecord) -> Result<(), AdminError> {
         if !self.apis.contains_key(&record.api_id) {
             let names = match query::api(self.state, self.environment, &record.api_id)? {
                 None => ApiNames::default(),
                 Some(api) => ApiNames {
-                    plans: plan_names(&lookup::offer(&api.value)?),
+                    plans: plan_names(&lookup::type_and_plans(&api.value)?),
                     name: api.value.name,
                 },
             };
@@ -65,8 +66,8 @@ impl<'a> Names<'a> {
     }
 }
 
-pub(crate) fn plan_names(offer: &Value) -> BTreeMap<String, String> {
-    let plans = offer.get("plans").and_then(Value::as_array);
+pub(crate) fn plan_names(summary: &Value) -> BTreeMap<String, String> {
+    let plans = summary.get("plans").and_then(Value::as_array);
     let named = plans.into_iter().flatten().filter_map(|plan| {
         let name = text(plan, "name").unwrap_or_default();
         Some((plan_id(plan)?.to_owned(), name.to_owned()))
@@ -77,7 +78,7 @@ pub(crate) fn plan_names(offer: &Value) -> BTreeMap<String, String> {
 pub(super) fn subscription(
     names: &mut Names<'_>,
     subscription: &Resource<SubscriptionRecord>,
-) -> Result<Subscription, Fault> {
+) -> Result<Subscription, AdminError> {
     let record = &subscription.value;
     names.look_up(record)?;
     let api = names.apis.get(&record.api_id);
@@ -101,14 +102,14 @@ pub(super) fn subscription(
     })
 }
 
-/// The answer of a call that has made `key` for a subscription. It shows the key only if the subscription has it. `seed` is the
-/// scoped idempotency key of the call.
+/// Builds the response of a call that created `key`. The key is included only if the subscription
+/// has it. `seed` is the scoped idempotency key of the call.
 pub(super) fn with_key(
     names: &mut Names<'_>,
     subscription_id: &str,
     key: &str,
     seed: &str,
-) -> Result<(SubscriptionRecord, CreateSubscriptionResponse), Fault> {
+) -> Result<(SubscriptionRecord, CreateSubscriptionResponse), AdminError> {
     let (state, environment) = (names.state, names.environment);
     let stored = lookup::subscription(state, environment, subscription_id)?;
     let pepper = lookup::environment(state, environment)?
@@ -117,13 +118,13 @@ pub(super) fn with_key(
     let key_id = mint::resource_id("api-key", seed);
     let found = stored.value.keys.iter().find(|found| found.id == key_id);
     let found = found.filter(|found| found.hash == keys::hash(&pepper, key));
-    let answer = CreateSubscriptionResponse {
+    let response = CreateSubscriptionResponse {
         api_key: found.map(|_| key.to_owned()).unwrap_or_default(),
         key: found.map(|found| self::key(subscription_id, found)),
         subscription: Some(subscription(names, &stored)?),
         existed: false,
     };
-    Ok((stored.value, answer))
+    Ok((stored.value, response))
 }
 
 pub(super) fn status(status: SubscriptionStatus) -> WireStatus {

@@ -1,4 +1,4 @@
-//! What becomes of the API keys of a subscription: renewed, revoked, expired. Decisions only.
+//! Prepares the renewal, revocation and expiry of API keys.
 
 use tidegate_state::{
     KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
@@ -6,98 +6,101 @@ use tidegate_state::{
 use tidegate_telemetry::clock::now_ms;
 
 use super::{
-    decide::{change, has_keys, status_name},
     keys,
+    lifecycle::{change, has_keys, status_name},
 };
-use crate::{Decision, Fault, lookup};
+use crate::{AdminError, PreparedWrite, lookup};
 
-/// Subscriptions read at once.
+/// Page size when reading subscriptions.
 const HOLDERS_PAGE: usize = 500;
 
-/// Decides a new key. An earlier call with the same seed has made it already.
+/// Prepares a new key, unless an earlier call with the same seed has created it.
 pub(super) fn renew_key(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
     key: &str,
     seed: &str,
-) -> Result<Decision, Fault> {
+) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::subscription(state, environment, id)?;
     let api = lookup::api(state, environment, &stored.value.api_id)?.value;
-    let mut offer = lookup::offer(&api)?;
-    let fresh = keys::made(state, environment, &offer, key, seed)?;
+    let mut summary = lookup::type_and_plans(&api)?;
+    let fresh = keys::new_record(state, environment, &summary, key, seed)?;
     if stored.value.keys.iter().any(|key| key.id == fresh.id) {
-        return Ok(Decision::default());
+        return Ok(PreparedWrite::default());
     }
     if stored.value.status() != SubscriptionStatus::Accepted {
         let message = format!("the subscription is {}", status_name(stored.value.status()));
-        return Err(Fault::refused("SUBSCRIPTION_STATE", message));
+        return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
     }
-    if !has_keys(&mut offer, &stored.value.plan_id) {
-        return Err(Fault::refused(
+    if !has_keys(&mut summary, &stored.value.plan_id) {
+        return Err(AdminError::precondition(
             "PLAN_WITHOUT_KEYS",
             "the plan has no API keys",
         ));
     }
-    refuse_ended(state, environment, &fresh)?;
+    reject_invalidated_key(state, environment, &fresh)?;
     change(state, environment, &stored, |record| {
         keys::renew(&mut record.keys, fresh, now_ms());
         Ok(())
     })
 }
 
-/// How one key ends.
+/// How a key is invalidated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum KeyInvalidation {
     Revoked,
-    At(u64),
+    ExpiresAt(u64),
 }
 
-/// Decides the end of a key, named by its id or by itself: for every API that its application shows it to. The answer is
-/// its id.
-pub(super) fn end_key(
+/// Prepares invalidating a key, given by ID or value, on every subscription that uses it. The
+/// response data is the key ID.
+pub(super) fn invalidate_key(
     state: &dyn StateReader,
     environment: &str,
     key: &str,
-    end: End,
-) -> Result<Decision, Fault> {
+    invalidation: KeyInvalidation,
+) -> Result<PreparedWrite, AdminError> {
     let (stored, key_id) = find_key(state, environment, key)?;
     let found = stored.value.keys.into_iter().find(|key| key.id == key_id);
     let hash = found.map(|key| key.hash).unwrap_or_default();
-    let mut decision = Decision {
-        answer: key_id.into(),
-        ..Decision::default()
+    let mut write = PreparedWrite {
+        response: key_id.into(),
+        ..PreparedWrite::default()
     };
     for holder in holders(state, environment, &hash)? {
-        let ended = change(state, environment, &holder, |record| {
+        let update = change(state, environment, &holder, |record| {
             let mut keys = record.keys.iter_mut().filter(|key| key.hash == hash);
-            keys.try_for_each(|key| end.apply(key))
+            keys.try_for_each(|key| invalidation.apply(key))
         })?;
-        decision.preconditions.extend(ended.preconditions);
-        decision.ops.extend(ended.ops);
+        write.preconditions.extend(update.preconditions);
+        write.ops.extend(update.ops);
     }
-    Ok(decision)
+    Ok(write)
 }
 
-impl End {
-    fn apply(self, key: &mut KeyRecord) -> Result<(), Fault> {
+impl KeyInvalidation {
+    fn apply(self, key: &mut KeyRecord) -> Result<(), AdminError> {
         match self {
             Self::Revoked => key.revoked_ms = key.revoked_ms.or(Some(now_ms())),
-            Self::At(_) if key.revoked_ms.is_some() => {
-                return Err(Fault::refused("KEY_REVOKED", "the key is revoked"));
+            Self::ExpiresAt(_) if key.revoked_ms.is_some() => {
+                return Err(AdminError::precondition(
+                    "KEY_REVOKED",
+                    "the key is revoked",
+                ));
             }
-            Self::At(expires_ms) => key.expires_ms = Some(expires_ms),
+            Self::ExpiresAt(expires_ms) => key.expires_ms = Some(expires_ms),
         }
         Ok(())
     }
 }
 
-/// The subscriptions that a key leads to.
+/// Returns the subscriptions that have a key.
 pub(super) fn holders(
     state: &dyn StateReader,
     environment: &str,
     hash: &str,
-) -> Result<Vec<Resource<SubscriptionRecord>>, Fault> {
+) -> Result<Vec<Resource<SubscriptionRecord>>, AdminError> {
     let mut holders = Vec::new();
     let mut after = None;
     loop {
@@ -111,28 +114,31 @@ pub(super) fn holders(
     }
 }
 
-/// Refuses a key that has ended for another API: what was revoked must not come to life again.
-pub(super) fn refuse_ended(
+/// Rejects a key that is revoked or expired on another API, so that it cannot become valid again.
+pub(super) fn reject_invalidated_key(
     state: &dyn StateReader,
     environment: &str,
     key: &KeyRecord,
-) -> Result<(), Fault> {
+) -> Result<(), AdminError> {
     let holders = holders(state, environment, &key.hash)?;
     let mut same = holders.iter().flat_map(|holder| &holder.value.keys);
-    if same.any(|known| known.hash == key.hash && !keys::is_alive(known, now_ms())) {
-        return Err(Fault::field("api_key", "a key that has not ended"));
+    if same.any(|stored_key| stored_key.hash == key.hash && !keys::is_valid(stored_key, now_ms())) {
+        return Err(AdminError::field(
+            "api_key",
+            "a key that is not revoked or expired",
+        ));
     }
     Ok(())
 }
 
-/// The subscription that has a key, and the id of that key, named by its id or by itself.
+/// Finds a key by ID or value, and returns its subscription and key ID.
 pub(super) fn find_key(
     state: &dyn StateReader,
     environment: &str,
     key: &str,
-) -> Result<(Resource<SubscriptionRecord>, String), Fault> {
+) -> Result<(Resource<SubscriptionRecord>, String), AdminError> {
     // Never echoed: it may be a key.
-    let unknown = || Fault::not_found("API key", "");
+    let unknown = || AdminError::not_found("API key", "");
     if key.is_empty() || key.len() > 256 || key.chars().any(char::is_control) {
         return Err(unknown());
     }

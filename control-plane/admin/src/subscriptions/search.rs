@@ -1,4 +1,4 @@
-//! Finding the subscriptions of an API, by page number.
+//! Subscription search with offset pagination.
 
 use std::cmp::Reverse;
 
@@ -9,9 +9,9 @@ use super::{
     render::{self, Names},
     rotate,
 };
-use crate::{Fault, lookup, page};
+use crate::{AdminError, lookup, page};
 
-/// Subscriptions read at once.
+/// Page size when reading subscriptions.
 const PAGE: usize = 500;
 
 pub(super) fn search(
@@ -19,18 +19,18 @@ pub(super) fn search(
     environment: &str,
     request: &SearchSubscriptionsRequest,
     revision: u64,
-) -> Result<SearchSubscriptionsResponse, Fault> {
+) -> Result<SearchSubscriptionsResponse, AdminError> {
     let api_id = lookup::api(state, environment, &request.api)?.value.id;
     let holder = match request.key.as_str() {
         "" => None,
         key => match rotate::find_key(state, environment, key) {
             Ok((holder, _)) => Some(holder.value.id),
-            // Nobody has the key: that is an answer, not a failure.
-            Err(Fault::NotFound { .. }) => return Ok(SearchSubscriptionsResponse::default()),
+            // An unknown key is an empty result, not an error.
+            Err(AdminError::NotFound { .. }) => return Ok(SearchSubscriptionsResponse::default()),
             Err(other) => return Err(other),
         },
     };
-    let is_any = |wanted: &[String], id: &String| wanted.is_empty() || wanted.contains(id);
+    let is_any = |allowed: &[String], id: &String| allowed.is_empty() || allowed.contains(id);
     let matches = |record: &SubscriptionRecord| {
         holder.as_ref().is_none_or(|holder| *holder == record.id)
             && is_any(&request.plans, &record.plan_id)
@@ -41,7 +41,7 @@ pub(super) fn search(
                     .contains(&render::status(record.status()).into()))
     };
     let mut found = Vec::new();
-    page::each(
+    page::for_each(
         |after| query::subscriptions_of_api(state, environment, &api_id, after, PAGE),
         |subscription| {
             if matches(&subscription.value) {
@@ -50,7 +50,7 @@ pub(super) fn search(
         },
     )?;
     found.sort();
-    let (found, total_size) = page::numbered(found, request.skip, request.page_size);
+    let (found, total_size) = page::by_offset(found, request.skip, request.page_size);
     let mut names = Names::new(state, environment);
     let subscriptions = found.into_iter().map(|(_, id)| {
         let stored = lookup::subscription(state, environment, &id)?;
@@ -58,7 +58,7 @@ pub(super) fn search(
     });
     Ok(SearchSubscriptionsResponse {
         revision,
-        subscriptions: subscriptions.collect::<Result<_, Fault>>()?,
+        subscriptions: subscriptions.collect::<Result<_, AdminError>>()?,
         total_size,
     })
 }

@@ -20,15 +20,16 @@ use tonic::{Request, Response, Status};
 
 use super::{
     create::{self, NewSubscription, Origin},
-    decide::{self, FirstKey, Period, Step},
     keys,
+    lifecycle::{self, FirstKey, Period, Transition},
     metadata::check_metadata,
     render::{self, Names},
-    rotate::{self, End},
+    rotate::{self, KeyInvalidation},
     search,
 };
 use crate::{
-    Call, Committed, Fault, Intent, Mint, Page, Store, environment, lookup, reach, resource,
+    AdminError, Call, Committed, IdempotentRequest, Mint, Page, Store, await_propagation,
+    environment, lookup, resource,
 };
 
 /// Serves `tidegate.admin.v1.SubscriptionService`.
@@ -44,14 +45,14 @@ impl SubscriptionService {
         Self { store, mint, edges }
     }
 
-    /// What is stored after a write, once the edges have had a moment to learn of it.
-    async fn answer(
+    /// Reads the subscription after a write, and waits briefly for the change to reach the edges.
+    async fn read_result(
         &self,
         call: &Call,
         committed: &Committed,
         environment: String,
         id: String,
-    ) -> Result<(SubscriptionRecord, Subscription), Fault> {
+    ) -> Result<(SubscriptionRecord, Subscription), AdminError> {
         let target = environment.clone();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::subscription(state, &target, &id)?;
@@ -59,90 +60,104 @@ impl SubscriptionService {
             Ok((stored.value, message))
         };
         let (stored, message) = self.store.read_after(call, committed, work).await?;
-        self.reach(&environment, &stored, committed).await?;
+        self.wait_for_edges(&environment, &stored, committed)
+            .await?;
         Ok((stored, message))
     }
 
-    /// Gives edges a moment to learn of a change to a subscription.
-    async fn reach(
+    /// Waits briefly for a subscription change to reach the edges.
+    async fn wait_for_edges(
         &self,
         environment: &str,
         stored: &SubscriptionRecord,
         committed: &Committed,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         if may_be_on_edges(stored.status()) {
             let (api_id, revision) = (&stored.api_id, committed.revision);
-            reach::edges(&self.store, &self.edges, environment, api_id, revision).await?;
+            await_propagation::edges(&self.store, &self.edges, environment, api_id, revision)
+                .await?;
         }
         Ok(())
     }
 
-    /// The answer that shows a key: only if the stored subscription really has it.
-    async fn answer_key(
+    /// Builds the response that reveals a new key, but only if the stored subscription has it.
+    async fn key_response(
         &self,
         call: &Call,
         committed: &Committed,
         environment: String,
         id: String,
-        made: (String, &Intent),
+        generated: (String, &IdempotentRequest),
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
-        let (key, intent) = made;
-        let (target, seed) = (environment.clone(), intent.seed());
+        let (key, idempotency) = generated;
+        let (target, seed) = (environment.clone(), idempotency.seed());
         let work = move |state: &dyn StateReader| {
             render::with_key(&mut Names::new(state, &target), &id, &key, &seed)
         };
-        let (stored, answer) = self.store.read_after(call, committed, work).await?;
-        self.reach(&environment, &stored, committed).await?;
-        Ok(Response::new(answer))
+        let (stored, response) = self.store.read_after(call, committed, work).await?;
+        self.wait_for_edges(&environment, &stored, committed)
+            .await?;
+        Ok(Response::new(response))
     }
 
-    async fn step(
+    async fn transition(
         &self,
         request: Request<SubscriptionActionRequest>,
         method: &str,
-        step: Step,
+        transition: Transition,
     ) -> Result<Response<Subscription>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let idempotency =
+            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
-        let decide = move |state: &dyn StateReader| decide::step(state, &target, &id, step);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let (_, message) = self.answer(&call, &committed, environment, body.id).await?;
+        let prepare =
+            move |state: &dyn StateReader| lifecycle::transition(state, &target, &id, transition);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let (_, message) = self
+            .read_result(&call, &committed, environment, body.id)
+            .await?;
         Ok(Response::new(message))
     }
 
-    async fn end_key(
+    async fn invalidate_key(
         &self,
         call: Call,
-        intent: Intent,
+        idempotency: IdempotentRequest,
         environment: String,
         key: String,
-        end: End,
+        invalidation: KeyInvalidation,
     ) -> Result<Response<ApiKey>, Status> {
         let target = environment.clone();
-        let decide = move |state: &dyn StateReader| rotate::end_key(state, &target, &key, end);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let key_id = committed.told();
-        let (target, ended) = (environment.clone(), key_id.clone());
-        let holder =
-            move |state: &dyn StateReader| Ok(rotate::find_key(state, &target, &ended)?.0.value.id);
+        let prepare = move |state: &dyn StateReader| {
+            rotate::invalidate_key(state, &target, &key, invalidation)
+        };
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let key_id = committed.response_text();
+        let (target, invalidated) = (environment.clone(), key_id.clone());
+        let holder = move |state: &dyn StateReader| {
+            Ok(rotate::find_key(state, &target, &invalidated)?.0.value.id)
+        };
         let subscription = self.store.read_after(&call, &committed, holder).await?;
         let (stored, _) = self
-            .answer(&call, &committed, environment, subscription)
+            .read_result(&call, &committed, environment, subscription)
             .await?;
         let found = stored.keys.iter().find(|key| key.id == key_id);
-        let found = found.ok_or_else(|| Fault::not_found("API key", &key_id))?;
+        let found = found.ok_or_else(|| AdminError::not_found("API key", &key_id))?;
         Ok(Response::new(render::key(&stored.id, found)))
     }
 
-    fn new_key(&self, given: &str, intent: &Intent) -> Result<String, Fault> {
-        if given.is_empty() {
-            return Ok(self.mint.secret("api-key", &intent.seed())?);
+    fn new_key(
+        &self,
+        provided: &str,
+        idempotency: &IdempotentRequest,
+    ) -> Result<String, AdminError> {
+        if provided.is_empty() {
+            return Ok(self.mint.secret("api-key", &idempotency.seed())?);
         }
-        keys::check_custom(given)?;
-        Ok(given.to_owned())
+        keys::check_custom(provided)?;
+        Ok(provided.to_owned())
     }
 }
 
@@ -156,19 +171,20 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let mut body = request.into_inner();
         let metadata: BTreeMap<String, String> = body.metadata.drain().collect();
         check_metadata(&metadata)?;
-        // A hash map encodes in any order, so the digest takes the pairs sorted.
+        // A hash map encodes in arbitrary order, so hash the sorted pairs.
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
-        let intent = Intent::new(&call, "CreateSubscription", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "CreateSubscription", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
-        let key = self.new_key(&body.api_key, &intent)?;
-        let (seed, place) = (intent.seed(), String::new());
-        let new = NewSubscription::new(body, metadata, key.clone(), seed, place);
+        let key = self.new_key(&body.api_key, &idempotency)?;
+        let (seed, location) = (idempotency.seed(), String::new());
+        let new = NewSubscription::new(body, metadata, key.clone(), seed, location);
         let (target, id) = (environment.clone(), new.id());
-        let decide = move |state: &dyn StateReader| {
+        let prepare = move |state: &dyn StateReader| {
             create::create(state, &target, slice::from_ref(&new), Origin::New)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_key(&call, &committed, environment, id, (key, &intent))
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.key_response(&call, &committed, environment, id, (key, &idempotency))
             .await
     }
 
@@ -177,7 +193,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         request: Request<CreateSubscriptionsRequest>,
     ) -> Result<Response<CreateSubscriptionsResponse>, Status> {
         let call = Call::of(&request)?;
-        let subscriptions = self.create_many(&call, request.into_inner()).await?;
+        let subscriptions = self.create_bulk(&call, request.into_inner()).await?;
         Ok(Response::new(CreateSubscriptionsResponse { subscriptions }))
     }
 
@@ -234,9 +250,10 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "AcceptSubscription", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "AcceptSubscription", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
-        let key = self.new_key(&body.api_key, &intent)?;
+        let key = self.new_key(&body.api_key, &idempotency)?;
         let (target, id) = (environment.clone(), body.id.clone());
         let period = Period {
             starting_ms: body.starting_ms,
@@ -245,12 +262,12 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let first = FirstKey {
             key: key.clone(),
             is_custom: !body.api_key.is_empty(),
-            seed: intent.seed(),
+            seed: idempotency.seed(),
         };
-        let decide =
-            move |state: &dyn StateReader| decide::accept(state, &target, &id, period, &first);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_key(&call, &committed, environment, body.id, (key, &intent))
+        let prepare =
+            move |state: &dyn StateReader| lifecycle::accept(state, &target, &id, period, &first);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.key_response(&call, &committed, environment, body.id, (key, &idempotency))
             .await
     }
 
@@ -258,28 +275,32 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.step(request, "RejectSubscription", Step::Reject).await
+        self.transition(request, "RejectSubscription", Transition::Reject)
+            .await
     }
 
     async fn pause_subscription(
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.step(request, "PauseSubscription", Step::Pause).await
+        self.transition(request, "PauseSubscription", Transition::Pause)
+            .await
     }
 
     async fn resume_subscription(
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.step(request, "ResumeSubscription", Step::Resume).await
+        self.transition(request, "ResumeSubscription", Transition::Resume)
+            .await
     }
 
     async fn close_subscription(
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.step(request, "CloseSubscription", Step::Close).await
+        self.transition(request, "CloseSubscription", Transition::Close)
+            .await
     }
 
     async fn update_subscription(
@@ -289,21 +310,22 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let call = Call::of(&request)?;
         let mut body = request.into_inner();
         let metadata = body.metadata.take();
-        let metadata = metadata.map(|given| given.entries.into_iter().collect());
+        let metadata = metadata.map(|provided| provided.entries.into_iter().collect());
         metadata.as_ref().map_or(Ok(()), check_metadata)?;
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
-        let intent = Intent::new(&call, "UpdateSubscription", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "UpdateSubscription", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
         let period = Period {
             starting_ms: body.starting_ms,
             ending_ms: body.ending_ms,
         };
-        let decide = move |state: &dyn StateReader| {
-            decide::update(state, &target, &body.id, period, metadata.as_ref())
+        let prepare = move |state: &dyn StateReader| {
+            lifecycle::update(state, &target, &body.id, period, metadata.as_ref())
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let (_, message) = self.answer(&call, &committed, environment, id).await?;
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let (_, message) = self.read_result(&call, &committed, environment, id).await?;
         Ok(Response::new(message))
     }
 
@@ -315,13 +337,14 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let body = request.into_inner();
         let content = body.encode_to_vec();
         let key = &body.idempotency_key;
-        let intent = Intent::new(&call, "TransferSubscription", key, &content)?;
+        let idempotency = IdempotentRequest::new(&call, "TransferSubscription", key, &content)?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
-        let decide =
-            move |state: &dyn StateReader| decide::transfer(state, &target, &body.id, &body.plan);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        let (_, message) = self.answer(&call, &committed, environment, id).await?;
+        let prepare = move |state: &dyn StateReader| {
+            lifecycle::transfer(state, &target, &body.id, &body.plan)
+        };
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let (_, message) = self.read_result(&call, &committed, environment, id).await?;
         Ok(Response::new(message))
     }
 
@@ -353,20 +376,22 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RenewKey", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "RenewKey", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
-        let key = self.new_key(&body.api_key, &intent)?;
+        let key = self.new_key(&body.api_key, &idempotency)?;
         let (target, id) = (environment.clone(), body.subscription.clone());
-        let (made, seed) = (key.clone(), intent.seed());
-        let decide =
-            move |state: &dyn StateReader| rotate::renew_key(state, &target, &id, &made, &seed);
-        let committed = self.store.write(&call, &intent, decide).await?;
-        self.answer_key(
+        let (generated, seed) = (key.clone(), idempotency.seed());
+        let prepare = move |state: &dyn StateReader| {
+            rotate::renew_key(state, &target, &id, &generated, &seed)
+        };
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.key_response(
             &call,
             &committed,
             environment,
             body.subscription,
-            (key, &intent),
+            (key, &idempotency),
         )
         .await
     }
@@ -377,15 +402,21 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
     ) -> Result<Response<ApiKey>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "RevokeKey",
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
         let environment = environment(&body.environment)?;
-        self.end_key(call, intent, environment, body.key, End::Revoked)
-            .await
+        self.invalidate_key(
+            call,
+            idempotency,
+            environment,
+            body.key,
+            KeyInvalidation::Revoked,
+        )
+        .await
     }
 
     async fn expire_key(
@@ -394,7 +425,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
     ) -> Result<Response<ApiKey>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let intent = Intent::new(
+        let idempotency = IdempotentRequest::new(
             &call,
             "ExpireKey",
             &body.idempotency_key,
@@ -402,14 +433,16 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         )?;
         let environment = environment(&body.environment)?;
         if body.expires_ms == 0 {
-            return Err(Fault::field("expires_ms", "a time in milliseconds since 1970").into());
+            return Err(
+                AdminError::field("expires_ms", "a time in milliseconds since 1970").into(),
+            );
         }
-        self.end_key(
+        self.invalidate_key(
             call,
-            intent,
+            idempotency,
             environment,
             body.key,
-            End::At(body.expires_ms),
+            KeyInvalidation::ExpiresAt(body.expires_ms),
         )
         .await
     }
@@ -421,7 +454,7 @@ fn list_subscriptions(
     request: &ListSubscriptionsRequest,
     page: &Page,
     revision: u64,
-) -> Result<ListSubscriptionsResponse, Fault> {
+) -> Result<ListSubscriptionsResponse, AdminError> {
     lookup::environment(state, environment)?;
     let after = page.after_id()?;
     let after = after.as_deref();
@@ -440,7 +473,7 @@ fn list_subscriptions(
     let found = match (&application, &api) {
         (Some(application), Some(api)) => {
             let all = query::subscriptions_between(state, environment, api, application)?;
-            part(all, after, page.size)
+            paginate(all, after, page.size)
         }
         (Some(id), None) => {
             query::subscriptions_of_application(state, environment, id, after, page.size)?
@@ -458,13 +491,13 @@ fn list_subscriptions(
     })
 }
 
-/// One page of subscriptions that are sorted by id.
-fn part(
+/// Returns one page of subscriptions sorted by ID.
+fn paginate(
     mut all: Vec<Resource<SubscriptionRecord>>,
     after: Option<&str>,
     size: usize,
 ) -> query::Page<Resource<SubscriptionRecord>> {
-    all.retain(|held| after.is_none_or(|after| held.value.id.as_str() > after));
+    all.retain(|subscription| after.is_none_or(|after| subscription.value.id.as_str() > after));
     let has_more = all.len() > size;
     all.truncate(size);
     let last = all.last().filter(|_| has_more);
@@ -474,7 +507,7 @@ fn part(
     }
 }
 
-/// True unless no edge can ever have heard of a subscription in this state.
+/// Returns whether edges may have received a subscription with this status.
 fn may_be_on_edges(status: SubscriptionStatus) -> bool {
     match status {
         SubscriptionStatus::Accepted | SubscriptionStatus::Paused | SubscriptionStatus::Closed => {

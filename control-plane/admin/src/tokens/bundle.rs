@@ -1,4 +1,4 @@
-//! The join bundle: all that an edge or a node needs beside its token.
+//! Builds join bundles: everything an edge or node needs to join, including its token.
 
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{Role, tls::Tls};
@@ -7,12 +7,12 @@ use tidegate_proto::admin::v1::CreateTokenRequest;
 use tidegate_state::{StateReader, query};
 use tidegate_view::{Keyset, SignedKeyset};
 
-use crate::Fault;
+use crate::AdminError;
 
-/// Addresses in one bundle.
+/// Maximum number of addresses in a bundle.
 const CONTROL_MAX: usize = 32;
 
-/// Makes the bundle of a new token; `None` for tokens of people and programs.
+/// Builds the bundle of a new join token; `None` for admin and viewer tokens.
 pub(super) fn make(
     request: &CreateTokenRequest,
     role: Role,
@@ -20,7 +20,7 @@ pub(super) fn make(
     environment: &str,
     consensus: &Consensus,
     tls: &Tls,
-) -> Result<Option<JoinBundle>, Fault> {
+) -> Result<Option<JoinBundle>, AdminError> {
     let kind = match role {
         Role::Admin | Role::Viewer => return Ok(None),
         Role::Edge => PeerKind::Edge,
@@ -32,7 +32,7 @@ pub(super) fn make(
         [] => members
             .map(|member| format!("https://{}", member.grpc_address))
             .collect(),
-        given => given.to_vec(),
+        urls => urls.to_vec(),
     };
     bundle.authorities = tls.current().authorities.clone();
     bundle.trust = pin(&consensus.state())?;
@@ -43,22 +43,25 @@ pub(super) fn make(
     Ok(Some(bundle))
 }
 
-/// The pin of the first keyset: an edge follows the chain from there.
-fn pin(state: &dyn StateReader) -> Result<String, Fault> {
-    let malformed = |error: &dyn std::fmt::Display| Fault::Internal(error.to_string());
+/// Returns the pin of the first keyset, from which an edge follows the chain.
+fn pin(state: &dyn StateReader) -> Result<String, AdminError> {
+    let malformed = |error: &dyn std::fmt::Display| AdminError::Internal(error.to_string());
     let first = query::keyset(state, 1)?.ok_or_else(|| malformed(&"there is no keyset"))?;
     let signed = SignedKeyset::decode(&first.bytes).map_err(|error| malformed(&error))?;
     let keyset = Keyset::decode(&signed.keyset).map_err(|error| malformed(&error))?;
     Ok(keyset.pin().to_string())
 }
 
-pub(super) fn check_control(urls: &[String]) -> Result<(), Fault> {
-    let fine = |url: &String| {
+pub(super) fn check_control(urls: &[String]) -> Result<(), AdminError> {
+    let is_valid = |url: &String| {
         let uri: Result<http::Uri, _> = url.parse();
         uri.is_ok_and(|uri| uri.scheme_str() == Some("https") && uri.port().is_some())
     };
-    if urls.len() > CONTROL_MAX || !urls.iter().all(fine) {
-        return Err(Fault::field("control", "at most 32 URLs https://host:port"));
+    if urls.len() > CONTROL_MAX || !urls.iter().all(is_valid) {
+        return Err(AdminError::field(
+            "control",
+            "at most 32 URLs https://host:port",
+        ));
     }
     Ok(())
 }

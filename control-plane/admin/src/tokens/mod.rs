@@ -1,10 +1,11 @@
-//! Tokens: bearer tokens of people and programs, and those that let edges and nodes join.
+//! The token service: bearer tokens for operators and programs, and join tokens for edges and
+//! nodes.
 
 mod bundle;
-mod lasting;
+mod long_lived;
 mod render;
 mod service;
 mod validate;
 
-pub use self::lasting::lasting_join_tokens;
-pub(crate) use self::{lasting::has_joined_by, service::TokenService};
+pub use self::long_lived::long_lived_join_tokens;
+pub(crate) use self::{long_lived::has_joined_with, service::TokenService};

@@ -18,11 +18,11 @@ use tonic::{Request, Response, Status};
 use super::{
     bundle,
     render::{render, wire_role},
-    validate::{LIST_MAX, check, keep_an_admin},
+    validate::{LIST_MAX, check, require_other_admin},
 };
-use crate::{Call, Decision, Fault, Intent, Mint, Store, environment};
+use crate::{AdminError, Call, IdempotentRequest, Mint, PreparedWrite, Store, environment};
 
-/// Lifetime of tokens for joining that were given none: they are used at once, or forgotten.
+/// Default lifetime of a join token, which is normally used immediately.
 const JOIN_TTL_SECONDS: u64 = 3600;
 
 /// Serves `tidegate.admin.v1.TokenService`.
@@ -61,16 +61,17 @@ impl token_service_server::TokenService for TokenService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "CreateToken", &body.idempotency_key, &content)?;
+        let idempotency =
+            IdempotentRequest::new(&call, "CreateToken", &body.idempotency_key, &content)?;
         let role = check(&body)?;
         let secret = self
             .mint
-            .secret("token", &intent.seed())
-            .map_err(Fault::from)?;
-        let token = Token::minted(&secret);
-        let joins = matches!(role, Role::Edge | Role::Node);
+            .secret("token", &idempotency.seed())
+            .map_err(AdminError::from)?;
+        let token = Token::derive(&secret);
+        let is_join_token = matches!(role, Role::Edge | Role::Node);
         let ttl_seconds = match body.ttl_seconds {
-            0 if joins => JOIN_TTL_SECONDS,
+            0 if is_join_token => JOIN_TTL_SECONDS,
             seconds => seconds,
         };
         let ttl_ms = ttl_seconds.saturating_mul(1000);
@@ -96,36 +97,37 @@ impl token_service_server::TokenService for TokenService {
             tags: body.tags,
             region: body.region,
             environment,
-            uses_left: joins.then(|| body.uses.max(1)),
+            uses_left: is_join_token.then(|| body.uses.max(1)),
             relays: body.relays,
         };
         let id = record.id.clone();
-        let decide = move |state: &dyn StateReader| {
-            // An older node would forget it of the token.
+        let prepare = move |state: &dyn StateReader| {
+            // An older node would drop the `relays` field from the token.
             if record.relays && query::feature_level(state)? < level::RELAYS {
                 let message =
                     "the cluster is at an older feature level: tidegate cluster raise-level first";
-                return Err(Fault::refused("FEATURE_LEVEL", message));
+                return Err(AdminError::precondition("FEATURE_LEVEL", message));
             }
-            let mut decision = Decision::default();
-            // Id and secret follow from the idempotency key: it exists only if this call was done.
+            let mut write = PreparedWrite::default();
+            // The ID and secret are derived from the idempotency key, so the token exists only if
+            // this call was already executed.
             if query::token(state, &record.id)?.is_none() {
-                decision.relies_on(ResourceKind::Token, "", &record.id, 0);
-                decision.ops.push(
+                write.require_revision(ResourceKind::Token, "", &record.id, 0);
+                write.ops.push(
                     PutToken {
                         record: record.clone(),
                     }
                     .into(),
                 );
             }
-            Ok(decision)
+            Ok(write)
         };
-        let committed = self.store.write(&call, &intent, decide).await?;
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
         let work = move |state: &dyn StateReader| {
             let stored = query::token(state, &id)?;
             stored
                 .map(|stored| render(&stored))
-                .ok_or_else(|| Fault::not_found("token", &id))
+                .ok_or_else(|| AdminError::not_found("token", &id))
         };
         let rendered = self.store.read_after(&call, &committed, work).await?;
         Ok(Response::new(CreateTokenResponse {
@@ -159,23 +161,24 @@ impl token_service_server::TokenService for TokenService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let content = body.encode_to_vec();
-        let intent = Intent::new(&call, "RevokeToken", &body.idempotency_key, &content)?;
-        let decide = move |state: &dyn StateReader| {
+        let idempotency =
+            IdempotentRequest::new(&call, "RevokeToken", &body.idempotency_key, &content)?;
+        let prepare = move |state: &dyn StateReader| {
             let id = body.id.clone();
-            let known = !id.is_empty() && !id.chars().any(char::is_control);
-            let stored = if known {
+            let is_valid_id = !id.is_empty() && !id.chars().any(char::is_control);
+            let stored = if is_valid_id {
                 query::token(state, &id)?
             } else {
                 None
             };
-            let stored = stored.ok_or_else(|| Fault::not_found("token", &id))?;
-            let mut decision = Decision::default();
-            keep_an_admin(state, &mut decision, &stored.value)?;
-            decision.relies_on(ResourceKind::Token, "", &id, stored.revision);
-            decision.ops.push(DeleteToken { id }.into());
-            Ok(decision)
+            let stored = stored.ok_or_else(|| AdminError::not_found("token", &id))?;
+            let mut write = PreparedWrite::default();
+            require_other_admin(state, &mut write, &stored.value)?;
+            write.require_revision(ResourceKind::Token, "", &id, stored.revision);
+            write.ops.push(DeleteToken { id }.into());
+            Ok(write)
         };
-        self.store.write(&call, &intent, decide).await?;
+        self.store.write(&call, &idempotency, prepare).await?;
         Ok(Response::new(RevokeTokenResponse {}))
     }
 }

@@ -1,5 +1,5 @@
-//! Changes as they are committed: read from the stored events, so that a slow or resuming watcher
-//! misses nothing; the live feed only says when to look again.
+//! The watch service. Events are read from storage, so a slow or resuming watcher misses none; the
+//! live feed is only a wake-up signal.
 
 mod service;
 mod stream;

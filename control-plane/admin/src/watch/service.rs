@@ -13,11 +13,11 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::stream::{Filter, follow, kinds};
-use crate::{Call, Fault, Store, environment};
+use crate::{AdminError, Call, Store, environment};
 
-/// Watchers of one node.
+/// Maximum number of watchers per node.
 const WATCHERS_MAX: usize = 1024;
-/// Events waiting for a slow watcher; beyond it, reading pauses.
+/// Events buffered for a slow watcher before reading pauses.
 const QUEUE: usize = 64;
 
 /// Serves `tidegate.admin.v1.WatchService`.
@@ -54,20 +54,23 @@ impl watch_service_server::WatchService for WatchService {
         };
         if !filter.kind.is_empty() && !kinds().any(|kind| kind == filter.kind) {
             let kinds: Vec<_> = kinds().collect();
-            return Err(Fault::field("kind", &format!("one of {}", kinds.join(", "))).into());
+            return Err(AdminError::field("kind", &format!("one of {}", kinds.join(", "))).into());
         }
         let permit = Arc::clone(&self.watchers)
             .try_acquire_owned()
-            .map_err(|_full| Fault::Exhausted("this node serves all the watchers it can"))?;
+            .map_err(|_full| {
+                AdminError::Exhausted("this node has reached its limit of watchers")
+            })?;
         let after = body.after_revision;
         let work =
             move |state: &dyn StateReader, applied| Ok((query::events_pruned_to(state)?, applied));
         let (pruned, applied) = self.store.read_with_revision(&call, work).await?;
         let start = match after {
             0 => applied,
-            // One that nobody has reached is from before a restore: waiting for it would hide every change until then.
+            // A future revision comes from before a restore. Waiting for it would hide every change
+            // until then.
             after if after < pruned || after > applied => {
-                return Err(Fault::RevisionGone(after).into());
+                return Err(AdminError::RevisionGone(after).into());
             }
             after => after,
         };

@@ -16,13 +16,13 @@ use tokio::{
 use tonic::Status;
 
 use crate::{
-    Fault, Store,
+    AdminError, Store,
     resource::{Kind, plain_kinds},
 };
 
-/// Events read at once.
+/// Page size when reading events.
 const PAGE: usize = 256;
-/// How often a watcher learns how far it is when nothing happens.
+/// Interval of bookmarks, which report progress when there are no events.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
 /// Kinds a client may ask for, beside the plain kinds.
 const KINDS: &[&str] = &[
@@ -46,7 +46,7 @@ pub(super) fn kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().copied().chain(plain_kinds().map(Kind::name))
 }
 
-/// What a watcher wants to see.
+/// Event filter of a watcher.
 #[derive(Debug, Clone)]
 pub(super) struct Filter {
     pub(super) environment: String,
@@ -56,7 +56,7 @@ pub(super) struct Filter {
 
 impl Filter {
     fn accepts(&self, event: &Event) -> bool {
-        let (kind, _) = named(event);
+        let (kind, _) = kind_and_id(event);
         (event.environment.is_empty() || event.environment == self.environment)
             && kinds().any(|known| known == kind)
             && (self.kind.is_empty() || self.kind == kind)
@@ -74,7 +74,7 @@ pub(super) async fn follow(
     let mut bookmarks = interval(BOOKMARK_INTERVAL);
     bookmarks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        // Taken before reading: events up to it are in the state by then.
+        // Read first, so that all events up to it are in the state when it is queried.
         let applied = store.consensus().status().applied;
         cursor = match catch_up(store, identity, filter, cursor, out).await? {
             Some(cursor) => cursor.max(EventCursor::after_revision(applied)),
@@ -89,13 +89,14 @@ pub(super) async fn follow(
             }
             received = feed.recv() => match received {
                 Ok(_) | Err(RecvError::Lagged(_)) => {}
-                Err(RecvError::Closed) => return Err(Fault::Shutdown.into()),
+                Err(RecvError::Closed) => return Err(AdminError::Shutdown.into()),
             },
         }
     }
 }
 
-/// Sends all stored events after `cursor` while the token of the watcher is in force; `None` when the watcher has left.
+/// Sends all stored events after `cursor` while the watcher's token is valid. Returns `None` if the
+/// watcher has disconnected.
 async fn catch_up(
     store: &Store,
     identity: &Identity,
@@ -106,16 +107,16 @@ async fn catch_up(
     loop {
         let identity = identity.clone();
         let work = move |state: &dyn StateReader| {
-            if let Err(refused) = identity.check(state, now_ms()) {
-                return Ok(Err(refused));
+            if let Err(rejection) = identity.check(state, now_ms()) {
+                return Ok(Err(rejection));
             }
             if query::events_pruned_to(state)? > cursor.revision {
-                return Err(Fault::RevisionGone(cursor.revision));
+                return Err(AdminError::RevisionGone(cursor.revision));
             }
             Ok(Ok(query::events(state, cursor, PAGE)?))
         };
         let events = store.read_unbounded(work).await?;
-        let events = events.map_err(|refused| refused.status())?;
+        let events = events.map_err(|rejection| rejection.status())?;
         let last_page = events.len() < PAGE;
         for (at, event) in events {
             cursor = at;
@@ -130,7 +131,7 @@ async fn catch_up(
 }
 
 /// Returns the kind and the id as watchers know them. In the state, the ids of assets and documents start with their kind.
-fn named(event: &Event) -> (&str, &str) {
+fn kind_and_id(event: &Event) -> (&str, &str) {
     match (event.kind, event.id.split_once('/')) {
         (ResourceKind::Asset | ResourceKind::Document, Some(named)) => named,
         (kind, _) => (kind.name(), &event.id),
@@ -138,7 +139,7 @@ fn named(event: &Event) -> (&str, &str) {
 }
 
 fn render(event: Event) -> WatchEvent {
-    let (kind, id) = named(&event);
+    let (kind, id) = kind_and_id(&event);
     let (kind, id) = (kind.to_owned(), id.to_owned());
     let operation = if event.deleted {
         Operation::Delete

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::{
     JoinError,
-    renewal::{self, Refused},
+    renewal::{self, RenewalError},
 };
 use crate::{
     AuthError, Authenticator, Role, Token,
@@ -23,10 +23,10 @@ use crate::{
     tls::Tls,
 };
 
-/// Time one joining may take: a newcomer tries again elsewhere.
+/// Timeout of one join. The client then retries on another node.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Lets newcomers in and renews their certificates.
+/// Admits edges and nodes, and renews edge certificates.
 #[derive(Debug)]
 pub struct JoinEndpoint {
     pub consensus: Consensus,
@@ -50,21 +50,21 @@ impl JoinEndpoint {
     /// # Errors
     /// Fails if the request or the token is invalid, or if the edge cannot be recorded.
     pub async fn join(&self, request: JoinRequest) -> Result<Credentials, JoinError> {
-        let asked = read(&request.request)?;
-        if !is_edge_name(asked.name()) {
+        let csr = parse_csr(&request.request)?;
+        if !is_edge_name(csr.name()) {
             let expected = "1 to 128 letters, digits, '.', '_' or '-' as name of the edge";
             return Err(JoinError::InvalidRequest(expected.to_owned()));
         }
-        let token_id = self.token(&request.token, Role::Edge).await?;
-        let name = asked.name().to_owned();
-        self.let_in(&token_id, &name, &asked).await?;
+        let token_id = self.verify_token(&request.token, Role::Edge).await?;
+        let name = csr.name().to_owned();
+        self.admit(&token_id, &name, &csr).await?;
         let id = format!("{}/{name}", PeerKind::Edge.as_str());
         let identity = query::identity(&self.consensus.state(), &id)?;
         let identity = identity.ok_or_else(|| JoinError::UnknownEdge(name.clone()))?;
-        // Somebody may have revoked it since.
-        renewal::check(&identity.value, &asked)?;
+        // The edge may have been revoked since.
+        renewal::check(&identity.value, &csr)?;
         tracing::info!(edge = name, token_id, "edge joined");
-        self.credentials(&identity.value, &asked)
+        self.credentials(&identity.value, &csr)
     }
 
     /// Issues a new certificate to an edge that has joined.
@@ -72,10 +72,10 @@ impl JoinEndpoint {
     /// # Errors
     /// Fails if the edge is unknown or revoked, or if its certificate is foreign or expired too long ago.
     pub async fn renew(&self, request: RenewRequest) -> Result<Renewal, JoinError> {
-        let asked = read(&request.request)?;
-        let identity = self.identify(&request.chain, &asked).await?;
-        let credentials = self.credentials(&identity, &asked)?;
-        tracing::debug!(edge = asked.name(), "certificate renewed");
+        let csr = parse_csr(&request.request)?;
+        let identity = self.identify(&request.chain, &csr).await?;
+        let credentials = self.credentials(&identity, &csr)?;
+        tracing::debug!(edge = csr.name(), "certificate renewed");
         Ok(Renewal {
             identity,
             credentials,
@@ -87,11 +87,11 @@ impl JoinEndpoint {
     /// # Errors
     /// Fails if the request or the token is invalid, or if the node cannot be recorded.
     pub async fn join_node(&self, request: JoinNodeRequest) -> Result<NodeCredentials, JoinError> {
-        let asked = read(&request.request)?;
-        let token_id = self.token(&request.token, Role::Node).await?;
-        let node_id = self.let_in(&token_id, "", &asked).await?;
+        let csr = parse_csr(&request.request)?;
+        let token_id = self.verify_token(&request.token, Role::Node).await?;
+        let node_id = self.admit(&token_id, "", &csr).await?;
         let authorities = query::authorities(&self.consensus.state())?;
-        let secrets = self.cluster.for_newcomer(&authorities);
+        let secrets = self.cluster.text_with_authorities(&authorities);
         let secrets = secrets.map_err(|error| JoinError::Internal(error.to_string()))?;
         tracing::info!(node_id, token_id, "a node has joined and can be added");
         Ok(NodeCredentials {
@@ -101,58 +101,63 @@ impl JoinEndpoint {
         })
     }
 
-    /// Checks a token and gives its id.
-    async fn token(&self, text: &str, role: Role) -> Result<String, JoinError> {
-        let refused = |error: AuthError| {
-            tracing::warn!(%error, "a newcomer was refused");
+    /// Verifies a join token and returns its ID.
+    async fn verify_token(&self, text: &str, role: Role) -> Result<String, JoinError> {
+        let reject = |error: AuthError| {
+            tracing::warn!(%error, "join rejected");
             JoinError::Auth(error)
         };
-        let token = Token::parse(text).ok_or_else(|| refused(AuthError::Invalid))?;
+        let token = Token::parse(text).ok_or_else(|| reject(AuthError::Invalid))?;
         let check = || self.authenticator.check(&token, now_ms());
         let mut identity = check();
         if matches!(identity, Err(AuthError::Invalid)) {
-            // It may have been made on another node a moment ago.
+            // The token may just have been created on another node.
             self.consensus.read_index(TIMEOUT).await?;
             identity = check();
         }
-        let identity = identity.map_err(refused)?;
+        let identity = identity.map_err(reject)?;
         if identity.role != role {
-            return Err(refused(AuthError::Role(identity.role)));
+            return Err(reject(AuthError::Role(identity.role)));
         }
         Ok(identity.token_id)
     }
 
-    /// Finds out who asks for a new certificate.
+    /// Authenticates an edge that requests a new certificate.
     async fn identify(
         &self,
         chain: &[Bytes],
-        asked: &CertificateRequest,
+        csr: &CertificateRequest,
     ) -> Result<IdentityRecord, JoinError> {
-        let identify = || renewal::identify(&self.tls, &self.authenticator, chain, asked);
+        let identify = || renewal::identify(&self.tls, &self.authenticator, chain, csr);
         let mut identity = identify();
-        if matches!(identity, Err(Refused::Auth(AuthError::IdentityUnknown))) {
-            // It may have joined through another node a moment ago. Else it must hear that it has to join again.
+        if matches!(
+            identity,
+            Err(RenewalError::Auth(AuthError::IdentityUnknown))
+        ) {
+            // The edge may just have joined through another node. Otherwise it must be told to join
+            // again.
             self.consensus.read_index(TIMEOUT).await?;
             identity = identify();
         }
-        identity.map_err(|refused| {
-            tracing::warn!(edge = asked.name(), %refused, "certificate not renewed");
-            JoinError::Renewal(refused)
+        identity.map_err(|rejection| {
+            tracing::warn!(edge = csr.name(), %rejection, "certificate not renewed");
+            JoinError::Renewal(rejection)
         })
     }
 
-    /// Writes that a newcomer has joined; gives the log index.
-    async fn let_in(
+    /// Records a join and returns its log index.
+    async fn admit(
         &self,
         token_id: &str,
         name: &str,
-        asked: &CertificateRequest,
+        csr: &CertificateRequest,
     ) -> Result<u64, JoinError> {
-        let key_hash = asked.key_hash();
+        let key_hash = csr.key_hash();
         let key = blake3::Hash::from_bytes(key_hash).to_hex();
         let txn = Txn {
-            // Who becomes a node may ask again, perhaps another node, and gets the same number. An edge has its name for that,
-            // and may have been forgotten since it asked first.
+            // A joining node may retry, perhaps on another node, and must get the same ID. An edge
+            // is identified by its name instead, and its record may have been pruned since its
+            // first request.
             idempotency_key: match name {
                 "" => format!("join/{token_id}/{name}/{key}"),
                 _ => String::new(),
@@ -173,7 +178,7 @@ impl JoinEndpoint {
                 message,
                 path,
             } => {
-                tracing::warn!(name, token_id, code, message, "a newcomer was refused");
+                tracing::warn!(name, token_id, code, message, "join rejected");
                 return Err(JoinError::Rejected {
                     code,
                     message,
@@ -191,12 +196,12 @@ impl JoinEndpoint {
     fn credentials(
         &self,
         identity: &IdentityRecord,
-        asked: &CertificateRequest,
+        csr: &CertificateRequest,
     ) -> Result<Credentials, JoinError> {
         let edge = Peer {
             cluster: self.tls.cluster().to_owned(),
             kind: PeerKind::Edge,
-            name: asked.name().to_owned(),
+            name: csr.name().to_owned(),
         };
         let internal = |error: &dyn Error| JoinError::Internal(error.to_string());
         let material = self.tls.current();
@@ -204,18 +209,18 @@ impl JoinEndpoint {
             tags: &identity.tags,
             relays: identity.relays,
         };
-        let own = material.issuer.edge(
+        let leaf = material.issuer.issue_edge(
             &edge,
-            asked,
+            csr,
             grant,
             OffsetDateTime::now_utc(),
-            self.tls.life(),
+            self.tls.lifetime(),
         );
-        let own = own.map_err(|error| internal(&error))?;
+        let leaf = leaf.map_err(|error| internal(&error))?;
         let environment = query::environment(&self.consensus.state(), &identity.environment)?;
         let property_key = self.property_keys.secret(&identity.environment);
         let property_key = property_key.map_err(|error| internal(&error))?;
-        let chain = std::iter::once(&own).chain(&material.bridges);
+        let chain = std::iter::once(&leaf).chain(&material.cross_certificates);
         Ok(Credentials {
             chain: chain
                 .map(|certificate| Bytes::copy_from_slice(certificate))
@@ -228,13 +233,13 @@ impl JoinEndpoint {
                 .iter()
                 .map(|member| format!("https://{}", member.grpc_address))
                 .collect(),
-            // An environment that is gone has no edges to serve.
+            // A deleted environment has no edges to serve.
             api_key_pepper: environment.map_or_else(Bytes::new, |found| found.value.api_key_pepper),
             property_key: Bytes::copy_from_slice(&property_key),
         })
     }
 }
 
-fn read(der: &[u8]) -> Result<CertificateRequest, JoinError> {
+fn parse_csr(der: &[u8]) -> Result<CertificateRequest, JoinError> {
     CertificateRequest::read(der).map_err(|error| JoinError::InvalidRequest(error.to_string()))
 }

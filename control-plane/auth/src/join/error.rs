@@ -3,7 +3,7 @@
 use tidegate_consensus::{ProposeError, ReadError as ReadIndexError};
 use tidegate_state::ReadError;
 
-use super::Refused;
+use super::RenewalError;
 use crate::AuthError;
 
 /// Why an edge or a node gets no credentials.
@@ -12,7 +12,7 @@ pub enum JoinError {
     #[error(transparent)]
     Auth(#[from] AuthError),
     #[error(transparent)]
-    Renewal(#[from] Refused),
+    Renewal(#[from] RenewalError),
     #[error("invalid certificate request: {0}")]
     InvalidRequest(String),
     /// The identity was removed right after it was recorded.

@@ -1,6 +1,7 @@
-//! How edges and nodes get in: a token lets a newcomer join once, and from then on its own key proves who it is.
+//! The join service. A token admits an edge or node once; afterwards it authenticates with its own
+//! key.
 //!
-//! Every node answers: what a token has let in is decided by the log, and all nodes can use the authority's key.
+//! Every node serves it: the log decides token use, and all nodes can use the CA key.
 
 mod endpoint;
 mod error;
@@ -9,5 +10,5 @@ mod renewal;
 pub use self::{
     endpoint::{JoinEndpoint, Renewal},
     error::JoinError,
-    renewal::{GRACE_LIVES, Refused},
+    renewal::{GRACE_LIFETIMES, RenewalError},
 };

@@ -1,7 +1,8 @@
-//! Whether somebody who joined before gets a new certificate.
+//! Decides whether a joined edge gets a new certificate.
 //!
-//! The request is signed by the key the certificate will be for, and certificates are issued for the key an edge joined
-//! with only. Whoever repeats somebody else's request gets a certificate that is of no use without that key.
+//! The request is signed by the key to be certified, and certificates are only issued for the key
+//! that an edge joined with. A replayed request therefore yields a certificate that is useless
+//! without that key.
 
 use bytes::Bytes;
 use rustls::pki_types::CertificateDer;
@@ -12,68 +13,73 @@ use tonic::Status;
 
 use crate::{AuthError, Authenticator, tls::Tls};
 
-/// How long after the end of its certificate an edge may still come back, in lives of certificates: a week of daily ones.
-pub const GRACE_LIVES: i32 = 7;
-/// Certificates of one chain: the own one and those of authorities.
+/// How long after its certificate expires an edge may still renew, in certificate lifetimes: a week
+/// for daily certificates.
+pub const GRACE_LIFETIMES: i32 = 7;
+/// Maximum chain length: the leaf and its CA certificates.
 const CHAIN_MAX: usize = 16;
 
-/// Why a certificate is not renewed.
+/// Error renewing a certificate.
 #[derive(Debug, thiserror::Error)]
-pub enum Refused {
+pub enum RenewalError {
     #[error(transparent)]
     Auth(#[from] AuthError),
-    #[error("the certificate shown was not issued by this cluster: {0}")]
-    Foreign(#[from] rustls::Error),
-    #[error("the certificate shown is of another edge or another key than the request")]
-    Other,
-    #[error("the certificate has ended too long ago; join again with a new token")]
-    TooLate,
+    #[error("the presented certificate was not issued by this cluster: {0}")]
+    Untrusted(#[from] rustls::Error),
+    #[error("the presented certificate does not match the edge or key of the request")]
+    Mismatch,
+    #[error("the certificate expired too long ago; join again with a new token")]
+    GraceExpired,
 }
 
-impl Refused {
+impl RenewalError {
     pub fn status(&self) -> Status {
         let key = match self {
             Self::Auth(error) => return error.status(),
-            Self::Foreign(_) => "CERTIFICATE_INVALID",
-            Self::Other => "REQUEST_OF_ANOTHER",
-            Self::TooLate => "CERTIFICATE_TOO_OLD",
+            Self::Untrusted(_) => "CERTIFICATE_INVALID",
+            Self::Mismatch => "REQUEST_OF_ANOTHER",
+            Self::GraceExpired => "CERTIFICATE_TOO_OLD",
         };
         let kind = tidegate_model::ErrorKind::Unauthenticated;
         tidegate_wire::status::error(kind, key, &self.to_string())
     }
 }
 
-/// Finds out which edge asks for a new certificate, by its newest one.
+/// Authenticates a renewal request by the edge's latest certificate.
 pub(super) fn identify(
     tls: &Tls,
     authenticator: &Authenticator,
     chain: &[Bytes],
-    asked: &Request,
-) -> Result<IdentityRecord, Refused> {
+    csr: &Request,
+) -> Result<IdentityRecord, RenewalError> {
     let chain = chain.iter().take(CHAIN_MAX);
     let chain: Vec<_> = chain
         .map(|bytes| CertificateDer::from(bytes.as_ref()))
         .collect();
-    let shown = chain.first().and_then(|own| Certificate::read(own).ok());
-    let shown = shown.ok_or(AuthError::CertificateInvalid)?;
+    let presented = chain.first().and_then(|leaf| Certificate::read(leaf).ok());
+    let presented = presented.ok_or(AuthError::CertificateInvalid)?;
     let now = OffsetDateTime::now_utc();
-    // One that has ended is judged by its last second, and one that another node has dated ahead by its first.
-    tls.check(&chain, now.max(shown.not_before).min(shown.not_after))?;
-    if shown.peer.name != asked.name() || shown.key_hash != asked.key_hash() {
-        return Err(Refused::Other);
+    // Verify an expired certificate as of its last second, and one dated ahead by another node as
+    // of its first.
+    tls.verify_chain(
+        &chain,
+        now.max(presented.not_before).min(presented.not_after),
+    )?;
+    if presented.peer.name != csr.name() || presented.key_hash != csr.key_hash() {
+        return Err(RenewalError::Mismatch);
     }
-    if now > shown.not_after + tls.life() * GRACE_LIVES {
-        return Err(Refused::TooLate);
+    if now > presented.not_after + tls.lifetime() * GRACE_LIFETIMES {
+        return Err(RenewalError::GraceExpired);
     }
-    Ok(authenticator.identity_of(&shown)?)
+    Ok(authenticator.identity_of(&presented)?)
 }
 
-/// Checks that an identity is in force and bound to the key of a request.
-pub(super) fn check(identity: &IdentityRecord, asked: &Request) -> Result<(), AuthError> {
+/// Checks that an identity is not revoked and is bound to the request's key.
+pub(super) fn check(identity: &IdentityRecord, csr: &Request) -> Result<(), AuthError> {
     if identity.revoked_ms.is_some() {
         return Err(AuthError::Revoked);
     }
-    if identity.key_hash != asked.key_hash()[..] {
+    if identity.key_hash != csr.key_hash()[..] {
         return Err(AuthError::CertificateInvalid);
     }
     Ok(())

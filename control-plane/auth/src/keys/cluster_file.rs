@@ -1,5 +1,5 @@
-//! `cluster.key`: the one secret that nodes share outside of the state, and the authorities a node without a state
-//! needs to talk to the others.
+//! `cluster.key`: the only secret that nodes share outside the state, and the CAs that a node
+//! without state needs to talk to the others.
 
 use std::{path::Path, sync::Arc, time::Duration};
 
@@ -13,14 +13,14 @@ use tidegate_view::{FileSigner, SignError, Signer};
 use super::{KeyError, SealedKeys};
 use crate::private_file::{self, FileError};
 
-/// Pause between looks at a file that another node makes.
-const PAUSE: Duration = Duration::from_millis(200);
-/// How long a node waits for the file that the bootstrapping node makes.
-const WAIT: Duration = Duration::from_secs(120);
-/// Looks between two log lines while waiting.
-const LOOKS_PER_LINE: u32 = 50;
+/// Poll interval while another node creates the file.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a node waits for the bootstrapping node to create the file.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
+/// Number of polls between two log lines.
+const POLLS_PER_LOG: u32 = 50;
 
-/// Why a node has no cluster key.
+/// Error loading the cluster key.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterFileError {
     #[error(transparent)]
@@ -38,15 +38,15 @@ pub enum ClusterFileError {
     MissingForData(String),
     #[error(transparent)]
     Key(#[from] KeyError),
-    #[error("cannot make the cluster key")]
-    Make(#[from] SignError),
+    #[error("cannot generate the cluster key")]
+    Generate(#[from] SignError),
 }
 
 /// The content of the file.
 pub struct ClusterFile {
-    /// Derives secrets; what it signs is never shown to anybody, and it never changes.
+    /// Derives secrets. Its signatures are never revealed, and it never changes.
     pub key: Arc<dyn Signer>,
-    /// Authorities as they were when the file was read, oldest first; see [`newer`].
+    /// CAs at the time the file was read, oldest first; see [`newer`].
     pub authorities: Vec<AuthorityRecord>,
     text: String,
 }
@@ -71,7 +71,7 @@ impl ClusterFile {
     ///
     /// # Errors
     /// Fails if the key cannot be generated, or if `first` fails.
-    pub fn make(
+    pub fn generate(
         first: impl FnOnce(&SealedKeys) -> Result<AuthorityRecord, ClusterFileError>,
     ) -> Result<Self, ClusterFileError> {
         let pkcs8 = FileSigner::generate()?;
@@ -91,17 +91,18 @@ impl ClusterFile {
         Self {
             key: Arc::new(key),
             authorities,
-            // Strings always have a JSON form.
+            // Serialising strings cannot fail.
             text: serde_json::to_string(&content).unwrap_or_default(),
         }
     }
 
-    /// The text of a file for a node that joins now.
-    pub(crate) fn for_newcomer(
+    /// Returns the file content with the given CAs, for a joining node.
+    pub(crate) fn text_with_authorities(
         &self,
         authorities: &[AuthorityRecord],
     ) -> Result<String, ClusterFileError> {
-        let mut content = parse(&self.text).ok_or_else(|| malformed(Path::new("the own file")))?;
+        let mut content =
+            parse(&self.text).ok_or_else(|| malformed(Path::new("this node's file")))?;
         content.authorities = authorities
             .iter()
             .map(|record| STANDARD.encode(record.encode_to_vec()))
@@ -109,16 +110,16 @@ impl ClusterFile {
         Ok(serde_json::to_string(&content).unwrap_or_default())
     }
 
-    /// Brings the authorities in the file at `path` up to date, so that a node that was off for long can start with it,
-    /// or with a copy. A file that was taken away stays away.
-    pub(crate) fn renew(
+    /// Updates the CAs in the file at `path`, so that a node that was down for long can start with
+    /// it or with a copy. A deleted file is not recreated.
+    pub(crate) fn update_authorities(
         &self,
         path: &Path,
         authorities: &[AuthorityRecord],
     ) -> Result<(), ClusterFileError> {
         let is_older = |file: &Self| number(&file.authorities) < number(authorities);
         if Self::read(path)?.is_some_and(|file| is_older(&file)) {
-            let text = self.for_newcomer(authorities)?;
+            let text = self.text_with_authorities(authorities)?;
             private_file::write(path, text.as_bytes())?;
         }
         Ok(())
@@ -137,7 +138,7 @@ impl ClusterFile {
         }
     }
 
-    /// Reads the content of a file; `None` if it is something else.
+    /// Parses the file content; returns `None` if it is malformed.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let content = parse(std::str::from_utf8(bytes).ok()?)?;
         let pkcs8 = STANDARD.decode(&content.key).ok()?;
@@ -156,19 +157,19 @@ impl ClusterFile {
     /// Fails if the file cannot be read, is malformed, or does not appear in time.
     pub async fn wait_for(path: &Path) -> Result<Self, ClusterFileError> {
         let waiting = async {
-            let mut looks: u32 = 0;
+            let mut polls: u32 = 0;
             loop {
                 if let Some(file) = Self::read(path)? {
                     return Ok(file);
                 }
-                if looks.is_multiple_of(LOOKS_PER_LINE) {
+                if polls.is_multiple_of(POLLS_PER_LOG) {
                     tracing::info!(path = %path.display(), "waiting for the cluster key");
                 }
-                looks += 1;
-                tokio::time::sleep(PAUSE).await;
+                polls += 1;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        match tokio::time::timeout(WAIT, waiting).await {
+        match tokio::time::timeout(WAIT_TIMEOUT, waiting).await {
             Ok(file) => file,
             Err(_elapsed) => Err(ClusterFileError::Missing(path.display().to_string())),
         }
@@ -183,13 +184,13 @@ impl ClusterFile {
     }
 }
 
-/// The number of the newest authority; they are counted from 1.
+/// Returns the number of the newest CA. Numbers start at 1.
 fn number(authorities: &[AuthorityRecord]) -> u64 {
     authorities.last().map_or(0, |newest| newest.number)
 }
 
-/// The list of authorities that knows more: a node that was off for long may have a newer one in its file, from a node
-/// that runs, than in its state.
+/// Returns the more recent list of CAs. A node that was down for long may have a newer one in its
+/// file, copied from a running node, than in its state.
 pub(crate) fn newer(state: Vec<AuthorityRecord>, file: &[AuthorityRecord]) -> Vec<AuthorityRecord> {
     if number(&state) < number(file) {
         file.to_vec()
@@ -198,11 +199,13 @@ pub(crate) fn newer(state: Vec<AuthorityRecord>, file: &[AuthorityRecord]) -> Ve
     }
 }
 
-/// What brings a state up to the authorities of a file that knows more: a backup may be older than they are. Else the nodes that
-/// join later would issue by one that this node trusts no longer.
+/// Returns the operations that add the file's newer CAs to a state, such as one restored from an
+/// older backup. Otherwise nodes that join later would issue from a CA that this node no longer
+/// trusts.
 pub fn missing(state: &[AuthorityRecord], file: &[AuthorityRecord]) -> Vec<PutAuthority> {
     let known = number(state);
-    // What does not follow would be refused, and all that is proposed with it.
+    // A CA that does not follow the state's newest would be rejected, with the rest of its
+    // transaction.
     let follows = file.first().is_some_and(|first| first.number <= known + 1);
     let missing = file
         .iter()
@@ -217,7 +220,7 @@ pub fn missing(state: &[AuthorityRecord], file: &[AuthorityRecord]) -> Vec<PutAu
     let missing = missing.map(|record| PutAuthority {
         predecessor_until_ms: until_ms(record.number - 1).unwrap_or_default(),
         record: AuthorityRecord {
-            // None comes without a key, and only the newest keeps it.
+            // Every record needs a key, and only the newest retains it.
             key: key.clone(),
             trusted_until_ms: None,
             ..record.clone()
@@ -241,7 +244,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_of_a_backup_learns_of_later_authorities() {
+    fn restored_state_gets_later_authorities() {
         let authority = |number: u64, key: &'static [u8], trusted_until_ms| AuthorityRecord {
             number,
             certificate: Bytes::from_static(b"certificate"),
@@ -288,40 +291,46 @@ mod tests {
             number: 1,
             ..AuthorityRecord::default()
         };
-        let made = ClusterFile::make(|_keys| Ok(authority.clone())).unwrap();
-        made.write(&path).unwrap();
+        let created = ClusterFile::generate(|_keys| Ok(authority.clone())).unwrap();
+        created.write(&path).unwrap();
         let read = ClusterFile::read(&path).unwrap().unwrap();
-        assert_eq!(read.key.public_key(), made.key.public_key());
+        assert_eq!(read.key.public_key(), created.key.public_key());
         assert_eq!(read.authorities, [authority]);
 
         let newer = AuthorityRecord {
             number: 2,
             ..AuthorityRecord::default()
         };
-        let text = made.for_newcomer(std::slice::from_ref(&newer)).unwrap();
+        let text = created
+            .text_with_authorities(std::slice::from_ref(&newer))
+            .unwrap();
         private_file::write(&path, text.as_bytes()).unwrap();
         let joined = ClusterFile::read(&path).unwrap().unwrap();
-        assert_eq!(joined.key.public_key(), made.key.public_key());
+        assert_eq!(joined.key.public_key(), created.key.public_key());
         assert_eq!(joined.authorities, [newer]);
     }
 
     #[test]
-    fn the_file_follows_the_authorities_and_never_goes_back() {
+    fn file_authorities_only_advance() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("cluster.key");
         let authority = |number| AuthorityRecord {
             number,
             ..AuthorityRecord::default()
         };
-        let made = ClusterFile::make(|_keys| Ok(authority(1))).unwrap();
-        made.renew(&path, &[authority(1), authority(2)]).unwrap();
+        let created = ClusterFile::generate(|_keys| Ok(authority(1))).unwrap();
+        created
+            .update_authorities(&path, &[authority(1), authority(2)])
+            .unwrap();
         assert!(!path.exists(), "it was taken away");
-        made.write(&path).unwrap();
+        created.write(&path).unwrap();
         for (known, expected) in [(2, 2), (3, 3), (1, 3)] {
-            made.renew(&path, &[authority(known)]).unwrap();
+            created
+                .update_authorities(&path, &[authority(known)])
+                .unwrap();
             let file = ClusterFile::read(&path).unwrap().unwrap();
             assert_eq!(file.authorities, [authority(expected)]);
-            assert_eq!(file.key.public_key(), made.key.public_key());
+            assert_eq!(file.key.public_key(), created.key.public_key());
         }
         let (one, two) = (vec![authority(1)], vec![authority(2)]);
         assert_eq!(newer(one.clone(), &two), two);
@@ -330,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_something_else_is_named_and_kept() {
+    fn reports_malformed_file_without_replacing_it() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("cluster.key");
         private_file::write(&path, b"{}").unwrap();

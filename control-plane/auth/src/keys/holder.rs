@@ -6,16 +6,16 @@ use bytes::Bytes;
 use rcgen::{PublicKeyData, SignatureAlgorithm, SigningKey};
 use tidegate_view::{SignError, Signer};
 
-/// How long a certificate authority lives, unless another one takes over before.
-pub const AUTHORITY_LIFE: time::Duration = time::Duration::days(10 * 365);
+/// Lifetime of a CA, unless it is rotated earlier.
+pub const AUTHORITY_LIFETIME: time::Duration = time::Duration::days(10 * 365);
 
-/// Why a private key cannot be made or used.
+/// Error generating or using a private key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    #[error("a key of the cluster was sealed by another cluster key, or was changed")]
+    #[error("a key of the cluster was sealed by another cluster key, or was modified")]
     Sealed,
-    #[error("cannot make a key")]
-    Make,
+    #[error("cannot generate a key")]
+    Generate,
     #[error("a key of the cluster is malformed")]
     Malformed,
     #[error(transparent)]
@@ -24,19 +24,20 @@ pub enum KeyError {
     Authority(#[from] tidegate_identity::AuthorityError),
 }
 
-/// Makes private keys and uses them. `kept` is what the state holds of a key; it says nothing to anybody else.
+/// Generates and opens private keys. `stored` is the form kept in the state, which is useless
+/// without the holder.
 pub trait KeyHolder: Send + Sync {
-    /// Makes the key of a certificate authority.
-    fn make_authority(&self) -> Result<Bytes, KeyError>;
-    /// The key of a certificate authority.
-    fn authority(&self, kept: &[u8]) -> Result<AuthorityKey, KeyError>;
-    /// Makes a key that signs manifests.
-    fn make_signer(&self) -> Result<Bytes, KeyError>;
-    /// A key that signs manifests.
-    fn signer(&self, kept: &[u8]) -> Result<Arc<dyn Signer>, KeyError>;
+    /// Generates a CA key.
+    fn generate_authority(&self) -> Result<Bytes, KeyError>;
+    /// Opens a CA key.
+    fn authority(&self, stored: &[u8]) -> Result<AuthorityKey, KeyError>;
+    /// Generates a manifest signing key.
+    fn generate_signer(&self) -> Result<Bytes, KeyError>;
+    /// Opens a manifest signing key.
+    fn signer(&self, stored: &[u8]) -> Result<Arc<dyn Signer>, KeyError>;
 }
 
-/// The key of a certificate authority, wherever it is.
+/// Handle to a CA key, wherever it is stored.
 #[derive(Clone)]
 pub struct AuthorityKey(pub(super) Arc<dyn SigningKey + Send + Sync>);
 

@@ -1,7 +1,7 @@
-//! The private keys of the cluster: of its certificate authorities, and those that sign manifests.
+//! Private keys of the cluster: CA keys and manifest signing keys.
 //!
-//! The replicated state keeps what a [`KeyHolder`] gives for each key, so that every node can use all of them. Sealed
-//! keys come first; a KMS or an HSM would keep references there.
+//! The replicated state stores the form that a [`KeyHolder`] returns for each key, so that every
+//! node can use all of them. Today that is a sealed key; a KMS or an HSM would store a reference.
 
 mod cluster_file;
 mod holder;
@@ -12,7 +12,7 @@ mod signing;
 pub(crate) use self::cluster_file::newer;
 pub use self::{
     cluster_file::{ClusterFile, ClusterFileError, missing},
-    holder::{AUTHORITY_LIFE, AuthorityKey, KeyError, KeyHolder},
+    holder::{AUTHORITY_LIFETIME, AuthorityKey, KeyError, KeyHolder},
     property_keys::PropertyKeys,
     sealed::SealedKeys,
     signing::{SigningKeys, keysets, signing_key_id},

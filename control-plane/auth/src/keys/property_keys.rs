@@ -1,8 +1,9 @@
-//! Keys of encrypted properties. They are derived from the cluster key, which every node has and no state, backup or
-//! log holds: whoever copies the state alone cannot read a property.
+//! Keys of encrypted properties. They are derived from the cluster key, which every node has but
+//! which is in no state, backup or log, so a copy of the state does not reveal properties.
 //!
-//! Ed25519 signatures are deterministic and unforgeable, so the hash of one is a pseudo-random function of what was
-//! signed. Each environment has a key of its own; its edges receive it beside the view, like the key of API-key hashes.
+//! Ed25519 signatures are deterministic and unforgeable, so the hash of one is a pseudo-random
+//! function of the signed message. Each environment has its own key, which its edges receive
+//! alongside the view, like the key of API-key hashes.
 
 use std::{collections::HashMap, fmt, sync::Arc};
 
@@ -13,15 +14,15 @@ use tidegate_view::{SignError, Signer};
 use super::KeyError;
 
 const CONTEXT: &[u8] = b"tidegate/property-key/v1";
-/// Most environments whose keys are cached: requests may name any number of them.
-const REMEMBERED_MAX: usize = 1024;
+/// Maximum number of cached keys; requests can name any number of environments.
+const CACHED_MAX: usize = 1024;
 
 /// Derives the keys of environments.
 #[derive(Clone)]
 pub struct PropertyKeys {
     signer: Arc<dyn Signer>,
     /// Cached, because thousands of edges may reconnect at once and a signature is slow.
-    known: Arc<Mutex<HashMap<String, [u8; KEY_BYTES]>>>,
+    cache: Arc<Mutex<HashMap<String, [u8; KEY_BYTES]>>>,
 }
 
 impl fmt::Debug for PropertyKeys {
@@ -34,7 +35,7 @@ impl PropertyKeys {
     pub fn new(cluster_key: Arc<dyn Signer>) -> Self {
         Self {
             signer: cluster_key,
-            known: Arc::default(),
+            cache: Arc::default(),
         }
     }
 
@@ -43,14 +44,14 @@ impl PropertyKeys {
     /// # Errors
     /// Fails if the cluster key cannot sign.
     pub fn secret(&self, environment: &str) -> Result<[u8; KEY_BYTES], SignError> {
-        if let Some(known) = self.known.lock().get(environment) {
-            return Ok(*known);
+        if let Some(cache) = self.cache.lock().get(environment) {
+            return Ok(*cache);
         }
         let signature = self.signer.sign(CONTEXT, environment.as_bytes())?;
         let secret = blake3::derive_key("tidegate 2026 key of properties", &signature);
-        let mut known = self.known.lock();
-        if known.len() < REMEMBERED_MAX {
-            known.insert(environment.to_owned(), secret);
+        let mut cache = self.cache.lock();
+        if cache.len() < CACHED_MAX {
+            cache.insert(environment.to_owned(), secret);
         }
         Ok(secret)
     }
@@ -99,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn all_edges_of_an_environment_cost_one_signature() {
+    fn signs_once_per_environment() {
         let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
         let signer = Arc::new(Counting(signer, AtomicUsize::new(0)));
         let keys = PropertyKeys::new(Arc::clone(&signer) as Arc<dyn Signer>);
@@ -111,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_with_the_same_cluster_key_have_the_same_key_for_each_environment() {
+    fn key_depends_on_cluster_key_and_environment() {
         let pkcs8 = FileSigner::generate().unwrap();
         let node = || PropertyKeys::new(Arc::new(FileSigner::from_pkcs8(&pkcs8).unwrap()));
         let secret = node().secret("DEFAULT").unwrap();

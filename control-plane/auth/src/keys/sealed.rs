@@ -1,5 +1,5 @@
-//! Private keys sealed under the cluster key (AES-256-GCM-SIV, RFC 8452): whoever copies the state, the log or a
-//! backup alone can use none of them.
+//! Private keys sealed under the cluster key (AES-256-GCM-SIV, RFC 8452), so that a copy of the
+//! state, the log or a backup does not reveal them.
 
 use std::sync::Arc;
 
@@ -12,11 +12,11 @@ use super::{AuthorityKey, KeyError, KeyHolder};
 use crate::random_bytes;
 
 const CONTEXT: &[u8] = b"tidegate/sealed-keys/v1";
-/// What a sealed key is for; one does not open as another.
+/// Purposes, used as associated data so that a key cannot be opened as another kind.
 const AUTHORITY: &[u8] = b"certificate authority";
 const SIGNER: &[u8] = b"manifest signer";
 
-/// Seals keys under a secret that follows from the cluster key.
+/// Seals keys under a secret derived from the cluster key.
 pub struct SealedKeys {
     key: LessSafeKey,
 }
@@ -35,55 +35,58 @@ impl SealedKeys {
     pub fn new(cluster_key: &dyn Signer) -> Result<Self, KeyError> {
         let signature = cluster_key.sign(CONTEXT, b"")?;
         let secret = blake3::derive_key("tidegate 2026 key of sealed keys", &signature);
-        let key = UnboundKey::new(&AES_256_GCM_SIV, &secret).map_err(|_length| KeyError::Make)?;
+        let key =
+            UnboundKey::new(&AES_256_GCM_SIV, &secret).map_err(|_length| KeyError::Generate)?;
         Ok(Self {
             key: LessSafeKey::new(key),
         })
     }
 
-    /// The nonce stands in front.
+    /// Seals `key` and prefixes the nonce.
     fn seal(&self, purpose: &[u8], mut key: Vec<u8>) -> Result<Bytes, KeyError> {
-        let nonce = random_bytes::<NONCE_LEN>().map_err(|_random| KeyError::Make)?;
+        let nonce = random_bytes::<NONCE_LEN>().map_err(|_random| KeyError::Generate)?;
         let sealed = Nonce::assume_unique_for_key(nonce);
         self.key
             .seal_in_place_append_tag(sealed, Aad::from(purpose), &mut key)
-            .map_err(|_unspecified| KeyError::Make)?;
+            .map_err(|_unspecified| KeyError::Generate)?;
         Ok([&nonce[..], &key].concat().into())
     }
 
-    fn open(&self, purpose: &[u8], kept: &[u8]) -> Result<Vec<u8>, KeyError> {
-        let (nonce, key) = kept
+    fn open(&self, purpose: &[u8], stored: &[u8]) -> Result<Vec<u8>, KeyError> {
+        let (nonce, key) = stored
             .split_first_chunk::<NONCE_LEN>()
             .ok_or(KeyError::Sealed)?;
         let mut key = key.to_vec();
         let nonce = Nonce::assume_unique_for_key(*nonce);
-        let clear = self
+        let plaintext = self
             .key
             .open_in_place(nonce, Aad::from(purpose), &mut key)
             .map_err(|_unspecified| KeyError::Sealed)?;
-        Ok(clear.to_vec())
+        Ok(plaintext.to_vec())
     }
 }
 
 impl KeyHolder for SealedKeys {
-    /// ECDSA on P-256: every TLS library checks it.
-    fn make_authority(&self) -> Result<Bytes, KeyError> {
-        let key = KeyPair::generate().map_err(|_error| KeyError::Make)?;
+    /// Uses ECDSA on P-256, which every TLS library supports.
+    fn generate_authority(&self) -> Result<Bytes, KeyError> {
+        let key = KeyPair::generate().map_err(|_error| KeyError::Generate)?;
         self.seal(AUTHORITY, key.serialize_der())
     }
 
-    fn authority(&self, kept: &[u8]) -> Result<AuthorityKey, KeyError> {
-        let key = self.open(AUTHORITY, kept)?;
+    fn authority(&self, stored: &[u8]) -> Result<AuthorityKey, KeyError> {
+        let key = self.open(AUTHORITY, stored)?;
         let key = KeyPair::try_from(key.as_slice()).map_err(|_error| KeyError::Malformed)?;
         Ok(AuthorityKey(Arc::new(key)))
     }
 
-    fn make_signer(&self) -> Result<Bytes, KeyError> {
+    fn generate_signer(&self) -> Result<Bytes, KeyError> {
         self.seal(SIGNER, FileSigner::generate()?.to_vec())
     }
 
-    fn signer(&self, kept: &[u8]) -> Result<Arc<dyn Signer>, KeyError> {
-        Ok(Arc::new(FileSigner::from_pkcs8(&self.open(SIGNER, kept)?)?))
+    fn signer(&self, stored: &[u8]) -> Result<Arc<dyn Signer>, KeyError> {
+        Ok(Arc::new(FileSigner::from_pkcs8(
+            &self.open(SIGNER, stored)?,
+        )?))
     }
 }
 
@@ -97,10 +100,10 @@ mod tests {
     }
 
     #[test]
-    fn a_key_opens_for_its_purpose_under_its_cluster_key_only() {
+    fn key_opens_only_with_its_purpose_and_cluster_key() {
         let (keys, other) = (keys(), keys());
-        let authority = keys.make_authority().unwrap();
-        let signer = keys.make_signer().unwrap();
+        let authority = keys.generate_authority().unwrap();
+        let signer = keys.generate_signer().unwrap();
         assert!(keys.authority(&authority).is_ok() && keys.signer(&signer).is_ok());
         let mut changed = signer.to_vec();
         changed[20] ^= 1;

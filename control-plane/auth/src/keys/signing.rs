@@ -1,4 +1,5 @@
-//! Which key signs manifests and orders: the last one of the newest keyset that is in force without end.
+//! Selects the key that signs manifests and debug requests: the last key of the latest keyset that
+//! is not revoked and has no expiry.
 
 use std::sync::Arc;
 
@@ -9,11 +10,11 @@ use tidegate_view::{Keyset, SignError, SignedKeyset, Signer};
 
 use super::KeyHolder;
 
-/// The signing keys of the cluster, as far as this node has applied the log.
+/// The cluster's signing keys, as of this node's applied state.
 pub struct SigningKeys {
     state: StateDb,
     holder: Arc<dyn KeyHolder>,
-    /// Opening a key costs more than looking which one it is.
+    /// The last opened key. Opening a key costs more than checking which one is current.
     last: Mutex<Option<Arc<dyn Signer>>>,
 }
 
@@ -38,8 +39,8 @@ impl SigningKeys {
     /// Fails if the state cannot be read or the keyset is malformed.
     pub fn keyset(&self) -> Result<Option<(SignedKeyset, Keyset)>, SignError> {
         let failed = |error: &dyn std::fmt::Display| SignError::Signer(error.to_string());
-        let known = keysets(&self.state, 0).map_err(|error| failed(&error))?;
-        let Some(newest) = known.last() else {
+        let records = keysets(&self.state, 0).map_err(|error| failed(&error))?;
+        let Some(newest) = records.last() else {
             return Ok(None);
         };
         let signed = SignedKeyset::decode(&newest.bytes).map_err(|error| failed(&error))?;
@@ -62,7 +63,7 @@ impl SigningKeys {
         }
         let record = query::signing_key(&self.state, id)
             .map_err(|error| failed(&error.to_string()))?
-            .ok_or_else(|| failed("the signing key of the keyset is not kept"))?;
+            .ok_or_else(|| failed("the signing key of the keyset is not stored"))?;
         let signer = self.holder.signer(&record.key);
         let signer = signer.map_err(|error| failed(&error.to_string()))?;
         *self.last.lock() = Some(Arc::clone(&signer));
@@ -87,13 +88,13 @@ pub fn keysets(state: &dyn StateReader, after: u64) -> Result<Vec<KeysetRecord>,
     }
 }
 
-/// The id of the key that signs under a keyset.
+/// Returns the ID of a keyset's signing key.
 pub fn signing_key_id(keyset: &Keyset) -> Option<&str> {
-    let mut in_force = keyset
+    let mut valid = keyset
         .online_keys
         .iter()
         .filter(|key| key.not_after_ms == 0 && !keyset.revoked.contains(&key.id));
-    in_force.next_back().map(|key| key.id.as_str())
+    valid.next_back().map(|key| key.id.as_str())
 }
 
 #[cfg(test)]
@@ -103,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_keyset_is_found_after_any_number() {
+    fn finds_latest_of_many_keysets() {
         let count = query::PAGE_MAX as u64 + 1;
         let put = |version| PutKeyset {
             version,
@@ -117,8 +118,8 @@ mod tests {
         let applied = apply(&state, 1, &txn).unwrap();
         state.commit(applied.writes);
         let versions = |after| {
-            let known = keysets(&state, after).unwrap().into_iter();
-            known.map(|keyset| keyset.version).collect::<Vec<_>>()
+            let records = keysets(&state, after).unwrap().into_iter();
+            records.map(|keyset| keyset.version).collect::<Vec<_>>()
         };
         assert_eq!(versions(0), (1..=count).collect::<Vec<_>>());
         assert_eq!(versions(count - 1), [count]);

@@ -23,22 +23,24 @@ use tokio::{
 
 use super::{
     error::TlsError,
-    material::{Material, Place},
+    material::{CertificateSubject, TlsMaterial},
 };
 use crate::{
     keys::{ClusterFile, KeyHolder, newer},
     private_file,
 };
 
-/// Pause after new certificates could not be made.
+/// Delay after a failed renewal.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// Longest time between two looks at the clock: a machine that sleeps, or whose clock is set, gives no sign of it.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// Maximum sleep before rechecking the wall clock, since suspends and clock changes are not
+/// signalled.
+const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Life an authority should have left. Certificates are made anew every day, so this is said every day.
+/// Remaining CA lifetime below which an alarm is logged. Certificates are renewed daily, so it
+/// repeats daily.
 const AUTHORITY_DAYS_MIN: i64 = 30;
 
-/// The certificates in force, for everything that listens or connects.
+/// The current certificates, shared by all listeners and clients.
 #[derive(Clone)]
 pub struct Tls {
     shared: Arc<Shared>,
@@ -46,14 +48,14 @@ pub struct Tls {
 
 struct Shared {
     keys: Arc<dyn KeyHolder>,
-    place: Place,
-    /// What the state does not know yet.
+    subject: CertificateSubject,
+    /// The cluster file, which may have CAs that the state does not have yet.
     cluster: Arc<ClusterFile>,
     files: AuthorityFiles,
-    current: watch::Sender<Arc<Material>>,
+    current: watch::Sender<Arc<TlsMaterial>>,
 }
 
-/// Where the authorities are written.
+/// Files that the CAs are written to.
 #[derive(Debug)]
 pub struct AuthorityFiles {
     /// For this node at its next start.
@@ -70,7 +72,7 @@ impl std::fmt::Debug for Tls {
 
 impl ResolvesServerCert for Tls {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.current().shown))
+        Some(Arc::clone(&self.current().certified_key))
     }
 }
 
@@ -84,22 +86,22 @@ impl Tls {
     /// Fails if no CA is known, or if it cannot issue the certificates.
     pub fn new(
         keys: Arc<dyn KeyHolder>,
-        place: Place,
+        subject: CertificateSubject,
         cluster: Arc<ClusterFile>,
         files: AuthorityFiles,
     ) -> Result<Self, TlsError> {
-        let make = |at| Material::make(&cluster.authorities, &*keys, &place, at);
-        let made = match make(OffsetDateTime::now_utc()) {
-            Err(TlsError::Ended(end)) => make(end - time::Duration::SECOND),
-            made => made,
+        let issue = |at| TlsMaterial::issue(&cluster.authorities, &*keys, &subject, at);
+        let material = match issue(OffsetDateTime::now_utc()) {
+            Err(TlsError::AuthorityExpired(end)) => issue(end - time::Duration::SECOND),
+            material => material,
         }?;
         Ok(Self {
             shared: Arc::new(Shared {
                 keys,
-                place,
+                subject,
                 cluster,
                 files,
-                current: watch::Sender::new(Arc::new(made)),
+                current: watch::Sender::new(Arc::new(material)),
             }),
         })
     }
@@ -113,109 +115,110 @@ impl Tls {
         self.renew(consensus)?;
         let (tls, consensus) = (self.clone(), consensus.clone());
         tasks.spawn("certificates", async move {
-            tls.keep(&consensus, events).await;
+            tls.renewal_loop(&consensus, events).await;
         });
         Ok(())
     }
 
-    /// What is shown and trusted now.
-    pub fn current(&self) -> Arc<Material> {
+    /// Returns the current certificates and trust roots.
+    pub fn current(&self) -> Arc<TlsMaterial> {
         Arc::clone(&self.shared.current.borrow())
     }
 
-    /// What this node shows to others, and whom it trusts.
+    /// Returns the TLS configuration for connecting to peers.
     pub fn client(&self) -> PeerTls {
         self.current().client.clone()
     }
 
-    /// When the certificate of this node ends, milliseconds since the Unix epoch.
-    pub fn ends_ms(&self) -> u64 {
-        let ends = self.current().own.not_after.unix_timestamp();
-        u64::try_from(ends).map_or(0, |seconds| seconds.saturating_mul(1000))
+    /// Returns the expiry of this node's certificate in Unix milliseconds.
+    pub fn expires_ms(&self) -> u64 {
+        let expiry = self.current().leaf.not_after.unix_timestamp();
+        u64::try_from(expiry).map_or(0, |seconds| seconds.saturating_mul(1000))
     }
 
-    /// The server side of a port that asks nobody for a certificate. It shows the newest of this node.
-    pub fn without_clients(&self) -> ServerConfig {
+    /// Returns a server configuration without client authentication that presents this node's
+    /// current certificate.
+    pub fn config_without_client_auth(&self) -> ServerConfig {
         ServerConfig::builder()
             .with_no_client_auth()
             .with_cert_resolver(Arc::new(self.clone()))
     }
 
-    /// How long the certificates of edges and nodes live.
-    pub fn life(&self) -> time::Duration {
-        self.shared.place.life
+    /// Returns the lifetime of edge and node certificates.
+    pub fn lifetime(&self) -> time::Duration {
+        self.shared.subject.lifetime
     }
 
-    /// Id of the cluster, which certificates name.
+    /// Returns the cluster ID that certificates contain.
     pub fn cluster(&self) -> &str {
-        &self.shared.place.cluster
+        &self.shared.subject.cluster
     }
 
-    /// Checks that an authority of this cluster issued a certificate, which was in force at `at`.
-    pub(crate) fn check(
+    /// Verifies that a chain was issued by a CA of this cluster and was valid at `at`.
+    pub(crate) fn verify_chain(
         &self,
         chain: &[CertificateDer<'_>],
         at: OffsetDateTime,
     ) -> Result<(), rustls::Error> {
-        let (own, bridges) = chain
+        let (leaf, intermediates) = chain
             .split_first()
             .ok_or(rustls::Error::NoCertificatesPresented)?;
         let at = u64::try_from(at.unix_timestamp()).unwrap_or_default();
         let at = UnixTime::since_unix_epoch(Duration::from_secs(at));
         let material = self.current();
-        material.verifier.verify_client_cert(own, bridges, at)?;
+        material
+            .verifier
+            .verify_client_cert(leaf, intermediates, at)?;
         Ok(())
     }
 
-    /// True if a certificate that TLS has accepted belongs to this cluster.
+    /// Returns whether a certificate that TLS has accepted belongs to this cluster.
     pub(super) fn is_ours(&self, certificate: &Certificate) -> bool {
-        certificate.peer.cluster == self.shared.place.cluster
+        certificate.peer.cluster == self.shared.subject.cluster
     }
 
-    /// Makes new certificates with the newest authority of the state.
+    /// Issues new certificates from the newest CA.
     fn renew(&self, consensus: &Consensus) -> Result<(), TlsError> {
         let Shared {
             keys,
-            place,
+            subject,
             cluster,
             files,
             ..
         } = &*self.shared;
         let known = query::authorities(&consensus.state())?;
         let authorities = newer(known, &cluster.authorities);
-        let made = Material::make(&authorities, &**keys, place, OffsetDateTime::now_utc())?;
-        let days_left = (made.issuer.not_after() - OffsetDateTime::now_utc()).whole_days();
+        let material =
+            TlsMaterial::issue(&authorities, &**keys, subject, OffsetDateTime::now_utc())?;
+        let days_left = (material.issuer.not_after() - OffsetDateTime::now_utc()).whole_days();
         if days_left < AUTHORITY_DAYS_MIN {
             tracing::error!(
                 alarm = "AUTHORITY_ENDS",
                 days_left,
-                "no certificates after that: tidegate cluster rotate ca"
+                "the certificate authority expires soon; rotate it: tidegate cluster rotate ca"
             );
         }
         let known = private_file::read(&files.ca)?;
-        // A full disk must not keep certificates from being renewed.
-        if known.as_deref() != Some(made.authorities.as_bytes()) {
-            private_file::write(&files.ca, made.authorities.as_bytes())?;
+        // Write only on change, so that a full disk does not block renewal.
+        if known.as_deref() != Some(material.authorities.as_bytes()) {
+            private_file::write(&files.ca, material.authorities.as_bytes())?;
         }
-        if let Err(error) = cluster.renew(&files.cluster_key, &authorities) {
+        if let Err(error) = cluster.update_authorities(&files.cluster_key, &authorities) {
             let error = &error as &dyn std::error::Error;
-            tracing::warn!(
-                error,
-                "the key file of the cluster lacks the newest authority"
-            );
+            tracing::warn!(error, "cannot add the newest CA to the cluster key file");
         }
-        consensus.renew_tls(&made.client);
-        self.shared.current.send_replace(Arc::new(made));
+        consensus.renew_tls(&material.client);
+        self.shared.current.send_replace(Arc::new(material));
         Ok(())
     }
 
-    async fn keep(&self, consensus: &Consensus, mut events: Receiver<Arc<AppliedBatch>>) {
+    async fn renewal_loop(&self, consensus: &Consensus, mut events: Receiver<Arc<AppliedBatch>>) {
         let mut retry = None;
         loop {
-            let own = self.current().own.clone();
-            let left = own.renewal() - OffsetDateTime::now_utc();
-            let left = Duration::try_from(left).unwrap_or(Duration::ZERO);
-            let due = retry.unwrap_or_else(|| Instant::now() + left.min(LOOK_EVERY));
+            let leaf = self.current().leaf.clone();
+            let remaining = leaf.renewal() - OffsetDateTime::now_utc();
+            let remaining = Duration::try_from(remaining).unwrap_or(Duration::ZERO);
+            let due = retry.unwrap_or_else(|| Instant::now() + remaining.min(CLOCK_CHECK_INTERVAL));
             let is_needed = tokio::select! {
                 batch = events.recv() => match batch {
                     Ok(batch) => {
@@ -225,7 +228,7 @@ impl Tls {
                     Err(RecvError::Lagged(_)) => true,
                     Err(RecvError::Closed) => return,
                 },
-                () = sleep_until(due) => retry.is_some() || own.is_due(OffsetDateTime::now_utc()),
+                () = sleep_until(due) => retry.is_some() || leaf.is_due(OffsetDateTime::now_utc()),
             };
             if !is_needed {
                 continue;
@@ -235,7 +238,7 @@ impl Tls {
             if let Err(error) = renewed {
                 retry = Some(Instant::now() + RETRY_AFTER);
                 let error = &error as &dyn std::error::Error;
-                tracing::error!(alarm = "CERTIFICATE", error, "no new certificates");
+                tracing::error!(alarm = "CERTIFICATE", error, "cannot renew certificates");
             }
         }
     }
@@ -250,13 +253,13 @@ pub(super) mod tests {
     use super::*;
     use crate::keys::{KeyError, SealedKeys};
 
-    /// Of a cluster whose authority began at `born`, and lives for ten years.
+    /// Returns the TLS state of a cluster whose ten-year CA was created at `born`.
     pub(crate) fn tls_since(born: OffsetDateTime) -> Tls {
-        let cluster = ClusterFile::make(|keys| {
-            let kept = keys.make_authority()?;
+        let cluster = ClusterFile::generate(|keys| {
+            let kept = keys.generate_authority()?;
             let key = keys.authority(&kept)?;
-            let life = 10 * time::Duration::days(365);
-            let certificate = first_authority(&key, "c", born, life);
+            let lifetime = 10 * time::Duration::days(365);
+            let certificate = first_authority(&key, "c", born, lifetime);
             Ok(AuthorityRecord {
                 number: 1,
                 certificate: Bytes::copy_from_slice(&certificate.map_err(KeyError::from)?),
@@ -266,22 +269,22 @@ pub(super) mod tests {
         });
         let cluster = Arc::new(cluster.unwrap());
         let keys = Arc::new(SealedKeys::new(&*cluster.key).unwrap());
-        let place = Place {
+        let subject = CertificateSubject {
             cluster: "c".to_owned(),
             node_id: 1,
             hosts: Vec::new(),
-            life: time::Duration::days(1),
+            lifetime: time::Duration::days(1),
         };
         let files = AuthorityFiles {
             cluster_key: PathBuf::new(),
             ca: PathBuf::new(),
         };
-        Tls::new(keys, place, cluster, files).unwrap()
+        Tls::new(keys, subject, cluster, files).unwrap()
     }
 
     #[test]
-    fn a_node_starts_although_the_authority_in_its_file_has_ended() {
+    fn starts_with_expired_authority_in_file() {
         let born = OffsetDateTime::now_utc() - 11 * time::Duration::days(365);
-        assert!(tls_since(born).ends_ms() < tidegate_telemetry::clock::now_ms());
+        assert!(tls_since(born).expires_ms() < tidegate_telemetry::clock::now_ms());
     }
 }

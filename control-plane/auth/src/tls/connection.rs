@@ -1,5 +1,5 @@
-//! Limits the connections of a port. A node whose databases cannot open a file ends, so clients must not use up the limit on
-//! open files merely by connecting.
+//! Limits the connections of a port. A node exits if its databases cannot open a file, so clients
+//! must not be able to exhaust the open-file limit just by connecting.
 
 use std::{
     io::{self, IoSlice},
@@ -18,18 +18,18 @@ use tonic::transport::server::{Connected, TcpConnectInfo};
 use super::Port;
 
 /// Open files reserved for the databases, the REST API and connections to other nodes, if the limit allows it.
-const OWN_FILES: u64 = 4096;
-/// More than twice the edges that a node serves.
+const RESERVED_FILES: u64 = 4096;
+/// More than twice the maximum number of edges per node.
 const CONNECTIONS_MAX: u64 = 64 * 1024;
 
 impl Port {
-    /// Most connections at a time in a process that may open `files` files.
+    /// Returns the connection limit for a process that may open `files` files.
     pub(super) fn connections_max(self, files: u64) -> usize {
-        let own = OWN_FILES.min(files / 2);
+        let reserved = RESERVED_FILES.min(files / 2);
         let connections = match self {
-            Self::Clients => CONNECTIONS_MAX.min(files - own),
-            // A few for each other node, and some for clients that are still to be rejected.
-            Self::Nodes => own / 4,
+            Self::Clients => CONNECTIONS_MAX.min(files - reserved),
+            // A few per peer, plus some for clients that have yet to be rejected.
+            Self::Nodes => reserved / 4,
         };
         usize::try_from(connections).unwrap_or(usize::MAX)
     }
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_leave_a_node_the_files_that_it_needs() {
+    fn limit_reserves_files_for_the_node() {
         for (files, clients, nodes) in [
             (1_024, 512, 128),
             (4_096, 2_048, 512),
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_waits_for_a_permit_until_another_one_closes() {
+    async fn connection_waits_for_a_permit() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let places = Arc::new(Semaphore::new(1));

@@ -6,7 +6,7 @@ use time::OffsetDateTime;
 
 use crate::{keys::KeyError, private_file::FileError};
 
-/// Why there are no certificates.
+/// Error issuing this node's certificates.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     #[error("the cluster has no certificate authority")]
@@ -14,11 +14,11 @@ pub enum TlsError {
     #[error(transparent)]
     Authority(AuthorityError),
     #[error(
-        "the newest certificate authority that this node knows ended on {}: copy cluster.key from a node that runs",
+        "the newest certificate authority known to this node expired on {}: copy cluster.key from a running node",
         .0.date()
     )]
-    Ended(OffsetDateTime),
-    #[error("cannot make a key")]
+    AuthorityExpired(OffsetDateTime),
+    #[error("cannot generate a key")]
     Key(#[from] rcgen::Error),
     #[error(transparent)]
     Certificate(#[from] InvalidCertificate),
@@ -26,7 +26,7 @@ pub enum TlsError {
     Keys(#[from] KeyError),
     #[error("unusable certificates")]
     Rustls(#[from] rustls::Error),
-    #[error("unusable authorities of clients")]
+    #[error("unusable client CAs")]
     Verifier(#[from] rustls::server::VerifierBuilderError),
     #[error(transparent)]
     File(#[from] FileError),
@@ -37,8 +37,8 @@ pub enum TlsError {
 impl From<AuthorityError> for TlsError {
     fn from(error: AuthorityError) -> Self {
         match error {
-            AuthorityError::Ended(end) => Self::Ended(end),
-            AuthorityError::Make(_) | AuthorityError::Malformed => Self::Authority(error),
+            AuthorityError::Expired(end) => Self::AuthorityExpired(end),
+            AuthorityError::Issue(_) | AuthorityError::Malformed => Self::Authority(error),
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Connections of a port, after their handshake with the certificates of that moment.
+//! Accepts TLS connections with the certificates that are current at each handshake.
 //!
-//! After an outage thousands of edges connect at once, and each gives up after some seconds. All connections are accepted at
-//! once, but only some handshakes run at a time: so the first edges are served early, where otherwise all would time out.
+//! After an outage thousands of edges connect at once, and each times out after a few seconds. All
+//! connections are accepted immediately, but handshakes are limited, so that the first edges
+//! succeed instead of all timing out.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -20,86 +21,90 @@ use tonic::transport::server::TcpIncoming;
 
 use super::{certificates::Tls, connection::Connection};
 
-/// Most connections whose handshake is not finished; others wait in the backlog.
-const WAITING_MAX: usize = 16 * 1024;
-/// Most handshakes at a time. They mostly wait for clients, which may be far away.
+/// Maximum connections with an unfinished handshake; further ones wait in the backlog.
+const PENDING_MAX: usize = 16 * 1024;
+/// Maximum concurrent handshakes. They mostly wait for clients, which may be far away.
 const HANDSHAKES_MAX: usize = 1024;
-/// Time for the first bytes of a client, and then for its handshake.
+/// Timeout for a client's first bytes, and again for its handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause after the system gave no connection, for want of files perhaps.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Backoff after a failed accept, perhaps caused by running out of file descriptors.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Idle time before TCP keepalive probes. HTTP/2 has pings of its own, but only after the client has sent its preface.
 const KEEPALIVE_TIME: Duration = Duration::from_secs(60);
-/// Shortest time between two warnings that the limit on connections is reached.
-const WARN_EVERY: Duration = Duration::from_secs(60);
+/// Minimum interval between warnings about the connection limit.
+const WARN_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Who may connect.
+/// Kind of port, which determines who may connect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Port {
-    /// Anybody; edges show a certificate.
+    /// Any client; edges present a certificate.
     Clients,
     /// Nodes of this cluster.
     Nodes,
 }
 
-/// Accepts connections and performs their handshakes. Failed ones are left out.
+/// Accepts connections and performs their handshakes, skipping failed ones.
 pub fn incoming(
     listener: TcpListener,
     port: Port,
     tls: Tls,
 ) -> impl Stream<Item = io::Result<TlsStream<Connection>>> + Send {
     let connections = TcpIncoming::from(listener)
-        // An answer must not wait for the next packet (Nagle's algorithm).
+        // Disable Nagle's algorithm, which would delay responses.
         .with_nodelay(Some(true))
         .with_keepalive(Some(KEEPALIVE_TIME));
-    let turns = Arc::new(Semaphore::new(HANDSHAKES_MAX));
+    let handshake_permits = Arc::new(Semaphore::new(HANDSHAKES_MAX));
     let permits = Arc::new(Semaphore::new(port.connections_max(open_files::limit())));
     let mut warned: Option<Instant> = None;
     connections
         .filter_map(move |socket| {
             let is_full = permits.available_permits() == 0;
-            if is_full && warned.is_none_or(|warned| warned.elapsed() >= WARN_EVERY) {
-                tracing::warn!(?port, "connections have to wait, the limit is reached");
+            if is_full && warned.is_none_or(|warned| warned.elapsed() >= WARN_INTERVAL) {
+                tracing::warn!(
+                    ?port,
+                    "connection limit reached; new connections have to wait"
+                );
                 warned = Some(Instant::now());
             }
             accepted(socket, Arc::clone(&permits))
         })
         .map(move |stream| {
-            let (tls, turns) = (tls.clone(), Arc::clone(&turns));
+            let (tls, handshake_permits) = (tls.clone(), Arc::clone(&handshake_permits));
             // One task each, so that they run on all cores.
-            let shaken = spawn(async move { shake(stream, port, &tls, &turns).await });
-            AbortOnDropHandle::new(shaken)
+            let handshaking =
+                spawn(async move { handshake(stream, port, &tls, &handshake_permits).await });
+            AbortOnDropHandle::new(handshaking)
         })
-        .buffer_unordered(WAITING_MAX)
-        .filter_map(|shaken| std::future::ready(shaken.ok().flatten().map(Ok)))
+        .buffer_unordered(PENDING_MAX)
+        .filter_map(|handshaking| std::future::ready(handshaking.ok().flatten().map(Ok)))
 }
 
 async fn accepted(socket: io::Result<TcpStream>, permits: Arc<Semaphore>) -> Option<Connection> {
     match socket {
         Ok(socket) => Connection::admit(socket, permits).await,
         Err(error) => {
-            tracing::warn!(%error, "no connection accepted");
-            tokio::time::sleep(ACCEPT_PAUSE).await;
+            tracing::warn!(%error, "cannot accept connection");
+            tokio::time::sleep(ACCEPT_BACKOFF).await;
             None
         }
     }
 }
 
-async fn shake(
+async fn handshake(
     connection: Connection,
     port: Port,
     tls: &Tls,
-    turns: &Semaphore,
+    handshake_permits: &Semaphore,
 ) -> Option<TlsStream<Connection>> {
-    // The client speaks first. Until it does, it does not count as a running handshake.
-    // Looking at a byte is certain, whereas a socket can be called readable while there is nothing to read.
+    // The client sends first, and takes no handshake permit until it does. Peek at a byte, because
+    // readiness can be spurious.
     let socket = connection.socket();
-    let spoken = timeout(HANDSHAKE_TIMEOUT, socket.peek(&mut [0])).await;
-    spoken.ok()?.ok().filter(|bytes| *bytes > 0)?;
-    let _turn = turns.acquire().await.ok()?;
+    let peeked = timeout(HANDSHAKE_TIMEOUT, socket.peek(&mut [0])).await;
+    peeked.ok()?.ok().filter(|bytes| *bytes > 0)?;
+    let _permit = handshake_permits.acquire().await.ok()?;
     let ready = socket.ready(Interest::READABLE).await.ok()?;
     if ready.is_read_closed() {
-        // The client has given up while it waited.
+        // The client gave up while waiting for the permit.
         return None;
     }
     let material = tls.current();
@@ -107,8 +112,8 @@ async fn shake(
         Port::Clients => &material.clients,
         Port::Nodes => &material.nodes,
     };
-    let shaken = TlsAcceptor::from(Arc::clone(config)).accept(connection);
-    let stream = match timeout(HANDSHAKE_TIMEOUT, shaken).await {
+    let handshaking = TlsAcceptor::from(Arc::clone(config)).accept(connection);
+    let stream = match timeout(HANDSHAKE_TIMEOUT, handshaking).await {
         Ok(Ok(stream)) => stream,
         Ok(Err(error)) => {
             tracing::debug!(%error, ?port, "handshake failed");
@@ -117,13 +122,14 @@ async fn shake(
         Err(_elapsed) => return None,
     };
     if port == Port::Nodes && !is_node(&stream, tls) {
-        tracing::warn!("a connection to the port between nodes was refused: not by a node");
+        tracing::warn!("rejected a connection to the peer port: the client is not a node");
         return None;
     }
     Some(stream)
 }
 
-/// Edges have certificates of the same authority, and no business here.
+/// Returns whether the peer is a node of this cluster. Edges have certificates from the same CA but
+/// must not connect here.
 fn is_node(stream: &TlsStream<Connection>, tls: &Tls) -> bool {
     let certificates = stream.get_ref().1.peer_certificates();
     let certificate = certificates.and_then(|chain| Certificate::read(chain.first()?).ok());
@@ -148,7 +154,7 @@ mod tests {
     use crate::tls::certificates::tests::tls_since;
 
     #[tokio::test]
-    async fn a_client_that_says_nothing_takes_nobodys_turn() {
+    async fn idle_client_takes_no_handshake_permit() {
         let tls = tls_since(OffsetDateTime::now_utc() - time::Duration::DAY);
         let mut roots = RootCertStore::empty();
         let authorities = tls.current().authorities.clone();
@@ -168,13 +174,18 @@ mod tests {
         let places = Arc::new(Semaphore::new(2));
         let silent = Connection::admit(silent, Arc::clone(&places)).await;
         let speaking = Connection::admit(speaking, places).await.unwrap();
-        let turns = Semaphore::new(1);
-        let mut waiting = pin!(shake(silent.unwrap(), Port::Clients, &tls, &turns));
+        let handshake_permits = Semaphore::new(1);
+        let mut waiting = pin!(handshake(
+            silent.unwrap(),
+            Port::Clients,
+            &tls,
+            &handshake_permits
+        ));
         assert!(poll!(&mut waiting).is_pending(), "nothing was said");
-        assert_eq!(turns.available_permits(), 1);
+        assert_eq!(handshake_permits.available_permits(), 1);
         let (client, server) = tokio::join!(
             connector.connect(host, client),
-            shake(speaking, Port::Clients, &tls, &turns)
+            handshake(speaking, Port::Clients, &tls, &handshake_permits)
         );
         assert!(client.is_ok() && server.is_some());
     }

@@ -1,4 +1,4 @@
-//! Everything TLS needs, made at once from the authorities of the cluster.
+//! Builds all TLS configurations of a node from the cluster's CAs.
 
 use std::{fmt, fs, net::SocketAddr, sync::Arc};
 
@@ -20,59 +20,59 @@ use crate::keys::{AuthorityKey, KeyHolder};
 
 const HTTP2: &[u8] = b"h2";
 
-/// Which node this is, where it is reached, and how long certificates live.
+/// Subject and lifetime of this node's certificates.
 #[derive(Debug, Clone)]
-pub struct Place {
+pub struct CertificateSubject {
     pub cluster: String,
     pub node_id: u64,
-    /// Names and addresses for which clients may ask.
+    /// Subject alternative names.
     pub hosts: Vec<String>,
-    pub life: Duration,
+    pub lifetime: Duration,
 }
 
-/// One set of certificates.
-pub struct Material {
-    /// For the port of operators and edges.
+/// One generation of certificates and TLS configurations.
+pub struct TlsMaterial {
+    /// For the client port, used by operators and edges.
     pub(super) clients: Arc<ServerConfig>,
-    /// For the port between nodes.
+    /// For the peer port.
     pub(super) nodes: Arc<ServerConfig>,
-    /// For ports that ask nobody for a certificate.
-    pub(super) shown: Arc<CertifiedKey>,
+    /// For ports without client authentication.
+    pub(super) certified_key: Arc<CertifiedKey>,
     pub(super) client: PeerTls,
     pub(super) verifier: Arc<dyn ClientCertVerifier>,
     /// The certificate of this node.
-    pub(super) own: Certificate,
-    /// Certificates of the authorities to trust, PEM.
+    pub(super) leaf: Certificate,
+    /// Trusted CA certificates, in PEM.
     pub authorities: String,
-    /// What leads from the newest authority to older ones; follows every certificate.
-    pub(crate) bridges: Vec<CertificateDer<'static>>,
-    /// Issues for others.
+    /// Cross certificates from the newest CA to older ones, appended to every chain.
+    pub(crate) cross_certificates: Vec<CertificateDer<'static>>,
+    /// Issues certificates for others.
     pub(crate) issuer: Arc<Authority<AuthorityKey>>,
 }
 
-impl fmt::Debug for Material {
+impl fmt::Debug for TlsMaterial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Material").finish_non_exhaustive()
+        f.debug_struct("TlsMaterial").finish_non_exhaustive()
     }
 }
 
-impl Material {
-    pub(super) fn make(
+impl TlsMaterial {
+    pub(super) fn issue(
         authorities: &[AuthorityRecord],
         keys: &dyn KeyHolder,
-        place: &Place,
+        subject: &CertificateSubject,
         now: OffsetDateTime,
     ) -> Result<Self, TlsError> {
         let newest = authorities.last().ok_or(TlsError::NoAuthority)?;
         let issuer = Authority::new(&der(&newest.certificate), keys.authority(&newest.key)?)?;
         let key = KeyPair::generate()?;
         let me = Peer {
-            cluster: place.cluster.clone(),
+            cluster: subject.cluster.clone(),
             kind: PeerKind::Node,
-            name: place.node_id.to_string(),
+            name: subject.node_id.to_string(),
         };
-        let own = issuer.node(&me, &key, &place.hosts, now, place.life)?;
-        let bridges: Vec<_> = authorities
+        let leaf = issuer.issue_node(&me, &key, &subject.hosts, now, subject.lifetime)?;
+        let cross_certificates: Vec<_> = authorities
             .iter()
             .rev()
             .filter(|authority| !authority.cross_certificate.is_empty())
@@ -91,8 +91,8 @@ impl Material {
             roots.add(authority.clone())?;
         }
         let roots = Arc::new(roots);
-        let chain: Vec<_> = std::iter::once(own.clone())
-            .chain(bridges.iter().cloned())
+        let chain: Vec<_> = std::iter::once(leaf.clone())
+            .chain(cross_certificates.iter().cloned())
             .collect();
         let verifier = WebPkiClientVerifier::builder(Arc::clone(&roots)).build()?;
         let optional = WebPkiClientVerifier::builder(roots)
@@ -102,8 +102,8 @@ impl Material {
             certificates.iter().map(certificate_pem).collect()
         };
         let provider = rustls::crypto::aws_lc_rs::default_provider();
-        let own_key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-        let shown = CertifiedKey::from_der(chain.clone(), own_key, &provider)?;
+        let leaf_key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
+        let certified_key = CertifiedKey::from_der(chain.clone(), leaf_key, &provider)?;
         let authorities = pem(&trusted);
         let client = PeerTls {
             ca_pem: authorities.clone(),
@@ -114,19 +114,19 @@ impl Material {
         Ok(Self {
             clients: server(optional, &chain, &key)?,
             nodes: server(Arc::clone(&verifier), &chain, &key)?,
-            shown: Arc::new(shown),
+            certified_key: Arc::new(certified_key),
             client,
             verifier,
-            own: Certificate::read(&own)?,
+            leaf: Certificate::read(&leaf)?,
             authorities,
-            bridges,
+            cross_certificates,
             issuer: Arc::new(issuer),
         })
     }
 }
 
-impl Material {
-    /// The client side of connections to other nodes.
+impl TlsMaterial {
+    /// Returns the client configuration for connections to other nodes.
     pub fn client_config(&self) -> ClientTlsConfig {
         let PeerTls {
             ca_pem,
@@ -160,11 +160,12 @@ fn der(bytes: &[u8]) -> CertificateDer<'static> {
     CertificateDer::from(bytes.to_vec())
 }
 
-impl Place {
-    /// Names and addresses under which clients reach the node: what was given, the machine's name, and where it listens.
-    pub fn hosts(given: &[String], listens: &[SocketAddr]) -> Vec<String> {
+impl CertificateSubject {
+    /// Returns the node's names and addresses: the configured ones, loopback, the host name and the
+    /// listen addresses.
+    pub fn hosts(configured: &[String], listen_addresses: &[SocketAddr]) -> Vec<String> {
         let local = ["localhost", "127.0.0.1", "::1"].map(str::to_owned);
-        let mut hosts: Vec<String> = given.iter().cloned().chain(local).collect();
+        let mut hosts: Vec<String> = configured.iter().cloned().chain(local).collect();
         if let Ok(name) = fs::read_to_string("/proc/sys/kernel/hostname") {
             let name = name.trim();
             let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
@@ -172,7 +173,7 @@ impl Place {
                 hosts.push(name.to_owned());
             }
         }
-        let specified = listens.iter().map(SocketAddr::ip);
+        let specified = listen_addresses.iter().map(SocketAddr::ip);
         hosts.extend(
             specified
                 .filter(|ip| !ip.is_unspecified())

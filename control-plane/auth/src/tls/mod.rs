@@ -1,8 +1,9 @@
-//! Certificates of this node. It makes them itself with the cluster's authority: at every start, before they end, and
-//! when another authority takes over. Nothing of it is on disk but the authorities, for operators.
+//! TLS certificates of this node. It issues them itself from the cluster's CA: at every start,
+//! before they expire, and after a CA rotation. Only the CA certificates are written to disk, for
+//! operators.
 //!
-//! The gRPC port asks clients for a certificate and takes those without one; edges show theirs. The port between nodes
-//! talks to nodes only. The REST port asks nobody.
+//! The gRPC port requests an optional client certificate, which edges present. The peer port
+//! accepts only nodes. The REST port requests none.
 
 mod certificates;
 mod connection;
@@ -14,5 +15,5 @@ pub use self::{
     certificates::{AuthorityFiles, Tls},
     error::TlsError,
     incoming::{Port, incoming},
-    material::{Material, Place},
+    material::{CertificateSubject, TlsMaterial},
 };

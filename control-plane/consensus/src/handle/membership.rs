@@ -12,18 +12,18 @@ use tonic::Request;
 
 use super::node::{Consensus, Shared};
 use crate::{
-    error::{Error, MembersError},
+    error::{Error, MembershipChangeError},
     members::{self, MemberChange},
+    node_registry::EvictionReason,
     options::Member,
     peers::Lane,
-    roster::Dismissal,
     transfer,
     types::PeerNode,
 };
 
-/// Time a node has to hear that it was removed.
-const DISMISS_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time leadership may take to move.
+/// Timeout for notifying a removed node.
+const NOTIFY_REMOVED_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout of a leadership transfer.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Consensus {
@@ -56,7 +56,7 @@ impl Consensus {
             .collect();
         match self.shared.raft.initialize(nodes).await {
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
-            Err(RaftError::APIError(error)) => Err(Error::Form(error.to_string())),
+            Err(RaftError::APIError(error)) => Err(Error::Bootstrap(error.to_string())),
             Err(RaftError::Fatal(fatal)) => Err(Error::Stopped(fatal.to_string())),
         }
     }
@@ -69,12 +69,13 @@ impl Consensus {
         metrics.last_log_index.is_some() || metrics.last_applied.is_some()
     }
 
-    /// Moves leadership to a node, or to the most advanced other voter that is alive, and waits until it has moved.
+    /// Transfers leadership to `to`, or to the most up-to-date other live voter, and waits for
+    /// completion.
     ///
-    /// Does nothing when that node leads already.
+    /// Does nothing if that node is already the leader.
     ///
     /// # Errors
-    /// Fails if there is no leader, or nobody who can take over or does so in time.
+    /// Fails if there is no leader, or no voter takes over in time.
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<(), Error> {
         let Shared {
             raft,
@@ -83,71 +84,72 @@ impl Consensus {
             ..
         } = &*self.shared;
         let deadline = Instant::now() + TRANSFER_TIMEOUT;
-        transfer::until_moved(raft, peers, status.clone(), to, deadline).await
+        transfer::transfer_and_wait(raft, peers, status.clone(), to, deadline).await
     }
 
-    /// Changes who is a member, on whichever node leads.
+    /// Changes the membership through the leader.
     ///
     /// # Errors
-    /// [`MembersError::Refused`] says what stands in the way; [`MembersError::Unknown`] leaves the outcome open.
+    /// [`MembershipChangeError::Rejected`] gives the reason; [`MembershipChangeError::Unknown`]
+    /// leaves the outcome unknown.
     pub async fn change_members(
         &self,
         change: &MemberChange,
         timeout: Duration,
-    ) -> Result<(), MembersError> {
+    ) -> Result<(), MembershipChangeError> {
         let Shared {
             raft, peers, tasks, ..
         } = &*self.shared;
         let deadline = Instant::now() + timeout;
-        members::until_done(raft, peers, tasks, || self.status(), change, deadline).await
+        members::change_with_retry(raft, peers, tasks, || self.status(), change, deadline).await
     }
 
-    /// Tells a node that was removed to stop. One that is not reached learns it when it comes back.
+    /// Notifies a removed node so that it stops. An unreachable node finds out when it reconnects.
     ///
     /// # Errors
-    /// Fails if the node does not answer in time.
-    pub async fn tell_removed(&self, node: &Member) -> Result<(), Error> {
+    /// Fails if the node does not respond in time.
+    pub async fn notify_removed(&self, node: &Member) -> Result<(), Error> {
         let Shared { peers, .. } = &*self.shared;
         let mut client = peers.client(Lane::Request, node.id, &node.raft_address)?;
         let mut request = Request::new(DismissRequest {
             stamp: peers.stamp_for(node.id),
         });
-        request.set_timeout(DISMISS_TIMEOUT);
+        request.set_timeout(NOTIFY_REMOVED_TIMEOUT);
         match client.dismiss(request).await {
             Ok(_) => Ok(()),
-            Err(status) => Err(Error::Unreached(status.to_string())),
+            Err(status) => Err(Error::Unreachable(status.to_string())),
         }
     }
 
-    /// Judges the sender of a message that reaches the raft port and is not for consensus: nodes that were removed or
-    /// left behind are refused there, too.
+    /// Checks the sender of a non-consensus message on the Raft port, so that evicted nodes are
+    /// rejected there too.
     ///
     /// # Errors
-    /// What the sender is to be told.
+    /// The status to return to the sender.
     pub fn admit(&self, stamp: &ClusterStamp) -> Result<(), tonic::Status> {
         let is_member = |node| self.status().members.iter().any(|member| member.id == node);
         self.shared.peers.admit(stamp, is_member)
     }
 
-    /// Notes that this node has no part in its cluster any more.
-    pub fn dismiss(&self, dismissal: Dismissal) {
-        self.shared.peers.dismiss(dismissal);
+    /// Marks this node as evicted from its cluster.
+    pub fn evict(&self, eviction: EvictionReason) {
+        self.shared.peers.evict(eviction);
     }
 
-    /// Why this node has no part in its cluster any more; `None` while it has.
+    /// Returns why this node was evicted, if it was.
     #[must_use]
-    pub fn dismissal(&self) -> Option<Dismissal> {
-        *self.shared.peers.dismissal().borrow()
+    pub fn eviction_reason(&self) -> Option<EvictionReason> {
+        *self.shared.peers.eviction().borrow()
     }
 
-    /// Returns when this node has no part in its cluster any more, with the reason. It should stop then.
-    pub async fn dismissed(&self) -> Dismissal {
-        let mut dismissal = self.shared.peers.dismissal();
+    /// Waits until this node is evicted and returns the reason. The node should then stop.
+    pub async fn evicted(&self) -> EvictionReason {
+        let mut eviction = self.shared.peers.eviction();
         loop {
-            if let Some(dismissal) = *dismissal.borrow_and_update() {
-                return dismissal;
+            if let Some(eviction) = *eviction.borrow_and_update() {
+                return eviction;
             }
-            if dismissal.changed().await.is_err() {
+            if eviction.changed().await.is_err() {
                 std::future::pending::<()>().await;
             }
         }

@@ -1,4 +1,4 @@
-//! [`Consensus`]: all that the rest of the program knows.
+//! [`Consensus`], the public handle of this crate.
 
 mod membership;
 mod node;
@@ -8,4 +8,4 @@ mod requests;
 mod tests;
 
 pub use node::Consensus;
-pub use open::Ground;
+pub use open::NodeIo;

@@ -9,23 +9,23 @@ use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
 use crate::{
+    disk_reserve::DiskReserve,
     forward::Forwarder,
     leadership,
     options::PeerTls,
     peers::{MESSAGE_BYTES_MAX, Peers},
-    read_index::Waiting,
+    read_index::Waiter,
     replica_check::{self, Digests},
     service::RaftEndpoint,
-    space::Space,
     state_machine::{AppliedBatch, StateMachine},
     status::Status,
     types::TypeConfig,
 };
 
-/// Time a stopping node gives its tasks.
+/// Time that tasks get to stop on shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// One node's part in the consensus of its cluster. Clones share the node.
+/// Handle to this node's Raft instance. Clones share it.
 #[derive(Clone)]
 pub struct Consensus {
     pub(super) shared: Arc<Shared>,
@@ -39,12 +39,12 @@ pub(super) struct Shared {
     pub(super) events: broadcast::Sender<Arc<AppliedBatch>>,
     pub(super) applied: watch::Receiver<u64>,
     pub(super) status: watch::Receiver<Status>,
-    pub(super) readers: mpsc::Sender<Waiting>,
-    pub(super) writers: mpsc::Sender<leadership::Waiting>,
+    pub(super) readers: mpsc::Sender<Waiter>,
+    pub(super) writers: mpsc::Sender<leadership::Waiter>,
     pub(super) forwarder: Forwarder,
-    /// Held by the one Raft snapshot that may be coming in.
+    /// Limits incoming Raft snapshots to one at a time.
     pub(super) incoming: Arc<Semaphore>,
-    pub(super) space: Arc<Space>,
+    pub(super) reserve: Arc<DiskReserve>,
     pub(super) digests: Digests,
     pub(super) tasks: Tasks,
 }
@@ -59,35 +59,36 @@ impl fmt::Debug for Consensus {
 }
 
 impl Consensus {
-    /// Compares the states of all nodes from time to time, for as long as the node runs.
+    /// Schedules periodic state comparisons between all nodes.
     pub fn schedule_checks(&self, tasks: &Tasks) {
         tasks.spawn("replica checks", replica_check::schedule(self.clone()));
     }
 
-    /// What the state of this node came to at a check.
+    /// Returns this node's state digest at a check index.
     pub(crate) fn digest_at(&self, index: u64) -> Option<tidegate_state::Hash> {
-        self.shared.digests.of(index)
+        self.shared.digests.get(index)
     }
 
-    /// The replicated state, as far as this node has applied it.
+    /// Returns the replicated state as applied on this node.
     #[must_use]
     pub fn state(&self) -> StateDb {
         self.shared.state.clone()
     }
 
-    /// Follows what is applied from now on, in log order.
+    /// Subscribes to applied batches, in log order.
     ///
-    /// A receiver that lags, or gets a batch with `reset`, has missed changes and rebuilds from [`Consensus::state`].
+    /// A receiver that lags, or gets a batch with `reset`, has missed changes and must rebuild from
+    /// [`Consensus::state`].
     #[must_use]
     pub fn events(&self) -> broadcast::Receiver<Arc<AppliedBatch>> {
         self.shared.events.subscribe()
     }
 
-    /// What this node knows now.
+    /// Returns the current status.
     #[must_use]
     pub fn status(&self) -> Status {
         let applied = *self.shared.applied.borrow();
-        Status::of(&self.shared.raft.metrics().borrow_watched(), applied)
+        Status::from_metrics(&self.shared.raft.metrics().borrow_watched(), applied)
     }
 
     /// Size of the newest Raft snapshot of this node; 0 if there is none.
@@ -96,18 +97,18 @@ impl Consensus {
         self.shared.snapshots.newest_bytes()
     }
 
-    /// Follows what this node knows; many changes at once are told as one.
+    /// Watches the status. Rapid changes are coalesced.
     #[must_use]
     pub fn watch_status(&self) -> watch::Receiver<Status> {
         self.shared.status.clone()
     }
 
-    /// Shows other certificates to peers from now on, and trusts other authorities.
+    /// Replaces the client certificate and trusted CAs for peer connections.
     pub fn renew_tls(&self, tls: &PeerTls) {
         self.shared.peers.renew_tls(tls);
     }
 
-    /// What this node answers to its peers; to be served on the raft port, over mutual TLS.
+    /// Returns the peer service, to be served on the Raft port over mutual TLS.
     #[must_use]
     pub fn raft_service(&self) -> RaftServiceServer<RaftEndpoint> {
         let Shared {
@@ -116,7 +117,7 @@ impl Consensus {
             snapshots,
             applied,
             incoming,
-            space,
+            reserve,
             digests,
             tasks,
             ..
@@ -127,7 +128,7 @@ impl Consensus {
             peers: peers.clone(),
             snapshots: snapshots.clone(),
             incoming: Arc::clone(incoming),
-            space: Arc::clone(space),
+            reserve: Arc::clone(reserve),
             digests: digests.clone(),
             tasks: tasks.clone(),
         };
@@ -136,14 +137,14 @@ impl Consensus {
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Leaves consensus; what was acknowledged is on disk.
+    /// Stops consensus. Acknowledged entries are on disk.
     pub async fn shutdown(&self) {
-        // First the supervisor, which would take the end of consensus for its death.
+        // Stop the supervisor first, or it would treat the shutdown as a crash.
         self.shared.tasks.stop(STOP_TIMEOUT).await;
         if self.shared.raft.shutdown().await.is_err() {
-            tracing::warn!("the consensus task ended with a panic");
+            tracing::warn!("the consensus task panicked");
         }
-        // The process would wait for reads of the whole state, whose results nobody needs any more.
+        // Otherwise the process would wait for full-state scans whose results are no longer needed.
         self.shared.state.interrupt();
     }
 }

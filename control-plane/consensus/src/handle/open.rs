@@ -9,30 +9,32 @@ use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
 use super::node::{Consensus, Shared};
 use crate::{
-    admission, disk,
+    admission,
+    check_quorum::QuorumTracker,
+    disk_reserve::DiskReserve,
+    disk_watchdog,
     error::Error,
     forward::Forwarder,
-    hearing::Hearing,
     leadership,
     log::Log,
     network::Network,
+    node_registry::NodeRegistry,
     options::Options,
+    peer_liveness,
     peers::{self, Connect, Peers, TlsConnect},
-    presence, read_index,
+    read_index,
     replica_check::{self, Digests},
-    roster::Roster,
-    space::Space,
     state_machine::StateMachine,
     status::Status,
     supervise::{self, Compaction},
 };
 
-/// Batches a slow follower of events may fall behind before it must rebuild from the state.
+/// Batches that an event subscriber may lag before it must rebuild from the state.
 const EVENT_BACKLOG: usize = 4_096;
 
-/// What a node stands on: its storage and the way to its peers.
-pub struct Ground {
-    /// All that the node keeps.
+/// A node's storage and transport.
+pub struct NodeIo {
+    /// Log, state and snapshots.
     pub storage: Storage,
     /// Opens connections to other nodes.
     pub connect: Arc<dyn Connect>,
@@ -40,65 +42,66 @@ pub struct Ground {
     pub compaction: Compaction,
 }
 
-impl fmt::Debug for Ground {
+impl fmt::Debug for NodeIo {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Ground")
+            .debug_struct("NodeIo")
             .field("storage", &self.storage)
             .finish_non_exhaustive()
     }
 }
 
 impl Consensus {
-    /// Opens the node's storage and takes part in consensus from then on.
+    /// Opens the node's storage and starts consensus.
     ///
-    /// A node that belongs to no cluster yet waits to be joined, or for [`Consensus::bootstrap`].
+    /// A node that belongs to no cluster yet waits to be added, or for [`Consensus::bootstrap`].
     ///
     /// # Errors
-    /// Fails if the data directory is damaged or in use, or a setting makes no sense.
+    /// Fails if the data directory is corrupt or in use, or a setting is invalid.
     pub async fn open(options: Options) -> Result<Self, Error> {
-        let ground = Ground {
+        let io = NodeIo {
             storage: Storage::open(&options.data_dir, LogLimits::default())?,
             connect: Arc::new(TlsConnect::new(&options.tls)),
             compaction: Compaction::default(),
         };
-        Self::open_on(ground, options).await
+        Self::open_on(io, options).await
     }
 
-    /// As [`Consensus::open`], on storage and connections of the caller.
+    /// Like [`Consensus::open`], with the caller's storage and transport.
     ///
     /// # Errors
-    /// Fails if the storage is damaged, or a setting makes no sense.
+    /// Fails if the storage is corrupt or a setting is invalid.
     #[expect(
         clippy::too_many_lines,
-        reason = "the parts of a node and their wiring, in order"
+        reason = "wires up the parts of a node in order"
     )]
-    pub async fn open_on(ground: Ground, options: Options) -> Result<Self, Error> {
+    pub async fn open_on(io: NodeIo, options: Options) -> Result<Self, Error> {
         let config = Arc::new(config(&options)?);
-        let storage = ground.storage;
+        let storage = io.storage;
         let (state, snapshots) = (storage.state, storage.snapshots);
         admission::check_state(&state)?;
         let (events, _) = broadcast::channel(EVENT_BACKLOG);
         let index = state.applied()?.map_or(0, |mark| mark.index);
         let log = storage.log.reader();
-        let logged = log.end()?;
+        let log_end = log.end()?;
         let (applied_sender, applied) = watch::channel(index);
-        // One state is hashed at a time, and none waits: each holds its whole moment on disk.
+        // Hash one state at a time and keep the queue minimal: each pins a database snapshot on
+        // disk.
         let (checks, due) = mpsc::channel(1);
-        let space = Space::of(&options, storage.free_bytes);
+        let reserve = DiskReserve::from_options(&options, storage.free_bytes);
         let machine = StateMachine::new(
             state.clone(),
             snapshots.clone(),
-            Arc::clone(&space),
+            Arc::clone(&reserve),
             events.clone(),
             applied_sender,
             checks,
         );
-        machine.cover_state(logged).await?;
-        let peers = Peers::new(&options, ground.connect);
-        peers.learn(Roster::read(&state).map_err(Error::State)?);
-        let hearing = Hearing::new(options.timing.election_max);
-        let network = Network::new(peers.clone(), hearing.clone(), machine.clone());
+        machine.snapshot_if_ahead_of_log(log_end).await?;
+        let peers = Peers::new(&options, io.connect);
+        peers.set_registry(NodeRegistry::read(&state).map_err(Error::State)?);
+        let quorum = QuorumTracker::new(options.timing.election_max);
+        let network = Network::new(peers.clone(), quorum.clone(), machine.clone());
         let raft = Raft::new(
             options.node_id,
             config,
@@ -108,20 +111,20 @@ impl Consensus {
         )
         .await
         .map_err(|fatal| Error::Stopped(fatal.to_string()))?;
-        hearing.begin(raft.metrics());
+        quorum.attach(raft.metrics());
 
         let tasks = Tasks::new();
-        let first = Status::of(&raft.metrics().borrow_watched().clone(), index);
+        let first = Status::from_metrics(&raft.metrics().borrow_watched().clone(), index);
         let (status_sender, status) = watch::channel(first);
-        let watching = supervise::watch_over(
+        let watching = supervise::supervise(
             raft.clone(),
             applied.clone(),
             Arc::new(status_sender),
             tasks.cancelled(),
         );
         tasks.spawn("consensus supervisor", watching);
-        tasks.spawn("members", presence::watch(raft.clone()));
-        tasks.spawn("disk", disk::watch(raft.clone(), log.clone()));
+        tasks.spawn("members", peer_liveness::watch(raft.clone()));
+        tasks.spawn("disk", disk_watchdog::watch(raft.clone(), log.clone()));
         tasks.spawn(
             "raft log maintenance",
             supervise::maintain(
@@ -129,20 +132,20 @@ impl Consensus {
                 log,
                 state.clone(),
                 snapshots.clone(),
-                ground.compaction,
+                io.compaction,
             ),
         );
-        let following = peers::follow_roster(peers.clone(), state.clone(), events.subscribe());
-        tasks.spawn("roster", following);
-        let known = || {
+        let following = peers::sync_registry(peers.clone(), state.clone(), events.subscribe());
+        tasks.spawn("node registry", following);
+        let current_status = || {
             let raft = raft.clone();
-            move || Status::of(&raft.metrics().borrow_watched(), 0)
+            move || Status::from_metrics(&raft.metrics().borrow_watched(), 0)
         };
         let (readers, waiting) = mpsc::channel(read_index::WAITING_MAX);
         let serving = read_index::serve(
             raft.clone(),
             peers.clone(),
-            known(),
+            current_status(),
             status.clone(),
             waiting,
         );
@@ -152,10 +155,10 @@ impl Consensus {
         tasks.spawn("leadership", serving);
         let forwarder = Forwarder::new(peers.clone(), status.clone(), &tasks);
         let digests = Digests::default();
-        let comparing = replica_check::run(due, digests.clone(), peers.clone(), known());
+        let comparing = replica_check::run(due, digests.clone(), peers.clone(), current_status());
         tasks.spawn("replica check", comparing);
         let incoming = Arc::new(Semaphore::new(1));
-        tasks.spawn("disk space", Arc::clone(&space).watch());
+        tasks.spawn("disk space", Arc::clone(&reserve).watch());
         let shared = Shared {
             raft,
             state,
@@ -168,7 +171,7 @@ impl Consensus {
             writers,
             forwarder,
             incoming,
-            space,
+            reserve,
             digests,
             tasks,
         };
@@ -186,14 +189,15 @@ fn config(options: &Options) -> Result<Config, Error> {
         heartbeat_interval: millis(timing.heartbeat),
         election_timeout_min: millis(timing.election_min),
         election_timeout_max: millis(timing.election_max),
-        // A snapshot is a stream of its own; this bounds how long its last part may take to be installed.
+        // A snapshot has its own stream; this bounds the installation of its last part.
         install_snapshot_timeout: 60_000,
         // Snapshots and purges are triggered by us, see `supervise::maintain`.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
         enable_pre_vote: Some(true),
-        // A leader that no quorum answers is silent for long enough that another can be elected, see `hearing`: the
-        // others trust it for one election timeout more, wait for up to another, and may need a second try.
+        // A leader without a quorum stays quiet long enough for another to be elected (see
+        // `check_quorum`): followers honour its lease for one more election timeout, wait up to
+        // another, and may need a second round.
         quorum_loss_probe_interval: Some(4 * millis(timing.election_max)),
         allow_log_reversion: Some(false),
         enable_leader_restore: Some(false),

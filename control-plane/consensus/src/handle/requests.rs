@@ -9,14 +9,14 @@ use super::node::{Consensus, Shared};
 use crate::{
     error::{ProposeError, ReadError},
     leadership::Leadership,
-    propose::{self, before},
+    propose::{self, with_deadline},
 };
 
 impl Consensus {
-    /// Commits a transaction, on whichever node leads, and gives its reply.
+    /// Commits a transaction through the leader and returns its reply.
     ///
-    /// Retries through changes of leadership under one idempotency key, so it happens at most once. A reply of
-    /// `Conflict` or `Rejected` means that nothing was written.
+    /// Retries across leader changes with one idempotency key, so it applies at most once. A reply
+    /// of `Conflict` or `Rejected` means that nothing was written.
     ///
     /// # Errors
     /// [`ProposeError::Timeout`] leaves the outcome unknown; a retry with the same key is safe.
@@ -28,35 +28,39 @@ impl Consensus {
         let Shared {
             raft,
             forwarder,
-            space,
+            reserve,
             ..
         } = &*self.shared;
-        propose::until_done(raft, space, forwarder, || self.status(), &txn, deadline).await
+        propose::propose_with_retry(raft, reserve, forwarder, || self.status(), &txn, deadline)
+            .await
     }
 
-    /// The present leadership, once this node has applied everything that was acknowledged under it before the call.
+    /// Returns the current leadership once this node has applied everything acknowledged under it
+    /// before the call.
     ///
-    /// What is decided on the state after that holds if it is proposed with [`Consensus::propose_under`], and only then.
-    /// `None` if nobody leads for sure, or the leader does not answer in time.
+    /// A decision based on that state is valid only if proposed with [`Consensus::propose_under`].
+    /// Returns `None` if there is no established leader or it does not respond in time.
     pub async fn leadership(&self, timeout: Duration) -> Option<Leadership> {
-        let own = Leadership::of(&self.shared.raft);
+        let own = Leadership::local(&self.shared.raft);
         if own.is_some() {
             return own;
         }
         let deadline = Instant::now() + timeout;
         let (sender, receiver) = oneshot::channel();
         self.shared.writers.send(sender).await.ok()?;
-        let (leadership, index) = before(deadline, receiver).await?.ok()?;
+        let (leadership, index) = with_deadline(deadline, receiver).await?.ok()?;
         self.applied(index, deadline).await.ok()?;
         Some(leadership)
     }
 
-    /// Commits a transaction if the leader still leads as it did, and gives its reply.
+    /// Commits a transaction if `leadership` is still current, and returns its reply.
     ///
-    /// `None` means that it does not, and that nothing happened. Proposing again must follow a read that is linearizable.
+    /// `None` means that leadership changed and nothing was written. A linearizable read must
+    /// precede any new proposal.
     ///
     /// # Errors
-    /// As [`Consensus::propose`], but it is tried once: [`ProposeError::Timeout`] may come long before the time is up.
+    /// As [`Consensus::propose`], but with a single attempt: [`ProposeError::Timeout`] may be
+    /// returned well before `timeout`.
     pub async fn propose_under(
         &self,
         leadership: Leadership,
@@ -66,11 +70,11 @@ impl Consensus {
         let Shared {
             raft,
             forwarder,
-            space,
+            reserve,
             ..
         } = &*self.shared;
         let deadline = Instant::now() + timeout;
-        propose::under(leadership, raft, space, forwarder, txn, deadline).await
+        propose::under(leadership, raft, reserve, forwarder, txn, deadline).await
     }
 
     /// Returns once this node has applied everything that was committed anywhere before the call, with that index.
@@ -90,9 +94,9 @@ impl Consensus {
                 .map_err(|_stopped| ReadError::Shutdown)?;
             receiver.await.map_err(|_stopped| ReadError::Shutdown)?
         };
-        let index = match before(deadline, confirmed).await {
+        let index = match with_deadline(deadline, confirmed).await {
             Some(confirmed) => confirmed?,
-            // Whatever this node believes: a leader that no majority follows is none.
+            // Whatever this node assumes, a leader without a quorum does not count.
             None => return Err(ReadError::NoLeader),
         };
         self.applied(index, deadline).await.map(|()| index)
@@ -104,7 +108,7 @@ impl Consensus {
     /// Fails if it has not by the deadline, or is stopping.
     pub async fn applied(&self, index: u64, deadline: Instant) -> Result<(), ReadError> {
         let mut applied = self.shared.applied.clone();
-        match before(deadline, applied.wait_for(|applied| *applied >= index)).await {
+        match with_deadline(deadline, applied.wait_for(|applied| *applied >= index)).await {
             Some(Ok(_)) => Ok(()),
             Some(Err(_stopped)) => Err(ReadError::Shutdown),
             None => Err(ReadError::Timeout),

@@ -16,82 +16,88 @@ use tokio::time::Instant;
 use tonic::{Code, Request};
 
 use super::{
-    rules::{MemberChange, Refused, check},
+    rules::{ChangeRejection, MemberChange, check},
     wire::to_wire,
 };
 use crate::{
-    error::MembersError,
+    error::MembershipChangeError,
     options::Member,
     peers::{Lane, Peers},
-    propose::{before, pause},
+    propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
     types::{PeerNode, TypeConfig},
 };
 
 /// A node that acknowledged nothing for this long counts as dead.
-pub(crate) const ALIVE: Duration = Duration::from_secs(5);
-/// By then a new leader has heard from every node that is alive.
-const HEARD: Duration = Duration::from_secs(1);
+pub(crate) const LIVENESS_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time for a new leader to get acks from all live nodes.
+const FIRST_ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How one attempt on one node ended.
+/// Outcome of one attempt on one node.
 #[derive(Debug)]
 pub(crate) enum Outcome {
     Done,
-    /// This node does not lead; the one it believes does.
+    /// This node is not the leader; carries a leader hint.
     NotLeader(Option<u64>),
     /// Nothing was changed.
-    Refused(String),
-    /// It may have happened, or half of it.
+    Rejected(String),
+    /// The change may have been applied, fully or in part.
     Unknown(String),
 }
 
-/// The nodes the leader has heard from in this time, itself included.
+/// Returns the nodes that acknowledged within `within`, plus the leader itself.
 pub(crate) fn alive(metrics: &RaftMetrics<TypeConfig>, within: Duration) -> BTreeSet<u64> {
-    let heard = metrics.heartbeat.iter().flatten();
-    let alive = heard.filter(|(_, at)| at.is_some_and(|at| at.elapsed() < within));
+    let acks = metrics.heartbeat.iter().flatten();
+    let alive = acks.filter(|(_, at)| at.is_some_and(|at| at.elapsed() < within));
     alive.map(|(id, _)| *id).chain([metrics.id]).collect()
 }
 
 /// Makes a change on this node, if it leads and the change is safe.
-pub(crate) async fn on_leader(
+pub(crate) async fn change_local(
     raft: &Raft<TypeConfig, StateMachine>,
     tasks: &Tasks,
     change: MemberChange,
     deadline: Instant,
 ) -> Outcome {
-    // A leader that was just elected has heard of nobody yet.
-    let heard = deadline.min(Instant::now() + HEARD);
+    // A newly elected leader has no acks yet.
+    let ack_deadline = deadline.min(Instant::now() + FIRST_ACK_TIMEOUT);
     loop {
         let (status, alive) = {
             let metrics = raft.metrics();
             let metrics = metrics.borrow_watched();
-            (Status::of(&metrics, 0), alive(&metrics, ALIVE))
+            (
+                Status::from_metrics(&metrics, 0),
+                alive(&metrics, LIVENESS_TIMEOUT),
+            )
         };
         if !status.is_leader {
             return Outcome::NotLeader(status.leader_id);
         }
         match check(&change, &status, &alive) {
             Ok(()) => break,
-            Err(Refused::NoQuorum { .. }) if Instant::now() < heard => pause(heard).await,
-            Err(refused) => return Outcome::Refused(refused.to_string()),
+            Err(ChangeRejection::NoQuorum { .. }) if Instant::now() < ack_deadline => {
+                retry_delay(ack_deadline).await
+            }
+            Err(rejection) => return Outcome::Rejected(rejection.to_string()),
         }
     }
-    tracing::info!(?change, "members change");
+    tracing::info!(?change, "changing membership");
     let raft = raft.clone();
-    // A change takes two entries of the log: a caller that gives up must not leave it half done.
+    // A change takes two log entries. Spawn it so that a cancelled caller does not leave it half
+    // done.
     let changing = tasks.spawn(
-        "change of members",
+        "membership change",
         async move { apply(&raft, change).await },
     );
-    match before(deadline, changing).await {
+    match with_deadline(deadline, changing).await {
         Some(Ok(Some(outcome))) => outcome,
         Some(Ok(None) | Err(_)) => Outcome::Unknown("the node is stopping".to_owned()),
         None => Outcome::Unknown("not confirmed in time".to_owned()),
     }
 }
 
-async fn on_other_node(
+async fn change_remote(
     peers: &Peers,
     leader: &Member,
     change: &MemberChange,
@@ -101,23 +107,23 @@ async fn on_other_node(
         Ok(client) => client,
         Err(error) => return Outcome::Unknown(error.to_string()),
     };
-    let left = deadline.saturating_duration_since(Instant::now());
+    let remaining = deadline.saturating_duration_since(Instant::now());
     let mut request = Request::new(pb::ChangeMembersRequest {
         stamp: peers.stamp_for(leader.id),
-        deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+        deadline_ms: u32::try_from(remaining.as_millis()).unwrap_or(u32::MAX),
         ..to_wire(change)
     });
-    request.set_timeout(left);
-    match before(deadline, client.change_members(request)).await {
-        None => Outcome::Unknown("no answer from the leader in time".to_owned()),
-        Some(Ok(answer)) => answer.into_inner().kind.into(),
+    request.set_timeout(remaining);
+    match with_deadline(deadline, client.change_members(request)).await {
+        None => Outcome::Unknown("no response from the leader in time".to_owned()),
+        Some(Ok(response)) => response.into_inner().kind.into(),
         Some(Err(status)) => {
-            peers.heed(&status);
-            // The connection was never made, or the leader does not know the call yet.
+            peers.check_eviction(&status);
+            // The connection was never established, or the leader does not implement this RPC yet.
             match status.code() {
                 Code::Unavailable => Outcome::NotLeader(None),
                 Code::Unimplemented => {
-                    Outcome::Refused("the leader's release is too old for this".to_owned())
+                    Outcome::Rejected("the leader's release is too old for this".to_owned())
                 }
                 _ => Outcome::Unknown(status.to_string()),
             }
@@ -125,34 +131,34 @@ async fn on_other_node(
     }
 }
 
-/// Makes a change wherever the leader is.
-pub(crate) async fn until_done(
+/// Applies a change through the leader, retrying until one is found.
+pub(crate) async fn change_with_retry(
     raft: &Raft<TypeConfig, StateMachine>,
     peers: &Peers,
     tasks: &Tasks,
     status: impl Fn() -> Status,
     change: &MemberChange,
     deadline: Instant,
-) -> Result<(), MembersError> {
+) -> Result<(), MembershipChangeError> {
     let mut hint = None;
     while Instant::now() < deadline {
-        let known = status();
-        let target = hint.take().or(known.leader_id).unwrap_or(known.node_id);
-        let outcome = match known.members.iter().find(|member| member.id == target) {
-            Some(leader) if target != known.node_id => {
-                on_other_node(peers, leader, change, deadline).await
+        let current = status();
+        let target = hint.take().or(current.leader_id).unwrap_or(current.node_id);
+        let outcome = match current.members.iter().find(|member| member.id == target) {
+            Some(leader) if target != current.node_id => {
+                change_remote(peers, leader, change, deadline).await
             }
-            _ => on_leader(raft, tasks, change.clone(), deadline).await,
+            _ => change_local(raft, tasks, change.clone(), deadline).await,
         };
         match outcome {
             Outcome::Done => return Ok(()),
-            Outcome::Refused(why) => return Err(MembersError::Refused(why)),
-            Outcome::Unknown(why) => return Err(MembersError::Unknown(why)),
+            Outcome::Rejected(reason) => return Err(MembershipChangeError::Rejected(reason)),
+            Outcome::Unknown(reason) => return Err(MembershipChangeError::Unknown(reason)),
             Outcome::NotLeader(Some(leader)) if leader != target => hint = Some(leader),
-            Outcome::NotLeader(_) => pause(deadline).await,
+            Outcome::NotLeader(_) => retry_delay(deadline).await,
         }
     }
-    Err(MembersError::NoLeader)
+    Err(MembershipChangeError::NoLeader)
 }
 
 async fn apply(raft: &Raft<TypeConfig, StateMachine>, change: MemberChange) -> Outcome {
@@ -193,7 +199,7 @@ async fn apply(raft: &Raft<TypeConfig, StateMachine>, change: MemberChange) -> O
             Outcome::NotLeader(forward.leader_id)
         }
         Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(error))) => {
-            Outcome::Refused(error.to_string())
+            Outcome::Rejected(error.to_string())
         }
         Err(error) => Outcome::Unknown(error.to_string()),
     }

@@ -1,7 +1,7 @@
-//! Who is a member: carrying out changes on the leader.
+//! Membership changes, carried out on the leader.
 //!
-//! Every change of voters passes through a joint configuration (Raft dissertation §4.3). A leader that dies in between
-//! leaves it behind; [`MemberChange::Settle`] finishes it.
+//! Every voter change passes through a joint configuration (Raft dissertation §4.3). A leader that
+//! crashes midway leaves it in place; [`MemberChange::Settle`] completes it.
 
 mod change;
 mod rules;
@@ -9,4 +9,4 @@ mod wire;
 
 pub use self::rules::MemberChange;
 pub(crate) use self::{rules::successor, wire::from_wire};
-pub(crate) use change::{ALIVE, Outcome, alive, on_leader, until_done};
+pub(crate) use change::{LIVENESS_TIMEOUT, Outcome, alive, change_local, change_with_retry};

@@ -1,48 +1,52 @@
-//! Which changes of members are safe now. Pure.
+//! Pure safety rules for membership changes.
 
 use std::collections::BTreeSet;
 
 use crate::{options::Member, status::Status};
 
-/// Most voters: five survive two failures, more only make every write wait for more disks.
+/// Maximum voters. Five survive two failures; more only slow down writes.
 const VOTERS_MAX: usize = 5;
-/// Most nodes, learners included; each costs the leader a copy of every entry.
+/// Maximum nodes, including learners. The leader sends each a copy of every entry.
 const MEMBERS_MAX: usize = 32;
-/// Entries a learner may lack to become a voter. With more, a quorum that needs it would wait for it.
+/// Maximum lag of a learner to be promoted, in entries. With more, a quorum that needs it would
+/// stall.
 const LAG_MAX: u64 = 1_000;
-/// One change of who is a member.
+/// A membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChange {
-    /// A new node follows as a learner: it has everything and serves reads and edges, and no quorum waits for it.
+    /// Adds a learner, which replicates everything and serves reads and edges but is not part of
+    /// any quorum.
     Add(Member),
     /// A learner becomes a voter.
     Promote(u64),
     /// A voter becomes a learner.
     Demote(u64),
-    /// A node leaves for good.
+    /// Removes a node permanently.
     Remove(u64),
-    /// A learner becomes a voter in the place of another node, which leaves for good.
+    /// Promotes a learner and permanently removes another node.
     Replace {
         /// The voter that leaves.
         old: u64,
         /// The learner that takes its place.
         new: u64,
     },
-    /// A change that was cut off is finished.
+    /// Completes an interrupted change.
     Settle,
 }
 
-/// Why a change is not made; nothing happened. The text says what to do.
+/// Why a change was rejected. The message says what to do.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Refused {
-    /// An earlier change hangs in its joint configuration.
-    #[error("an earlier change of members was cut off; finish it first: tidegate cluster repair")]
+pub(crate) enum ChangeRejection {
+    /// An earlier change is stuck in its joint configuration.
+    #[error(
+        "an earlier membership change was interrupted; finish it first: tidegate cluster repair"
+    )]
     Unfinished,
     /// There is nothing to finish.
-    #[error("no change of members was cut off")]
+    #[error("no membership change was interrupted")]
     Settled,
-    /// The node is no member.
-    #[error("node {0} is no member; see tidegate cluster members")]
+    /// The node is not a member.
+    #[error("node {0} is not a member; see tidegate cluster members")]
     Unknown(u64),
     /// The node is a member already.
     #[error("node {0} is a member already")]
@@ -53,7 +57,7 @@ pub(crate) enum Refused {
     /// The node is a learner.
     #[error("node {0} is a learner")]
     Learner(u64),
-    /// The learner lacks too much.
+    /// The learner lags too far.
     #[error(
         "node {node} is {lag} entries behind, at most {LAG_MAX} are allowed; try again when it has caught up"
     )]
@@ -69,16 +73,16 @@ pub(crate) enum Refused {
     /// The cluster is full.
     #[error("there are {MEMBERS_MAX} nodes already")]
     MembersMax,
-    /// The node leads.
-    #[error("node {0} leads; move leadership first: tidegate cluster transfer-leader")]
-    Leads(u64),
+    /// The node is the leader.
+    #[error("node {0} is the leader; transfer leadership first: tidegate cluster transfer-leader")]
+    IsLeader(u64),
     /// The node cannot take over.
-    #[error("node {0} does not answer; see tidegate cluster doctor")]
+    #[error("node {0} is not responding; see tidegate cluster doctor")]
     Dead(u64),
-    /// Nobody can take over.
-    #[error("no other voter answers; see tidegate cluster doctor")]
+    /// No voter can take over.
+    #[error("no other voter is responding; see tidegate cluster doctor")]
     NoSuccessor,
-    /// Nobody would be left to vote.
+    /// No voter would be left.
     #[error("node {0} is the only voter")]
     LastVoter(u64),
     /// The change would leave a cluster that cannot write.
@@ -99,91 +103,94 @@ pub(crate) enum Refused {
     },
 }
 
-/// Ids in words.
+/// Formats node IDs for a message.
 fn list(nodes: &[u64]) -> String {
     let names: Vec<String> = nodes.iter().map(|id| format!("node {id}")).collect();
     names.join(", ")
 }
 
-/// Says whether a change is safe now. `alive` are the nodes the leader hears from, itself included.
+/// Checks that a change is safe now. `alive` holds the nodes with recent acks, plus the leader.
 pub(crate) fn check(
     change: &MemberChange,
     status: &Status,
     alive: &BTreeSet<u64>,
-) -> Result<(), Refused> {
+) -> Result<(), ChangeRejection> {
     if *change == MemberChange::Settle {
         return if status.is_joint {
             Ok(())
         } else {
-            Err(Refused::Settled)
+            Err(ChangeRejection::Settled)
         };
     }
     if status.is_joint {
-        return Err(Refused::Unfinished);
+        return Err(ChangeRejection::Unfinished);
     }
     let mut voters = status.voters.clone();
     match change {
         MemberChange::Settle => {}
         MemberChange::Add(member) => {
             if is_member(status, member.id) {
-                return Err(Refused::Member(member.id));
+                return Err(ChangeRejection::Member(member.id));
             }
             if status.members.len() >= MEMBERS_MAX {
-                return Err(Refused::MembersMax);
+                return Err(ChangeRejection::MembersMax);
             }
             return Ok(());
         }
         MemberChange::Promote(node) => {
-            may_vote(status, *node)?;
+            check_promotable(status, *node)?;
             voters.insert(*node);
             if voters.len() > VOTERS_MAX {
-                return Err(Refused::VotersMax);
+                return Err(ChangeRejection::VotersMax);
             }
         }
         MemberChange::Demote(node) => {
-            may_stop_voting(status, *node)?;
+            check_demotable(status, *node)?;
             voters.remove(node);
         }
         MemberChange::Remove(node) => {
             if !is_member(status, *node) {
-                return Err(Refused::Unknown(*node));
+                return Err(ChangeRejection::Unknown(*node));
             }
             if !voters.contains(node) {
                 return Ok(());
             }
-            may_stop_voting(status, *node)?;
+            check_demotable(status, *node)?;
             voters.remove(node);
         }
         MemberChange::Replace { old, new } => {
-            may_vote(status, *new)?;
-            may_stop_voting(status, *old)?;
+            check_promotable(status, *new)?;
+            check_demotable(status, *old)?;
             voters.insert(*new);
             voters.remove(old);
         }
     }
-    quorum_of(&voters, alive)
+    check_quorum(&voters, alive)
 }
 
-/// Who leads after this node: `wanted`, or the live voter with the most entries. `status` is that of the leader.
+/// Picks the next leader: `target`, or the live voter with the most entries. `status` is the
+/// leader's.
 pub(crate) fn successor(
     status: &Status,
     alive: &BTreeSet<u64>,
-    wanted: Option<u64>,
-) -> Result<u64, Refused> {
-    let Some(node) = wanted else {
+    target: Option<u64>,
+) -> Result<u64, ChangeRejection> {
+    let Some(node) = target else {
         let others = status.voters.intersection(alive).copied();
         let others = others.filter(|id| *id != status.node_id);
         let matched = |id: &u64| status.matched.get(id).copied();
-        return others.max_by_key(matched).ok_or(Refused::NoSuccessor);
+        return others
+            .max_by_key(matched)
+            .ok_or(ChangeRejection::NoSuccessor);
     };
     if !is_member(status, node) {
-        return Err(Refused::Unknown(node));
+        return Err(ChangeRejection::Unknown(node));
     }
     if !status.voters.contains(&node) {
-        return Err(Refused::Learner(node));
+        return Err(ChangeRejection::Learner(node));
     }
     if !alive.contains(&node) {
-        return Err(Refused::Dead(node));
+        return Err(ChangeRejection::Dead(node));
     }
     Ok(node)
 }
@@ -192,44 +199,44 @@ fn is_member(status: &Status, node: u64) -> bool {
     status.members.iter().any(|member| member.id == node)
 }
 
-fn may_vote(status: &Status, node: u64) -> Result<(), Refused> {
+fn check_promotable(status: &Status, node: u64) -> Result<(), ChangeRejection> {
     if !is_member(status, node) {
-        return Err(Refused::Unknown(node));
+        return Err(ChangeRejection::Unknown(node));
     }
     if status.voters.contains(&node) {
-        return Err(Refused::Voter(node));
+        return Err(ChangeRejection::Voter(node));
     }
     let matched = status.matched.get(&node).copied().unwrap_or_default();
     let lag = status.last_log.saturating_sub(matched);
     if lag > LAG_MAX {
-        return Err(Refused::Behind { node, lag });
+        return Err(ChangeRejection::Behind { node, lag });
     }
     Ok(())
 }
 
-fn may_stop_voting(status: &Status, node: u64) -> Result<(), Refused> {
+fn check_demotable(status: &Status, node: u64) -> Result<(), ChangeRejection> {
     if !is_member(status, node) {
-        return Err(Refused::Unknown(node));
+        return Err(ChangeRejection::Unknown(node));
     }
     if !status.voters.contains(&node) {
-        return Err(Refused::Learner(node));
+        return Err(ChangeRejection::Learner(node));
     }
     if status.voters.len() == 1 {
-        return Err(Refused::LastVoter(node));
+        return Err(ChangeRejection::LastVoter(node));
     }
     if status.node_id == node {
-        return Err(Refused::Leads(node));
+        return Err(ChangeRejection::IsLeader(node));
     }
     Ok(())
 }
 
-fn quorum_of(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Result<(), Refused> {
+fn check_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Result<(), ChangeRejection> {
     let dead: Vec<u64> = voters.difference(alive).copied().collect();
     let (count, needed) = (voters.len() - dead.len(), voters.len() / 2 + 1);
     if count >= needed {
         return Ok(());
     }
-    Err(Refused::NoQuorum {
+    Err(ChangeRejection::NoQuorum {
         alive: count,
         voters: voters.len(),
         needed,
@@ -249,7 +256,7 @@ mod tests {
         }
     }
 
-    /// Node 1 leads; all have everything.
+    /// Node 1 leads and all members are caught up.
     fn status(voters: &[u64], learners: &[u64]) -> Status {
         let members = voters.iter().chain(learners).copied();
         Status {
@@ -267,17 +274,17 @@ mod tests {
     fn the_most_advanced_live_voter_takes_over() {
         let mut status = status(&[1, 2, 3, 4], &[5]);
         status.matched.extend([(2, 4_990), (3, 4_999), (4, 5_000)]);
-        let check = |alive: &[u64], wanted, expected| {
+        let check = |alive: &[u64], target, expected| {
             let alive = alive.iter().copied().collect();
-            assert_eq!(successor(&status, &alive, wanted), expected, "{alive:?}");
+            assert_eq!(successor(&status, &alive, target), expected, "{alive:?}");
         };
         check(&[1, 2, 3, 4, 5], None, Ok(4));
         check(&[1, 2, 3, 5], None, Ok(3));
-        check(&[1, 5], None, Err(Refused::NoSuccessor));
+        check(&[1, 5], None, Err(ChangeRejection::NoSuccessor));
         check(&[1, 2, 3], Some(2), Ok(2));
-        check(&[1, 2, 3], Some(4), Err(Refused::Dead(4)));
-        check(&[1, 2, 3, 5], Some(5), Err(Refused::Learner(5)));
-        check(&[1, 2, 3], Some(9), Err(Refused::Unknown(9)));
+        check(&[1, 2, 3], Some(4), Err(ChangeRejection::Dead(4)));
+        check(&[1, 2, 3, 5], Some(5), Err(ChangeRejection::Learner(5)));
+        check(&[1, 2, 3], Some(9), Err(ChangeRejection::Unknown(9)));
     }
 
     #[test]
@@ -290,7 +297,7 @@ mod tests {
             assert_eq!(check(&change, status, &alive), expected, "{change:?}");
         };
         let no_quorum = |alive, voters, needed, dead: &[u64]| {
-            Err(Refused::NoQuorum {
+            Err(ChangeRejection::NoQuorum {
                 alive,
                 voters,
                 needed,
@@ -298,15 +305,15 @@ mod tests {
             })
         };
         check(&three, &[], Add(member(5)), Ok(()));
-        check(&three, &[], Add(member(2)), Err(Refused::Member(2)));
+        check(&three, &[], Add(member(2)), Err(ChangeRejection::Member(2)));
         check(&three, &[], Promote(4), Ok(()));
-        check(&three, &[], Promote(2), Err(Refused::Voter(2)));
-        check(&three, &[], Promote(9), Err(Refused::Unknown(9)));
+        check(&three, &[], Promote(2), Err(ChangeRejection::Voter(2)));
+        check(&three, &[], Promote(9), Err(ChangeRejection::Unknown(9)));
         check(&three, &[2], Promote(4), Ok(()));
         check(&three, &[2, 4], Promote(4), no_quorum(2, 4, 3, &[2, 4]));
         check(&three, &[], Demote(2), Ok(()));
-        check(&three, &[], Demote(1), Err(Refused::Leads(1)));
-        check(&three, &[], Demote(4), Err(Refused::Learner(4)));
+        check(&three, &[], Demote(1), Err(ChangeRejection::IsLeader(1)));
+        check(&three, &[], Demote(4), Err(ChangeRejection::Learner(4)));
         // The dead one may go; a live one only if enough remain.
         check(&three, &[3], Remove(3), Ok(()));
         check(&three, &[3], Remove(2), no_quorum(1, 2, 2, &[3]));
@@ -316,29 +323,29 @@ mod tests {
             &three,
             &[],
             Replace { old: 4, new: 4 },
-            Err(Refused::Learner(4)),
+            Err(ChangeRejection::Learner(4)),
         );
-        check(&three, &[], Settle, Err(Refused::Settled));
+        check(&three, &[], Settle, Err(ChangeRejection::Settled));
         let alone = status(&[1], &[2]);
-        check(&alone, &[], Remove(1), Err(Refused::LastVoter(1)));
+        check(&alone, &[], Remove(1), Err(ChangeRejection::LastVoter(1)));
         check(
             &alone,
             &[],
             Replace { old: 1, new: 2 },
-            Err(Refused::LastVoter(1)),
+            Err(ChangeRejection::LastVoter(1)),
         );
         let full = status(&[1, 2, 3, 4, 5], &[6]);
-        check(&full, &[], Promote(6), Err(Refused::VotersMax));
+        check(&full, &[], Promote(6), Err(ChangeRejection::VotersMax));
         check(&full, &[], Replace { old: 5, new: 6 }, Ok(()));
         let joint = Status {
             is_joint: true,
             ..three.clone()
         };
-        check(&joint, &[], Promote(4), Err(Refused::Unfinished));
+        check(&joint, &[], Promote(4), Err(ChangeRejection::Unfinished));
         check(&joint, &[], Settle, Ok(()));
         let mut behind = three;
         behind.matched.insert(4, 10);
-        let lag = Err(Refused::Behind {
+        let lag = Err(ChangeRejection::Behind {
             node: 4,
             lag: 4_990,
         });

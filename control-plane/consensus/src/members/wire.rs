@@ -1,4 +1,4 @@
-//! Changes of members on their way to the leader, and what became of them.
+//! Protobuf conversion of membership changes and their outcomes.
 
 use tidegate_proto::raft::v1::{
     self as pb, change_members_reply as reply, change_members_request::Kind,
@@ -7,7 +7,7 @@ use tidegate_proto::raft::v1::{
 use super::{MemberChange, change::Outcome};
 use crate::options::Member;
 
-/// A change on its way to the leader; the caller adds stamp and deadline.
+/// Encodes a change. The caller adds the stamp and deadline.
 pub(crate) fn to_wire(change: &MemberChange) -> pb::ChangeMembersRequest {
     let request = |kind: Kind, node: u64| pb::ChangeMembersRequest {
         kind: kind.into(),
@@ -31,7 +31,7 @@ pub(crate) fn to_wire(change: &MemberChange) -> pb::ChangeMembersRequest {
     }
 }
 
-/// The change a peer asks for; `None` for one that this release does not know.
+/// Decodes a change. Returns `None` for a kind that this release does not know.
 pub(crate) fn from_wire(request: &pb::ChangeMembersRequest) -> Option<MemberChange> {
     let node = request.node;
     Some(match request.kind() {
@@ -57,8 +57,8 @@ impl From<Outcome> for reply::Kind {
         match outcome {
             Outcome::Done => Self::Done(true),
             Outcome::NotLeader(leader) => Self::NotLeader(leader.unwrap_or_default()),
-            Outcome::Refused(why) => Self::Refused(why),
-            Outcome::Unknown(why) => Self::Failed(why),
+            Outcome::Rejected(reason) => Self::Refused(reason),
+            Outcome::Unknown(reason) => Self::Failed(reason),
         }
     }
 }
@@ -69,9 +69,9 @@ impl From<Option<reply::Kind>> for Outcome {
             Some(reply::Kind::Done(_)) => Self::Done,
             Some(reply::Kind::NotLeader(0)) => Self::NotLeader(None),
             Some(reply::Kind::NotLeader(leader)) => Self::NotLeader(Some(leader)),
-            Some(reply::Kind::Refused(why)) => Self::Refused(why),
-            Some(reply::Kind::Failed(why)) => Self::Unknown(why),
-            None => Self::Unknown("an answer of an unknown kind".to_owned()),
+            Some(reply::Kind::Refused(reason)) => Self::Rejected(reason),
+            Some(reply::Kind::Failed(reason)) => Self::Unknown(reason),
+            None => Self::Unknown("unknown response kind".to_owned()),
         }
     }
 }
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_survives_the_way_to_the_leader() {
+    fn change_round_trips() {
         for change in [
             MemberChange::Add(member(7)),
             MemberChange::Promote(2),

@@ -1,4 +1,5 @@
-//! From the answer of a provider to entries: JSON, transformation, pairs, all of it bounded.
+//! Parses a provider's response into entries: JSON, transformation and key-value pairs, all with
+//! size limits.
 
 use std::collections::BTreeMap;
 
@@ -6,24 +7,24 @@ use serde_json::Value;
 use tidegate_jolt::Transformation;
 use tidegate_model::asset::ENTRIES_BYTES_MAX;
 
-/// Most entries of one answer.
+/// Maximum number of entries per response.
 const ENTRIES_MAX: usize = 10_000;
-/// Longest key, in bytes.
+/// Maximum key length in bytes.
 const KEY_BYTES_MAX: usize = 2048;
 
-/// What an answer says.
+/// Entries parsed from a response.
 pub(super) type Entries = BTreeMap<String, String>;
 
-/// Why an answer gives no entries. Never shows what the provider sent.
+/// Error parsing a response. Never includes what the provider sent.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum EntriesError {
-    #[error("the answer is not JSON: line {line}, column {column}")]
+    #[error("the response is not JSON: line {line}, column {column}")]
     NotJson { line: usize, column: usize },
     #[error("the transformation failed: {0}")]
     Transformation(#[from] tidegate_jolt::TransformError),
     #[error("expected a list of {{\"key\", \"value\"}} or an object with plain values, found {0}")]
     Shape(&'static str),
-    #[error("entry {0}: expected a text, a number or a flag as value")]
+    #[error("entry {0}: expected a string, a number or a boolean as value")]
     Value(usize),
     #[error("entry {0}: expected a key of 1 to {KEY_BYTES_MAX} bytes")]
     Key(usize),
@@ -33,22 +34,23 @@ pub(super) enum EntriesError {
     TooLarge,
 }
 
-/// Reads the entries of an answer.
+/// Parses the entries of a response.
 pub(super) fn read(
-    answer: &[u8],
+    response: &[u8],
     transformation: Option<&Transformation>,
 ) -> Result<Entries, EntriesError> {
-    let answer: Value = serde_json::from_slice(answer).map_err(|error| EntriesError::NotJson {
-        line: error.line(),
-        column: error.column(),
-    })?;
-    let answer = match transformation {
-        Some(transformation) => transformation.apply(answer)?,
-        None => answer,
+    let response: Value =
+        serde_json::from_slice(response).map_err(|error| EntriesError::NotJson {
+            line: error.line(),
+            column: error.column(),
+        })?;
+    let response = match transformation {
+        Some(transformation) => transformation.apply(response)?,
+        None => response,
     };
     let mut entries = Entries::new();
     let mut bytes = 0;
-    for (position, (key, value)) in pairs(answer)?.into_iter().enumerate() {
+    for (position, (key, value)) in pairs(response)?.into_iter().enumerate() {
         if position == ENTRIES_MAX {
             return Err(EntriesError::TooMany);
         }
@@ -66,14 +68,14 @@ pub(super) fn read(
     Ok(entries)
 }
 
-fn pairs(answer: Value) -> Result<Vec<(Option<String>, Value)>, EntriesError> {
-    match answer {
+fn pairs(response: Value) -> Result<Vec<(Option<String>, Value)>, EntriesError> {
+    match response {
         Value::Array(items) => Ok(items.into_iter().map(pair).collect()),
-        Value::Object(members) => Ok(members
+        Value::Object(fields) => Ok(fields
             .into_iter()
             .map(|(key, value)| (Some(key), value))
             .collect()),
-        // A shift that matched nothing.
+        // A JOLT shift that matched nothing.
         Value::Null => Ok(Vec::new()),
         Value::String(_) => Err(EntriesError::Shape("a text")),
         Value::Number(_) => Err(EntriesError::Shape("a number")),
@@ -82,11 +84,11 @@ fn pairs(answer: Value) -> Result<Vec<(Option<String>, Value)>, EntriesError> {
 }
 
 fn pair(item: Value) -> (Option<String>, Value) {
-    let Value::Object(mut members) = item else {
+    let Value::Object(mut fields) = item else {
         return (None, Value::Null);
     };
-    let key = members.remove("key").and_then(text_of);
-    (key, members.remove("value").unwrap_or_default())
+    let key = fields.remove("key").and_then(text_of);
+    (key, fields.remove("value").unwrap_or_default())
 }
 
 fn text_of(value: Value) -> Option<String> {
@@ -104,46 +106,46 @@ mod tests {
 
     use super::*;
 
-    fn entries(answer: &Value, specification: Option<Value>) -> Result<Entries, EntriesError> {
+    fn entries(response: &Value, specification: Option<Value>) -> Result<Entries, EntriesError> {
         let transformation = specification.map(|it| Transformation::compile(&it).unwrap());
-        read(answer.to_string().as_bytes(), transformation.as_ref())
+        read(response.to_string().as_bytes(), transformation.as_ref())
     }
 
     #[test]
-    fn pairs_and_plain_objects_are_entries() {
+    fn parses_pairs_and_flat_objects() {
         let expected = Entries::from([("a".to_owned(), "1".to_owned())]);
-        for answer in [
+        for response in [
             json!([{"key": "a", "value": "1"}]),
             json!([{"key": "a", "value": 1}]),
             json!({"a": "1"}),
         ] {
-            assert_eq!(entries(&answer, None).unwrap(), expected);
+            assert_eq!(entries(&response, None).unwrap(), expected);
         }
         assert!(entries(&json!([]), None).unwrap().is_empty());
     }
 
     #[test]
-    fn a_specification_makes_pairs_of_anything() {
-        let answer = json!({"data": {"rate": "12", "mode": "fast"}});
+    fn applies_transformation() {
+        let response = json!({"data": {"rate": "12", "mode": "fast"}});
         let specification =
             json!([{"operation": "shift", "spec": {"data": {"rate": "rate", "mode": "mode"}}}]);
-        let found = entries(&answer, Some(specification)).unwrap();
+        let found = entries(&response, Some(specification)).unwrap();
         assert_eq!(found.get("mode").map(String::as_str), Some("fast"));
         assert_eq!(found.len(), 2);
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn rejects_invalid_responses() {
         let long = "x".repeat(ENTRIES_BYTES_MAX);
-        for (answer, expected) in [
+        for (response, expected) in [
             (json!("text"), "found a text"),
             (json!([1]), "entry 0: expected a key"),
             (
                 json!([{"key": "", "value": "1"}]),
                 "entry 0: expected a key",
             ),
-            (json!([{"key": "a"}]), "entry 0: expected a text"),
-            (json!({"a": {"b": 1}}), "entry 0: expected a text"),
+            (json!([{"key": "a"}]), "entry 0: expected a string"),
+            (json!({"a": {"b": 1}}), "entry 0: expected a string"),
             (json!({"a": long}), "bytes of entries"),
             (
                 json!(
@@ -154,7 +156,7 @@ mod tests {
                 "more than 10000",
             ),
         ] {
-            let error = entries(&answer, None).unwrap_err().to_string();
+            let error = entries(&response, None).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");
         }
         let error = read(b"{", None).unwrap_err().to_string();

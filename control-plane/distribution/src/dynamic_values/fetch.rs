@@ -1,4 +1,5 @@
-//! One call to a provider: a connection of its own, bounded in time and size, and only to addresses that may be called.
+//! Fetches from a provider over a dedicated connection, with time and size limits, and only from
+//! allowed addresses.
 
 use std::{
     net::{IpAddr, SocketAddr},
@@ -15,7 +16,7 @@ use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use rustls::{ClientConfig, pki_types::ServerName};
-use tidegate_model::{asset::Feed, is_link_local};
+use tidegate_model::{asset::DynamicValueSource, is_link_local};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::{TcpStream, lookup_host},
@@ -25,41 +26,42 @@ use tokio_rustls::TlsConnector;
 
 use super::SystemProxy;
 
-/// Time for a whole call.
-const CALL_TIME: Duration = Duration::from_secs(10);
-/// Largest answer.
-const ANSWER_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Longest part of what a system says about an error.
+/// Timeout of a whole fetch.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum response size.
+const RESPONSE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Maximum length of an underlying error message.
 const DETAIL_CHARS_MAX: usize = 200;
 
-/// Why a call gave no answer. Shows neither the URL nor what was sent: both may hold credentials.
+/// Error fetching from a provider. Includes neither the URL nor the request, which may contain
+/// credentials.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FetchError {
     #[error("the URL, method or a header is not valid")]
     Invalid,
-    #[error("the name of the host does not resolve")]
-    Name,
+    #[error("cannot resolve the host name")]
+    Resolve,
     #[error("the control plane has no proxy; see --system-proxy")]
     NoProxy,
-    #[error("link-local addresses are not called")]
+    #[error("link-local addresses are not allowed")]
     Forbidden,
     #[error("cannot connect: {0}")]
     Connect(String),
     #[error("the connection failed: {0}")]
     Exchange(String),
-    #[error("answered with status {0}; only 200 counts")]
+    #[error("responded with status {0}; expected 200")]
     Status(StatusCode),
-    #[error("the answer is larger than {ANSWER_BYTES_MAX} bytes")]
+    #[error("the response is larger than {RESPONSE_BYTES_MAX} bytes")]
     TooLarge,
-    #[error("no answer within {} seconds", CALL_TIME.as_secs())]
-    Elapsed,
+    #[error("no response within {} seconds", FETCH_TIMEOUT.as_secs())]
+    Timeout,
 }
 
-/// How providers are reached.
+/// Outbound settings for calls to providers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Reach {
+pub struct EgressConfig {
     pub allows_link_local: bool,
-    /// For those feeds that ask for it.
+    /// Used by feeds that request the system proxy.
     pub proxy: Option<SystemProxy>,
 }
 
@@ -67,7 +69,7 @@ pub struct Reach {
 #[derive(Clone)]
 pub(super) struct Fetcher {
     tls: Arc<ClientConfig>,
-    reach: Reach,
+    egress: EgressConfig,
 }
 
 impl std::fmt::Debug for Fetcher {
@@ -77,15 +79,15 @@ impl std::fmt::Debug for Fetcher {
 }
 
 impl Fetcher {
-    /// Trusts the certificate authorities of the machine.
+    /// Creates a fetcher that trusts the system's CAs.
     ///
     /// # Errors
-    /// Fails if the TLS library refuses its own defaults.
-    pub(super) fn new(reach: Reach) -> Result<Self, rustls::Error> {
+    /// Fails if the TLS library rejects its own defaults.
+    pub(super) fn new(egress: EgressConfig) -> Result<Self, rustls::Error> {
         let mut roots = rustls::RootCertStore::empty();
         let found = rustls_native_certs::load_native_certs();
         for error in &found.errors {
-            tracing::warn!(%error, "a certificate authority of the machine cannot be read");
+            tracing::warn!(%error, "cannot load a system CA certificate");
         }
         roots.add_parsable_certificates(found.certs);
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
@@ -96,16 +98,16 @@ impl Fetcher {
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         Ok(Self {
             tls: Arc::new(tls),
-            reach,
+            egress,
         })
     }
 
-    /// The body of the answer. Redirects are not followed: only an answer of 200 counts.
-    pub(super) async fn fetch(&self, feed: &Feed) -> Result<Bytes, FetchError> {
+    /// Fetches the response body. Only status 200 is accepted; redirects are not followed.
+    pub(super) async fn fetch(&self, feed: &DynamicValueSource) -> Result<Bytes, FetchError> {
         let request = request(feed)?;
-        match timeout(CALL_TIME, self.call(request, feed.uses_system_proxy)).await {
-            Ok(answer) => answer,
-            Err(_elapsed) => Err(FetchError::Elapsed),
+        match timeout(FETCH_TIMEOUT, self.call(request, feed.uses_system_proxy)).await {
+            Ok(response) => response,
+            Err(_elapsed) => Err(FetchError::Timeout),
         }
     }
 
@@ -138,29 +140,30 @@ impl Fetcher {
         .await
     }
 
-    /// The proxy looks names up: only what is an address already can be checked here.
+    /// Connects through the proxy. It resolves names itself, so only literal addresses can be
+    /// checked here.
     async fn connect_by_proxy(&self, host: &str, port: u16) -> Result<TcpStream, FetchError> {
-        let proxy = self.reach.proxy.as_ref().ok_or(FetchError::NoProxy)?;
+        let proxy = self.egress.proxy.as_ref().ok_or(FetchError::NoProxy)?;
         let is_forbidden = host.parse().is_ok_and(is_link_local);
-        if is_forbidden && !self.reach.allows_link_local {
+        if is_forbidden && !self.egress.allows_link_local {
             return Err(FetchError::Forbidden);
         }
         let connected = proxy.connect(host, port).await;
         connected.map_err(|error| FetchError::Connect(detail(&error)))
     }
 
-    /// Connects to an address that the name has now and that may be called.
+    /// Resolves `host` and connects to an allowed address.
     async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, FetchError> {
         let addresses: Vec<SocketAddr> = match host.parse::<IpAddr>() {
             Ok(address) => vec![SocketAddr::new(address, port)],
             Err(_name) => lookup_host((host, port))
                 .await
-                .map_err(|_unknown| FetchError::Name)?
+                .map_err(|_unknown| FetchError::Resolve)?
                 .collect(),
         };
-        let mut failure = FetchError::Name;
+        let mut failure = FetchError::Resolve;
         for address in addresses {
-            if !self.reach.allows_link_local && is_link_local(address.ip()) {
+            if !self.egress.allows_link_local && is_link_local(address.ip()) {
                 failure = FetchError::Forbidden;
                 continue;
             }
@@ -173,7 +176,7 @@ impl Fetcher {
     }
 }
 
-fn request(feed: &Feed) -> Result<Request<Full<Bytes>>, FetchError> {
+fn request(feed: &DynamicValueSource) -> Result<Request<Full<Bytes>>, FetchError> {
     let invalid = |_invalid| FetchError::Invalid;
     let method =
         Method::from_bytes(feed.method.as_bytes()).map_err(|_invalid| FetchError::Invalid)?;
@@ -196,13 +199,13 @@ fn request(feed: &Feed) -> Result<Request<Full<Bytes>>, FetchError> {
     Ok(request)
 }
 
-/// The request as an origin server expects it: the path alone, and the host as a header.
+/// Converts the request to origin form: the path as target, and the host as a header.
 fn in_origin_form(
     mut request: Request<Full<Bytes>>,
     uri: &Uri,
 ) -> Result<Request<Full<Bytes>>, FetchError> {
     let authority = uri.authority().ok_or(FetchError::Invalid)?.as_str();
-    // Credentials in a URL are not for the header.
+    // Credentials in the URL must not go into the header.
     let host = authority.rsplit('@').next().unwrap_or(authority);
     let host = HeaderValue::from_str(host).map_err(|_invalid| FetchError::Invalid)?;
     request.headers_mut().insert(HOST, host);
@@ -219,13 +222,13 @@ where
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
         .await
         .map_err(failed)?;
-    // The connection runs beside the exchange and ends with it, whatever the answer was.
+    // The connection is driven alongside the exchange and dropped with it.
     let exchange = async move {
         let response = sender.send_request(request).await.map_err(failed)?;
         if response.status() != StatusCode::OK {
             return Err(FetchError::Status(response.status()));
         }
-        let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX);
+        let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX);
         match body.collect().await {
             Ok(body) => Ok(body.to_bytes()),
             Err(error) if error.is::<http_body_util::LengthLimitError>() => {
@@ -236,8 +239,8 @@ where
     };
     tokio::pin!(exchange);
     tokio::select! {
-        answer = &mut exchange => answer,
-        // An answer that ends with the connection is complete by then.
+        response = &mut exchange => response,
+        // A response delimited by connection close is complete by then.
         _ended = connection => exchange.await,
     }
 }

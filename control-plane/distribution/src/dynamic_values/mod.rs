@@ -1,7 +1,9 @@
-//! Entries of dynamic dictionaries and dynamic properties of APIs: fetched by the leader, distributed through the log.
+//! Dynamic dictionaries and dynamic API properties, fetched by the leader and distributed through
+//! the log.
 //!
-//! One node fetches, so that providers are not called once per edge, all edges agree on the values, and an edge that
-//! restarts, or a control plane that is gone, keeps them. What fails changes nothing but the error that is shown.
+//! Only one node fetches, so providers are not called once per edge, all edges agree on the values,
+//! and the values survive an edge restart or a control-plane outage. A failed fetch changes only
+//! the reported error.
 
 mod entries;
 mod fetch;
@@ -12,7 +14,7 @@ mod source;
 mod tests;
 
 pub use self::{
-    fetch::Reach,
+    fetch::EgressConfig,
     proxy::{InvalidProxy, SystemProxy},
     scheduler::start,
 };

@@ -1,4 +1,4 @@
-//! The proxy towards providers that the control plane does not reach by itself.
+//! HTTP proxy for providers that the control plane cannot reach directly.
 
 use std::{io, str::FromStr};
 
@@ -10,19 +10,19 @@ use tokio::{
     net::TcpStream,
 };
 
-/// Largest head of the proxy's answer.
+/// Maximum size of the proxy's response head.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 
-/// An HTTP proxy that makes connections (`CONNECT`, RFC 9110 §9.3.6).
+/// An HTTP proxy that tunnels connections (`CONNECT`, RFC 9110 §9.3.6).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SystemProxy {
     host: String,
     port: u16,
-    /// User and password as they are sent.
+    /// Base64-encoded user and password.
     credentials: Option<Secret<String>>,
 }
 
-/// The text is no URL of a proxy. It is not repeated: it may hold a password.
+/// Error parsing a proxy URL. The URL is not echoed, since it may contain a password.
 #[derive(Debug, thiserror::Error)]
 #[error("expected a URL such as http://proxy:3128 or http://user:password@proxy:3128")]
 pub struct InvalidProxy;
@@ -47,7 +47,7 @@ impl FromStr for SystemProxy {
 }
 
 impl SystemProxy {
-    /// As a setting; `None` if that would show who uses it.
+    /// Returns the proxy URL; `None` if it has credentials.
     pub fn url(&self) -> Option<String> {
         let host = &self.host;
         let host = if host.contains(':') {
@@ -59,7 +59,7 @@ impl SystemProxy {
         self.credentials.is_none().then_some(url)
     }
 
-    /// Has the proxy connect to `host`.
+    /// Opens a tunnel to `host`.
     pub(super) async fn connect(&self, host: &str, port: u16) -> io::Result<TcpStream> {
         let mut stream = TcpStream::connect((self.host.as_str(), self.port)).await?;
         let authority = if host.contains(':') {
@@ -73,11 +73,11 @@ impl SystemProxy {
         }
         request += "\r\n";
         stream.write_all(request.as_bytes()).await?;
-        // Byte by byte: what follows the head belongs to the provider.
+        // Read byte by byte: everything after the head belongs to the provider.
         let mut head = Vec::new();
         while !head.ends_with(b"\r\n\r\n") {
             if head.len() == HEAD_BYTES_MAX {
-                return Err(io::Error::other("the proxy's answer is too long"));
+                return Err(io::Error::other("the proxy's response is too long"));
             }
             head.push(stream.read_u8().await?);
         }

@@ -17,105 +17,105 @@ use tokio::{
 
 use super::{
     entries::{self, Entries},
-    fetch::{Fetcher, Reach},
-    source::{self, Owner, Source},
+    fetch::{EgressConfig, Fetcher},
+    source::{self, FeedOwner, Source},
 };
 
-/// Calls made at the same time.
+/// Maximum number of concurrent fetches.
 const CALLS_MAX: usize = 16;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Longest time between two looks at the clock, in case it was set.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Shortest time between two readings of what is fetched, however often APIs are deployed.
-const READ_PAUSE: Duration = Duration::from_millis(100);
-/// Longest error kept.
+/// Maximum sleep before rechecking the wall clock, in case it was adjusted.
+const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Minimum interval between reloads of the sources, however often APIs are deployed.
+const RELOAD_INTERVAL_MIN: Duration = Duration::from_millis(100);
+/// Maximum length of a stored error.
 const ERROR_CHARS_MAX: usize = 256;
 
-/// What came of one call.
-type Outcome = (Owner, Result<Entries, String>);
+/// Result of one fetch.
+type Outcome = (FeedOwner, Result<Entries, String>);
 
 /// Spawns the task that fetches values while this node is the leader.
 ///
 /// # Errors
 /// Fails if the TLS client for providers cannot be configured.
-pub fn start(consensus: Consensus, reach: Reach, tasks: &Tasks) -> anyhow::Result<()> {
-    let fetcher = Fetcher::new(reach)?;
+pub fn start(consensus: Consensus, egress: EgressConfig, tasks: &Tasks) -> anyhow::Result<()> {
+    let fetcher = Fetcher::new(egress)?;
     let events = consensus.events();
-    let feeds = Feeds {
+    let feeds = FeedScheduler {
         consensus,
         fetcher,
         permits: Arc::new(Semaphore::new(CALLS_MAX)),
         calls: JoinSet::new(),
-        known: HashMap::new(),
+        scheduled: HashMap::new(),
     };
     tasks.spawn("feeds", feeds.run(events));
     Ok(())
 }
 
-struct Feeds {
+struct FeedScheduler {
     consensus: Consensus,
     fetcher: Fetcher,
     permits: Arc<Semaphore>,
-    /// Calls under way; they end with this.
+    /// In-flight fetches, aborted on drop.
     calls: JoinSet<Outcome>,
-    known: HashMap<Owner, Known>,
+    scheduled: HashMap<FeedOwner, ScheduledFeed>,
 }
 
-/// One feed, and when it is due.
-struct Known {
+/// A feed and its schedule.
+struct ScheduledFeed {
     source: Arc<Source>,
     due_ms: Option<u64>,
     call: Option<AbortHandle>,
 }
 
-impl Known {
+impl ScheduledFeed {
     fn is_running(&self) -> bool {
         self.call.as_ref().is_some_and(|call| !call.is_finished())
     }
 }
 
-impl Feeds {
+impl FeedScheduler {
     async fn run(
         mut self,
         mut events: tokio::sync::broadcast::Receiver<Arc<tidegate_consensus::AppliedBatch>>,
     ) {
-        // True too while this node does not lead: whoever becomes the leader reads everything.
+        // Also true while this node is not the leader: a new leader reloads everything.
         let mut is_stale = true;
-        let mut may_read = Instant::now();
+        let mut next_reload = Instant::now();
         loop {
             if !self.consensus.status().is_leader {
-                self.known.clear();
+                self.scheduled.clear();
                 is_stale = true;
-            } else if is_stale && may_read <= Instant::now() {
-                let begun = Instant::now();
+            } else if is_stale && next_reload <= Instant::now() {
+                let started = Instant::now();
                 self.read_sources().await;
                 is_stale = false;
-                // Reading very many sources takes long, and may take half of a thread's time at most.
-                may_read = Instant::now() + begun.elapsed().max(READ_PAUSE);
+                // Loading very many sources is slow; limit it to half of a thread's time.
+                next_reload = Instant::now() + started.elapsed().max(RELOAD_INTERVAL_MIN);
             }
-            self.call_due();
+            self.fetch_due();
             let due = match is_stale {
                 true => self
                     .next_due()
-                    .min(may_read.max(Instant::now() + READ_PAUSE)),
+                    .min(next_reload.max(Instant::now() + RELOAD_INTERVAL_MIN)),
                 false => self.next_due(),
             };
             tokio::select! {
                 batch = events.recv() => match batch {
-                    Ok(batch) => is_stale |= batch.reset || batch.events.iter().any(concerns),
+                    Ok(batch) => is_stale |= batch.reset || batch.events.iter().any(affects_feeds),
                     Err(RecvError::Lagged(_)) => is_stale = true,
                     Err(RecvError::Closed) => return,
                 },
                 Some(ended) = self.calls.join_next() => match ended {
                     Ok((owner, outcome)) => self.record(owner, outcome).await,
-                    Err(panic) => tracing::error!(%panic, "a fetch of entries panicked"),
+                    Err(panic) => tracing::error!(%panic, "dynamic value fetch panicked"),
                 },
                 () = sleep_until(due) => {}
             }
         }
     }
 
-    /// Reads what is fetched from the state; what did not change keeps its time.
+    /// Reloads the sources from the state. Unchanged ones keep their schedule.
     async fn read_sources(&mut self) {
         let state = self.consensus.state();
         let read = tokio::task::spawn_blocking(move || source::read_all(&state.snapshot())).await;
@@ -124,77 +124,77 @@ impl Feeds {
             Ok(Err(error)) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "feeds cannot be read"
+                    "cannot read dynamic value sources"
                 );
                 return;
             }
             Err(_panic) => return,
         };
         let now = now_ms();
-        let mut before = std::mem::take(&mut self.known);
+        let mut before = std::mem::take(&mut self.scheduled);
         for (owner, source) in sources {
-            let known = match before.remove(&owner) {
-                Some(known) if known.source.is_same(&source) => Known {
+            let feed = match before.remove(&owner) {
+                Some(feed) if feed.source.is_same(&source) => ScheduledFeed {
                     source: Arc::new(source),
-                    ..known
+                    ..feed
                 },
-                other => Known {
+                other => ScheduledFeed {
                     due_ms: source.first_due(now),
                     source: Arc::new(source),
-                    call: other.and_then(|known| known.call),
+                    call: other.and_then(|feed| feed.call),
                 },
             };
-            self.known.insert(owner, known);
+            self.scheduled.insert(owner, feed);
         }
     }
 
     fn next_due(&self) -> Instant {
         let now = now_ms();
-        let waiting = self.known.values().filter(|known| !known.is_running());
-        let first = waiting.filter_map(|known| known.due_ms).min();
-        let left = first.map_or(LOOK_INTERVAL, |due| {
-            Duration::from_millis(due.saturating_sub(now)).min(LOOK_INTERVAL)
+        let waiting = self.scheduled.values().filter(|feed| !feed.is_running());
+        let first = waiting.filter_map(|feed| feed.due_ms).min();
+        let remaining = first.map_or(CLOCK_CHECK_INTERVAL, |due| {
+            Duration::from_millis(due.saturating_sub(now)).min(CLOCK_CHECK_INTERVAL)
         });
-        Instant::now() + left
+        Instant::now() + remaining
     }
 
-    /// Begins every call whose time has come.
-    fn call_due(&mut self) {
+    /// Starts every fetch that is due.
+    fn fetch_due(&mut self) {
         let now = now_ms();
-        for (owner, known) in &mut self.known {
-            if known.is_running() || known.due_ms.is_none_or(|due| due > now) {
+        for (owner, feed) in &mut self.scheduled {
+            if feed.is_running() || feed.due_ms.is_none_or(|due| due > now) {
                 continue;
             }
-            // Again when it is due next, even if nothing comes of this call.
-            known.due_ms = known.source.feed.schedule.next_after(now);
+            // Reschedule now, in case this fetch never reports a result.
+            feed.due_ms = feed.source.feed.schedule.next_after(now);
             let (fetcher, permits) = (self.fetcher.clone(), Arc::clone(&self.permits));
-            let (owner, source) = (owner.clone(), Arc::clone(&known.source));
+            let (owner, source) = (owner.clone(), Arc::clone(&feed.source));
             let fetching = self.calls.spawn(async move {
                 let permit = permits.acquire().await;
                 let outcome = call(&fetcher, &source).await;
                 drop(permit);
                 (owner, outcome)
             });
-            known.call = Some(fetching);
+            feed.call = Some(fetching);
         }
     }
 
-    /// Writes what a call changed into the log.
-    async fn record(&mut self, owner: Owner, outcome: Result<Entries, String>) {
-        let Some(known) = self.known.get_mut(&owner) else {
+    /// Writes the result of a fetch to the log, if anything changed.
+    async fn record(&mut self, owner: FeedOwner, outcome: Result<Entries, String>) {
+        let Some(feed) = self.scheduled.get_mut(&owner) else {
             return;
         };
-        known.call = None;
+        feed.call = None;
         let now = now_ms();
-        known.due_ms = known.source.feed.schedule.next_after(now);
-        let source = Arc::clone(&known.source);
+        feed.due_ms = feed.source.feed.schedule.next_after(now);
+        let source = Arc::clone(&feed.source);
         if let Err(error) = &outcome {
             let (kind, id) = (owner.kind.as_str(), owner.id.as_str());
             tracing::warn!(
                 kind,
                 id,
                 error,
-                "entries cannot be fetched; the last ones stay"
+                "cannot fetch dynamic values; keeping the previous ones"
             );
         }
         let Some(change) = change(&owner, &source, outcome, now) else {
@@ -208,23 +208,23 @@ impl Feeds {
         };
         match self.consensus.propose(txn, PROPOSE_TIMEOUT).await {
             Ok(Reply::Done { .. }) => {}
-            // It was changed, stopped or deleted meanwhile: the event of that is on its way.
+            // The feed was changed, stopped or deleted meanwhile; that event is on its way.
             Ok(reply @ (Reply::Rejected { .. } | Reply::Conflict { .. })) => {
-                tracing::debug!(?reply, "fetched entries were not taken");
+                tracing::debug!(?reply, "fetched dynamic values were rejected");
             }
             Err(error) => {
                 let error = &error as &dyn std::error::Error;
                 tracing::warn!(
                     error,
-                    "fetched entries were not recorded; they are fetched again"
+                    "cannot record fetched dynamic values; they will be fetched again"
                 );
             }
         }
     }
 }
 
-/// True for what changes where entries are fetched, or what is known of the last time.
-fn concerns(event: &Event) -> bool {
+/// Returns whether an event may change a source or its last result.
+fn affects_feeds(event: &Event) -> bool {
     match event.kind {
         ResourceKind::Asset | ResourceKind::Feed => true,
         ResourceKind::Live => event.live.as_ref().is_some_and(|live| live.kind == "api"),
@@ -234,25 +234,25 @@ fn concerns(event: &Event) -> bool {
 
 async fn call(fetcher: &Fetcher, source: &Source) -> Result<Entries, String> {
     let transformation = source.transformation.as_ref().map_err(Clone::clone)?;
-    let shortened = |error: &dyn std::error::Error| {
+    let truncate = |error: &dyn std::error::Error| {
         let text = error.to_string();
         text.chars().take(ERROR_CHARS_MAX).collect::<String>()
     };
-    let answer = fetcher.fetch(&source.feed).await;
-    let answer = answer.map_err(|error| shortened(&error))?;
+    let response = fetcher.fetch(&source.feed).await;
+    let response = response.map_err(|error| truncate(&error))?;
     let transformation = transformation.clone();
-    // Bounded, but not for the threads that serve connections.
+    // The work is bounded, but too long for the runtime's worker threads.
     let read =
-        tokio::task::spawn_blocking(move || entries::read(&answer, transformation.as_deref()));
+        tokio::task::spawn_blocking(move || entries::read(&response, transformation.as_deref()));
     match read.await {
-        Ok(read) => read.map_err(|error| shortened(&error)),
-        Err(_panic) => Err("the answer cannot be read".to_owned()),
+        Ok(read) => read.map_err(|error| truncate(&error)),
+        Err(_panic) => Err("cannot process the response".to_owned()),
     }
 }
 
-/// What is to be recorded; `None` when nothing differs from what is known.
+/// Returns the operation to record; `None` if nothing changed.
 pub(super) fn change(
-    owner: &Owner,
+    owner: &FeedOwner,
     source: &Source,
     outcome: Result<Entries, String>,
     now_ms: u64,
@@ -298,5 +298,5 @@ pub(super) fn change(
     })
 }
 
-/// What was fetched last, by the name of each entry.
+/// The most recently fetched entries, by key.
 pub(super) type LastEntries = BTreeMap<String, String>;

@@ -1,4 +1,4 @@
-//! What is fetched, read from the state: where from, when, and what is known of the last time.
+//! Reads feed sources from the state: URL, schedule and last result.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use tidegate_jolt::Transformation;
 use tidegate_model::{
     Api, ApiId, Asset, AssetKind, DictionaryObject, ObjectKind, PropertiesObject,
-    asset::{DictionarySource, Feed},
+    asset::{DictionarySource, DynamicValueSource},
 };
 use tidegate_state::{
     AssetKind as StoredKind, Collection as _, FeedRecord, ReadError, StateReader, query,
@@ -15,12 +15,12 @@ use tidegate_state::{
 
 use super::scheduler::LastEntries;
 
-/// Feeds and environments read at once.
+/// Page size when reading feeds and environments.
 const PAGE: usize = 500;
 
-/// Whose entries are fetched.
+/// The resource that a feed belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Owner {
+pub(super) struct FeedOwner {
     pub environment: String,
     /// A dictionary, or the properties of an API.
     pub kind: ObjectKind,
@@ -29,20 +29,24 @@ pub(super) struct Owner {
 
 /// Where entries come from.
 pub(super) struct Source {
-    pub feed: Feed,
-    /// Compiled once; what is wrong with it was said at the deployment, and is said again.
+    pub feed: DynamicValueSource,
+    /// Compiled once. An error was reported at deployment, and is reported again on each fetch.
     pub transformation: Result<Option<Arc<Transformation>>, String>,
     /// The key of a dictionary.
     key: String,
-    /// What is recorded of the last time.
+    /// Recorded result of the last fetch.
     pub last: FeedRecord,
-    /// The newest entries; `None` before the first.
+    /// The latest entries; `None` before the first fetch.
     pub entries: Option<LastEntries>,
 }
 
 impl Source {
     #[cfg(test)]
-    pub(super) fn for_tests(feed: Feed, entries: Option<LastEntries>, last: FeedRecord) -> Self {
+    pub(super) fn for_tests(
+        feed: DynamicValueSource,
+        entries: Option<LastEntries>,
+        last: FeedRecord,
+    ) -> Self {
         Self {
             feed,
             transformation: Ok(None),
@@ -52,12 +56,13 @@ impl Source {
         }
     }
 
-    /// True if entries come from the same place in the same way.
+    /// Returns whether both sources have the same feed and key.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         self.feed == other.feed && self.key == other.key
     }
 
-    /// When it is fetched first: at once if it never was, else when its schedule says so.
+    /// Returns when the first fetch is due: immediately if there are no entries yet, otherwise by
+    /// the schedule.
     pub(super) fn first_due(&self, now_ms: u64) -> Option<u64> {
         if self.entries.is_none() {
             return Some(now_ms);
@@ -69,8 +74,8 @@ impl Source {
             .map(|due| due.max(now_ms))
     }
 
-    /// The object that edges get.
-    pub(super) fn object(&self, owner: &Owner, entries: LastEntries) -> Option<Bytes> {
+    /// Serialises the object that edges receive.
+    pub(super) fn object(&self, owner: &FeedOwner, entries: LastEntries) -> Option<Bytes> {
         let object = match owner.kind {
             ObjectKind::Dictionary => serde_json::to_vec(&DictionaryObject {
                 id: owner.id.clone(),
@@ -86,8 +91,8 @@ impl Source {
     }
 }
 
-/// Everything that is fetched, in all environments.
-pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(Owner, Source)>, ReadError> {
+/// Reads the sources of all environments.
+pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(FeedOwner, Source)>, ReadError> {
     let mut sources = Vec::new();
     let mut after: Option<String> = None;
     loop {
@@ -105,7 +110,7 @@ pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(Owner, Source)>, 
 fn read_environment(
     state: &dyn StateReader,
     environment: &str,
-    sources: &mut Vec<(Owner, Source)>,
+    sources: &mut Vec<(FeedOwner, Source)>,
 ) -> Result<(), ReadError> {
     let mut after: Option<String> = None;
     loop {
@@ -117,14 +122,14 @@ fn read_environment(
             let Ok(kind) = kind.parse::<ObjectKind>() else {
                 continue;
             };
-            let owner = Owner {
+            let owner = FeedOwner {
                 environment: environment.to_owned(),
                 kind,
                 id: id.to_owned(),
             };
             match read_one(state, &owner)? {
                 Some(source) => sources.push((owner, source)),
-                None => tracing::error!(name, "what is fetched cannot be read"),
+                None => tracing::error!(name, "cannot read dynamic value source"),
             }
         }
         after = page.next;
@@ -134,9 +139,9 @@ fn read_environment(
     }
 }
 
-/// `None` for a definition that cannot be read, although it was deployed.
-fn read_one(state: &dyn StateReader, owner: &Owner) -> Result<Option<Source>, ReadError> {
-    let Owner {
+/// Reads one source; returns `None` if its deployed definition cannot be parsed.
+fn read_one(state: &dyn StateReader, owner: &FeedOwner) -> Result<Option<Source>, ReadError> {
+    let FeedOwner {
         environment,
         kind,
         id,
@@ -170,12 +175,12 @@ fn read_one(state: &dyn StateReader, owner: &Owner) -> Result<Option<Source>, Re
     }))
 }
 
-/// The feed and key of the dictionary as it is deployed.
+/// Returns the feed and key of a deployed dictionary.
 fn of_dictionary(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
-) -> Result<Option<(Feed, String)>, ReadError> {
+) -> Result<Option<(DynamicValueSource, String)>, ReadError> {
     let kind = StoredKind::Dictionary;
     let Some(stored) = kind.get(state, environment, id)? else {
         return Ok(None);
@@ -201,8 +206,12 @@ fn of_dictionary(
     )
 }
 
-/// The feed of the API as it is deployed.
-fn of_api(state: &dyn StateReader, environment: &str, id: &str) -> Result<Option<Feed>, ReadError> {
+/// Returns the feed of a deployed API.
+fn of_api(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+) -> Result<Option<DynamicValueSource>, ReadError> {
     let Some(live) = query::live(state, environment, ObjectKind::Api.as_str(), id)? else {
         return Ok(None);
     };
@@ -213,7 +222,7 @@ fn of_api(state: &dyn StateReader, environment: &str, id: &str) -> Result<Option
         .get("definition")
         .and_then(|definition| Api::from_canonical(definition).ok());
     let service = api.and_then(|api| api.services.dynamic_property);
-    Ok(service.and_then(|service| Feed::of_service(&service).ok().flatten()))
+    Ok(service.and_then(|service| DynamicValueSource::from_service(&service).ok().flatten()))
 }
 
 fn object(state: &dyn StateReader, hash: &[u8]) -> Result<Option<Value>, ReadError> {

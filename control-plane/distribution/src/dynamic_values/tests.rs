@@ -1,4 +1,4 @@
-//! What is recorded of a call, and what a call does against a real server.
+//! Tests of recorded results, and of fetches against a real server.
 
 use std::{
     io::{Read as _, Write as _},
@@ -7,35 +7,35 @@ use std::{
 
 use tidegate_model::{
     ObjectKind,
-    asset::{Feed, FeedSchedule},
+    asset::{DynamicValueSource, FetchSchedule},
 };
 use tidegate_state::FeedRecord;
 
 use super::{
-    Reach, SystemProxy,
+    EgressConfig, SystemProxy,
     entries::Entries,
     fetch::{FetchError, Fetcher},
     scheduler::change,
-    source::{Owner, Source},
+    source::{FeedOwner, Source},
 };
 
-fn owner() -> Owner {
-    Owner {
+fn owner() -> FeedOwner {
+    FeedOwner {
         environment: "DEFAULT".to_owned(),
         kind: ObjectKind::Dictionary,
         id: "routing".to_owned(),
     }
 }
 
-fn feed(url: &str) -> Feed {
-    Feed {
+fn feed(url: &str) -> DynamicValueSource {
+    DynamicValueSource {
         url: url.to_owned(),
         method: "GET".to_owned(),
         headers: vec![("X-Token".to_owned(), "t".to_owned())],
         body: String::new(),
         transformation: None,
         uses_system_proxy: false,
-        schedule: FeedSchedule::EveryMs(1_000),
+        schedule: FetchSchedule::EveryMs(1_000),
     }
 }
 
@@ -48,7 +48,7 @@ fn source(entries: Option<Entries>, last: FeedRecord) -> Source {
 }
 
 #[test]
-fn only_what_changed_is_recorded() {
+fn records_only_changes() {
     let known = source(Some(entries("1")), FeedRecord::default());
     assert_eq!(change(&owner(), &known, Ok(entries("1")), 5), None);
     let new = change(&owner(), &known, Ok(entries("2")), 5).unwrap();
@@ -57,7 +57,7 @@ fn only_what_changed_is_recorded() {
 }
 
 #[test]
-fn a_failure_is_shown_once_and_ends_with_the_next_success() {
+fn failure_is_recorded_once_and_cleared_on_success() {
     let known = source(
         Some(entries("1")),
         FeedRecord {
@@ -83,7 +83,7 @@ fn a_failure_is_shown_once_and_ends_with_the_next_success() {
 }
 
 #[test]
-fn what_was_never_fetched_is_due_at_once() {
+fn first_fetch_is_due_immediately() {
     assert_eq!(source(None, FeedRecord::default()).first_due(7), Some(7));
     let last = FeedRecord {
         fetched_ms: 6_500,
@@ -95,8 +95,8 @@ fn what_was_never_fetched_is_due_at_once() {
     );
 }
 
-/// Answers one request on a port of its own with `answer`, and gives the request.
-fn server(answer: &'static [u8]) -> (String, std::thread::JoinHandle<String>) {
+/// Serves one request with `response` on a free port, and returns the request.
+fn server(response: &'static [u8]) -> (String, std::thread::JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!(
         "http://user:secret@{}/pairs?x=1",
@@ -111,15 +111,15 @@ fn server(answer: &'static [u8]) -> (String, std::thread::JoinHandle<String>) {
             assert_ne!(read, 0, "the request ended early");
             request.extend_from_slice(&buffer[..read]);
         }
-        stream.write_all(answer).unwrap();
+        stream.write_all(response).unwrap();
         String::from_utf8(request).unwrap()
     });
     (url, thread)
 }
 
 #[tokio::test]
-async fn a_call_sends_what_the_feed_says_and_gives_the_body() {
-    let fetcher = Fetcher::new(Reach::default()).unwrap();
+async fn fetch_sends_configured_request() {
+    let fetcher = Fetcher::new(EgressConfig::default()).unwrap();
     let (url, thread) = server(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n[]");
     assert_eq!(fetcher.fetch(&feed(&url)).await.unwrap(), "[]");
     let request = thread.join().unwrap().to_lowercase();
@@ -138,14 +138,14 @@ async fn a_call_sends_what_the_feed_says_and_gives_the_body() {
 }
 
 #[tokio::test]
-async fn only_200_counts_and_nothing_of_the_url_is_told() {
-    let fetcher = Fetcher::new(Reach::default()).unwrap();
-    for answer in [
+async fn rejects_non_200_without_leaking_url() {
+    let fetcher = Fetcher::new(EgressConfig::default()).unwrap();
+    for response in [
         &b"HTTP/1.1 302 Found\r\nLocation: http://169.254.169.254/\r\nContent-Length: 0\r\n\r\n"[..],
         b"HTTP/1.1 503 Unavailable\r\nContent-Length: 0\r\n\r\n",
         b"nonsense\r\n\r\n",
     ] {
-        let (url, thread) = server(answer);
+        let (url, thread) = server(response);
         let error = fetcher.fetch(&feed(&url)).await.unwrap_err().to_string();
         assert!(
             !error.contains("secret") && !error.contains("pairs"),
@@ -162,7 +162,7 @@ async fn only_200_counts_and_nothing_of_the_url_is_told() {
     }
 }
 
-/// Makes one connection, and tells how it was asked to.
+/// Tunnels one connection and returns the `CONNECT` request.
 fn proxy() -> (String, std::thread::JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://ann:s3cret@{}", listener.local_addr().unwrap());
@@ -188,33 +188,36 @@ fn proxy() -> (String, std::thread::JoinHandle<String>) {
 }
 
 #[tokio::test]
-async fn a_feed_that_asks_for_the_proxy_is_fetched_through_it_or_not_at_all() {
+async fn proxy_feed_never_bypasses_proxy() {
     let (url, provider) = server(b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n[]");
-    let asking = Feed {
+    let asking = DynamicValueSource {
         uses_system_proxy: true,
         ..feed(&url)
     };
-    let without = Fetcher::new(Reach::default()).unwrap();
-    let refused = without.fetch(&asking).await.unwrap_err();
-    assert!(matches!(refused, FetchError::NoProxy), "{refused}");
-    let (proxy, made) = proxy();
-    let reach = Reach {
+    let without = Fetcher::new(EgressConfig::default()).unwrap();
+    let rejection = without.fetch(&asking).await.unwrap_err();
+    assert!(matches!(rejection, FetchError::NoProxy), "{rejection}");
+    let (proxy, created) = proxy();
+    let reach = EgressConfig {
         proxy: Some(proxy.parse().unwrap()),
-        ..Reach::default()
+        ..EgressConfig::default()
     };
     let fetcher = Fetcher::new(reach).unwrap();
     assert_eq!(fetcher.fetch(&asking).await.unwrap(), "[]");
     provider.join().unwrap();
-    let asked = made.join().unwrap();
-    assert!(asked.starts_with("CONNECT 127.0.0.1:"), "{asked}");
+    let received_request = created.join().unwrap();
     assert!(
-        asked.contains("Proxy-Authorization: Basic YW5uOnMzY3JldA==\r\n"),
-        "{asked}"
+        received_request.starts_with("CONNECT 127.0.0.1:"),
+        "{received_request}"
+    );
+    assert!(
+        received_request.contains("Proxy-Authorization: Basic YW5uOnMzY3JldA==\r\n"),
+        "{received_request}"
     );
 }
 
 #[test]
-fn only_http_proxies_are_taken() {
+fn accepts_only_http_proxies() {
     for url in ["http://proxy:3128", "http://ann:s3cret@[::1]:3128/"] {
         assert!(url.parse::<SystemProxy>().is_ok(), "{url}");
     }

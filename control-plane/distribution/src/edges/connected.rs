@@ -8,16 +8,16 @@ use tonic::Status;
 
 use super::EdgeDirectory;
 
-/// Keeps an edge listed as connected; dropping it ends that.
+/// Guard that keeps an edge listed as connected until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Connected {
+pub(crate) struct ConnectionGuard {
     directory: Arc<EdgeDirectory>,
     edge_id: String,
     session: u64,
     replaced: CancellationToken,
 }
 
-impl Connected {
+impl ConnectionGuard {
     pub(super) fn new(
         directory: Arc<EdgeDirectory>,
         edge_id: String,
@@ -32,7 +32,8 @@ impl Connected {
         }
     }
 
-    /// Resolves when the edge has opened another stream to this node, with what it is told on this one before that ends.
+    /// Resolves when the edge opens another stream to this node, with the status that closes this
+    /// one.
     pub(crate) fn replaced(&self) -> impl Future<Output = Status> + Send + use<> {
         let replaced = self.replaced.clone();
         async move {
@@ -41,25 +42,25 @@ impl Connected {
         }
     }
 
-    /// Notes what the edge said.
+    /// Records a report from the edge.
     pub(crate) fn report(&self, report: &Report) {
         self.directory.report(&self.edge_id, self.session, report);
     }
 
-    /// Notes which relay the edge follows through.
-    pub(crate) fn through(&self, relay: &str) {
+    /// Records the relay through which the edge is connected.
+    pub(crate) fn set_relay(&self, relay: &str) {
         let mut registry = self.directory.registry.lock();
-        registry.through(&self.edge_id, self.session, relay);
+        registry.set_relay(&self.edge_id, self.session, relay);
     }
 
-    /// Notes the newest published version of the edge's view.
+    /// Records the latest published version of the edge's view.
     pub(crate) fn published(&self, position: &Position) {
         self.directory
             .published(&self.edge_id, self.session, position);
     }
 }
 
-impl Drop for Connected {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.directory.disconnect(&self.edge_id, self.session);
     }

@@ -19,61 +19,61 @@ use tokio::{
 };
 
 use super::{
-    connected::Connected,
-    line::{AskError, Asked, Line},
-    lookout::Lookout,
-    peers::{self, Elsewhere},
-    refused,
+    change_notifier::ChangeNotifier,
+    connected::ConnectionGuard,
+    peers::{self, RemoteEdges},
+    query_channel::{EdgeQuery, QueryChannel, QueryError},
     registry::{self, Registry},
+    rejected_objects,
 };
 
-/// How long an answer of the peers is good for everybody who waits for edges.
-const HEARD_MIN: Duration = Duration::from_millis(50);
+/// Minimum time for which the peers' edge lists are cached.
+const PEER_CACHE_TTL_MIN: Duration = Duration::from_millis(50);
 
-/// What the peers said last.
+/// Cached edge lists of the peers.
 #[derive(Debug)]
-struct Heard {
-    elsewhere: Arc<Elsewhere>,
-    until: Instant,
+struct CachedRemoteEdges {
+    remote: Arc<RemoteEdges>,
+    expires: Instant,
 }
 
-/// All edges this node serves or served lately, and the way to those of its peers.
+/// The edges that this node serves or recently served, with access to those of its peers.
 #[derive(Debug)]
 pub struct EdgeDirectory {
     pub(super) registry: Mutex<Registry>,
     changed: watch::Sender<u64>,
     peers: Arc<Peers>,
-    /// Whoever comes while they are asked waits for the same answer.
-    heard: tokio::sync::Mutex<Option<Heard>>,
+    /// Concurrent callers wait for the same request to the peers.
+    remote_cache: tokio::sync::Mutex<Option<CachedRemoteEdges>>,
     node_id: u64,
 }
 
 impl EdgeDirectory {
-    /// An empty directory; edges disconnected for long are forgotten by a task of `tasks`.
+    /// Creates an empty directory and spawns a task that prunes long-disconnected edges.
     pub fn start(node_id: u64, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
         let directory = Arc::new(Self {
             registry: Mutex::default(),
             changed: watch::Sender::new(0),
             peers,
-            heard: tokio::sync::Mutex::default(),
+            remote_cache: tokio::sync::Mutex::default(),
             node_id,
         });
-        tasks.spawn("edges forget", forget(Arc::clone(&directory)));
+        tasks.spawn("edges forget", prune(Arc::clone(&directory)));
         directory
     }
 
-    /// Edges of this node, connected ones and those seen lately, in any order.
+    /// Returns this node's connected and recently seen edges, in any order.
     pub fn local(&self) -> Vec<PeerEdge> {
         self.registry.lock().list()
     }
 
     /// Like [`Self::local`], in the form that peers receive: a rejection that many edges share is listed once.
     pub fn local_for_peer(&self) -> Vec<PeerEdge> {
-        refused::fold(self.local())
+        rejected_objects::compress(self.local())
     }
 
-    /// Edges of all nodes that answer, with the node of each. An edge known to several nodes is
-    /// listed where it is connected, else where it was seen last.
+    /// Returns the edges of all reachable nodes, each with its node. An edge known to several nodes
+    /// is listed where it is connected, or else where it was last seen.
     pub async fn list(&self) -> Vec<(u64, PeerEdge)> {
         let mut edges: Vec<_> = self
             .local()
@@ -84,61 +84,65 @@ impl EdgeDirectory {
         registry::merge(edges).into_values().collect()
     }
 
-    /// Picks something of the edges of all nodes that answer. For those who wait for edges: however many do, peers are asked
-    /// rarely, and nothing is copied but what is picked.
-    pub async fn pick<T>(&self, pick: impl Fn(&PeerEdge) -> Option<T>) -> Vec<T> {
-        let elsewhere = self.elsewhere().await;
-        self.registry.lock().pick(&elsewhere.edges, pick)
+    /// Applies `select` to the edges of all reachable nodes. Meant for polling: peer responses are
+    /// cached and shared, and only the selected values are copied.
+    pub async fn filter_map<T>(&self, select: impl Fn(&PeerEdge) -> Option<T>) -> Vec<T> {
+        let remote = self.remote_edges().await;
+        self.registry.lock().filter_map(&remote.edges, select)
     }
 
-    /// Views that connected edges follow; `None` if some node does not say.
+    /// Returns the views that connected edges follow; `None` if a node is unreachable.
     pub(crate) async fn views_in_use(&self) -> Option<BTreeSet<String>> {
         self.of_connected(|edge| &edge.view_id).await
     }
 
-    /// Names of connected edges; `None` if some node does not say.
+    /// Returns the names of connected edges; `None` if a node is unreachable.
     pub(crate) async fn connected(&self) -> Option<BTreeSet<String>> {
         self.of_connected(|edge| &edge.edge_id).await
     }
 
     async fn of_connected(&self, field: fn(&PeerEdge) -> &String) -> Option<BTreeSet<String>> {
-        let pick = |edge: &PeerEdge| edge.connected.then(|| field(edge).clone());
-        let elsewhere = self.elsewhere().await;
-        let picked = self.registry.lock().pick(&elsewhere.edges, pick);
-        elsewhere.is_complete.then(|| picked.into_iter().collect())
+        let select = |edge: &PeerEdge| edge.connected.then(|| field(edge).clone());
+        let remote = self.remote_edges().await;
+        let picked = self.registry.lock().filter_map(&remote.edges, select);
+        remote.is_complete.then(|| picked.into_iter().collect())
     }
 
-    async fn elsewhere(&self) -> Arc<Elsewhere> {
-        let mut heard = self.heard.lock().await;
-        let asked = Instant::now();
-        if let Some(heard) = heard.as_ref().filter(|heard| asked < heard.until) {
-            return Arc::clone(&heard.elsewhere);
+    async fn remote_edges(&self) -> Arc<RemoteEdges> {
+        let mut remote_cache = self.remote_cache.lock().await;
+        let started = Instant::now();
+        if let Some(remote_cache) = remote_cache
+            .as_ref()
+            .filter(|remote_cache| started < remote_cache.expires)
+        {
+            return Arc::clone(&remote_cache.remote);
         }
-        let elsewhere = Arc::new(peers::list_edges(&self.peers).await);
-        // With very many edges the answer takes its time: peers are busy with it for half of theirs at most.
-        let until = Instant::now() + asked.elapsed().max(HEARD_MIN);
-        *heard = Some(Heard {
-            elsewhere: Arc::clone(&elsewhere),
-            until,
+        let remote = Arc::new(peers::list_edges(&self.peers).await);
+        // With very many edges the request is slow. Caching for as long as it took limits peers to
+        // spending half their time on it.
+        let expires = Instant::now() + started.elapsed().max(PEER_CACHE_TTL_MIN);
+        *remote_cache = Some(CachedRemoteEdges {
+            remote: Arc::clone(&remote),
+            expires,
         });
-        elsewhere
+        remote
     }
 
-    /// Asks an edge that is connected to `node`, which may be this one.
+    /// Queries an edge connected to `node`, which may be this one.
     ///
     /// # Errors
-    /// Says why there is no answer.
-    pub async fn ask(
+    /// Fails if the edge does not respond.
+    pub async fn query(
         &self,
         node: u64,
         edge_id: &str,
-        question: ask::Kind,
+        kind: ask::Kind,
         deadline: Instant,
-    ) -> Result<answer::Kind, AskError> {
+    ) -> Result<answer::Kind, QueryError> {
         if node == self.node_id {
-            self.ask_own(edge_id, question, deadline).await
+            self.query_local(edge_id, kind, deadline).await
         } else {
-            peers::ask(&self.peers, node, edge_id, question, deadline).await
+            peers::query(&self.peers, node, edge_id, kind, deadline).await
         }
     }
 
@@ -146,33 +150,37 @@ impl EdgeDirectory {
     ///
     /// # Errors
     /// Fails if the edge is not connected, is busy, or does not respond before the deadline.
-    pub async fn ask_own(
+    pub async fn query_local(
         &self,
         edge_id: &str,
-        question: ask::Kind,
+        kind: ask::Kind,
         deadline: Instant,
-    ) -> Result<answer::Kind, AskError> {
-        let line = self.registry.lock().line(edge_id)?;
-        line.ask(question, deadline).await
+    ) -> Result<answer::Kind, QueryError> {
+        let channel = self.registry.lock().query_channel(edge_id)?;
+        channel.query(kind, deadline).await
     }
 
-    /// Tells somebody who waits for edges when to look.
-    pub fn lookout(&self) -> Lookout {
-        Lookout::new(self.changed.subscribe())
+    /// Returns a notifier for callers that poll the edges.
+    pub fn change_notifier(&self) -> ChangeNotifier {
+        ChangeNotifier::new(self.changed.subscribe())
     }
 
-    /// Lists an edge as connected until the guard is dropped. What it is asked meanwhile comes out of the
-    /// receiver.
+    /// Registers an edge as connected until the guard is dropped. Queries for it arrive on the
+    /// returned receiver.
     pub(crate) fn connect(
         self: &Arc<Self>,
         hello: &ValidHello,
         view_id: &str,
-    ) -> (Connected, mpsc::Receiver<Asked>) {
-        let (line, asked) = Line::new();
-        let (session, replaced) = self.registry.lock().connect(hello, view_id, line, now_ms());
+    ) -> (ConnectionGuard, mpsc::Receiver<EdgeQuery>) {
+        let (channel, queries) = QueryChannel::new();
+        let (session, replaced) = self
+            .registry
+            .lock()
+            .connect(hello, view_id, channel, now_ms());
         self.notify();
-        let connected = Connected::new(Arc::clone(self), hello.edge_id.clone(), session, replaced);
-        (connected, asked)
+        let connected =
+            ConnectionGuard::new(Arc::clone(self), hello.edge_id.clone(), session, replaced);
+        (connected, queries)
     }
 
     /// Lists an edge that was rejected for its settings, so that operators see why it is not connected.
@@ -188,7 +196,7 @@ impl EdgeDirectory {
         self.notify();
     }
 
-    /// Wakes nobody: those who wait do so for what edges say of it.
+    /// Records the published position without notifying waiters; they wait for the edge's ack.
     pub(super) fn published(&self, edge_id: &str, session: u64, position: &Position) {
         self.registry.lock().published(edge_id, session, position);
     }
@@ -198,7 +206,7 @@ impl EdgeDirectory {
         self.notify();
     }
 
-    /// Wakes those that wait for a change. This is called for every message of an edge, and mostly nobody waits.
+    /// Wakes waiters. This runs for every message from an edge, and there are usually none.
     fn notify(&self) {
         if self.changed.receiver_count() > 0 {
             self.changed.send_modify(|version| *version += 1);
@@ -206,11 +214,11 @@ impl EdgeDirectory {
     }
 }
 
-async fn forget(directory: Arc<EdgeDirectory>) {
-    let mut every = tokio::time::interval(registry::FORGET_EVERY);
+async fn prune(directory: Arc<EdgeDirectory>) {
+    let mut ticker = tokio::time::interval(registry::PRUNE_INTERVAL);
     loop {
-        every.tick().await;
-        if directory.registry.lock().forget(now_ms()) {
+        ticker.tick().await;
+        if directory.registry.lock().prune(now_ms()) {
             directory.notify();
         }
     }

@@ -6,29 +6,29 @@ use std::collections::VecDeque;
 
 use tidegate_proto::raft::v1::PeerEdge;
 
-/// Boot ids that are remembered for each edge.
+/// Maximum number of boot IDs remembered per edge.
 const BOOT_IDS_MAX: usize = 8;
-/// How long a duplicate is reported after its last sign: several heartbeats and reconnects.
+/// How long a duplicate is reported after it was last seen: several heartbeats and reconnects.
 const REPORTED_MS: u64 = 30_000;
 /// Tolerated difference between the clocks of two nodes.
 const CLOCK_SKEW_MS: u64 = 2_000;
 
-/// The processes that connected to this node under one identity, the latest last.
+/// Boot IDs of the processes that connected to this node under one identity, latest last.
 #[derive(Debug, Default)]
-pub(super) struct Processes(VecDeque<String>);
+pub(super) struct BootHistory(VecDeque<String>);
 
-impl Processes {
-    /// Records a connection. Returns true if the process had been replaced by another one.
+impl BootHistory {
+    /// Records a connection. Returns true if this process had already been replaced by another one.
     pub(super) fn connect(&mut self, boot_id: &str) -> bool {
         if self.0.back().is_some_and(|latest| latest == boot_id) {
             return false;
         }
-        let is_back = self.0.iter().any(|known| known == boot_id);
+        let has_returned = self.0.iter().any(|known| known == boot_id);
         if self.0.len() >= BOOT_IDS_MAX {
             self.0.pop_front();
         }
         self.0.push_back(boot_id.to_owned());
-        is_back
+        has_returned
     }
 }
 
@@ -36,19 +36,19 @@ impl Processes {
 pub(super) fn seen_ms(one: &PeerEdge, other: &PeerEdge) -> u64 {
     let known = one.duplicate_seen_ms.max(other.duplicate_seen_ms);
     // Nodes of older releases report no boot id.
-    let are_two =
+    let differ =
         one.boot_id != other.boot_id && !one.boot_id.is_empty() && !other.boot_id.is_empty();
     // The stream of a crashed process may still be open, but it is silent.
     let both_connected = one.connected_since_ms.max(other.connected_since_ms);
     let both_alive = one.last_seen_ms.min(other.last_seen_ms);
     let overlap = both_alive > both_connected.saturating_add(CLOCK_SKEW_MS);
-    match are_two && one.connected && other.connected && overlap {
+    match differ && one.connected && other.connected && overlap {
         true => known.max(both_alive),
         false => known,
     }
 }
 
-/// True if several processes have used the identity of `edge` lately.
+/// Returns whether several processes have recently used the identity of `edge`.
 pub fn is_duplicate(edge: &PeerEdge, now_ms: u64) -> bool {
     edge.duplicate_seen_ms != 0 && now_ms.saturating_sub(edge.duplicate_seen_ms) < REPORTED_MS
 }
@@ -58,8 +58,8 @@ mod tests {
     use super::{super::registry::merge, *};
 
     #[test]
-    fn restarts_and_reconnects_are_no_duplicates() {
-        let mut processes = Processes::default();
+    fn restarts_and_reconnects_are_not_duplicates() {
+        let mut processes = BootHistory::default();
         let found = ["a", "a", "b", "c", "c", "b"].map(|boot_id| processes.connect(boot_id));
         assert_eq!(found, [false, false, false, false, false, true]);
     }

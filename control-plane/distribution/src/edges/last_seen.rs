@@ -1,15 +1,16 @@
-//! Who is still there: the state notes when edges renew their certificates, and forgets those that have not done it for
-//! so long that their keys are accepted no more.
+//! Tracks when edges last renewed their certificates, and prunes the identities of those gone for
+//! so long that their keys are no longer accepted.
 //!
-//! Renewing never waits for that: a note that is lost is made up for by the next one, long before it matters.
+//! Renewal never waits for this: a lost update is replaced by the next one long before it matters.
 //!
-//! What the clock says is not enough to forget somebody: it may be wrong for a while, and certificates may have lived longer
-//! before. So nobody is forgotten who is connected, nor before one more life of certificates has passed on this node.
+//! The wall clock alone is not trusted for pruning, since it may be wrong for a while and
+//! certificate lifetimes may have been longer before. So a connected edge is never pruned, and
+//! others only after one more certificate lifetime has elapsed on this node.
 
 use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
-use tidegate_control_auth::join::GRACE_LIVES;
+use tidegate_control_auth::join::GRACE_LIFETIMES;
 use tidegate_state::{
     IdentityRecord, Op, ReadError, Reply, Txn, level,
     op::{ForgetIdentities, SeeIdentities},
@@ -22,97 +23,98 @@ use tokio::{
 };
 
 use super::directory::EdgeDirectory;
-use crate::elapsed_timer::Overdue;
+use crate::elapsed_timer::ElapsedTimer;
 
-/// Edges in one log entry.
+/// Maximum number of edges per log entry.
 const BATCH: usize = 1_000;
-/// Renewals that may wait to be noted.
-const WAITING_MAX: usize = 16 * BATCH;
-/// Time in which renewals are noted together.
-const GATHERING: Duration = Duration::from_secs(1);
-/// Longest time between two looks for edges that are gone.
-const LOOK_EVERY: Duration = Duration::from_secs(3600);
-/// Time one proposal may take.
+/// Maximum number of renewals waiting to be recorded.
+const QUEUE_MAX: usize = 16 * BATCH;
+/// Time for which renewals are batched.
+const BATCH_DELAY: Duration = Duration::from_secs(1);
+/// Maximum interval between pruning scans.
+const PRUNE_INTERVAL_MAX: Duration = Duration::from_secs(3600);
+/// Timeout of one proposal.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Takes notes of renewals. Clones write into the same book.
+/// Records renewals. Clones share one queue.
 #[derive(Debug, Clone)]
-pub struct Attendance {
+pub struct LastSeenTracker {
     seen: mpsc::Sender<String>,
-    life: Duration,
+    lifetime: Duration,
 }
 
-impl Attendance {
-    /// `life` is that of certificates.
+impl LastSeenTracker {
+    /// Starts the tracker. `lifetime` is the certificate lifetime.
     pub fn start(
         consensus: &Consensus,
         edges: &Arc<EdgeDirectory>,
-        life: time::Duration,
+        lifetime: time::Duration,
         tasks: &Tasks,
     ) -> Self {
-        let life = life.unsigned_abs();
-        let (seen, notes) = mpsc::channel(WAITING_MAX);
-        let keeping = keep(consensus.clone(), Arc::clone(edges), notes, life);
-        tasks.spawn("attendance", keeping);
-        Self { seen, life }
+        let lifetime = lifetime.unsigned_abs();
+        let (seen, renewals) = mpsc::channel(QUEUE_MAX);
+        let task = run(consensus.clone(), Arc::clone(edges), renewals, lifetime);
+        tasks.spawn("attendance", task);
+        Self { seen, lifetime }
     }
 
-    /// Notes that an edge got a new certificate.
+    /// Records that an edge renewed its certificate.
     pub fn renewed(&self, identity: &IdentityRecord) {
         let since = identity.seen_ms.map(|seen| now_ms().saturating_sub(seen));
-        // It renews after two thirds of a life; whoever asks more often changes nothing.
-        if since.is_none_or(|since| u128::from(since) > self.life.as_millis() / 3) {
-            // Full when nobody takes entries: then there are more pressing things.
+        // Edges renew after two thirds of the lifetime; more frequent renewals need no update.
+        if since.is_none_or(|since| u128::from(since) > self.lifetime.as_millis() / 3) {
+            // The queue is only full when the log accepts no entries, which is the bigger problem.
             let _ = self.seen.try_send(identity.id.clone());
         }
     }
 }
 
-async fn keep(
+async fn run(
     consensus: Consensus,
     edges: Arc<EdgeDirectory>,
-    mut notes: mpsc::Receiver<String>,
-    life: Duration,
+    mut renewals: mpsc::Receiver<String>,
+    lifetime: Duration,
 ) {
-    let mut gone = Overdue::default();
-    let mut looks = interval(life.min(LOOK_EVERY));
-    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut gone = ElapsedTimer::default();
+    let mut ticker = interval(lifetime.min(PRUNE_INTERVAL_MAX));
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut ids = Vec::new();
     loop {
         let done = tokio::select! {
-            received = notes.recv_many(&mut ids, BATCH) => {
+            received = renewals.recv_many(&mut ids, BATCH) => {
                 if received == 0 {
                     return;
                 }
-                sleep(GATHERING).await;
+                sleep(BATCH_DELAY).await;
                 while ids.len() < BATCH
-                    && let Ok(id) = notes.try_recv()
+                    && let Ok(id) = renewals.try_recv()
                 {
                     ids.push(id);
                 }
                 let ids = mem::take(&mut ids);
                 propose(&consensus, SeeIdentities { ids }).await
             }
-            _ = looks.tick() => forget(&consensus, &edges, life, &mut gone).await,
+            _ = ticker.tick() => prune(&consensus, &edges, lifetime, &mut gone).await,
         };
         if let Err(error) = done {
-            tracing::error!(%error, "identities cannot be read");
+            tracing::error!(%error, "cannot read identities");
         }
     }
 }
 
-/// Looks who is gone, and proposes to forget those that have been for long if this node leads. The log decides.
-async fn forget(
+/// Finds the edges that are gone and, if this node is the leader, proposes to prune those gone long
+/// enough. The state machine has the final say.
+async fn prune(
     consensus: &Consensus,
     edges: &EdgeDirectory,
-    life: Duration,
-    gone: &mut Overdue,
+    lifetime: Duration,
+    gone: &mut ElapsedTimer,
 ) -> Result<(), ReadError> {
     let Some(connected) = edges.connected().await else {
         return Ok(());
     };
-    // Their keys bring others back no more.
-    let accepted = life.saturating_mul(GRACE_LIVES.unsigned_abs() + 1);
+    // After this period their keys can no longer renew.
+    let accepted = lifetime.saturating_mul(GRACE_LIFETIMES.unsigned_abs() + 1);
     let accepted_ms = u64::try_from(accepted.as_millis()).unwrap_or(u64::MAX);
     let unseen_since_ms = now_ms().saturating_sub(accepted_ms);
     let (mut unseen, mut after) = (Vec::new(), None);
@@ -126,7 +128,7 @@ async fn forget(
             break;
         }
     }
-    let overdue = gone.look(unseen, life, Instant::now());
+    let overdue = gone.observe(unseen, lifetime, Instant::now());
     if !consensus.status().is_leader {
         return Ok(());
     }
@@ -140,7 +142,7 @@ async fn forget(
     Ok(())
 }
 
-/// Whether somebody has not been seen since then, by the clock, and is not here now.
+/// Returns whether an identity is disconnected and was last seen before `since_ms`.
 fn is_gone(identity: &IdentityRecord, since_ms: u64, connected: &BTreeSet<String>) -> bool {
     let is_unseen = identity.seen_ms.is_none_or(|seen_ms| seen_ms < since_ms);
     let edge = identity.id.strip_prefix("edge/");
@@ -159,7 +161,7 @@ async fn propose(consensus: &Consensus, op: impl Into<Op>) -> Result<(), ReadErr
     };
     match consensus.propose(txn, PROPOSE_TIMEOUT).await {
         Ok(Reply::Done { .. }) => {}
-        outcome => tracing::debug!(?outcome, "who was seen is not noted"),
+        outcome => tracing::debug!(?outcome, "cannot record last-seen update"),
     }
     Ok(())
 }
@@ -169,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_edge_that_is_connected_is_not_gone_whenever_it_was_seen() {
+    fn connected_edge_is_never_gone() {
         let connected = BTreeSet::from(["here".to_owned()]);
         for (id, seen_ms, expected) in [
             ("edge/away", Some(9), true),

@@ -1,24 +1,24 @@
-//! Edges as this node sees them, and as the whole cluster does. Never part of consensus: a node
-//! that restarts learns its edges anew from their streams.
+//! Directory of the edges connected to this node and to its peers. It is not replicated: a
+//! restarted node relearns its edges from their streams.
 
+mod change_notifier;
 mod connected;
 mod directory;
 mod duplicate;
-mod last_refusal;
+mod last_rejection;
 mod last_seen;
-mod line;
-mod lookout;
 mod peers;
-mod refused;
+mod query_channel;
 mod registry;
+mod rejected_objects;
 
-pub(crate) use self::{connected::Connected, line::Asked};
 pub use self::{
+    change_notifier::ChangeNotifier,
     directory::EdgeDirectory,
     duplicate::is_duplicate,
-    last_seen::Attendance,
-    line::AskError,
-    lookout::Lookout,
-    peers::{ANSWER_BYTES_MAX, QUESTION_BYTES_MAX},
-    refused::refuses,
+    last_seen::LastSeenTracker,
+    peers::{QUERY_BYTES_MAX, RESPONSE_BYTES_MAX},
+    query_channel::QueryError,
+    rejected_objects::rejects_object,
 };
+pub(crate) use self::{connected::ConnectionGuard, query_channel::EdgeQuery};

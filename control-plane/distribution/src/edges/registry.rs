@@ -1,4 +1,4 @@
-//! The table of edges: pure bookkeeping with the time as an argument.
+//! The table of edges. It does no I/O and takes the time as an argument.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -9,59 +9,59 @@ use bytes::Bytes;
 use tidegate_proto::raft::v1::{PeerEdge, PeerNack};
 use tidegate_sync::{
     edge::{AlarmCode, Position},
-    node::{RefusedObject, Report, ValidHello},
+    node::{RejectedObject, Report, ValidHello},
 };
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    duplicate::{self, Processes},
-    last_refusal,
-    line::{AskError, Line},
-    refused::Refused,
+    duplicate::{self, BootHistory},
+    last_rejection,
+    query_channel::{QueryChannel, QueryError},
+    rejected_objects::RejectedSets,
 };
 
-/// How long a disconnected edge stays listed: a day, so that a night's outage is seen.
-const KEEP_MS: u64 = 24 * 60 * 60 * 1000;
-/// Edges listed at most; the longest-gone disconnected ones make room.
+/// How long a disconnected edge stays listed: a day, so that an overnight outage is noticed.
+const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
+/// Maximum number of listed edges. The longest-disconnected ones are evicted first.
 const EDGES_MAX: usize = 50_000;
-/// Refusals of one edge that are listed: it may refuse a thousand objects for one reason, and all edges of a node travel in one
-/// message.
-const REFUSALS_MAX: usize = 32;
-/// Those of them that are listed with all their texts.
-const REFUSAL_TEXTS_MAX: usize = 8;
-/// Pause between rounds of forgetting.
-pub(super) const FORGET_EVERY: Duration = Duration::from_secs(60);
+/// Maximum number of rejections listed per edge. It may reject a thousand objects for one reason,
+/// and all edges of a node are sent in one message.
+const REJECTIONS_MAX: usize = 32;
+/// How many of those include their path and message.
+const REJECTION_TEXTS_MAX: usize = 8;
+/// Interval between pruning rounds.
+pub(super) const PRUNE_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Edges by id: hashed, since each is looked up whenever it gets a version and whenever it says something.
+/// Edges by ID, in a hash map because each is looked up for every version and every report.
 #[derive(Debug, Default)]
 pub(super) struct Registry {
     edges: HashMap<String, Entry>,
-    refused: Refused,
+    rejected_sets: RejectedSets,
     sessions: u64,
 }
 
 #[derive(Debug, Default)]
 struct Entry {
-    /// The stream that may change the entry: an edge that reconnects takes it over.
+    /// The stream that owns the entry. A reconnecting edge takes it over.
     session: u64,
     /// Cancelled when another stream takes over.
     replaced: CancellationToken,
     edge: PeerEdge,
-    /// What the edge runs, as it said.
+    /// The version that the edge reported as active.
     active: Option<Position>,
-    /// A version that it cannot use at all; nothing after it was used yet.
+    /// A version that the edge rejected entirely, unless it has since used a later one.
     unusable: Option<Position>,
-    /// Epoch of what is published for the edge.
+    /// Epoch of the version published for the edge.
     epoch: u64,
-    /// Present while the edge is connected and answers questions.
-    line: Option<Line>,
-    processes: Processes,
+    /// Set while the edge is connected and supports queries.
+    query_channel: Option<QueryChannel>,
+    boots: BootHistory,
 }
 
 impl Entry {
-    /// Lists what the edge runs and what it cannot. A revision of an older epoch says nothing, since they have begun anew: it
-    /// counts as none.
-    fn show_positions(&mut self) {
+    /// Updates the listed active and unusable revisions. Revisions restart in each epoch, so one
+    /// from an older epoch counts as none.
+    fn update_revisions(&mut self) {
         let epoch = self.epoch;
         let revision = |position: Position| match position.epoch >= epoch {
             true => position.revision,
@@ -74,8 +74,8 @@ impl Entry {
         self.edge.unusable_revision = self.unusable.map_or(0, revision);
     }
 
-    /// Notes what the edge said of whole versions.
-    fn judge(&mut self, report: &Report) {
+    /// Records the active and unusable versions from a report.
+    fn record_versions(&mut self, report: &Report) {
         let used = match report {
             Report::Alive { active, .. } => {
                 self.active = active.or(self.active);
@@ -86,30 +86,31 @@ impl Entry {
                 Some(*active)
             }
             Report::Nacked { position, .. } => Some(*position),
-            Report::Refused { position, code, .. } => {
-                // What has diverged is sent again in another way.
+            Report::Rejected { position, code, .. } => {
+                // A diverged version is resent in another way.
                 if code != AlarmCode::Diverged.as_str() {
                     self.unusable = position.or(self.unusable);
                 }
                 None
             }
         };
-        let is_over = |unusable: &Position| used.is_some_and(|used| !used.is_before(unusable));
-        if self.unusable.as_ref().is_some_and(is_over) {
+        let is_superseded =
+            |unusable: &Position| used.is_some_and(|used| !used.is_before(unusable));
+        if self.unusable.as_ref().is_some_and(is_superseded) {
             self.unusable = None;
         }
-        self.show_positions();
+        self.update_revisions();
     }
 }
 
 impl Registry {
-    /// Lists an edge as connected, and tells its earlier stream to end; what it reported there stays. The token is
-    /// cancelled when this one has to end in turn.
+    /// Registers an edge as connected and cancels its previous stream, keeping what that reported.
+    /// The returned token is cancelled when this stream is replaced in turn.
     pub(super) fn connect(
         &mut self,
         hello: &ValidHello,
         view_id: &str,
-        line: Line,
+        query_channel: QueryChannel,
         now_ms: u64,
     ) -> (u64, CancellationToken) {
         self.sessions += 1;
@@ -118,10 +119,10 @@ impl Registry {
         let replaced = CancellationToken::new();
         std::mem::replace(&mut entry.replaced, replaced.clone()).cancel();
         entry.session = session;
-        // It is sent once more, perhaps to a newer program.
+        // The version is sent again, perhaps to an upgraded edge.
         entry.unusable = None;
-        entry.show_positions();
-        entry.line = hello.answers.then_some(line);
+        entry.update_revisions();
+        entry.query_channel = hello.supports_queries.then_some(query_channel);
         let edge = &mut entry.edge;
         edge.edge_id.clone_from(&hello.edge_id);
         edge.environment.clone_from(&hello.environment);
@@ -136,11 +137,11 @@ impl Registry {
         edge.relay.clear();
         edge.trusts_all_clients = hello.trusts_all_clients;
         edge.boot_id.clone_from(&hello.boot_id);
-        if entry.processes.connect(&hello.boot_id) {
+        if entry.boots.connect(&hello.boot_id) {
             edge.duplicate_seen_ms = now_ms;
         }
         if std::mem::take(&mut edge.rejected) {
-            last_refusal::clear(edge);
+            last_rejection::clear(edge);
         }
         (session, replaced)
     }
@@ -158,12 +159,12 @@ impl Registry {
         edge.version = rejected.version;
         edge.rejected = true;
         edge.last_seen_ms = now_ms;
-        last_refusal::set(edge, reason, 0, now_ms);
+        last_rejection::set(edge, reason, 0, now_ms);
     }
 
     fn entry_or_new(&mut self, edge_id: &str) -> &mut Entry {
         if !self.edges.contains_key(edge_id) && self.edges.len() >= EDGES_MAX {
-            self.make_room();
+            self.evict_one();
         }
         self.edges.entry(edge_id.to_owned()).or_default()
     }
@@ -173,7 +174,7 @@ impl Registry {
         let Some(entry) = entry.filter(|entry| entry.session == session) else {
             return;
         };
-        entry.judge(report);
+        entry.record_versions(report);
         let edge = &mut entry.edge;
         edge.last_seen_ms = now_ms;
         match report {
@@ -185,23 +186,23 @@ impl Registry {
                 edge.cache_stale = *is_cache_stale;
                 edge.alarms = alarms.iter().cloned().collect::<HashMap<_, _>>();
             }
-            Report::Active(_) | Report::Refused { .. } => {}
+            Report::Active(_) | Report::Rejected { .. } => {}
             Report::Nacked { position, objects } => {
-                edge.refused = self.refused.share(objects);
+                edge.refused = self.rejected_sets.intern(objects);
                 edge.nacks = objects
                     .iter()
-                    .take(REFUSALS_MAX)
+                    .take(REJECTIONS_MAX)
                     .enumerate()
-                    .map(|(place, object)| {
-                        nack(object, position.revision, place < REFUSAL_TEXTS_MAX)
+                    .map(|(index, object)| {
+                        nack(object, position.revision, index < REJECTION_TEXTS_MAX)
                     })
                     .collect();
             }
         }
-        last_refusal::update(edge, report, now_ms);
+        last_rejection::update(edge, report, now_ms);
     }
 
-    pub(super) fn through(&mut self, edge_id: &str, session: u64, relay: &str) {
+    pub(super) fn set_relay(&mut self, edge_id: &str, session: u64, relay: &str) {
         if let Some(entry) = self.entry(edge_id, session) {
             relay.clone_into(&mut entry.edge.relay);
         }
@@ -212,7 +213,7 @@ impl Registry {
             entry.edge.published_revision = position.revision;
             if entry.epoch != position.epoch {
                 entry.epoch = position.epoch;
-                entry.show_positions();
+                entry.update_revisions();
             }
         }
     }
@@ -221,24 +222,24 @@ impl Registry {
         if let Some(entry) = self.entry(edge_id, session) {
             entry.edge.connected = false;
             entry.edge.last_seen_ms = now_ms;
-            entry.line = None;
+            entry.query_channel = None;
         }
     }
 
-    /// The way to ask an edge.
-    pub(super) fn line(&self, edge_id: &str) -> Result<Line, AskError> {
+    /// Returns the query channel of an edge.
+    pub(super) fn query_channel(&self, edge_id: &str) -> Result<QueryChannel, QueryError> {
         let entry = self.edges.get(edge_id).filter(|entry| entry.edge.connected);
-        let entry = entry.ok_or(AskError::NotConnected)?;
-        entry.line.clone().ok_or(AskError::Unsupported)
+        let entry = entry.ok_or(QueryError::NotConnected)?;
+        entry.query_channel.clone().ok_or(QueryError::Unsupported)
     }
 
-    /// Drops edges that are gone for long; true if there were any.
-    pub(super) fn forget(&mut self, now_ms: u64) -> bool {
+    /// Drops long-disconnected edges; returns whether there were any.
+    pub(super) fn prune(&mut self, now_ms: u64) -> bool {
         let before = self.edges.len();
         self.edges.retain(|_, entry| {
-            entry.edge.connected || now_ms.saturating_sub(entry.edge.last_seen_ms) < KEEP_MS
+            entry.edge.connected || now_ms.saturating_sub(entry.edge.last_seen_ms) < RETENTION_MS
         });
-        self.refused.forget_unused();
+        self.rejected_sets.prune_unused();
         self.edges.len() != before
     }
 
@@ -249,24 +250,24 @@ impl Registry {
             .collect()
     }
 
-    /// Picks something of the edges of all nodes, where there is something to pick. Of an edge that several nodes know, only
-    /// the entry counts that [`merge`] would keep.
-    pub(super) fn pick<T>(
+    /// Applies `select` to local and remote edges. For an edge known to several nodes, only the
+    /// entry that [`merge`] would keep counts.
+    pub(super) fn filter_map<T>(
         &self,
-        elsewhere: &Merged,
-        pick: impl Fn(&PeerEdge) -> Option<T>,
+        remote: &Merged,
+        select: impl Fn(&PeerEdge) -> Option<T>,
     ) -> Vec<T> {
         let own = self.edges.values().filter_map(|Entry { edge, .. }| {
-            let picked = pick(edge)?;
-            let other = elsewhere.get(&edge.edge_id);
+            let selected = select(edge)?;
+            let other = remote.get(&edge.edge_id);
             let is_kept = other.is_none_or(|(_, other)| rank(other) <= rank(edge));
-            is_kept.then_some(picked)
+            is_kept.then_some(selected)
         });
-        let others = elsewhere.values().filter_map(|(_, edge)| {
-            let picked = pick(edge)?;
+        let others = remote.values().filter_map(|(_, edge)| {
+            let selected = select(edge)?;
             let own = self.edges.get(&edge.edge_id);
             let is_kept = own.is_none_or(|own| rank(&own.edge) < rank(edge));
-            is_kept.then_some(picked)
+            is_kept.then_some(selected)
         });
         own.chain(others).collect()
     }
@@ -276,20 +277,20 @@ impl Registry {
         entry.filter(|entry| entry.session == session)
     }
 
-    fn make_room(&mut self) {
-        let longest_gone = self
+    fn evict_one(&mut self) {
+        let oldest = self
             .edges
             .iter()
             .filter(|(_, entry)| !entry.edge.connected)
             .min_by_key(|(_, entry)| entry.edge.last_seen_ms)
             .map(|(id, _)| id.clone());
-        if let Some(id) = longest_gone {
+        if let Some(id) = oldest {
             self.edges.remove(&id);
         }
     }
 }
 
-fn nack(object: &RefusedObject, revision: u64, with_texts: bool) -> PeerNack {
+fn nack(object: &RejectedObject, revision: u64, with_texts: bool) -> PeerNack {
     let text = |text: &String| {
         if with_texts {
             text.clone()
@@ -308,33 +309,33 @@ fn nack(object: &RefusedObject, revision: u64, with_texts: bool) -> PeerNack {
     }
 }
 
-/// Edges by id, with the node of each.
+/// Edges by ID, each with its node.
 pub(super) type Merged = BTreeMap<String, (u64, PeerEdge)>;
 
-/// Keeps one entry per edge: a connected one if there is any, else the one seen last.
+/// Keeps one entry per edge: a connected one if any, or else the most recently seen.
 pub(super) fn merge(edges: impl IntoIterator<Item = (u64, PeerEdge)>) -> Merged {
     let mut merged = Merged::new();
     for (node, mut edge) in edges {
-        let mut known = merged.get_mut(&edge.edge_id);
-        if let Some((_, known)) = &mut known {
-            let seen_ms = duplicate::seen_ms(known, &edge);
-            (known.duplicate_seen_ms, edge.duplicate_seen_ms) = (seen_ms, seen_ms);
+        let mut existing = merged.get_mut(&edge.edge_id);
+        if let Some((_, existing)) = &mut existing {
+            let seen_ms = duplicate::seen_ms(existing, &edge);
+            (existing.duplicate_seen_ms, edge.duplicate_seen_ms) = (seen_ms, seen_ms);
         }
-        if known.is_none_or(|(_, known)| rank(&edge) > rank(known)) {
+        if existing.is_none_or(|(_, existing)| rank(&edge) > rank(existing)) {
             merged.insert(edge.edge_id.clone(), (node, edge));
         }
     }
     merged
 }
 
-/// What is known best of an edge has the highest one.
+/// Ranks the entries of one edge; the highest is the most authoritative.
 fn rank(edge: &PeerEdge) -> (bool, u64) {
     (edge.connected, edge.last_seen_ms)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{super::refused::refuses, *};
+    use super::{super::rejected_objects::rejects_object, *};
 
     fn hello(edge_id: &str) -> ValidHello {
         ValidHello {
@@ -348,26 +349,27 @@ mod tests {
             held_view_id: String::new(),
             keyset_version: 0,
             addresses: Vec::new(),
-            answers: true,
+            supports_queries: true,
             trusts_all_clients: false,
         }
     }
 
     fn connect(registry: &mut Registry, now_ms: u64) -> u64 {
-        let (session, _) = registry.connect(&hello("e"), "DEFAULT/a", Line::new().0, now_ms);
+        let (session, _) =
+            registry.connect(&hello("e"), "DEFAULT/a", QueryChannel::new().0, now_ms);
         session
     }
 
     #[test]
-    fn a_stream_that_takes_over_ends_the_one_before() {
+    fn new_stream_cancels_previous() {
         let mut registry = Registry::default();
-        let mut open = || registry.connect(&hello("e"), "DEFAULT/a", Line::new().0, 1000);
+        let mut open = || registry.connect(&hello("e"), "DEFAULT/a", QueryChannel::new().0, 1000);
         let ((_, first), (_, second)) = (open(), open());
         assert!(first.is_cancelled() && !second.is_cancelled());
     }
 
     #[test]
-    fn what_is_picked_of_all_nodes_is_of_the_best_entry() {
+    fn filter_map_uses_best_entry() {
         let mut registry = Registry::default();
         connect(&mut registry, 1000);
         let entry = |edge_id: &str, connected, last_seen_ms| PeerEdge {
@@ -379,7 +381,7 @@ mod tests {
         let check = |elsewhere: Vec<PeerEdge>, expected: &[(&str, u64)]| {
             let elsewhere = merge(elsewhere.into_iter().map(|edge| (2, edge)));
             let seen = |edge: &PeerEdge| Some((edge.edge_id.clone(), edge.last_seen_ms));
-            let found = registry.pick(&elsewhere, seen);
+            let found = registry.filter_map(&elsewhere, seen);
             let expected = expected.iter().map(|(id, seen)| ((*id).to_owned(), *seen));
             assert_eq!(found, expected.collect::<Vec<_>>());
         };
@@ -390,10 +392,10 @@ mod tests {
     }
 
     #[test]
-    fn only_the_first_refusals_of_an_edge_are_listed() {
+    fn lists_only_first_rejections() {
         let mut registry = Registry::default();
         let session = connect(&mut registry, 1000);
-        let object = |id: usize| RefusedObject {
+        let object = |id: usize| RejectedObject {
             kind: "api".to_owned(),
             id: id.to_string(),
             object_hash: [u8::try_from(id).unwrap(); 32],
@@ -408,39 +410,48 @@ mod tests {
         let edge = &registry.list()[0];
         let with_texts = edge.nacks.iter().filter(|nack| !nack.message.is_empty());
         let listed = (edge.nacks.len(), with_texts.count());
-        assert_eq!(listed, (REFUSALS_MAX, REFUSAL_TEXTS_MAX));
-        assert!(refuses(edge, &[99; 32]) && !refuses(edge, &[100; 32]));
+        assert_eq!(listed, (REJECTIONS_MAX, REJECTION_TEXTS_MAX));
+        assert!(rejects_object(edge, &[99; 32]) && !rejects_object(edge, &[100; 32]));
     }
 
     #[test]
-    fn only_a_connected_edge_that_answers_can_be_asked() {
+    fn queries_need_connected_supporting_edge() {
         let mut registry = Registry::default();
-        assert_eq!(registry.line("e").err(), Some(AskError::NotConnected));
+        assert_eq!(
+            registry.query_channel("e").err(),
+            Some(QueryError::NotConnected)
+        );
         let session = connect(&mut registry, 1000);
-        assert!(registry.line("e").is_ok());
+        assert!(registry.query_channel("e").is_ok());
         registry.disconnect("e", session, 2000);
-        assert_eq!(registry.line("e").err(), Some(AskError::NotConnected));
+        assert_eq!(
+            registry.query_channel("e").err(),
+            Some(QueryError::NotConnected)
+        );
         let older = ValidHello {
-            answers: false,
+            supports_queries: false,
             ..hello("e")
         };
-        registry.connect(&older, "DEFAULT/a", Line::new().0, 3000);
-        assert_eq!(registry.line("e").err(), Some(AskError::Unsupported));
+        registry.connect(&older, "DEFAULT/a", QueryChannel::new().0, 3000);
+        assert_eq!(
+            registry.query_channel("e").err(),
+            Some(QueryError::Unsupported)
+        );
     }
 
     #[test]
-    fn an_edge_stays_listed_for_a_day_after_it_left() {
+    fn disconnected_edge_is_listed_for_a_day() {
         let mut registry = Registry::default();
         let session = connect(&mut registry, 1000);
         registry.disconnect("e", session, 2000);
-        assert!(!registry.forget(2000 + KEEP_MS - 1));
+        assert!(!registry.prune(2000 + RETENTION_MS - 1));
         assert!(!registry.list()[0].connected);
-        assert!(registry.forget(2000 + KEEP_MS));
+        assert!(registry.prune(2000 + RETENTION_MS));
         assert!(registry.list().is_empty());
     }
 
     #[test]
-    fn an_old_stream_cannot_disconnect_an_edge_that_came_back() {
+    fn old_stream_cannot_disconnect_reconnected_edge() {
         let mut registry = Registry::default();
         let old = connect(&mut registry, 1000);
         let new = connect(&mut registry, 2000);
@@ -459,14 +470,14 @@ mod tests {
         }
     }
 
-    /// What is active and what is published, of the only edge.
+    /// Returns the active and published revisions of the only edge.
     fn revisions(registry: &Registry) -> (u64, u64) {
         let edge = &registry.list()[0];
         (edge.active_revision, edge.published_revision)
     }
 
     #[test]
-    fn a_report_updates_what_is_active() {
+    fn report_updates_active_revision() {
         let mut registry = Registry::default();
         let session = connect(&mut registry, 1000);
         registry.report("e", session, &Report::Active(at(1, 7)), 1500);
@@ -475,10 +486,10 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_an_edge_cannot_use_is_listed_until_it_uses_a_newer_one_or_is_sent_it_again() {
+    fn unusable_version_clears_on_newer_version_or_resend() {
         let mut registry = Registry::default();
         let session = connect(&mut registry, 1000);
-        let refused = |code: &str, revision| Report::Refused {
+        let rejection = |code: &str, revision| Report::Rejected {
             position: Some(at(1, revision)),
             code: code.to_owned(),
             detail: "no".to_owned(),
@@ -492,14 +503,14 @@ mod tests {
             let found = registry.list()[0].unusable_revision;
             assert_eq!(found, expected, "{report:?}");
         };
-        check(refused("DIVERGED", 7), 0);
-        check(refused("INCOMPATIBLE", 7), 7);
+        check(rejection("DIVERGED", 7), 0);
+        check(rejection("INCOMPATIBLE", 7), 7);
         check(Report::Active(at(1, 6)), 7);
         check(nacked(6), 7);
         check(Report::Active(at(1, 8)), 0);
-        check(refused("INCOMPATIBLE", 9), 9);
+        check(rejection("INCOMPATIBLE", 9), 9);
         check(nacked(9), 0);
-        check(refused("INCOMPATIBLE", 9), 9);
+        check(rejection("INCOMPATIBLE", 9), 9);
         registry.published("e", session, &at(2, 3));
         assert_eq!(registry.list()[0].unusable_revision, 0);
         registry.published("e", session, &at(1, 9));
@@ -509,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn revisions_from_before_a_restore_count_as_none() {
+    fn ignores_revisions_of_older_epoch() {
         let mut registry = Registry::default();
         let session = connect(&mut registry, 1000);
         let alive = |active| Report::Alive {
@@ -528,7 +539,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connected_entry_wins_over_a_later_disconnected_one() {
+    fn connected_entry_outranks_disconnected() {
         let entry = |connected, last_seen_ms| PeerEdge {
             edge_id: "e".to_owned(),
             connected,

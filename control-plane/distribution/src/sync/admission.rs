@@ -1,5 +1,5 @@
-//! From `Hello` to an open session: entitlement, registration of a new view, and waiting until
-//! this node is at least as far as the edge.
+//! Admission of an edge, from `Hello` to an open session: entitlement, registration of a new view,
+//! and waiting until this node has caught up with the edge.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,9 +16,9 @@ use tidegate_state::{
     query,
 };
 use tidegate_sync::{
-    TagsRefused, granted,
+    EntitlementError, granted,
     limits::{KEYSET_CHAIN_MAX, SOURCES_MAX, TAGS_MAX, shorten},
-    node::{HelloRefused, Opening, ValidHello, check_hello},
+    node::{HelloError, SessionParams, ValidHello, check_hello},
     view_id,
 };
 use tidegate_telemetry::clock::now_ms;
@@ -30,51 +30,49 @@ use tokio::{
 use tonic::Status;
 
 use super::{
-    new_views::PER_EDGE_MAX,
     service::{Shared, SyncParts},
+    view_limit::PER_EDGE_MAX,
 };
-use crate::views::Newest;
+use crate::views::LatestView;
 
-/// How long an edge waits here for its whole view before it is sent elsewhere.
-const TURN_WAIT: Duration = Duration::from_secs(5);
-/// The same if there is no other node: reconnecting costs both sides more than waiting. An edge that hears nothing gives up
-/// after 25 seconds, some of which it may have needed to connect.
-const TURN_WAIT_ALONE: Duration = Duration::from_secs(15);
+/// How long an edge waits for a full transfer permit before it is sent to another node.
+const TRANSFER_WAIT: Duration = Duration::from_secs(5);
+/// The same when there is no other node, since reconnecting costs both sides more than waiting. An
+/// edge gives up after 25 seconds without a message, some of which it may have spent connecting.
+const TRANSFER_WAIT_STANDALONE: Duration = Duration::from_secs(15);
 
-/// Why an edge is not taken; `code` and text go into `Reject`.
+/// Why an edge is not admitted. The code and message go into `Reject`.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Refused {
+pub(super) enum AdmissionError {
     #[error(transparent)]
-    Hello(#[from] HelloRefused),
-    #[error("the edge calls itself {said:?}, its certificate says {joined:?}")]
-    Name { said: String, joined: String },
+    Hello(#[from] HelloError),
+    #[error("the edge ID {claimed:?} does not match its certificate, which is for {certified:?}")]
+    NameMismatch { claimed: String, certified: String },
     #[error("the token of this edge was for the environment {0:?}")]
     Environment(String),
     #[error("there is no environment {0:?}")]
     UnknownEnvironment(String),
     #[error(transparent)]
-    Tags(#[from] TagsRefused),
+    Tags(#[from] EntitlementError),
     #[error("the edge holds revision {edge} of epoch {epoch}, this node has not reached it yet")]
     EdgeAhead { epoch: u64, edge: u64 },
-    #[error("this edge had {PER_EDGE_MAX} new views made within a day: its tags change too often")]
-    NewViews,
+    #[error("this edge created {PER_EDGE_MAX} new views within a day: its tags change too often")]
+    TooManyViews,
     #[error("the view of this edge cannot be registered: {0}")]
     NotRegistered(String),
-    #[error("the view of this edge is not grown in time")]
-    NotGrown,
-    #[error(
-        "this node gives as many edges their whole view as it can; it is this edge's turn later"
-    )]
+    #[error("timed out building the view of this edge")]
+    ViewNotReady,
+    #[error("this node has reached its limit of full view transfers; retry later")]
     Busy,
-    #[error("this node serves all the edges it can")]
+    #[error("this node has reached its limit of edges")]
     Full,
     #[error(transparent)]
     Identity(#[from] AuthError),
     #[error("{}", .0.message())]
-    Ended(Status),
-    #[error("the relay has the view {0:?}, and the tags of this edge give it another")]
-    OtherView(String),
-    #[error("the state of this node cannot be read")]
+    Closed(Status),
+    #[error("the relay has the view {0:?}, but the tags of this edge select another")]
+    ViewMismatch(String),
+    #[error("cannot read the state of this node")]
     State(#[from] ReadError),
     #[error("this node cannot derive the key of encrypted properties")]
     PropertyKey(#[from] tidegate_view::SignError),
@@ -82,35 +80,35 @@ pub(super) enum Refused {
     Keyset(#[from] tidegate_view::Malformed),
 }
 
-impl Refused {
-    /// True if retrying cannot help, on any node.
+impl AdmissionError {
+    /// Returns whether retrying cannot help, on any node.
     fn needs_operator(&self) -> bool {
         matches!(
             self,
             Self::Hello(_)
-                | Self::Name { .. }
+                | Self::NameMismatch { .. }
                 | Self::Environment(_)
                 | Self::UnknownEnvironment(_)
                 | Self::Tags(_)
-                | Self::NewViews
+                | Self::TooManyViews
         )
     }
 
     pub(super) fn code(&self) -> &'static str {
         match self {
-            Self::Hello(refused) => refused.code(),
-            Self::Name { .. } => "BAD_NAME",
+            Self::Hello(rejection) => rejection.code(),
+            Self::NameMismatch { .. } => "BAD_NAME",
             Self::Environment(_) => "BAD_ENVIRONMENT",
             Self::UnknownEnvironment(_) => "UNKNOWN_ENVIRONMENT",
             Self::Tags(_) => "BAD_TAGS",
             Self::EdgeAhead { .. } => "EDGE_AHEAD",
             Self::Busy => "BUSY",
             Self::Full => "FULL",
-            Self::Identity(_) | Self::Ended(_) => "IDENTITY",
-            Self::OtherView(_) => "OTHER_VIEW",
-            Self::NewViews => "TOO_MANY_VIEWS",
+            Self::Identity(_) | Self::Closed(_) => "IDENTITY",
+            Self::ViewMismatch(_) => "OTHER_VIEW",
+            Self::TooManyViews => "TOO_MANY_VIEWS",
             Self::NotRegistered(_)
-            | Self::NotGrown
+            | Self::ViewNotReady
             | Self::State(_)
             | Self::PropertyKey(_)
             | Self::Keyset(_) => "UNAVAILABLE",
@@ -118,26 +116,26 @@ impl Refused {
     }
 }
 
-/// An edge that may be served.
+/// An admitted edge.
 #[derive(Debug)]
 pub(super) struct Admitted {
     pub(super) hello: ValidHello,
     pub(super) view_id: String,
-    pub(super) newest: Newest,
-    pub(super) opening: Opening,
-    /// Changes when a keyset is added after those of the opening.
+    pub(super) newest: LatestView,
+    pub(super) params: SessionParams,
+    /// Changes when a keyset is added after the initial ones.
     pub(super) keysets: watch::Receiver<u64>,
     pub(super) keyset_version: u64,
 }
 
-/// Admits an edge, or says why not. Takes at most the admission time of the settings.
+/// Admits or rejects an edge, within the admission timeout.
 ///
 /// An edge that is rejected for its own settings is listed with the reason.
 pub(super) async fn admit(
     shared: &Shared,
     identity: &EdgeIdentity,
     hello: Hello,
-) -> Result<Admitted, Refused> {
+) -> Result<Admitted, AdmissionError> {
     let listed = PeerEdge {
         edge_id: identity.name.clone(),
         environment: identity.environment.clone(),
@@ -152,11 +150,14 @@ pub(super) async fn admit(
         ..PeerEdge::default()
     };
     let admitted = try_admit(shared, identity, hello).await;
-    if let Err(refused) = &admitted
-        && refused.needs_operator()
+    if let Err(rejection) = &admitted
+        && rejection.needs_operator()
     {
-        let mut reason = format!("{}: {refused}", refused.code());
-        if matches!(refused, Refused::Tags(TagsRefused::NothingAllowed)) {
+        let mut reason = format!("{}: {rejection}", rejection.code());
+        if matches!(
+            rejection,
+            AdmissionError::Tags(EntitlementError::NothingAllowed)
+        ) {
             reason = format!("{reason}, only {}", identity.allowed_tags.join(","));
         }
         shared.parts.edges.reject(listed, reason);
@@ -168,25 +169,27 @@ async fn try_admit(
     shared: &Shared,
     identity: &EdgeIdentity,
     hello: Hello,
-) -> Result<Admitted, Refused> {
+) -> Result<Admitted, AdmissionError> {
     let parts = &shared.parts;
     let deadline = Instant::now() + parts.settings.admission;
-    let hello = vouched(check_hello(hello)?, identity)?;
+    let hello = verify_hello(check_hello(hello)?, identity)?;
     let selector = granted(&hello.tags, &identity.allowed_tags)?;
     let view_id = view_id(&hello.environment, &selector);
-    // From here on the edge has the tags it was granted, whatever it asked for: by them others decide what it may see.
+    // From here on, use the granted tags instead of the requested ones: other components derive the
+    // edge's entitlement from them.
     let hello = ValidHello {
         tags: selector.to_list(),
         ..hello
     };
     let state = parts.consensus.state();
     let environment = query::environment(&state, &hello.environment)?
-        .ok_or_else(|| Refused::UnknownEnvironment(hello.environment.clone()))?;
-    // One that is registered only has to grow here, as after every start of this node.
+        .ok_or_else(|| AdmissionError::UnknownEnvironment(hello.environment.clone()))?;
+    // A view that is already registered only has to be built here, as after every restart of this
+    // node.
     if !parts.views.has(&view_id) && query::view(&state, &view_id)?.is_none() {
         let now = Instant::now();
-        if !shared.new_views.count(&hello.edge_id, now) {
-            return Err(Refused::NewViews);
+        if !shared.view_limiter.try_acquire(&hello.edge_id, now) {
+            return Err(AdmissionError::TooManyViews);
         }
         let registered = register(
             &parts.consensus,
@@ -197,22 +200,22 @@ async fn try_admit(
         )
         .await;
         if registered.is_err() {
-            shared.new_views.take_back(&hello.edge_id, now);
+            shared.view_limiter.release(&hello.edge_id, now);
         }
         registered?;
     }
-    wait_until_grown(parts, &view_id, deadline).await?;
+    wait_for_view(parts, &view_id, deadline).await?;
     let epoch = query::cluster(&state)?.map_or(0, |cluster| cluster.value.epoch);
-    wait_for_edge(parts, &hello, epoch, deadline).await?;
+    catch_up_with_edge(parts, &hello, epoch, deadline).await?;
     let newest = parts.views.watch(&view_id);
-    let mut newest = newest.ok_or(Refused::NotGrown)?;
-    // Before the keysets are read: they must hold the key that signed it.
+    let mut newest = newest.ok_or(AdmissionError::ViewNotReady)?;
+    // Read before the keysets, so that they include the key that signed it.
     let first = newest.borrow_and_update().clone();
     let known = hello.keysets_known_in(epoch);
     let keysets_added = parts.views.keysets();
     let (keysets, keyset_version) = keysets_after(&parts.consensus, known)?;
     let stream_id = uuid::Uuid::new_v4();
-    let opening = Opening {
+    let params = SessionParams {
         stream_id: stream_id.to_string(),
         view_id: view_id.clone(),
         held: hello.held_of(&view_id),
@@ -230,22 +233,22 @@ async fn try_admit(
         hello,
         view_id,
         newest,
-        opening,
+        params,
         keysets: keysets_added,
         keyset_version,
     })
 }
 
-/// What an edge says of itself, where its token left it a choice.
-fn vouched(hello: ValidHello, identity: &EdgeIdentity) -> Result<ValidHello, Refused> {
+/// Checks `hello` against the edge's identity, whose region takes precedence.
+fn verify_hello(hello: ValidHello, identity: &EdgeIdentity) -> Result<ValidHello, AdmissionError> {
     if hello.edge_id != identity.name {
-        return Err(Refused::Name {
-            said: hello.edge_id,
-            joined: identity.name.clone(),
+        return Err(AdmissionError::NameMismatch {
+            claimed: hello.edge_id,
+            certified: identity.name.clone(),
         });
     }
     if hello.environment != identity.environment {
-        return Err(Refused::Environment(identity.environment.clone()));
+        return Err(AdmissionError::Environment(identity.environment.clone()));
     }
     let region = match identity.region.as_str() {
         "" => hello.region,
@@ -254,23 +257,23 @@ fn vouched(hello: ValidHello, identity: &EdgeIdentity) -> Result<ValidHello, Ref
     Ok(ValidHello { region, ..hello })
 }
 
-/// Waits for a turn if the edge needs a whole view; everything else it gets is small.
-pub(super) async fn wait_for_turn(
+/// Waits for a permit if the edge needs a full view. All other transfers are small.
+pub(super) async fn acquire_transfer_permit(
     shared: &Shared,
-    opening: &Opening,
-) -> Result<Option<OwnedSemaphorePermit>, Refused> {
-    let newest = opening.newest.as_ref();
-    if opening.held.is_some() || newest.is_none_or(|newest| newest.tree.is_empty()) {
+    params: &SessionParams,
+) -> Result<Option<OwnedSemaphorePermit>, AdmissionError> {
+    let newest = params.newest.as_ref();
+    if params.held.is_some() || newest.is_none_or(|newest| newest.tree.is_empty()) {
         return Ok(None);
     }
-    let patience = match other_nodes(shared.parts.consensus.status()).is_empty() {
-        true => TURN_WAIT_ALONE,
-        false => TURN_WAIT,
+    let wait = match other_nodes(shared.parts.consensus.status()).is_empty() {
+        true => TRANSFER_WAIT_STANDALONE,
+        false => TRANSFER_WAIT,
     };
-    let turn = Arc::clone(&shared.full_transfers).acquire_owned();
-    match timeout(patience, turn).await {
-        Ok(Ok(turn)) => Ok(Some(turn)),
-        Ok(Err(_)) | Err(_) => Err(Refused::Busy),
+    let permit = Arc::clone(&shared.full_transfers).acquire_owned();
+    match timeout(wait, permit).await {
+        Ok(Ok(permit)) => Ok(Some(permit)),
+        Ok(Err(_)) | Err(_) => Err(AdmissionError::Busy),
     }
 }
 
@@ -280,7 +283,7 @@ async fn register(
     view_id: &str,
     selector: &TagSelector,
     deadline: Instant,
-) -> Result<(), Refused> {
+) -> Result<(), AdmissionError> {
     let op = RegisterView {
         environment: environment.to_owned(),
         view_id: view_id.to_owned(),
@@ -300,37 +303,42 @@ async fn register(
         .max(Duration::from_millis(1));
     match consensus.propose(txn, timeout).await {
         Ok(Reply::Done { .. }) => Ok(()),
-        Ok(Reply::Rejected { message, .. }) => Err(Refused::NotRegistered(message)),
-        Ok(Reply::Conflict { .. }) => Err(Refused::NotRegistered("conflict".to_owned())),
-        Err(error) => Err(Refused::NotRegistered(error.to_string())),
+        Ok(Reply::Rejected { message, .. }) => Err(AdmissionError::NotRegistered(message)),
+        Ok(Reply::Conflict { .. }) => Err(AdmissionError::NotRegistered("conflict".to_owned())),
+        Err(error) => Err(AdmissionError::NotRegistered(error.to_string())),
     }
 }
 
-async fn wait_until_grown(
+async fn wait_for_view(
     parts: &SyncParts,
     view_id: &str,
     deadline: Instant,
-) -> Result<(), Refused> {
-    let mut grown = parts.views.grown();
-    let waited = timeout_at(deadline, grown.wait_for(|_index| parts.views.has(view_id))).await;
+) -> Result<(), AdmissionError> {
+    let mut built_index = parts.views.built_index();
+    let waited = timeout_at(
+        deadline,
+        built_index.wait_for(|_index| parts.views.has(view_id)),
+    )
+    .await;
     match waited {
         Ok(Ok(_)) => Ok(()),
-        Ok(Err(_)) | Err(_) => Err(Refused::NotGrown),
+        Ok(Err(_)) | Err(_) => Err(AdmissionError::ViewNotReady),
     }
 }
 
-/// An edge may come from a node that is further. What it holds was committed, so this node gets
-/// there unless it is cut off; then the edge is better served elsewhere.
-async fn wait_for_edge(
+/// Waits for this node to catch up with an edge that comes from a more advanced node. The edge's
+/// revision was committed, so this node reaches it unless it is partitioned, in which case the edge
+/// should go elsewhere.
+async fn catch_up_with_edge(
     parts: &SyncParts,
     hello: &ValidHello,
     epoch: u64,
     deadline: Instant,
-) -> Result<(), Refused> {
+) -> Result<(), AdmissionError> {
     let Some(held) = hello.held else {
         return Ok(());
     };
-    let ahead = || Refused::EdgeAhead {
+    let ahead = || AdmissionError::EdgeAhead {
         epoch: held.epoch,
         edge: held.revision,
     };
@@ -341,18 +349,23 @@ async fn wait_for_edge(
     if held.epoch > epoch {
         return Err(ahead());
     }
-    let mut grown = parts.views.grown();
-    match timeout_at(deadline, grown.wait_for(|index| *index >= held.revision)).await {
+    let mut built_index = parts.views.built_index();
+    match timeout_at(
+        deadline,
+        built_index.wait_for(|index| *index >= held.revision),
+    )
+    .await
+    {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(_)) | Err(_) => Err(ahead()),
     }
 }
 
-/// Keysets that lead an edge from `version` to the newest one, oldest first, and the version they lead to.
+/// Returns the keysets from `version` to the latest, oldest first, and the latest version.
 pub(super) fn keysets_after(
     consensus: &Consensus,
     version: u64,
-) -> Result<(Vec<wire::SignedKeyset>, u64), Refused> {
+) -> Result<(Vec<wire::SignedKeyset>, u64), AdmissionError> {
     let state = consensus.state();
     let records = keysets(&state, version)?;
     let newest = records.last().map_or(version, |newest| newest.version);
@@ -361,10 +374,11 @@ pub(super) fn keysets_after(
         .map(|record| SignedKeyset::decode(&record.bytes));
     let chain = chain.collect::<Result<Vec<_>, _>>()?;
     let needed = match query::keyset(&state, 1)? {
-        // A newcomer knows the roots of the first one only, and whoever was away for long need not see all of them either.
+        // A new edge knows only the roots of the first keyset, and one that was offline for long
+        // does not need every keyset either.
         Some(first) if version == 0 || chain.len() > KEYSET_CHAIN_MAX => {
             let first = SignedKeyset::decode(&first.bytes)?;
-            Keyset::decode(&first.keyset)?.pin().needed(&chain)
+            Keyset::decode(&first.keyset)?.pin().required_suffix(&chain)
         }
         _ => &chain[..],
     };
@@ -372,7 +386,7 @@ pub(super) fn keysets_after(
     Ok((keysets.collect(), newest))
 }
 
-/// All nodes with their regions, so that an edge finds a near one.
+/// Returns all nodes with their regions, so that an edge can pick a nearby one.
 fn sources(consensus: &Consensus) -> Result<Vec<Source>, ReadError> {
     let records = query::nodes(&consensus.state())?;
     let members = consensus.status().members.into_iter();
@@ -386,16 +400,16 @@ fn sources(consensus: &Consensus) -> Result<Vec<Source>, ReadError> {
     Ok(sources.collect())
 }
 
-/// What an edge that is not taken is told.
-pub(super) fn reject(consensus: &Consensus, refused: &Refused) -> Reject {
+/// Builds the `Reject` message for an edge.
+pub(super) fn reject(consensus: &Consensus, rejection: &AdmissionError) -> Reject {
     Reject {
-        code: refused.code().to_owned(),
-        detail: refused.to_string(),
+        code: rejection.code().to_owned(),
+        detail: rejection.to_string(),
         addresses: other_nodes(consensus.status()),
     }
 }
 
-/// Other nodes an edge may use, as URLs.
+/// Returns the URLs of the other nodes.
 pub(super) fn other_nodes(status: tidegate_consensus::Status) -> Vec<String> {
     let own = status.node_id;
     let others = status.members.into_iter().filter(|member| member.id != own);
@@ -404,7 +418,7 @@ pub(super) fn other_nodes(status: tidegate_consensus::Status) -> Vec<String> {
         .collect()
 }
 
-/// Shared by tests and logs: names an admitted edge.
+/// Helpers for logs and tests.
 impl Admitted {
     pub(super) fn edge_id(&self) -> Arc<str> {
         Arc::from(self.hello.edge_id.as_str())
@@ -418,7 +432,7 @@ mod tests {
     use super::other_nodes;
 
     #[test]
-    fn an_edge_is_sent_to_the_other_nodes() {
+    fn lists_other_nodes() {
         let member = |id| Member {
             id,
             raft_address: format!("node-{id}:7401"),

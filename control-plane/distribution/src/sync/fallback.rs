@@ -14,7 +14,7 @@ use tidegate_state::{
     DeploymentRecord, Precondition, ReadError, ResourceKind, StateReader, Txn, level,
     op::PutFallback, query,
 };
-use tidegate_sync::node::RefusedObject;
+use tidegate_sync::node::RejectedObject;
 use tidegate_telemetry::clock::now_ms;
 
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,13 +39,13 @@ pub(super) async fn publish(
     consensus: &Consensus,
     environment: &str,
     owner: &str,
-    rejected: &RefusedObject,
+    rejected: &RejectedObject,
 ) -> Result<bool, FallbackError> {
     let state = consensus.state();
     if query::feature_level(&state)? < level::FALLBACKS {
         return Ok(false);
     }
-    let Some(txn) = decide(&state.snapshot(), environment, owner, rejected)? else {
+    let Some(txn) = prepare(&state.snapshot(), environment, owner, rejected)? else {
         return Ok(true);
     };
     let txn = Txn {
@@ -57,13 +57,13 @@ pub(super) async fn publish(
     Ok(!matches!(reply, tidegate_state::Reply::Conflict { .. }))
 }
 
-fn decide(
+fn prepare(
     state: &dyn StateReader,
     environment: &str,
     owner: &str,
-    rejected: &RefusedObject,
+    rejected: &RejectedObject,
 ) -> Result<Option<Txn>, FallbackError> {
-    let RefusedObject { kind, id, .. } = rejected;
+    let RejectedObject { kind, id, .. } = rejected;
     let fallback_kind = kind.parse().ok().and_then(ObjectKind::fallback);
     let (Some(fallback_kind), Some(kept)) = (fallback_kind, rejected.kept_deployment) else {
         return Ok(None);

@@ -1,18 +1,18 @@
-//! The stream service for edges: admits them, then drives one session per stream. What is sent and
-//! when is decided in `tidegate-sync`; here are sockets, timers, reads and proposals.
+//! The sync service: admits edges, then drives one session per stream. `tidegate-sync` decides what
+//! is sent and when; this module adds sockets, timers, reads and proposals.
 
 mod admission;
-mod alone;
 mod fallback;
-mod new_views;
-mod questions;
-mod refusals;
+mod isolation;
+mod queries;
+mod rejections;
 mod relayed;
 mod retirement;
 mod service;
 mod stream;
+mod view_limit;
 
 pub use self::{
-    alone::Alone,
+    isolation::IsolatedSince,
     service::{Settings, SyncParts, service},
 };

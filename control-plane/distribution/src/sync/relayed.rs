@@ -1,5 +1,5 @@
-//! Edges that follow through a relay. This node decides who may, lists them and asks them questions as if they were its
-//! own; their configuration comes from the relay.
+//! Edges connected through a relay. This node admits, lists and queries them like its own; their
+//! configuration comes from the relay.
 
 use std::{collections::HashMap, future::pending};
 
@@ -9,27 +9,27 @@ use tidegate_proto::sync::v1::{
     EdgeMessage, NodeMessage, RelayedEdge, RelayedHello, RelayedReply, node_message,
     relayed_edge::Kind, relayed_reply::Kind as Reply,
 };
-use tidegate_sync::node::{Effect, Input, NodeSession, Opening};
+use tidegate_sync::node::{Effect, Input, NodeSession, SessionParams};
 use tokio::sync::mpsc;
 
 use super::{
-    admission::{self, Refused},
-    questions::Questions,
+    admission::{self, AdmissionError},
+    queries::PendingQueries,
     service::Shared,
 };
 
-/// Edges that one relay may have.
+/// Maximum number of edges per relay.
 const EDGES_MAX: usize = 5_000;
-/// Reports of one edge that wait here. More are dropped: the next says all of it again.
+/// Maximum queued reports per edge. Further ones are dropped; the next report repeats everything.
 const REPORTS_MAX: usize = 16;
-/// Replies that wait for the stream of the relay to take them; beyond it the edges wait.
+/// Maximum replies queued for the relay's stream before the edges wait.
 const REPLIES_MAX: usize = 64;
 
-/// The edges of one relay, for as long as its own stream lasts.
-pub(super) struct Relayed<'a> {
+/// The edges of one relay, for the lifetime of its stream.
+pub(super) struct RelayedEdges<'a> {
     relay: Relay<'a>,
     reports: HashMap<u64, mpsc::Sender<EdgeMessage>>,
-    following: FuturesUnordered<BoxFuture<'a, u64>>,
+    sessions: FuturesUnordered<BoxFuture<'a, u64>>,
     replies: mpsc::Receiver<NodeMessage>,
 }
 
@@ -39,13 +39,13 @@ struct Relay<'a> {
     shared: &'a Shared,
     identity: &'a EdgeIdentity,
     view_id: String,
-    /// Not the way to the relay itself: whoever drives that stream also drives the edges here, and both would wait for
-    /// each other once it is full.
+    /// A separate queue, not the relay's outbox: one task drives both that stream and these edges,
+    /// and would deadlock on a full outbox.
     replies: mpsc::Sender<NodeMessage>,
 }
 
-impl<'a> Relayed<'a> {
-    /// Nobody follows through the edge yet.
+impl<'a> RelayedEdges<'a> {
+    /// Creates the state for a relay without edges.
     pub(super) fn new(shared: &'a Shared, identity: &'a EdgeIdentity, view_id: &str) -> Self {
         let (sender, replies) = mpsc::channel(REPLIES_MAX);
         Self {
@@ -57,50 +57,50 @@ impl<'a> Relayed<'a> {
             },
             replies,
             reports: HashMap::new(),
-            following: FuturesUnordered::new(),
+            sessions: FuturesUnordered::new(),
         }
     }
 
-    /// Handles a message of the relay about an edge.
-    pub(super) fn take(&mut self, message: RelayedEdge) {
+    /// Handles a message from the relay about an edge.
+    pub(super) fn handle(&mut self, message: RelayedEdge) {
         let stream = message.stream;
         match message.kind {
             Some(Kind::Hello(hello)) => {
-                let (reports, said) = mpsc::channel(REPORTS_MAX);
+                let (reports, inbound) = mpsc::channel(REPORTS_MAX);
                 let is_full = self.reports.len() >= EDGES_MAX;
                 self.reports.insert(stream, reports);
                 let relay = self.relay.clone();
-                self.following.push(Box::pin(async move {
-                    let followed = match is_full {
-                        true => Err(Refused::Busy),
-                        false => relay.follow(stream, *hello, said).await,
+                self.sessions.push(Box::pin(async move {
+                    let result = match is_full {
+                        true => Err(AdmissionError::Busy),
+                        false => relay.serve_edge(stream, *hello, inbound).await,
                     };
-                    if let Err(refused) = followed {
-                        let reject = admission::reject(&relay.shared.parts.consensus, &refused);
+                    if let Err(rejection) = result {
+                        let reject = admission::reject(&relay.shared.parts.consensus, &rejection);
                         relay.reply(stream, Reply::Refused(reject)).await;
                     }
                     stream
                 }));
             }
-            Some(Kind::Said(said)) => {
+            Some(Kind::Said(inbound)) => {
                 if let Some(reports) = self.reports.get(&stream) {
-                    let _ = reports.try_send(*said);
+                    let _ = reports.try_send(*inbound);
                 }
             }
             Some(Kind::Left(_)) => {
                 self.reports.remove(&stream);
             }
-            // Something a newer relay says.
+            // A message from a newer relay.
             None => {}
         }
     }
 
-    /// Keeps all of them listed, and gives what the relay is to be told next.
+    /// Drives all relayed edges and returns the next message for the relay.
     pub(super) async fn next(&mut self) -> NodeMessage {
         loop {
             tokio::select! {
-                Some(stream) = self.following.next() => {
-                    // The same stream may have been announced anew.
+                Some(stream) = self.sessions.next() => {
+                    // The same stream ID may have been announced again.
                     let reports = self.reports.get(&stream);
                     if reports.is_some_and(mpsc::Sender::is_closed) {
                         self.reports.remove(&stream);
@@ -108,7 +108,7 @@ impl<'a> Relayed<'a> {
                 }
                 reply = self.replies.recv() => match reply {
                     Some(reply) => return reply,
-                    // Never: a sender is kept here.
+                    // Unreachable: this struct holds a sender.
                     None => pending().await,
                 },
             }
@@ -117,47 +117,48 @@ impl<'a> Relayed<'a> {
 }
 
 impl Relay<'_> {
-    /// Admits one edge and keeps it listed until it leaves or has to go.
-    async fn follow(
+    /// Admits one edge and keeps it listed until it disconnects or is closed.
+    async fn serve_edge(
         &self,
         stream: u64,
         hello: RelayedHello,
-        mut said: mpsc::Receiver<EdgeMessage>,
-    ) -> Result<(), Refused> {
+        mut inbound: mpsc::Receiver<EdgeMessage>,
+    ) -> Result<(), AdmissionError> {
         let parts = &self.shared.parts;
-        let identity = parts.access.relayed(&hello.certificate)?;
+        let identity = parts.access.authenticate_relayed(&hello.certificate)?;
         let hello = hello.hello.unwrap_or_default();
         let admitted = admission::admit(self.shared, &identity, hello).await?;
         if admitted.view_id != self.view_id {
-            return Err(Refused::OtherView(self.view_id.clone()));
+            return Err(AdmissionError::ViewMismatch(self.view_id.clone()));
         }
-        if said.is_closed() {
-            // The edge has left meanwhile, and may have another stream, which this one would end.
+        if inbound.is_closed() {
+            // The edge has disconnected meanwhile and may have a new stream, which this one would
+            // replace.
             return Ok(());
         }
         self.reply(stream, Reply::Admitted(true)).await;
         let edge_id = admitted.edge_id();
-        let (connected, mut asked) = parts.edges.connect(&admitted.hello, &admitted.view_id);
-        connected.through(&self.identity.name);
+        let (connected, mut incoming) = parts.edges.connect(&admitted.hello, &admitted.view_id);
+        connected.set_relay(&self.identity.name);
         let recorder = &self.shared.recorder;
-        let refusals = recorder.for_edge(&edge_id, &admitted.hello.environment);
-        // Nothing is sent by this session, for want of anything published: it only reads what the edge reports.
-        let opening = Opening {
+        let rejections = recorder.for_edge(&edge_id, &admitted.hello.environment);
+        // With nothing published, this session sends nothing; it only parses the edge's reports.
+        let params = SessionParams {
             newest: None,
-            ..admitted.opening
+            ..admitted.params
         };
-        let (mut session, _) = NodeSession::open(opening, 0);
-        let mut questions = Questions::default();
+        let (mut session, _) = NodeSession::open(params, 0);
+        let mut queries = PendingQueries::default();
         let mut newest = admitted.newest;
         newest.mark_changed();
-        let ended = parts.access.ended(&identity);
-        tokio::pin!(ended);
+        let invalidated = parts.access.invalidated(&identity);
+        tokio::pin!(invalidated);
         loop {
             tokio::select! {
                 biased;
-                why = &mut ended => return Err(Refused::Ended(why)),
-                Some(asked) = asked.recv() => {
-                    if let Some(ask) = questions.ask(asked) {
+                why = &mut invalidated => return Err(AdmissionError::Closed(why)),
+                Some(incoming) = incoming.recv() => {
+                    if let Some(ask) = queries.register(incoming) {
                         self.reply(stream, Reply::Ask(ask)).await;
                     }
                 }
@@ -167,21 +168,22 @@ impl Relay<'_> {
                         connected.published(&position);
                     }
                 }
-                message = said.recv() => {
+                message = inbound.recv() => {
                     let Some(message) = message else { return Ok(()) };
                     for effect in session.handle(Input::Edge(message), 0) {
                         match effect {
                             Effect::Report(report) => {
                                 connected.report(&report);
-                                refusals.note(&report, &newest);
+                                rejections.record_report(&report, &newest);
                             }
-                            Effect::Answer(answer) => questions.answered(answer),
+                            Effect::QueryResponse(answer) => queries.complete(answer),
                             Effect::Send(_) | Effect::LoadDelta { .. } | Effect::LoadObjects { .. } | Effect::Close(_) => {}
                         }
                     }
                 }
-                // After the one above: what the relay has announced anew ends without a word, and the new one goes on.
-                why = connected.replaced() => return Err(Refused::Ended(why)),
+                // Polled after the branch above, so that a stream the relay has announced again
+                // closes silently and the new one continues.
+                why = connected.replaced() => return Err(AdmissionError::Closed(why)),
             }
         }
     }
@@ -194,7 +196,7 @@ impl Relay<'_> {
         let message = NodeMessage {
             kind: Some(node_message::Kind::Relayed(reply)),
         };
-        // The relay has gone if nobody takes it, and this ends with it.
+        // Fails only if the relay is gone, which drops this task too.
         let _ = self.replies.send(message).await;
     }
 }

@@ -1,4 +1,5 @@
-//! Removes views that no edge follows any more: each costs memory on every node, and an environment has only so many.
+//! Removes views that no edge follows. Each costs memory on every node, and an environment has a
+//! limited number.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,44 +11,45 @@ use tidegate_state::{
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use crate::{edges::EdgeDirectory, elapsed_timer::Overdue, views::Views};
+use crate::{edges::EdgeDirectory, elapsed_timer::ElapsedTimer, views::Views};
 
-/// How often the leader looks which views are used.
-const LOOK_INTERVAL: Duration = Duration::from_secs(10 * 60);
-/// How long nobody has to use a view: a site may be dark for a night, and making its view anew costs.
+/// Interval at which the leader checks which views are in use.
+const CHECK_INTERVAL: Duration = Duration::from_secs(10 * 60);
+/// How long a view must be unused. A site may be offline for a night, and rebuilding its view is
+/// expensive.
 const UNUSED_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Looks after the views while this node leads, until it is dropped.
+/// Retires unused views while this node is the leader, until the future is dropped.
 pub(super) async fn run(consensus: Consensus, views: Arc<Views>, edges: Arc<EdgeDirectory>) {
-    let mut unused = Overdue::default();
-    let mut looks = interval(LOOK_INTERVAL);
-    looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut unused = ElapsedTimer::default();
+    let mut ticker = interval(CHECK_INTERVAL);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        looks.tick().await;
+        ticker.tick().await;
         if !consensus.status().is_leader {
-            unused = Overdue::default();
+            unused = ElapsedTimer::default();
             continue;
         }
-        // A node that does not answer may serve edges of any view.
+        // An unreachable node may serve edges of any view.
         let Some(used) = edges.views_in_use().await else {
             continue;
         };
         let all = views.ids().into_iter();
         let unused_now = all.filter(|view_id| !used.contains(view_id));
-        for view_id in unused.look(unused_now, UNUSED_MAX, Instant::now()) {
+        for view_id in unused.observe(unused_now, UNUSED_MAX, Instant::now()) {
             retire(&consensus, view_id).await;
         }
     }
 }
 
-/// An edge that comes for the view at this very moment has it made again.
+/// Removes a view. An edge that connects for it at the same moment registers it again.
 async fn retire(consensus: &Consensus, view_id: String) {
     let op = UnregisterView {
         view_id: view_id.clone(),
     };
     let txn = Txn {
-        // The view may come back and be removed again: never the same key.
+        // The view may be registered and removed again, so never reuse a key.
         idempotency_key: uuid::Uuid::new_v4().to_string(),
         actor: "sync".to_owned(),
         time_ms: now_ms(),
@@ -55,11 +57,11 @@ async fn retire(consensus: &Consensus, view_id: String) {
         ..Txn::default()
     };
     match consensus.propose(txn, PROPOSE_TIMEOUT).await {
-        Ok(Reply::Done { .. }) => tracing::info!(view_id, "view removed, no edge uses it"),
+        Ok(Reply::Done { .. }) => tracing::info!(view_id, "removed unused view"),
         Ok(reply) => tracing::debug!(view_id, ?reply, "view not removed"),
         Err(error) => {
             let error = &error as &dyn std::error::Error;
-            tracing::warn!(view_id, error, "view not removed; it is tried again");
+            tracing::warn!(view_id, error, "view not removed; will retry");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{EdgeAccess, EdgeIdentity, keys::PropertyKeys};
 use tidegate_proto::sync::v1::{NodeMessage, node_message};
-use tidegate_sync::limits::{BEAT_MS, MESSAGE_BYTES_MAX};
+use tidegate_sync::limits::{HEARTBEAT_MS, MESSAGE_BYTES_MAX};
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_wire::sync_stream::{Inbound, Outbound, SyncServer};
 use tokio::sync::{Semaphore, mpsc};
@@ -14,21 +14,22 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status};
 
 use super::{
-    admission::{self, Refused},
-    alone::Alone,
-    new_views::NewViews,
-    refusals::Recorder,
+    admission::{self, AdmissionError},
+    isolation::IsolatedSince,
+    rejections::RejectionRecorder,
     retirement, stream,
+    view_limit::ViewLimiter,
 };
 use crate::{edges::EdgeDirectory, views::Views};
 
-/// Edges one node gives a whole view at a time. Each costs memory for what is in flight and a share of the line; after an
-/// outage they come by the thousand.
+/// Maximum concurrent full view transfers per node. Each costs memory and bandwidth, and after an
+/// outage thousands of edges reconnect at once.
 const FULL_TRANSFERS_MAX: usize = 64;
-/// Messages between a session and its connection; payload is bounded by the credit.
+/// Messages buffered between a session and its connection. Payload is bounded by the flow-control
+/// credit.
 const OUTBOX_MESSAGES: usize = 16;
 
-/// What the stream service works with.
+/// Dependencies of the service.
 #[derive(Debug)]
 pub struct SyncParts {
     pub consensus: Consensus,
@@ -37,29 +38,29 @@ pub struct SyncParts {
     pub access: EdgeAccess,
     pub property_keys: PropertyKeys,
     pub settings: Settings,
-    /// Streams served at a time.
+    /// Maximum concurrent streams.
     pub streams_max: usize,
-    /// Since when this node may miss what is new.
-    pub alone: Alone,
-    /// Cancelled when the node is about to stop: edges are then asked to move.
+    /// Since when this node has been isolated.
+    pub isolated: IsolatedSince,
+    /// Cancelled when the node is about to stop; edges are then asked to switch nodes.
     pub drain: CancellationToken,
 }
 
-/// Times of the protocol.
+/// Protocol timings.
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
-    /// Interval of beats in milliseconds.
+    /// Heartbeat interval in milliseconds.
     pub(crate) beat_ms: u32,
-    /// How long an edge may wait for this node to catch up with it, or for its new view.
+    /// How long an edge may wait for this node to catch up with it, or to build its view.
     pub(crate) admission: Duration,
-    /// Time edges have to move when the node stops.
+    /// Time that edges get to switch nodes at shutdown.
     pub drain: Duration,
 }
 
 impl Default for Settings {
     fn default() -> Self {
         Self {
-            beat_ms: BEAT_MS,
+            beat_ms: HEARTBEAT_MS,
             admission: Duration::from_secs(10),
             drain: Duration::from_secs(5),
         }
@@ -68,16 +69,16 @@ impl Default for Settings {
 
 pub(super) struct Shared {
     pub(super) parts: SyncParts,
-    pub(super) recorder: Recorder,
-    pub(super) new_views: NewViews,
+    pub(super) recorder: RejectionRecorder,
+    pub(super) view_limiter: ViewLimiter,
     streams: Arc<Semaphore>,
     pub(super) full_transfers: Arc<Semaphore>,
     tasks: Tasks,
 }
 
-/// Makes the stream service of this node; its streams are tasks of `tasks`.
+/// Creates the sync service. Its streams are spawned on `tasks`.
 pub fn service(parts: SyncParts, tasks: &Tasks) -> SyncServer {
-    let recorder = Recorder::start(parts.consensus.clone(), tasks);
+    let recorder = RejectionRecorder::start(parts.consensus.clone(), tasks);
     let (views, edges) = (Arc::clone(&parts.views), Arc::clone(&parts.edges));
     let retirement = retirement::run(parts.consensus.clone(), views, edges);
     tasks.spawn("views retire", retirement);
@@ -85,7 +86,7 @@ pub fn service(parts: SyncParts, tasks: &Tasks) -> SyncServer {
     let shared = Arc::new(Shared {
         parts,
         recorder,
-        new_views: NewViews::default(),
+        view_limiter: ViewLimiter::default(),
         streams,
         full_transfers: Arc::new(Semaphore::new(FULL_TRANSFERS_MAX)),
         tasks: tasks.clone(),
@@ -93,7 +94,7 @@ pub fn service(parts: SyncParts, tasks: &Tasks) -> SyncServer {
     SyncServer::new(MESSAGE_BYTES_MAX, move |request| open(&shared, request))
 }
 
-/// Begins to serve a stream.
+/// Starts serving a stream.
 fn open(shared: &Arc<Shared>, request: Request<Inbound>) -> Result<Outbound, Status> {
     // It is missing only if the service is mounted without the authenticating layer.
     let identity = request.extensions().get::<EdgeIdentity>().cloned();
@@ -106,8 +107,8 @@ fn open(shared: &Arc<Shared>, request: Request<Inbound>) -> Result<Outbound, Sta
             drop(permit);
         });
     } else {
-        // With the addresses of the others, where there may be room.
-        let reject = admission::reject(&shared.parts.consensus, &Refused::Full);
+        // The rejection lists the other nodes, which may have capacity.
+        let reject = admission::reject(&shared.parts.consensus, &AdmissionError::Full);
         let kind = Some(node_message::Kind::Reject(reject));
         // The channel is empty and open: the first message always fits.
         let _ = outbox.try_send(Ok(NodeMessage { kind }));

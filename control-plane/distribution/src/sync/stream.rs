@@ -1,4 +1,4 @@
-//! Drives one session: reads and writes its stream, keeps its time, loads what it asks for.
+//! Drives one sync session: stream I/O, timers, and the loads that it requests.
 
 use std::{
     future::pending,
@@ -26,24 +26,24 @@ use tokio::{
 use tonic::Status;
 
 use super::{
-    admission::{self, Admitted, Refused},
-    alone::left_alone,
-    questions::Questions,
-    refusals::EdgeRefusals,
-    relayed::Relayed,
+    admission::{self, AdmissionError, Admitted},
+    isolation::isolated_too_long,
+    queries::PendingQueries,
+    rejections::EdgeRejections,
+    relayed::RelayedEdges,
     service::Shared,
 };
 use crate::{
-    edges::{Asked, Connected},
-    views::Newest,
+    edges::{ConnectionGuard, EdgeQuery},
+    views::LatestView,
 };
 
-/// Time an edge has for its first message.
+/// Timeout for an edge's first message.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 
-/// Serves one stream to its end.
+/// Serves one stream until it closes.
 pub(super) async fn serve(
     shared: &Shared,
     identity: EdgeIdentity,
@@ -64,20 +64,21 @@ pub(super) async fn serve(
     };
     let edge_id = tidegate_sync::limits::shorten(&hello.edge_id);
     match admit(shared, &identity, hello).await {
-        // The edge has left meanwhile, and may have another stream, which this one would end.
+        // The edge has disconnected meanwhile and may have a new stream, which this one would
+        // replace.
         Ok(_) if outbox.is_closed() => {}
-        Ok((admitted, turn)) => {
-            let (driver, first) = Driver::open(shared, admitted, turn, outbox);
+        Ok((admitted, transfer_permit)) => {
+            let (driver, first) = Driver::open(shared, admitted, transfer_permit, outbox);
             driver.run(first, inbound, &identity).await;
         }
-        Err(refused) => {
-            if matches!(refused, Refused::Busy) {
-                // Not worth a line each: thousands may be in this queue.
-                tracing::debug!(edge_id, "edge sent elsewhere");
+        Err(rejection) => {
+            if matches!(rejection, AdmissionError::Busy) {
+                // Debug level, since thousands of edges may be waiting.
+                tracing::debug!(edge_id, "edge redirected to another node");
             } else {
-                tracing::warn!(edge_id, identity = identity.id, %refused, "edge not taken");
+                tracing::warn!(edge_id, identity = identity.id, %rejection, "edge rejected");
             }
-            let reject = admission::reject(&shared.parts.consensus, &refused);
+            let reject = admission::reject(&shared.parts.consensus, &rejection);
             let message = NodeMessage {
                 kind: Some(node_message::Kind::Reject(reject)),
             };
@@ -90,102 +91,103 @@ async fn admit(
     shared: &Shared,
     identity: &EdgeIdentity,
     hello: Hello,
-) -> Result<(Admitted, Option<OwnedSemaphorePermit>), Refused> {
+) -> Result<(Admitted, Option<OwnedSemaphorePermit>), AdmissionError> {
     let admitted = admission::admit(shared, identity, hello).await?;
-    let turn = admission::wait_for_turn(shared, &admitted.opening).await?;
-    Ok((admitted, turn))
+    let transfer_permit = admission::acquire_transfer_permit(shared, &admitted.params).await?;
+    Ok((admitted, transfer_permit))
 }
 
-/// Whether the stream goes on.
+/// Whether the stream continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Flow {
-    On,
-    Ended,
+enum StreamStatus {
+    Open,
+    Closed,
 }
 
-/// Everything but messages that a stream reacts to. An event that may happen again carries the channel to wait on.
+/// Events of a stream other than inbound messages. A recurring event carries the channel to wait on
+/// again.
 enum Event {
-    /// Answers [`Effect::LoadDelta`].
+    /// Result of [`Effect::LoadDelta`].
     Delta {
         from: Hash,
         delta: Option<Arc<Delta>>,
     },
-    /// Answers [`Effect::LoadObjects`].
+    /// Result of [`Effect::LoadObjects`].
     Objects(Option<Vec<ObjectChange>>),
-    /// An operator asks the edge a question.
-    Asked(Asked, mpsc::Receiver<Asked>),
+    /// An operator query for the edge.
+    Query(EdgeQuery, mpsc::Receiver<EdgeQuery>),
     /// There is a newer version of the view.
-    Published(Newest),
+    Published(LatestView),
     /// There is a newer keyset.
     Keysets(watch::Receiver<u64>),
-    /// The edge is to follow another node: this one is about to stop, or cut off from the others.
+    /// The edge must switch nodes, because this one is stopping or isolated.
     Draining,
-    /// The stream has to end.
-    Ended(Status),
+    /// The stream must close.
+    Close(Status),
     /// The view was removed. Its edges reconnect, which creates it again.
-    Gone,
+    ViewRemoved,
 }
 
 struct Driver<'a> {
     shared: &'a Shared,
     session: NodeSession,
-    newest: Newest,
+    newest: LatestView,
     view_id: String,
-    /// Changes when there may be a newer keyset than the edge was told of.
+    /// Changes when there may be a keyset that the edge has not received.
     keysets: watch::Receiver<u64>,
     keyset_version: u64,
     link: Link,
-    questions: Questions,
-    /// Held until the edge has its first view.
-    turn: Option<OwnedSemaphorePermit>,
-    /// When the edge has to be gone, once it was asked to leave.
-    drain_ends: Option<Instant>,
+    queries: PendingQueries,
+    /// Full transfer permit, held until the edge has its first view.
+    transfer_permit: Option<OwnedSemaphorePermit>,
+    /// Deadline for the edge to disconnect, once it has been asked to.
+    drain_deadline: Option<Instant>,
     /// Polled only when woken. Most events are rare and reach all streams at once: with a `select!` over their channels, every
     /// message would take the locks that thousands of streams share.
     events: FuturesUnordered<BoxFuture<'a, Event>>,
 }
 
-/// The two ways out of a session: to the edge, and to the directory.
+/// Outputs of a session: to the edge and to the directory.
 struct Link {
     edge_id: Arc<str>,
     outbox: Outbox,
-    connected: Connected,
-    refusals: EdgeRefusals,
+    connected: ConnectionGuard,
+    rejections: EdgeRejections,
     origin: Instant,
-    patience: Duration,
+    send_timeout: Duration,
 }
 
 impl<'a> Driver<'a> {
     fn open(
         shared: &'a Shared,
         admitted: Admitted,
-        turn: Option<OwnedSemaphorePermit>,
+        transfer_permit: Option<OwnedSemaphorePermit>,
         outbox: Outbox,
     ) -> (Self, Vec<Effect>) {
         let edge_id = admitted.edge_id();
         let edges = &shared.parts.edges;
-        let (connected, questions) = edges.connect(&admitted.hello, &admitted.view_id);
-        if let Some(newest) = &admitted.opening.newest {
+        let (connected, queries) = edges.connect(&admitted.hello, &admitted.view_id);
+        if let Some(newest) = &admitted.params.newest {
             connected.published(&newest.position);
         }
         tracing::info!(%edge_id, view_id = admitted.view_id, "edge connected");
-        let refusals = shared
+        let rejections = shared
             .recorder
             .for_edge(&edge_id, &admitted.hello.environment);
         let origin = Instant::now();
         let beat_ms = shared.parts.settings.beat_ms;
-        let (session, first) = NodeSession::open(admitted.opening, 0);
-        let patience = Duration::from_millis(dead_after_ms(beat_ms));
+        let (session, first) = NodeSession::open(admitted.params, 0);
+        let send_timeout = Duration::from_millis(dead_after_ms(beat_ms));
         let link = Link {
             edge_id,
             outbox,
             connected,
-            refusals,
+            rejections,
             origin,
-            patience,
+            send_timeout,
         };
         let events = FuturesUnordered::<BoxFuture<'a, Event>>::new();
-        events.push(Box::pin(asked(questions)));
+        events.push(Box::pin(next_query(queries)));
         events.push(Box::pin(published(admitted.newest.clone())));
         events.push(Box::pin(keyset_added(admitted.keysets.clone())));
         let driver = Self {
@@ -196,9 +198,9 @@ impl<'a> Driver<'a> {
             keysets: admitted.keysets,
             keyset_version: admitted.keyset_version,
             link,
-            questions: Questions::default(),
-            turn,
-            drain_ends: None,
+            queries: PendingQueries::default(),
+            transfer_permit,
+            drain_deadline: None,
             events,
         };
         (driver, first)
@@ -208,25 +210,27 @@ impl<'a> Driver<'a> {
         let shared = self.shared;
         let replaced = self.link.connected.replaced();
         self.events.push(Box::pin(async move {
-            Event::Ended(ended(shared, identity, replaced).await)
+            Event::Close(closed(shared, identity, replaced).await)
         }));
         self.events.push(Box::pin(async move {
             tokio::select! {
                 () = shared.parts.drain.cancelled() => {}
-                () = left_alone(shared.parts.alone.clone()) => {}
+                () = isolated_too_long(shared.parts.isolated.clone()) => {}
             }
             Event::Draining
         }));
         let mut relayed = identity
             .relays
-            .then(|| Relayed::new(shared, identity, &self.view_id));
+            .then(|| RelayedEdges::new(shared, identity, &self.view_id));
         let mut timer = pin!(sleep_until(self.link.origin));
-        let mut flow = self.perform(first).await;
-        while flow == Flow::On && self.drain_ends.is_none_or(|end| Instant::now() < end) {
-            self.wind(timer.as_mut());
-            flow = tokio::select! {
-                message = inbound.message() => self.heard(message, relayed.as_mut()).await,
-                Some(event) = self.events.next() => self.happened(event).await,
+        let mut stream_status = self.perform(first).await;
+        while stream_status == StreamStatus::Open
+            && self.drain_deadline.is_none_or(|end| Instant::now() < end)
+        {
+            self.reset_timer(timer.as_mut());
+            stream_status = tokio::select! {
+                message = inbound.message() => self.on_message(message, relayed.as_mut()).await,
+                Some(event) = self.events.next() => self.on_event(event).await,
                 reply = reply_to(relayed.as_mut()) => self.link.send(reply).await,
                 () = &mut timer => self.step(Input::Tick).await,
             };
@@ -234,62 +238,62 @@ impl<'a> Driver<'a> {
         tracing::info!(edge_id = %self.link.edge_id, view_id = self.view_id, "edge disconnected");
     }
 
-    /// Has the timer wait for what is due next. It is left alone if that is the same as before: all streams share the
-    /// clockwork behind it.
-    fn wind(&self, timer: Pin<&mut Sleep>) {
+    /// Sets the timer to the next deadline, only if that changed, because all streams share the
+    /// timer wheel.
+    fn reset_timer(&self, timer: Pin<&mut Sleep>) {
         let due = self.link.origin + Duration::from_millis(self.session.deadline_ms());
-        let due = self.drain_ends.map_or(due, |end| end.min(due));
+        let due = self.drain_deadline.map_or(due, |end| end.min(due));
         if timer.deadline() != due {
             timer.reset(due);
         }
     }
 
-    async fn heard(
+    async fn on_message(
         &mut self,
         message: Result<Option<EdgeMessage>, Status>,
-        relayed: Option<&mut Relayed<'_>>,
-    ) -> Flow {
+        relayed: Option<&mut RelayedEdges<'_>>,
+    ) -> StreamStatus {
         match message {
             Ok(Some(EdgeMessage {
                 kind: Some(edge_message::Kind::Relayed(message)),
             })) => {
                 let Some(relayed) = relayed else {
                     let edge_id = &self.link.edge_id;
-                    tracing::warn!(%edge_id, "it relays, and its token was not for that");
-                    return Flow::Ended;
+                    tracing::warn!(%edge_id, "edge is relaying, but its token does not allow that");
+                    return StreamStatus::Closed;
                 };
-                relayed.take(*message);
-                Flow::On
+                relayed.handle(*message);
+                StreamStatus::Open
             }
             Ok(Some(message)) => self.step(Input::Edge(message)).await,
-            Ok(None) => Flow::Ended,
+            Ok(None) => StreamStatus::Closed,
             Err(status) => {
-                tracing::debug!(edge_id = %self.link.edge_id, %status, "stream broke");
-                Flow::Ended
+                tracing::debug!(edge_id = %self.link.edge_id, %status, "stream failed");
+                StreamStatus::Closed
             }
         }
     }
 
-    async fn happened(&mut self, event: Event) -> Flow {
+    async fn on_event(&mut self, event: Event) -> StreamStatus {
         match event {
             Event::Delta { from, delta } => self.step(Input::Delta { from, delta }).await,
             Event::Objects(objects) => self.step(Input::Objects(objects)).await,
-            Event::Asked(question, questions) => {
-                self.events.push(Box::pin(asked(questions)));
-                match self.questions.ask(question) {
-                    Some(ask) => self.step(Input::Ask(ask)).await,
-                    None => Flow::On,
+            Event::Query(query, queries) => {
+                self.events.push(Box::pin(next_query(queries)));
+                match self.queries.register(query) {
+                    Some(ask) => self.step(Input::Query(ask)).await,
+                    None => StreamStatus::Open,
                 }
             }
             Event::Published(mut newest) => {
                 let version = newest.borrow_and_update().clone();
                 self.events.push(Box::pin(published(newest)));
-                // It may be the first version that a new key signed, so the edge needs that key before.
-                if self.send_keysets().await == Flow::Ended {
-                    return Flow::Ended;
+                // This may be the first version signed by a new key, so send the keyset first.
+                if self.send_keysets().await == StreamStatus::Closed {
+                    return StreamStatus::Closed;
                 }
                 let Some(version) = version else {
-                    return Flow::On;
+                    return StreamStatus::Open;
                 };
                 self.link.connected.published(&version.position);
                 self.step(Input::Published(version)).await
@@ -299,34 +303,34 @@ impl<'a> Driver<'a> {
                 self.send_keysets().await
             }
             Event::Draining => {
-                self.drain_ends = Some(Instant::now() + self.shared.parts.settings.drain);
+                self.drain_deadline = Some(Instant::now() + self.shared.parts.settings.drain);
                 self.step(drain(self.shared)).await
             }
-            Event::Ended(why) => {
-                self.link.close(why).await;
-                Flow::Ended
+            Event::Close(status) => {
+                self.link.close(status).await;
+                StreamStatus::Closed
             }
-            Event::Gone => Flow::Ended,
+            Event::ViewRemoved => StreamStatus::Closed,
         }
     }
 
     /// Passes an input to the session and performs the effects.
-    async fn step(&mut self, input: Input) -> Flow {
+    async fn step(&mut self, input: Input) -> StreamStatus {
         let now_ms = self.link.now_ms();
         let effects = self.session.handle(input, now_ms);
         if self.session.is_idle() {
-            self.turn = None;
+            self.transfer_permit = None;
         }
         self.perform(effects).await
     }
 
-    async fn perform(&mut self, effects: Vec<Effect>) -> Flow {
+    async fn perform(&mut self, effects: Vec<Effect>) -> StreamStatus {
         let views = &self.shared.parts.views;
         for effect in effects {
             match effect {
                 Effect::Send(message) => {
-                    if self.link.send(message).await == Flow::Ended {
-                        return Flow::Ended;
+                    if self.link.send(message).await == StreamStatus::Closed {
+                        return StreamStatus::Closed;
                     }
                 }
                 Effect::LoadDelta { from, to } => {
@@ -343,27 +347,27 @@ impl<'a> Driver<'a> {
                 }
                 Effect::Report(report) => {
                     self.link.connected.report(&report);
-                    self.link.refusals.note(&report, &self.newest);
+                    self.link.rejections.record_report(&report, &self.newest);
                 }
-                Effect::Answer(answer) => self.questions.answered(answer),
+                Effect::QueryResponse(response) => self.queries.complete(response),
                 Effect::Close(reason) => {
                     self.link.close(Status::aborted(reason.to_string())).await;
-                    return Flow::Ended;
+                    return StreamStatus::Closed;
                 }
             }
         }
-        Flow::On
+        StreamStatus::Open
     }
 
-    /// Sends the keysets that the edge does not know yet.
-    async fn send_keysets(&mut self) -> Flow {
+    /// Sends the keysets that the edge does not have yet.
+    async fn send_keysets(&mut self) -> StreamStatus {
         if !self.keysets.has_changed().unwrap_or(false) {
-            return Flow::On;
+            return StreamStatus::Open;
         }
         self.keysets.mark_unchanged();
         match self.newer_keysets() {
             Some(keysets) => self.step(Input::Keysets(keysets)).await,
-            None => Flow::On,
+            None => StreamStatus::Open,
         }
     }
 
@@ -375,56 +379,57 @@ impl<'a> Driver<'a> {
             }
             Ok(_) => None,
             Err(error) => {
-                tracing::error!(%error, "keysets cannot be read");
+                tracing::error!(%error, "cannot read keysets");
                 None
             }
         }
     }
 }
 
-async fn asked(mut questions: mpsc::Receiver<Asked>) -> Event {
-    match questions.recv().await {
-        Some(question) => Event::Asked(question, questions),
-        // No more questions can come.
+async fn next_query(mut queries: mpsc::Receiver<EdgeQuery>) -> Event {
+    match queries.recv().await {
+        Some(query) => Event::Query(query, queries),
+        // No more queries can arrive.
         None => pending().await,
     }
 }
 
-async fn published(mut newest: Newest) -> Event {
+async fn published(mut newest: LatestView) -> Event {
     match newest.changed().await {
         Ok(()) => Event::Published(newest),
-        Err(_gone) => Event::Gone,
+        Err(_gone) => Event::ViewRemoved,
     }
 }
 
 async fn keyset_added(mut keysets: watch::Receiver<u64>) -> Event {
     match keysets.changed().await {
         Ok(()) => Event::Keysets(keysets),
-        Err(_gone) => Event::Gone,
+        Err(_gone) => Event::ViewRemoved,
     }
 }
 
-/// The next message for an edge behind this relay; never resolves if the edge is no relay.
-async fn reply_to(relayed: Option<&mut Relayed<'_>>) -> NodeMessage {
+/// Returns the next message for an edge behind this relay; never resolves if the edge is not a
+/// relay.
+async fn reply_to(relayed: Option<&mut RelayedEdges<'_>>) -> NodeMessage {
     match relayed {
         Some(relayed) => relayed.next().await,
         None => pending().await,
     }
 }
 
-/// Resolves when the edge may not go on with this stream.
-async fn ended(
+/// Resolves when the edge loses access or its stream is replaced.
+async fn closed(
     shared: &Shared,
     identity: &EdgeIdentity,
     replaced: impl Future<Output = Status>,
 ) -> Status {
     tokio::select! {
-        why = shared.parts.access.ended(identity) => why,
+        why = shared.parts.access.invalidated(identity) => why,
         why = replaced => why,
     }
 }
 
-/// Asks the edge to follow another node.
+/// Builds the input that asks the edge to switch nodes.
 fn drain(shared: &Shared) -> Input {
     let deadline_ms = shared.parts.settings.drain.as_millis();
     Input::Drain {
@@ -438,20 +443,21 @@ impl Link {
         u64::try_from(self.origin.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Tells the edge why its stream ends.
-    async fn close(&self, why: Status) {
-        tracing::info!(edge_id = %self.edge_id, why = %why.message(), "stream closed");
-        let _ = timeout(self.patience, self.outbox.send(Err(why))).await;
+    /// Sends the edge the status that closes its stream.
+    async fn close(&self, status: Status) {
+        tracing::info!(edge_id = %self.edge_id, why = %status.message(), "stream closed");
+        let _ = timeout(self.send_timeout, self.outbox.send(Err(status))).await;
     }
 
-    /// A connection that takes nothing for longer than a dead edge may be silent is dead.
-    async fn send(&self, mut message: NodeMessage) -> Flow {
+    /// Sends a message. A connection that blocks for longer than the heartbeat timeout counts as
+    /// dead.
+    async fn send(&self, mut message: NodeMessage) -> StreamStatus {
         if let Some(node_message::Kind::Beat(beat)) = &mut message.kind {
             beat.now_ms = now_ms();
         }
-        match timeout(self.patience, self.outbox.send(Ok(message))).await {
-            Ok(Ok(())) => Flow::On,
-            Ok(Err(_)) | Err(_) => Flow::Ended,
+        match timeout(self.send_timeout, self.outbox.send(Ok(message))).await {
+            Ok(Ok(())) => StreamStatus::Open,
+            Ok(Err(_)) | Err(_) => StreamStatus::Closed,
         }
     }
 }

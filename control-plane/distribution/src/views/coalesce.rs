@@ -1,12 +1,13 @@
-//! When to publish: after a short quiet, or at the latest after a longer wait. Pure.
+//! Debounces publishing: after a short quiet period, or at the latest after a maximum delay. Does
+//! no I/O.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Quiet after the last change; enough to take in one apply of several documents.
-const QUIET: Duration = Duration::from_millis(20);
-/// Longest time the first change waits; a stream of changes is published five times per second.
+/// Quiet period after the last change, long enough to cover one apply of several documents.
+const QUIET_PERIOD: Duration = Duration::from_millis(20);
+/// Maximum delay of the first change. Continuous changes are published five times per second.
 const WAIT_MAX: Duration = Duration::from_millis(200);
 
 /// Collects changes until it is time to publish them together.
@@ -17,19 +18,19 @@ pub(super) struct Coalescer {
 }
 
 impl Coalescer {
-    /// Something changed.
+    /// Records a change.
     pub(super) fn changed(&mut self, now: Instant) {
         self.first.get_or_insert(now);
         self.last = Some(now);
     }
 
-    /// When to publish; `None` while nothing waits.
+    /// Returns when to publish; `None` if nothing is pending.
     pub(super) fn due(&self) -> Option<Instant> {
         let (first, last) = self.first.zip(self.last)?;
-        Some((last + QUIET).min(first + WAIT_MAX))
+        Some((last + QUIET_PERIOD).min(first + WAIT_MAX))
     }
 
-    /// Forgets what waits, since it is being published.
+    /// Clears the pending changes, which are being published.
     pub(super) fn clear(&mut self) {
         *self = Self::default();
     }
@@ -40,16 +41,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lone_change_waits_for_quiet_only() {
+    fn single_change_waits_for_quiet_period() {
         let start = Instant::now();
         let mut coalescer = Coalescer::default();
         assert_eq!(coalescer.due(), None);
         coalescer.changed(start);
-        assert_eq!(coalescer.due(), Some(start + QUIET));
+        assert_eq!(coalescer.due(), Some(start + QUIET_PERIOD));
     }
 
     #[test]
-    fn a_stream_of_changes_is_published_after_the_longest_wait() {
+    fn continuous_changes_publish_after_max_delay() {
         let start = Instant::now();
         let mut coalescer = Coalescer::default();
         for step in 0..100 {

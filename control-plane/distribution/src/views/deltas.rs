@@ -1,4 +1,4 @@
-//! Deltas by (view, from, to): encoded once however many edges need the same one.
+//! Cache of deltas by (view, from, to), so that each is encoded once however many edges need it.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -7,21 +7,23 @@ use std::{
 
 use parking_lot::Mutex;
 use tidegate_state::{ReadError, StateReader, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, Wanted, delta_changes};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject, delta_changes};
 use tidegate_view::{Hash, TreeChange, ViewTree};
 use tokio::{sync::SetOnce, task::spawn_blocking};
 
-/// Deltas remembered; large ones live only as long as a stream sends them.
-const REMEMBERED_MAX: usize = 1024;
-/// Small deltas kept for edges that come for them later: each takes the next version when it is done with the one before.
-const KEPT_MAX: usize = 32;
-/// Most object bytes of a small delta.
-const KEPT_BYTES_MAX: u64 = 256 * 1024;
+/// Number of entries at which dead ones are swept. A large delta lives only while a stream is
+/// sending it.
+const ENTRIES_MAX: usize = 1024;
+/// Number of small deltas retained for slower edges, which request the next version after finishing
+/// the previous one.
+const RETAINED_MAX: usize = 32;
+/// Maximum object bytes of a retained delta.
+const RETAINED_BYTES_MAX: u64 = 256 * 1024;
 
-/// What became of a delta; empty while it is being made.
+/// Result slot of a delta; empty while it is being computed.
 type Cell = SetOnce<Option<Arc<Delta>>>;
 
-/// Names a delta: view, start root, and the target.
+/// Identifies a delta by view, start root and target.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct DeltaKey {
     pub(super) view_id: String,
@@ -31,69 +33,71 @@ pub(super) struct DeltaKey {
     pub(super) revision: u64,
 }
 
-/// Deltas that are in use, being made, or kept.
+/// Deltas that are in use, being computed, or retained.
 #[derive(Debug, Default)]
-pub(super) struct Deltas {
+pub(super) struct DeltaCache {
     cells: Mutex<HashMap<DeltaKey, Weak<Cell>>>,
     ready: Arc<Mutex<Ready>>,
 }
 
-/// Deltas that are made.
+/// Computed deltas.
 #[derive(Debug, Default)]
 struct Ready {
     all: HashMap<DeltaKey, Weak<Delta>>,
-    /// Small ones, the newest last.
-    kept: VecDeque<Arc<Delta>>,
+    /// Small deltas, newest last.
+    retained: VecDeque<Arc<Delta>>,
 }
 
-impl Deltas {
-    /// Gives the delta if somebody has it, or if it is kept.
+impl DeltaCache {
+    /// Returns the delta if it is in use or retained.
     pub(super) fn ready(&self, key: &DeltaKey) -> Option<Arc<Delta>> {
         self.ready.lock().all.get(key)?.upgrade()
     }
 
-    /// Gives the delta, making it with `make` on a blocking thread if nobody does already.
+    /// Returns the delta, computing it on a blocking thread unless that is already under way.
     ///
-    /// `None` when an object of the target is gone because a newer version replaced it, or when it is too much for one.
+    /// Returns `None` if a newer version has replaced an object of the target, or the delta would
+    /// be too large.
     pub(super) async fn get(
         &self,
         key: DeltaKey,
-        make: impl FnOnce() -> Result<Option<Delta>, ReadError> + Send + 'static,
+        compute: impl FnOnce() -> Result<Option<Delta>, ReadError> + Send + 'static,
     ) -> Option<Arc<Delta>> {
         let (cell, is_new) = self.cell(&key);
         if is_new {
-            let maker = Maker(Arc::clone(&cell));
+            let guard = CompletionGuard(Arc::clone(&cell));
             let ready = Arc::clone(&self.ready);
             spawn_blocking(move || {
-                let delta = make().unwrap_or_else(|error| {
-                    tracing::error!(%error, "objects of a view cannot be read");
+                let delta = compute().unwrap_or_else(|error| {
+                    tracing::error!(%error, "cannot read the objects of a view");
                     None
                 });
                 let delta = delta.map(Arc::new);
                 if let Some(delta) = &delta {
                     ready.lock().add(key, delta);
                 }
-                // By this thread: a task would have its turn only after thousands that are about to ask for the delta.
-                maker.tell(delta);
+                // Publish from this thread: a task would be scheduled only after thousands that are
+                // about to request the delta.
+                guard.complete(delta);
             });
         }
         cell.wait().await.clone()
     }
 
-    /// Lets go of what is kept, and of the trees behind it.
-    pub(super) fn forget_kept(&self) {
-        let kept = std::mem::take(&mut self.ready.lock().kept);
-        // Without the lock: whole trees may go with them.
-        drop(kept);
+    /// Drops the retained deltas and the trees that they reference.
+    pub(super) fn clear_retained(&self) {
+        let retained = std::mem::take(&mut self.ready.lock().retained);
+        // Drop outside the lock, since this may free whole trees.
+        drop(retained);
     }
 
-    /// The place of a delta, and whether it is a new one, for which the delta has to be made.
+    /// Returns the slot of a delta, and whether it is new and has to be computed.
     fn cell(&self, key: &DeltaKey) -> (Arc<Cell>, bool) {
         let mut cells = self.cells.lock();
         if let Some(cell) = cells.get(key).and_then(Weak::upgrade) {
             return (cell, false);
         }
-        if cells.len() >= REMEMBERED_MAX {
+        if cells.len() >= ENTRIES_MAX {
             cells.retain(|_, cell| cell.strong_count() > 0);
         }
         let cell = Arc::new(Cell::new());
@@ -104,32 +108,32 @@ impl Deltas {
 
 impl Ready {
     fn add(&mut self, key: DeltaKey, delta: &Arc<Delta>) {
-        if self.all.len() >= REMEMBERED_MAX {
+        if self.all.len() >= ENTRIES_MAX {
             self.all.retain(|_, delta| delta.strong_count() > 0);
         }
         self.all.insert(key, Arc::downgrade(delta));
-        if delta.byte_count > KEPT_BYTES_MAX {
+        if delta.byte_count > RETAINED_BYTES_MAX {
             return;
         }
-        if self.kept.len() >= KEPT_MAX {
-            self.kept.pop_front();
+        if self.retained.len() >= RETAINED_MAX {
+            self.retained.pop_front();
         }
-        self.kept.push_back(Arc::clone(delta));
+        self.retained.push_back(Arc::clone(delta));
     }
 }
 
-/// Whoever makes a delta. If that fails in whatever way, those who wait learn that there is none.
-struct Maker(Arc<Cell>);
+/// Completes a slot. If it is dropped without a result, waiters get `None`.
+struct CompletionGuard(Arc<Cell>);
 
-impl Maker {
-    fn tell(self, delta: Option<Arc<Delta>>) {
+impl CompletionGuard {
+    fn complete(self, delta: Option<Arc<Delta>>) {
         let _ = self.0.set(delta);
     }
 }
 
-impl Drop for Maker {
+impl Drop for CompletionGuard {
     fn drop(&mut self) {
-        // Without effect after `tell`.
+        // Has no effect after `complete`.
         let _ = self.0.set(None);
     }
 }
@@ -138,7 +142,7 @@ impl Drop for Maker {
 ///
 /// # Errors
 /// Fails if the state cannot be read.
-pub fn make(
+pub fn compute(
     state: &dyn StateReader,
     from: &ViewTree,
     target: Arc<PublishedView>,
@@ -176,10 +180,10 @@ pub fn make(
 /// Fails if the state cannot be read.
 pub fn read_objects(
     state: &dyn StateReader,
-    wanted: Vec<Wanted>,
+    wanted: Vec<WantedObject>,
 ) -> Result<Option<Vec<ObjectChange>>, ReadError> {
     let mut objects = Vec::with_capacity(wanted.len());
-    for Wanted {
+    for WantedObject {
         kind,
         id,
         object_hash,
@@ -221,8 +225,8 @@ mod tests {
         }
     }
 
-    /// Returns once nobody has the delta any more; the thread that made it may be the last.
-    async fn gone(deltas: &Deltas, key: &DeltaKey) {
+    /// Waits until the delta is dropped. The computing thread may hold the last reference.
+    async fn gone(deltas: &DeltaCache, key: &DeltaKey) {
         let gone = async {
             while deltas.ready(key).is_some() {
                 yield_now().await;
@@ -257,35 +261,35 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_small_delta_is_made_once_however_late_edges_come() {
-        let deltas = Deltas::default();
-        let made = Arc::new(AtomicUsize::new(0));
+    async fn small_delta_is_computed_once() {
+        let deltas = DeltaCache::default();
+        let created = Arc::new(AtomicUsize::new(0));
         let get = |revision, bytes| {
-            let made = Arc::clone(&made);
-            let make = move || {
-                made.fetch_add(1, Ordering::Relaxed);
+            let created = Arc::clone(&created);
+            let compute = move || {
+                created.fetch_add(1, Ordering::Relaxed);
                 Ok(Some(delta(revision, bytes)))
             };
-            deltas.get(key(revision), make)
+            deltas.get(key(revision), compute)
         };
-        // Both come at once, and nobody has it afterwards.
-        let (one, other) = tokio::join!(get(1, KEPT_BYTES_MAX), get(1, KEPT_BYTES_MAX));
+        // Both requests are concurrent, and no reference remains afterwards.
+        let (one, other) = tokio::join!(get(1, RETAINED_BYTES_MAX), get(1, RETAINED_BYTES_MAX));
         assert!(Arc::ptr_eq(&one.unwrap(), &other.unwrap()));
-        assert_eq!(made.load(Ordering::Relaxed), 1);
+        assert_eq!(created.load(Ordering::Relaxed), 1);
         assert!(deltas.ready(&key(1)).is_some());
 
-        let large = get(2, KEPT_BYTES_MAX + 1).await;
+        let large = get(2, RETAINED_BYTES_MAX + 1).await;
         assert!(deltas.ready(&key(2)).is_some(), "while it is in use");
         drop(large);
         gone(&deltas, &key(2)).await;
         assert!(deltas.ready(&key(1)).is_some());
-        deltas.forget_kept();
+        deltas.clear_retained();
         gone(&deltas, &key(1)).await;
     }
 
     #[tokio::test]
-    async fn nobody_waits_for_a_delta_that_cannot_be_made() {
-        let deltas = Deltas::default();
+    async fn failed_delta_releases_waiters() {
+        let deltas = DeltaCache::default();
         let broken = deltas.get(key(1), || panic!("as an error in the program would"));
         let gone = deltas.get(key(2), || Ok(None));
         assert!(broken.await.is_none());

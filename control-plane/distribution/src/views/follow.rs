@@ -1,4 +1,4 @@
-//! Keeps the forest in step with the applied log of this node.
+//! Keeps the view trees in step with this node's applied log.
 
 use std::{collections::VecDeque, pin::pin, sync::Arc};
 
@@ -8,17 +8,17 @@ use tidegate_storage::StateView;
 use tokio::sync::broadcast::{Receiver, error::RecvError};
 
 use super::{
-    forest::{Forest, GrownView, LiveObject, RootMismatch},
-    growth::{Grown, Growth, MISSED_MAX},
+    backfill::{BuildResult, MISSED_MAX, ViewBackfill},
     store::Views,
+    trees::{LiveObject, RootMismatch, TrackedView, ViewTrees},
 };
 
-/// Entries read from the state at a time.
+/// Page size when reading the state.
 const PAGE: usize = 1024;
 
-/// Why the forest cannot be grown from the state. Fatal: the node must not serve a guess.
+/// Error building the view trees. It is fatal: the node must not serve a view that may be wrong.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum GrowError {
+pub(super) enum BuildError {
     #[error(transparent)]
     State(#[from] ReadError),
     #[error(transparent)]
@@ -27,92 +27,92 @@ pub(super) enum GrowError {
     Tags(#[from] tidegate_model::TagError),
     #[error(transparent)]
     Mismatch(#[from] RootMismatch),
-    #[error("the task that grows views panicked")]
+    #[error("the task that builds views panicked")]
     Panic,
 }
 
-/// What the log brings, in order.
-struct News {
+/// Applied log batches, in order.
+struct LogEvents {
     events: Receiver<Arc<AppliedBatch>>,
-    /// What came while something else was waited for.
-    kept: VecDeque<Result<Arc<AppliedBatch>, RecvError>>,
+    /// Batches received while waiting for other work.
+    buffered: VecDeque<Result<Arc<AppliedBatch>, RecvError>>,
 }
 
-impl News {
+impl LogEvents {
     fn new(events: Receiver<Arc<AppliedBatch>>) -> Self {
         Self {
             events,
-            kept: VecDeque::new(),
+            buffered: VecDeque::new(),
         }
     }
 
     async fn next(&mut self) -> Result<Arc<AppliedBatch>, RecvError> {
-        match self.kept.pop_front() {
-            Some(kept) => kept,
+        match self.buffered.pop_front() {
+            Some(buffered) => buffered,
             None => self.events.recv().await,
         }
     }
 
-    /// Leaves out all that came until now, and that something was missed: the state has it.
+    /// Discards all pending batches and any lag, since the state already includes them.
     fn skip(&mut self) {
         *self = Self::new(self.events.resubscribe());
     }
 
-    /// Waits for work that may take longer than the channel holds what comes meanwhile: under load it would be in vain, and so
-    /// would every further try.
-    async fn keep_during<F: Future>(&mut self, work: F) -> F::Output {
+    /// Awaits `work` while buffering batches. Under load the channel would otherwise overflow and
+    /// force another rebuild, every time.
+    async fn buffer_during<F: Future>(&mut self, work: F) -> F::Output {
         let mut work = pin!(work);
         loop {
-            let may_keep = self.kept.len() < MISSED_MAX && !self.events.is_closed();
+            let may_buffer = self.buffered.len() < MISSED_MAX && !self.events.is_closed();
             tokio::select! {
                 biased;
                 done = &mut work => return done,
-                received = self.events.recv(), if may_keep => self.kept.push_back(received),
+                received = self.events.recv(), if may_buffer => self.buffered.push_back(received),
             }
         }
     }
 }
 
-/// Follows until consensus ends.
+/// Follows the log until consensus shuts down.
 pub(super) async fn run(
     views: Arc<Views>,
     consensus: Consensus,
     events: Receiver<Arc<AppliedBatch>>,
 ) {
-    let mut news = News::new(events);
+    let mut log_events = LogEvents::new(events);
     let mut rebuild = true;
-    let mut growth = Growth::default();
+    let mut backfill = ViewBackfill::default();
     loop {
         if rebuild {
-            growth = Growth::default();
-            news.skip();
+            backfill = ViewBackfill::default();
+            log_events.skip();
             let state = consensus.state();
-            let grown = tokio::task::spawn_blocking(move || grow_forest(&state.snapshot()));
-            match news.keep_during(grown).await {
-                Ok(Ok((index, forest))) => views.replace(index, forest),
+            let built = tokio::task::spawn_blocking(move || build_all(&state.snapshot()));
+            match log_events.buffer_during(built).await {
+                Ok(Ok((index, trees))) => views.replace(index, trees),
                 Ok(Err(error)) => fatal(&error),
-                Err(_panic) => fatal(&GrowError::Panic),
+                Err(_panic) => fatal(&BuildError::Panic),
             }
         }
-        growth.begin(|view_id| {
+        backfill.start_next(|view_id| {
             let state = consensus.state();
-            move || grow_registered(&state.snapshot(), &view_id)
+            move || build_registered(&state.snapshot(), &view_id)
         });
         rebuild = tokio::select! {
-            received = news.next() => match received {
+            received = log_events.next() => match received {
                 Ok(batch) if batch.reset => true,
                 Ok(batch) => {
-                    follow(&views, &batch, &mut growth);
-                    growth.missed(&batch).is_err()
+                    follow(&views, &batch, &mut backfill);
+                    backfill.buffer_batch(&batch).is_err()
                 }
                 Err(RecvError::Lagged(missed)) => {
-                    tracing::warn!(missed, "views fell behind the log and are grown anew");
+                    tracing::warn!(missed, "view trees fell behind the Raft log; rebuilding");
                     true
                 }
                 Err(RecvError::Closed) => return,
             },
-            grown = growth.next() => {
-                match grown {
+            built = backfill.next() => {
+                match built {
                     Ok(Some((view_id, view))) => views.add(view_id, view),
                     Ok(None) => {}
                     Err(error) => fatal(&error),
@@ -123,27 +123,27 @@ pub(super) async fn run(
     }
 }
 
-fn follow(views: &Views, batch: &AppliedBatch, growth: &mut Growth) {
+fn follow(views: &Views, batch: &AppliedBatch, backfill: &mut ViewBackfill) {
     if batch.index <= views.index() {
         return;
     }
     let floor = views.index();
     for event in batch.events.iter().filter(|event| event.revision > floor) {
-        follow_event(views, event, growth);
+        follow_event(views, event, backfill);
     }
     views.advanced(batch.index);
 }
 
-fn follow_event(views: &Views, event: &Event, growth: &mut Growth) {
+fn follow_event(views: &Views, event: &Event, backfill: &mut ViewBackfill) {
     if let Some(change) = &event.live {
         views.change(event.revision, change);
     }
     match event.kind {
         ResourceKind::View if event.deleted => {
-            growth.remove(&event.id);
+            backfill.remove(&event.id);
             views.remove(&event.id);
         }
-        ResourceKind::View if !views.has(&event.id) => growth.add(&event.id),
+        ResourceKind::View if !views.has(&event.id) => backfill.add(&event.id),
         ResourceKind::Keyset => views.keyset_added(),
         _ => {}
     }
@@ -155,15 +155,15 @@ fn follow_event(views: &Views, event: &Event, growth: &mut Growth) {
     }
 }
 
-/// Grows a view that was registered; it may have been removed since.
-fn grow_registered(snapshot: &StateView, view_id: &str) -> Grown {
+/// Builds a newly registered view, unless it has been removed since.
+fn build_registered(snapshot: &StateView, view_id: &str) -> BuildResult {
     let record = query::view(snapshot, view_id)?;
     let records: Vec<_> = record.into_iter().map(|record| record.value).collect();
-    Ok(grow_views(snapshot, &records)?.pop())
+    Ok(build_views(snapshot, &records)?.pop())
 }
 
-/// Grows every registered view.
-fn grow_forest(snapshot: &StateView) -> Result<(u64, Forest), GrowError> {
+/// Builds every registered view.
+fn build_all(snapshot: &StateView) -> Result<(u64, ViewTrees), BuildError> {
     let mut records = Vec::new();
     let mut after: Option<String> = None;
     loop {
@@ -174,22 +174,23 @@ fn grow_forest(snapshot: &StateView) -> Result<(u64, Forest), GrowError> {
             break;
         }
     }
-    let mut forest = Forest::default();
+    let mut trees = ViewTrees::default();
     // Views are sorted by id, which begins with the environment.
     for records in records.chunk_by(|one, next| one.environment == next.environment) {
-        for (record, view) in records.iter().zip(grow_views(snapshot, records)?) {
-            forest.add(record.view_id.clone(), view);
+        for (record, view) in records.iter().zip(build_views(snapshot, records)?) {
+            trees.add(record.view_id.clone(), view);
         }
     }
-    Ok((index_of(snapshot)?, forest))
+    Ok((index_of(snapshot)?, trees))
 }
 
-/// Content newer than the manifest is published by the leader soon; until then nothing is sent.
+/// Restores the published version if it matches the content. Otherwise nothing is sent until the
+/// leader publishes the newer content.
 fn restore_published(
     snapshot: &StateView,
-    view: &mut GrownView,
+    view: &mut TrackedView,
     view_id: &str,
-) -> Result<(), GrowError> {
+) -> Result<(), BuildError> {
     let Some(manifest) = query::manifest(snapshot, view_id)? else {
         return Ok(());
     };
@@ -209,14 +210,18 @@ fn restore_published(
     Ok(())
 }
 
-/// Grows views of one environment as of the snapshot, and restores what was published of them. Live objects are read once for
-/// all views, because reading takes longer than inserting them into a tree.
-fn grow_views(snapshot: &StateView, records: &[ViewRecord]) -> Result<Vec<GrownView>, GrowError> {
+/// Builds views of one environment from the snapshot, and restores their published versions. Live
+/// objects are read once for all views, because reading takes longer than inserting them into a
+/// tree.
+fn build_views(
+    snapshot: &StateView,
+    records: &[ViewRecord],
+) -> Result<Vec<TrackedView>, BuildError> {
     let Some(ViewRecord { environment, .. }) = records.first() else {
         return Ok(Vec::new());
     };
     let index = index_of(snapshot)?;
-    let views = records.iter().map(|record| GrownView::new(record, index));
+    let views = records.iter().map(|record| TrackedView::new(record, index));
     let mut views = views.collect::<Result<Vec<_>, _>>()?;
     let mut after: Option<String> = None;
     loop {
@@ -240,13 +245,13 @@ fn grow_views(snapshot: &StateView, records: &[ViewRecord]) -> Result<Vec<GrownV
     Ok(views)
 }
 
-fn index_of(snapshot: &StateView) -> Result<u64, GrowError> {
+fn index_of(snapshot: &StateView) -> Result<u64, BuildError> {
     Ok(snapshot.applied()?.map_or(0, |mark| mark.index))
 }
 
-/// A node that cannot read its own state must not go on: an edge would get a guess.
+/// Aborts the process: a node that cannot read its own state must not serve edges.
 fn fatal(error: &dyn std::fmt::Display) -> ! {
-    tracing::error!(alarm = "VIEW_STATE_UNREADABLE", %error, "views cannot be grown");
+    tracing::error!(alarm = "VIEW_STATE_UNREADABLE", %error, "cannot build views");
     std::process::abort();
 }
 
@@ -265,33 +270,33 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_missed_while_all_views_are_grown() {
+    async fn buffers_batches_during_rebuild() {
         let (log, events) = broadcast::channel(2);
-        let mut news = News::new(events);
+        let mut log_events = LogEvents::new(events);
         let growing = async {
             for index in 1..=10 {
                 log.send(batch(index)).unwrap();
                 yield_now().await;
             }
         };
-        news.keep_during(growing).await;
+        log_events.buffer_during(growing).await;
         for expected in 1..=10 {
-            assert_eq!(news.next().await.unwrap().index, expected);
+            assert_eq!(log_events.next().await.unwrap().index, expected);
         }
     }
 
     #[tokio::test]
-    async fn views_that_are_grown_anew_need_nothing_from_before() {
+    async fn rebuild_discards_earlier_batches() {
         let (log, events) = broadcast::channel(2);
-        let mut news = News::new(events);
+        let mut log_events = LogEvents::new(events);
         // More than the channel holds.
         for index in 1..=10 {
             log.send(batch(index)).unwrap();
         }
-        news.keep_during(yield_now()).await;
-        assert_eq!(news.next().await, Err(RecvError::Lagged(8)));
-        news.skip();
+        log_events.buffer_during(yield_now()).await;
+        assert_eq!(log_events.next().await, Err(RecvError::Lagged(8)));
+        log_events.skip();
         log.send(batch(11)).unwrap();
-        assert_eq!(news.next().await, Ok(batch(11)));
+        assert_eq!(log_events.next().await, Ok(batch(11)));
     }
 }

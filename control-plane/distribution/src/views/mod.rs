@@ -1,15 +1,15 @@
 //! Signed views: what each set of tags is entitled to, as trees that follow the applied log.
 //!
-//! Every node grows the same trees and compares each published root with its own; only the leader
-//! signs and publishes. Streams read published versions from here and never an unsigned tree.
+//! Every node builds the same trees and compares each published root with its own; only the leader
+//! signs and publishes. Streams read only published versions, never an unsigned tree.
 
+mod backfill;
 mod coalesce;
 pub mod deltas;
 mod follow;
-pub mod forest;
-mod growth;
 mod publisher;
 mod store;
+pub mod trees;
 
-pub(crate) use self::store::Newest;
+pub(crate) use self::store::LatestView;
 pub use self::store::Views;

@@ -1,4 +1,4 @@
-//! Signs what changed and publishes it through the log. Only the leader does; a new leader
+//! Signs changed views and publishes them through the log. Only the leader does so; a new leader
 //! publishes what the old one did not.
 
 use std::{sync::Arc, time::Duration};
@@ -16,16 +16,16 @@ use tidegate_telemetry::clock::now_ms;
 use tidegate_view::{FORMAT, Manifest, SignedManifest, Signer};
 use tokio::time::{Instant, sleep_until};
 
-use super::{coalesce::Coalescer, forest::Unpublished, store::Views};
+use super::{coalesce::Coalescer, store::Views, trees::Unpublished};
 
-/// Time one proposal may take before its outcome counts as unknown; the retry is idempotent.
+/// Timeout of one proposal, after which its outcome is unknown. The retry is idempotent.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Views whose manifests are on their way at a time: the log takes them together.
-const PUBLISHED_AT_ONCE: usize = 32;
-/// Pause after a failed proposal.
+/// Maximum concurrent manifest proposals, which the log batches.
+const CONCURRENCY_MAX: usize = 32;
+/// Delay after a failed proposal.
 const RETRY_AFTER: Duration = Duration::from_millis(200);
 
-/// Why a view was not published; it is tried again.
+/// Error publishing a view. It is retried.
 #[derive(Debug, thiserror::Error)]
 enum PublishError {
     #[error(transparent)]
@@ -34,16 +34,16 @@ enum PublishError {
     Propose(#[from] tidegate_consensus::ProposeError),
 }
 
-/// Publishes until it is dropped.
+/// Publishes until the future is dropped.
 pub(super) async fn run(views: Arc<Views>, consensus: Consensus, keys: Arc<SigningKeys>) {
-    let mut grown = views.grown();
+    let mut built_index = views.built_index();
     let mut status = consensus.watch_status();
     let mut coalescer = Coalescer::default();
     coalescer.changed(Instant::now());
     loop {
         let due = coalescer.due();
         tokio::select! {
-            changed = grown.changed() => {
+            changed = built_index.changed() => {
                 if changed.is_err() {
                     return;
                 }
@@ -70,14 +70,14 @@ pub(super) async fn run(views: Arc<Views>, consensus: Consensus, keys: Arc<Signi
     }
 }
 
-/// False if some view must be tried again.
+/// Publishes all changed views; returns false if any must be retried.
 async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -> bool {
     let cluster = match query::cluster(&consensus.state()) {
         Ok(Some(cluster)) => cluster,
-        // Nobody follows a view before there is a cluster.
+        // No edge follows a view before the cluster exists.
         Ok(None) => return true,
         Err(error) => {
-            tracing::error!(%error, "the cluster record cannot be read");
+            tracing::error!(%error, "cannot read the cluster record");
             return false;
         }
     };
@@ -88,7 +88,7 @@ async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -
     let signer = match keys.current() {
         Ok(signer) => signer,
         Err(error) => {
-            tracing::error!(alarm = "SIGNING_KEY", %error, "views cannot be signed");
+            tracing::error!(alarm = "SIGNING_KEY", %error, "cannot sign views");
             return false;
         }
     };
@@ -97,19 +97,19 @@ async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -
         let published = publish(view, &cluster, index, consensus, &*signer);
         async move { is_settled(&view_id, published.await) }
     });
-    let settled = stream::iter(published).buffer_unordered(PUBLISHED_AT_ONCE);
-    // To the end, whatever becomes of one of them.
+    let settled = stream::iter(published).buffer_unordered(CONCURRENCY_MAX);
+    // Drive all of them to completion, even if one fails.
     let all = settled.fold(true, |all, settled| std::future::ready(all && settled));
     all.await
 }
 
-/// False if the view must be tried again.
+/// Returns false if the view must be retried.
 fn is_settled(view_id: &str, published: Result<Reply, PublishError>) -> bool {
     match published {
         Ok(Reply::Done { .. }) => true,
-        // Another leader was faster, or the view is gone: the log says so soon.
+        // Another leader was faster, or the view was removed; the log will show that shortly.
         Ok(reply @ (Reply::Rejected { .. } | Reply::Conflict { .. })) => {
-            tracing::debug!(view_id, ?reply, "manifest was not taken");
+            tracing::debug!(view_id, ?reply, "manifest was rejected");
             true
         }
         Err(error) => {
@@ -120,7 +120,8 @@ fn is_settled(view_id: &str, published: Result<Reply, PublishError>) -> bool {
     }
 }
 
-/// `index` is the log index up to which the tree holds everything: the revision of the manifest.
+/// Signs and proposes a manifest. `index`, the log index up to which the tree is complete, is its
+/// revision.
 async fn publish(
     view: Unpublished,
     cluster: &Resource<ClusterRecord>,
@@ -150,15 +151,15 @@ async fn publish(
     };
     let signed = SignedManifest::sign(&manifest, signer)?;
     let root = blake3::Hash::from(view.tree.root());
-    // The name of a view may be longer than a key.
+    // A view ID may be longer than an idempotency key allows.
     let name = blake3::hash(view.view_id.as_bytes());
     let txn = Txn {
         idempotency_key: format!("publish/{name}/{}/{index}/{root}", cluster.epoch),
-        // The signature differs from try to try; the key already names the content.
+        // The signature differs between attempts; the key already identifies the content.
         request_digest: bytes::Bytes::copy_from_slice(root.as_bytes()),
         actor: "publisher".to_owned(),
         time_ms,
-        // An epoch that ends meanwhile takes the key that signed with it.
+        // If the epoch changes meanwhile, the signing key may no longer be valid.
         preconditions: vec![Precondition {
             kind: ResourceKind::Cluster,
             environment: String::new(),

@@ -12,16 +12,16 @@ use tidegate_wire::problem::Problem;
 
 use super::{OfApi, Operations};
 use crate::{
-    answer::{Created, Done, Entity, Export, Found, Manifest, internal},
     caller::Caller,
-    definition::{ApiDefinition, Managed, NewApiDefinition},
-    input::{Given, Nothing, Part, stored},
-    moment::Moment,
+    definition::{ApiDefinition, ManagementDocument, NewApiDefinition},
+    input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
     page::{Page, Paging},
+    response::{Created, Entity, Export, Found, Manifest, NoContent, internal},
+    timestamp::Timestamp,
 };
 
-/// What a violation calls the document of a request.
+/// Source name of a request's document in violations.
 const SOURCE: &str = "request body";
 
 pub(super) fn operations() -> Operations {
@@ -35,13 +35,13 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "createApi",
             (Method::POST, "/apis"),
-            "Creates an API, stopped and without plans",
+            "Creates a stopped API without plans",
             create,
         )?,
         Operation::new(
             "searchApis",
             (Method::POST, "/apis/_search"),
-            "Finds APIs by a part of their name, path or tag",
+            "Searches APIs by name, path or tag",
             search,
         )?,
         Operation::new(
@@ -53,7 +53,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "updateApi",
             (Method::PUT, "/apis/{apiId}"),
-            "Replaces the definition of an API; its plans stay",
+            "Replaces the definition of an API and keeps its plans",
             update,
         )?
         .conditional(),
@@ -67,7 +67,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "startApi",
             (Method::POST, "/apis/{apiId}/_start"),
-            "Starts an API; one that was never deployed is deployed",
+            "Starts an API, deploying it first if it was never deployed",
             start,
         )?,
         Operation::new(
@@ -91,7 +91,7 @@ pub(super) fn operations() -> Operations {
     ])
 }
 
-/// An API as its draft is.
+/// The draft of an API.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Api {
@@ -99,10 +99,10 @@ pub(super) struct Api {
     definition: ApiDefinition,
     state: State,
     deployment_state: DeploymentState,
-    /// Number of the newest deployment; 0 before the first.
+    /// Number of the latest deployment; 0 if never deployed.
     deployment_number: u64,
-    created_at: Moment,
-    updated_at: Moment,
+    created_at: Timestamp,
+    updated_at: Timestamp,
     #[serde(skip)]
     etag: String,
 }
@@ -114,7 +114,7 @@ enum State {
     Stopped,
 }
 
-/// Whether edges have what the draft says.
+/// Whether the deployed definition matches the draft.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 enum DeploymentState {
@@ -143,12 +143,12 @@ impl Api {
             }
         };
         Ok(Self {
-            definition: ApiDefinition(Managed::of(&api.document)?.api),
+            definition: ApiDefinition(ManagementDocument::of(&api.document)?.api),
             state,
             deployment_state,
             deployment_number: api.deployment_number,
-            created_at: Moment(api.created_ms),
-            updated_at: Moment(api.updated_ms),
+            created_at: Timestamp(api.created_ms),
+            updated_at: Timestamp(api.updated_ms),
             etag: api.etag,
         })
     }
@@ -163,14 +163,14 @@ pub(super) async fn find(caller: &Caller, api: &str) -> Result<proto::Api, Probl
     Ok(caller.apis().get_api(request).await?.into_inner())
 }
 
-async fn list(caller: Caller, given: Given<Nothing, Paging>) -> Result<Found<Page<Api>>, Problem> {
-    page(&caller, given.query, SearchApisRequest::default()).await
+async fn list(caller: Caller, input: Input<Nothing, Paging>) -> Result<Found<Page<Api>>, Problem> {
+    page(&caller, input.query, SearchApisRequest::default()).await
 }
 
-/// What is looked for.
+/// Search criteria.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 struct ApiSearch {
-    /// A part of the name, of a path or of a tag, in any case.
+    /// Case-insensitive substring of the name, a path or a tag.
     #[serde(default)]
     query: Option<String>,
     /// Only these APIs.
@@ -179,19 +179,19 @@ struct ApiSearch {
     ids: Option<Vec<String>>,
 }
 
-impl Part for ApiSearch {}
+impl RequestPart for ApiSearch {}
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Order {
     #[serde(flatten)]
     paging: Paging,
-    /// What the list is sorted by; a minus reverses it.
+    /// Sort key; a leading minus reverses the order.
     #[serde(default)]
     sort_by: SortBy,
 }
 
-impl Part for Order {}
+impl RequestPart for Order {}
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(inline)]
@@ -209,22 +209,22 @@ enum SortBy {
 
 async fn search(
     caller: Caller,
-    given: Given<Nothing, Order, ApiSearch>,
+    input: Input<Nothing, Order, ApiSearch>,
 ) -> Result<Found<Page<Api>>, Problem> {
-    let (order, descending) = match given.query.sort_by {
+    let (order, descending) = match input.query.sort_by {
         SortBy::Name => (ApiOrder::Name, false),
         SortBy::NameDescending => (ApiOrder::Name, true),
         SortBy::Paths => (ApiOrder::Path, false),
         SortBy::PathsDescending => (ApiOrder::Path, true),
     };
     let request = SearchApisRequest {
-        query: given.body.query.unwrap_or_default(),
-        ids: given.body.ids.unwrap_or_default(),
+        query: input.body.query.unwrap_or_default(),
+        ids: input.body.ids.unwrap_or_default(),
         order: order.into(),
         descending,
         ..SearchApisRequest::default()
     };
-    page(&caller, given.query.paging, request).await
+    page(&caller, input.query.paging, request).await
 }
 
 async fn page(
@@ -247,26 +247,26 @@ async fn page(
     Ok(Found(Page::new(caller, paging, apis, found.total_size)))
 }
 
-async fn get(caller: Caller, given: Given<OfApi>) -> Result<Found<Api>, Problem> {
-    Ok(Found(Api::of(find(&caller, &given.path.api_id).await?)?))
+async fn get(caller: Caller, input: Input<OfApi>) -> Result<Found<Api>, Problem> {
+    Ok(Found(Api::of(find(&caller, &input.path.api_id).await?)?))
 }
 
 async fn create(
     caller: Caller,
-    given: Given<Nothing, Nothing, NewApiDefinition>,
+    input: Input<Nothing, Nothing, NewApiDefinition>,
 ) -> Result<Created<Api>, Problem> {
-    let document = json!({"api": given.body.into_members()});
-    Ok(Created(apply(&caller, &document, creation()).await?))
+    let document = json!({"api": input.body.into_fields()});
+    Ok(Created(apply(&caller, &document, create_request()).await?))
 }
 
 async fn update(
     caller: Caller,
-    given: Given<OfApi, Nothing, NewApiDefinition>,
+    input: Input<OfApi, Nothing, NewApiDefinition>,
 ) -> Result<Found<Api>, Problem> {
-    let mut members = given.body.into_members();
-    let id = find(&caller, &given.path.api_id).await?.id;
-    members.insert("id".to_owned(), Value::String(id));
-    let document = json!({"api": members});
+    let mut fields = input.body.into_fields();
+    let id = find(&caller, &input.path.api_id).await?.id;
+    fields.insert("id".to_owned(), Value::String(id));
+    let document = json!({"api": fields});
     let request = ApplyRequest {
         mode: ApplyMode::Update.into(),
         ..ApplyRequest::default()
@@ -274,15 +274,15 @@ async fn update(
     Ok(Found(apply(&caller, &document, request).await?))
 }
 
-/// A request for an API that does not exist yet.
-pub(super) fn creation() -> ApplyRequest {
+/// Returns a request that creates a new API.
+pub(super) fn create_request() -> ApplyRequest {
     ApplyRequest {
         mode: ApplyMode::Create.into(),
         ..ApplyRequest::default()
     }
 }
 
-/// Stores the document of an API; `request` says what else is asked for.
+/// Applies an API document with the options in `request`.
 pub(super) async fn apply(
     caller: &Caller,
     document: &Value,
@@ -308,54 +308,54 @@ pub(super) async fn apply(
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Deletion {
-    /// Closes plans and subscriptions, and stops the API, instead of refusing.
+    /// Closes plans and subscriptions and stops the API instead of failing.
     #[serde(default)]
     close_plans: bool,
 }
 
-impl Part for Deletion {}
+impl RequestPart for Deletion {}
 
-async fn delete(caller: Caller, given: Given<OfApi, Deletion>) -> Result<Done, Problem> {
+async fn delete(caller: Caller, input: Input<OfApi, Deletion>) -> Result<NoContent, Problem> {
     let request = DeleteApiRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
-        close_plans: given.query.close_plans,
+        api: input.path.api_id,
+        close_plans: input.query.close_plans,
         if_match: caller.if_match.clone(),
         idempotency_key: caller.idempotency_key.clone(),
     };
     caller.apis().delete_api(request).await?;
-    Ok(Done)
+    Ok(NoContent)
 }
 
-async fn start(caller: Caller, given: Given<OfApi>) -> Result<Done, Problem> {
+async fn start(caller: Caller, input: Input<OfApi>) -> Result<NoContent, Problem> {
     let request = StartApiRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
+        api: input.path.api_id,
         idempotency_key: caller.idempotency_key.clone(),
     };
     caller.apis().start_api(request).await?;
-    Ok(Done)
+    Ok(NoContent)
 }
 
-async fn stop(caller: Caller, given: Given<OfApi>) -> Result<Done, Problem> {
+async fn stop(caller: Caller, input: Input<OfApi>) -> Result<NoContent, Problem> {
     let request = StopApiRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
+        api: input.path.api_id,
         idempotency_key: caller.idempotency_key.clone(),
     };
     caller.apis().stop_api(request).await?;
-    Ok(Done)
+    Ok(NoContent)
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Exclusion {
-    /// Parts that are left out.
+    /// Parts to exclude.
     #[serde(default)]
     exclude_additional_data: Vec<ExportPart>,
 }
 
-impl Part for Exclusion {}
+impl RequestPart for Exclusion {}
 
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
@@ -368,11 +368,11 @@ pub(super) enum ExportPart {
     Plans,
 }
 
-async fn export(caller: Caller, given: Given<OfApi, Exclusion>) -> Result<Export, Problem> {
-    let exported = exported(&caller, given.path.api_id, 0, Spelling::Gravitee).await?;
-    let mut content = stored(&exported.content)?;
-    for part in given.query.exclude_additional_data {
-        leave_out(&mut content, part);
+async fn export(caller: Caller, input: Input<OfApi, Exclusion>) -> Result<Export, Problem> {
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee).await?;
+    let mut content = parse_document(&exported.content)?;
+    for part in input.query.exclude_additional_data {
+        exclude_part(&mut content, part);
     }
     Ok(Export {
         file_name: exported.file_name,
@@ -380,8 +380,8 @@ async fn export(caller: Caller, given: Given<OfApi, Exclusion>) -> Result<Export
     })
 }
 
-/// Takes a part out of an export.
-pub(super) fn leave_out(export: &mut Value, part: ExportPart) {
+/// Removes a part from an export.
+pub(super) fn exclude_part(export: &mut Value, part: ExportPart) {
     let (at, name) = match part {
         ExportPart::Groups => (export.get_mut("api"), "groups"),
         ExportPart::Members => (Some(export), "members"),
@@ -389,20 +389,20 @@ pub(super) fn leave_out(export: &mut Value, part: ExportPart) {
         ExportPart::Pages => (Some(export), "pages"),
         ExportPart::Plans => (Some(export), "plans"),
     };
-    if let Some(members) = at.and_then(Value::as_object_mut) {
-        members.shift_remove(name);
+    if let Some(fields) = at.and_then(Value::as_object_mut) {
+        fields.shift_remove(name);
     }
 }
 
-async fn export_manifest(caller: Caller, given: Given<OfApi>) -> Result<Manifest, Problem> {
-    let exported = exported(&caller, given.path.api_id, 0, Spelling::Gko).await?;
+async fn export_manifest(caller: Caller, input: Input<OfApi>) -> Result<Manifest, Problem> {
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gko).await?;
     Ok(Manifest {
         file_name: exported.file_name,
         content: exported.content.into(),
     })
 }
 
-/// The draft of an API in a spelling, or what deployment `number` made of it.
+/// Exports deployment `number` of an API, or its draft if `number` is 0.
 pub(super) async fn exported(
     caller: &Caller,
     api: String,

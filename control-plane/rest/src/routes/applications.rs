@@ -11,12 +11,12 @@ use tidegate_wire::problem::Problem;
 
 use super::Operations;
 use crate::{
-    answer::{Created, Done, Entity, Found},
     caller::Caller,
-    input::{Given, Nothing, Part},
-    moment::Moment,
+    input::{Input, Nothing, RequestPart},
     operation::Operation,
     page::{Page, Paging},
+    response::{Created, Entity, Found, NoContent},
+    timestamp::Timestamp,
 };
 
 pub(super) fn operations() -> Operations {
@@ -43,7 +43,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "updateApplication",
             (Method::PUT, ONE),
-            "Replaces what is known of an application; its subscriptions follow",
+            "Updates an application and its subscriptions",
             update,
         )?
         .conditional(),
@@ -63,13 +63,13 @@ struct Application {
     id: String,
     #[serde(flatten)]
     definition: ApplicationDefinition,
-    created_at: Moment,
-    updated_at: Moment,
+    created_at: Timestamp,
+    updated_at: Timestamp,
     #[serde(skip)]
     etag: String,
 }
 
-/// What people say of an application.
+/// Editable fields of an application.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 struct ApplicationDefinition {
     #[schemars(length(min = 1, max = 128))]
@@ -81,9 +81,9 @@ struct ApplicationDefinition {
     settings: ApplicationSettings,
 }
 
-impl Part for ApplicationDefinition {}
+impl RequestPart for ApplicationDefinition {}
 
-/// How edges recognise an application.
+/// How edges identify an application.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 struct ApplicationSettings {
     #[serde(default)]
@@ -134,8 +134,8 @@ impl From<proto::Application> for Application {
                     },
                 },
             },
-            created_at: Moment(found.created_ms),
-            updated_at: Moment(found.updated_ms),
+            created_at: Timestamp(found.created_ms),
+            updated_at: Timestamp(found.updated_ms),
             etag: found.etag,
         }
     }
@@ -145,27 +145,27 @@ impl From<proto::Application> for Application {
 struct Filter {
     #[serde(flatten)]
     paging: Paging,
-    /// A part of the name, in any case.
+    /// Case-insensitive substring of the name.
     #[serde(default)]
     query: String,
 }
 
-impl Part for Filter {}
+impl RequestPart for Filter {}
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct OfApplication {
-    /// Id or name of the application.
+    /// ID or name of the application.
     application_id: String,
 }
 
-impl Part for OfApplication {}
+impl RequestPart for OfApplication {}
 
 async fn list(
     caller: Caller,
-    given: Given<Nothing, Filter>,
+    input: Input<Nothing, Filter>,
 ) -> Result<Found<Page<Application>>, Problem> {
-    let Filter { paging, query } = given.query;
+    let Filter { paging, query } = input.query;
     let request = SearchApplicationsRequest {
         environment: caller.environment.clone(),
         query,
@@ -192,13 +192,13 @@ async fn list(
 
 async fn create(
     caller: Caller,
-    given: Given<Nothing, Nothing, ApplicationDefinition>,
+    input: Input<Nothing, Nothing, ApplicationDefinition>,
 ) -> Result<Created<Application>, Problem> {
     let ApplicationDefinition {
         name,
         description,
         settings,
-    } = given.body;
+    } = input.body;
     let request = CreateApplicationRequest {
         environment: caller.environment.clone(),
         name,
@@ -211,10 +211,10 @@ async fn create(
     Ok(Created(created.into_inner().into()))
 }
 
-async fn get(caller: Caller, given: Given<OfApplication>) -> Result<Found<Application>, Problem> {
+async fn get(caller: Caller, input: Input<OfApplication>) -> Result<Found<Application>, Problem> {
     let request = GetApplicationRequest {
         environment: caller.environment.clone(),
-        application: given.path.application_id,
+        application: input.path.application_id,
     };
     let found = caller.applications().get_application(request).await?;
     Ok(Found(found.into_inner().into()))
@@ -222,16 +222,16 @@ async fn get(caller: Caller, given: Given<OfApplication>) -> Result<Found<Applic
 
 async fn update(
     caller: Caller,
-    given: Given<OfApplication, Nothing, ApplicationDefinition>,
+    input: Input<OfApplication, Nothing, ApplicationDefinition>,
 ) -> Result<Found<Application>, Problem> {
     let ApplicationDefinition {
         name,
         description,
         settings,
-    } = given.body;
+    } = input.body;
     let request = UpdateApplicationRequest {
         environment: caller.environment.clone(),
-        application: given.path.application_id,
+        application: input.path.application_id,
         name,
         description,
         client_id: settings.app.client_id,
@@ -243,12 +243,12 @@ async fn update(
     Ok(Found(updated.into_inner().into()))
 }
 
-async fn delete(caller: Caller, given: Given<OfApplication>) -> Result<Done, Problem> {
+async fn delete(caller: Caller, input: Input<OfApplication>) -> Result<NoContent, Problem> {
     let request = DeleteApplicationRequest {
         environment: caller.environment.clone(),
-        application: given.path.application_id,
+        application: input.path.application_id,
         idempotency_key: caller.idempotency_key.clone(),
     };
     caller.applications().delete_application(request).await?;
-    Ok(Done)
+    Ok(NoContent)
 }

@@ -1,4 +1,4 @@
-//! Deployments: giving a draft to the edges, what was deployed before, and going back.
+//! Deployments: deploying a draft, history and rollback.
 
 use std::collections::BTreeMap;
 
@@ -13,30 +13,30 @@ use tidegate_wire::problem::Problem;
 
 use super::{OfApi, Operations, apis};
 use crate::{
-    answer::{Accepted, Done, Entity, Export, Found},
     caller::Caller,
-    input::{Given, Nothing, Part, Presence, stored, wrong},
-    moment::Moment,
+    input::{Input, Nothing, Presence, RequestPart, invalid_field, parse_document},
     operation::Operation,
     page::{Page, Paging},
+    response::{Accepted, Entity, Export, Found, NoContent},
+    timestamp::Timestamp,
 };
 
-/// Deployments of one API that are kept.
-const KEPT_MAX: u32 = 500;
+/// Maximum number of deployments retained per API.
+const HISTORY_MAX: u32 = 500;
 
 pub(super) fn operations() -> Operations {
     Ok(vec![
         Operation::new(
             "createApiDeployment",
             (Method::POST, "/apis/{apiId}/deployments"),
-            "Gives the draft to the edges",
+            "Deploys the draft to the edges",
             deploy,
         )?
         .conditional(),
         Operation::new(
             "getCurrentApiDeployment",
             (Method::GET, "/apis/{apiId}/deployments/current"),
-            "Shows the definition that edges have",
+            "Shows the deployed definition",
             current,
         )?,
         Operation::new(
@@ -48,13 +48,13 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "getApiEvent",
             (Method::GET, "/apis/{apiId}/events/{eventId}"),
-            "Shows a deployment with what was deployed",
+            "Shows a deployment and its definition",
             get,
         )?,
         Operation::new(
             "rollbackApi",
             (Method::POST, "/apis/{apiId}/_rollback"),
-            "Sets the draft back to a deployment; deploying it is another step",
+            "Restores the draft from a deployment, without deploying it",
             roll_back,
         )?,
     ])
@@ -69,7 +69,7 @@ struct NewDeployment {
     deployment_label: Option<String>,
 }
 
-impl Part for NewDeployment {
+impl RequestPart for NewDeployment {
     const PRESENCE: Presence = Presence::Optional;
 }
 
@@ -77,11 +77,11 @@ impl Part for NewDeployment {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Event {
-    /// What `_rollback` takes.
+    /// Event ID, as accepted by `_rollback`.
     id: String,
     #[serde(rename = "type")]
     kind: EventKind,
-    created_at: Moment,
+    created_at: Timestamp,
     initiator: Initiator,
     /// The export of what was deployed, as JSON text.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -118,7 +118,7 @@ impl Event {
         Self {
             id: event_id(&deployment.api_id, deployment.number),
             kind: EventKind::PublishApi,
-            created_at: Moment(deployment.created_ms),
+            created_at: Timestamp(deployment.created_ms),
             initiator: Initiator {
                 display_name: deployment.author,
             },
@@ -132,30 +132,30 @@ fn event_id(api_id: &str, number: u64) -> String {
     format!("{api_id}.{number}")
 }
 
-/// The number of the deployment that an event of this API tells of.
-fn number_of(api_id: &str, event: &str) -> Option<u64> {
+/// Parses the deployment number from an event ID of this API.
+fn deployment_number(api_id: &str, event: &str) -> Option<u64> {
     let number = event
         .strip_prefix(api_id)?
         .strip_prefix('.')?
         .parse()
         .ok()?;
-    // Other spellings of the number are not the id that was given out.
+    // Accept only the canonical form of the number.
     (number > 0 && event_id(api_id, number) == event).then_some(number)
 }
 
-fn unknown(event: &str) -> Problem {
+fn event_not_found(event: &str) -> Problem {
     let message = format!("event {event:?} does not exist");
     Problem::new(ErrorKind::NotFound, "NOT_FOUND", message)
 }
 
 async fn deploy(
     caller: Caller,
-    given: Given<OfApi, Nothing, NewDeployment>,
+    input: Input<OfApi, Nothing, NewDeployment>,
 ) -> Result<Accepted<Event>, Problem> {
     let request = DeployApiRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
-        label: given.body.deployment_label.unwrap_or_default(),
+        api: input.path.api_id,
+        label: input.body.deployment_label.unwrap_or_default(),
         message: String::new(),
         if_match: caller.if_match.clone(),
         idempotency_key: caller.idempotency_key.clone(),
@@ -164,8 +164,8 @@ async fn deploy(
     Ok(Accepted(Event::of(deployed)))
 }
 
-async fn current(caller: Caller, given: Given<OfApi>) -> Result<Export, Problem> {
-    let api = apis::find(&caller, &given.path.api_id).await?;
+async fn current(caller: Caller, input: Input<OfApi>) -> Result<Export, Problem> {
+    let api = apis::find(&caller, &input.path.api_id).await?;
     if api.deployment_number == 0 {
         let message = format!("API {:?} was never deployed", api.name);
         return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
@@ -174,7 +174,7 @@ async fn current(caller: Caller, given: Given<OfApi>) -> Result<Export, Problem>
     let exported = exported.await?;
     Ok(Export {
         file_name: exported.file_name,
-        content: stored(&exported.content)?,
+        content: parse_document(&exported.content)?,
     })
 }
 
@@ -186,7 +186,7 @@ struct EventFilter {
     #[serde(default)]
     #[allow(
         dead_code,
-        reason = "one kind leaves nothing to choose, but others are refused"
+        reason = "there is only one kind; the field exists to reject others"
     )]
     types: Vec<EventKind>,
     /// Only events at or after this time, in milliseconds since 1970.
@@ -197,22 +197,22 @@ struct EventFilter {
     to: u64,
 }
 
-impl Part for EventFilter {}
+impl RequestPart for EventFilter {}
 
 async fn list(
     caller: Caller,
-    given: Given<OfApi, EventFilter>,
+    input: Input<OfApi, EventFilter>,
 ) -> Result<Found<Page<Event>>, Problem> {
     let request = ListDeploymentsRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
-        page_size: KEPT_MAX,
+        api: input.path.api_id,
+        page_size: HISTORY_MAX,
         page_token: String::new(),
     };
     let found = caller.apis().list_deployments(request).await?.into_inner();
     let EventFilter {
         paging, from, to, ..
-    } = given.query;
+    } = input.query;
     let period = from..=if to == 0 { u64::MAX } else { to };
     let mut deployments = found.deployments;
     deployments.retain(|deployment| period.contains(&deployment.created_ms));
@@ -224,21 +224,21 @@ async fn list(
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct OfEvent {
-    /// Id or name of the API.
+    /// ID or name of the API.
     api_id: String,
     event_id: String,
 }
 
-impl Part for OfEvent {}
+impl RequestPart for OfEvent {}
 
-async fn get(caller: Caller, given: Given<OfEvent>) -> Result<Found<Event>, Problem> {
-    let OfEvent { api_id, event_id } = given.path;
+async fn get(caller: Caller, input: Input<OfEvent>) -> Result<Found<Event>, Problem> {
+    let OfEvent { api_id, event_id } = input.path;
     let api = apis::find(&caller, &api_id).await?;
-    let number = number_of(&api.id, &event_id).ok_or_else(|| unknown(&event_id))?;
+    let number = deployment_number(&api.id, &event_id).ok_or_else(|| event_not_found(&event_id))?;
     let request = ListDeploymentsRequest {
         environment: caller.environment.clone(),
         api: api.id.clone(),
-        page_size: KEPT_MAX,
+        page_size: HISTORY_MAX,
         page_token: String::new(),
     };
     let found = caller.apis().list_deployments(request).await?.into_inner();
@@ -246,10 +246,10 @@ async fn get(caller: Caller, given: Given<OfEvent>) -> Result<Found<Event>, Prob
         .deployments
         .into_iter()
         .find(|one| one.number == number);
-    let event = Event::of(found.ok_or_else(|| unknown(&event_id))?);
+    let event = Event::of(found.ok_or_else(|| event_not_found(&event_id))?);
     let exported = apis::exported(&caller, api.id, number, Spelling::Gravitee).await?;
     Ok(Found(Event {
-        payload: Some(stored(&exported.content)?.to_string()),
+        payload: Some(parse_document(&exported.content)?.to_string()),
         ..event
     }))
 }
@@ -257,20 +257,23 @@ async fn get(caller: Caller, given: Given<OfEvent>) -> Result<Found<Event>, Prob
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Rollback {
-    /// Id of the event that tells of the deployment.
+    /// ID of the deployment event.
     event_id: String,
 }
 
-impl Part for Rollback {}
+impl RequestPart for Rollback {}
 
 async fn roll_back(
     caller: Caller,
-    given: Given<OfApi, Nothing, Rollback>,
-) -> Result<Done, Problem> {
-    let api = apis::find(&caller, &given.path.api_id).await?;
-    let event = &given.body.event_id;
-    let Some(number) = number_of(&api.id, event) else {
-        return Err(wrong("eventId", "expected the id of an event of this API"));
+    input: Input<OfApi, Nothing, Rollback>,
+) -> Result<NoContent, Problem> {
+    let api = apis::find(&caller, &input.path.api_id).await?;
+    let event = &input.body.event_id;
+    let Some(number) = deployment_number(&api.id, event) else {
+        return Err(invalid_field(
+            "eventId",
+            "expected the id of an event of this API",
+        ));
     };
     let request = RestoreApiRequest {
         environment: caller.environment.clone(),
@@ -279,7 +282,7 @@ async fn roll_back(
         idempotency_key: caller.idempotency_key.clone(),
     };
     caller.apis().restore_api(request).await?;
-    Ok(Done)
+    Ok(NoContent)
 }
 
 #[cfg(test)]
@@ -287,12 +290,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_names_a_deployment_of_one_api() {
-        assert_eq!(number_of("a.b", &event_id("a.b", 12)), Some(12));
+    fn event_id_identifies_api_and_deployment() {
+        assert_eq!(deployment_number("a.b", &event_id("a.b", 12)), Some(12));
         for wrong in [
             "a.b", "a.b.", "a.b.012", "a.b.0", "a.12", "x.a.b.12", "a.b.-1",
         ] {
-            assert_eq!(number_of("a.b", wrong), None, "{wrong}");
+            assert_eq!(deployment_number("a.b", wrong), None, "{wrong}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! APIs that are made of something else: of an export, of an OpenAPI document, or after another API.
+//! Creates APIs from an export, an OpenAPI document or another API.
 
 use http::Method;
 use schemars::JsonSchema;
@@ -11,14 +11,14 @@ use tokio::sync::Semaphore;
 
 use super::{
     OfApi, Operations,
-    apis::{Api, ExportPart, apply, creation, exported, leave_out},
+    apis::{Api, ExportPart, apply, create_request, exclude_part, exported},
 };
 use crate::{
-    answer::{Created, Found, internal},
     caller::Caller,
-    definition::{Members, api_example, is_said, plan_example, text},
-    input::{Given, Nothing, Part, stored, wrong},
+    definition::{Fields, api_example, is_user_field, plan_example, text},
+    input::{Input, Nothing, RequestPart, invalid_field, parse_document},
     operation::Operation,
+    response::{Created, Found, internal},
 };
 
 pub(super) fn operations() -> Operations {
@@ -26,45 +26,45 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "createApiWithImportDefinition",
             (Method::POST, "/apis/_import/definition"),
-            "Creates an API, stopped, of an export with its plans",
+            "Creates a stopped API with its plans from an export",
             import,
         )?,
         Operation::new(
             "createApiFromSwagger",
             (Method::POST, "/apis/_import/swagger"),
-            "Creates an API, stopped and without plans, of an OpenAPI document",
-            import_described,
+            "Creates a stopped API without plans from an OpenAPI document",
+            import_from_openapi,
         )?,
         Operation::new(
             "duplicateApi",
             (Method::POST, "/apis/{apiId}/_duplicate"),
-            "Creates an API, stopped, as a copy with a name and a place of its own",
+            "Creates a stopped copy of an API with its own name and path or host",
             duplicate,
         )?,
     ])
 }
 
-/// An export: the definition, and its parts beside it.
+/// An export: the definition and its related parts.
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[schemars(example = json!({"api": api_example("orders"), "plans": [plan_example()]}))]
 struct ApiExport {
-    /// The definition, in any spelling that is known.
-    api: Members,
+    /// The definition, in any supported format.
+    api: Fields,
     #[serde(default)]
-    #[schemars(with = "Vec<Members>")]
+    #[schemars(with = "Vec<Fields>")]
     plans: Value,
     #[serde(flatten)]
-    others: Members,
+    others: Fields,
 }
 
-impl Part for ApiExport {}
+impl RequestPart for ApiExport {}
 
 async fn import(
     caller: Caller,
-    given: Given<Nothing, Nothing, ApiExport>,
+    input: Input<Nothing, Nothing, ApiExport>,
 ) -> Result<Created<Api>, Problem> {
-    let document = serde_json::to_value(given.body).map_err(|error| internal(&error))?;
-    Ok(Created(apply(&caller, &document, creation()).await?))
+    let document = serde_json::to_value(input.body).map_err(|error| internal(&error))?;
+    Ok(Created(apply(&caller, &document, create_request()).await?))
 }
 
 const OPENAPI_EXAMPLE: &str = "openapi: 3.1.0
@@ -84,29 +84,29 @@ struct DescribedApi {
     with_validation: bool,
 }
 
-impl Part for DescribedApi {
+impl RequestPart for DescribedApi {
     // As a JSON string, every quote and line break of the document takes two bytes.
     const BYTES_MAX: usize = 2 * OPENAPI_BYTES_MAX;
 }
 
-/// Documents that are read at a time: a parsed one takes many times its size.
+/// Limits concurrent imports: a parsed document takes many times its size in memory.
 static IMPORTS: Semaphore = Semaphore::const_new(2);
 
-async fn import_described(
+async fn import_from_openapi(
     caller: Caller,
-    given: Given<Nothing, Nothing, DescribedApi>,
+    input: Input<Nothing, Nothing, DescribedApi>,
 ) -> Result<Created<Api>, Problem> {
     let DescribedApi {
         payload,
         with_validation,
-    } = given.body;
+    } = input.body;
     let import = OpenapiImport {
         with_flows: true,
         with_validation,
         ..OpenapiImport::default()
     };
     let permit = IMPORTS.acquire().await.map_err(|error| internal(&error))?;
-    // Documents may be large: reading them leaves the threads that serve connections.
+    // Documents can be large, so parse them off the runtime's worker threads.
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         import_openapi("payload", payload.as_bytes(), &import)
@@ -114,7 +114,9 @@ async fn import_described(
     let definition = read.await.map_err(|error| internal(&error))?;
     let definition =
         definition.map_err(|violations| Problem::of(&violations_status(&violations)))?;
-    Ok(Created(apply(&caller, &definition, creation()).await?))
+    Ok(Created(
+        apply(&caller, &definition, create_request()).await?,
+    ))
 }
 
 /// How a copy differs from its original.
@@ -122,24 +124,24 @@ async fn import_described(
 #[serde(rename_all = "camelCase")]
 #[schemars(example = json!({"version": "2.0", "contextPath": "/copy"}))]
 struct Difference {
-    /// The name of the copy; that of the original with the version behind it, if there is none.
+    /// Name of the copy. Defaults to the original's name followed by the version.
     #[serde(default)]
     name: Option<String>,
-    /// The version of the copy; that of the original, if there is none.
+    /// Version of the copy. Defaults to the original's.
     #[serde(default)]
     version: Option<String>,
-    /// Where callers reach the copy of an HTTP API.
+    /// Context path of the copy of an HTTP API.
     #[serde(default)]
     context_path: Option<String>,
-    /// Where clients reach the copy of a TCP or Kafka API.
+    /// Host of the copy of a TCP or Kafka API.
     #[serde(default)]
     host: Option<String>,
-    /// Parts that are left out.
+    /// Parts to exclude.
     #[serde(default)]
     filtered_fields: Vec<FilteredField>,
 }
 
-impl Part for Difference {}
+impl RequestPart for Difference {}
 
 /// [`ExportPart`] as this operation spells it.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
@@ -165,26 +167,26 @@ impl From<FilteredField> for ExportPart {
 
 async fn duplicate(
     caller: Caller,
-    given: Given<OfApi, Nothing, Difference>,
+    input: Input<OfApi, Nothing, Difference>,
 ) -> Result<Found<Api>, Problem> {
-    let exported = exported(&caller, given.path.api_id, 0, Spelling::Gravitee).await?;
-    let mut document = stored(&exported.content)?;
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee).await?;
+    let mut document = parse_document(&exported.content)?;
     let original = document["api"]["id"]
         .as_str()
         .unwrap_or_default()
         .to_owned();
-    make_copy(&mut document, given.body)?;
+    make_copy(&mut document, input.body)?;
     let request = ApplyRequest {
         copied_from: original,
-        ..creation()
+        ..create_request()
     };
     Ok(Found(apply(&caller, &document, request).await?))
 }
 
-/// Makes the export of an API one of its copy.
+/// Turns the export of an API into that of its copy.
 fn make_copy(export: &mut Value, difference: Difference) -> Result<(), Problem> {
     for field in &difference.filtered_fields {
-        leave_out(export, (*field).into());
+        exclude_part(export, (*field).into());
     }
     let plans = export.get_mut("plans").and_then(Value::as_array_mut);
     for plan in plans.into_iter().flatten() {
@@ -195,11 +197,11 @@ fn make_copy(export: &mut Value, difference: Difference) -> Result<(), Problem> 
     let Some(Value::Object(api)) = export.get_mut("api") else {
         return Err(internal(&"an export has no API"));
     };
-    api.retain(|name, _| is_said(name) && !is_identity(name));
+    api.retain(|name, _| is_user_field(name) && !is_identity(name));
     let listeners = api.get_mut("listeners").and_then(Value::as_array_mut);
     for listener in listeners.into_iter().flatten() {
         let (path, host) = (difference.context_path.as_ref(), difference.host.as_ref());
-        let (member, place) = match listener["type"].as_str() {
+        let (key, location) = match listener["type"].as_str() {
             Some("HTTP") => (
                 "paths",
                 path.map(|path| json!([{"path": path}]))
@@ -209,7 +211,8 @@ fn make_copy(export: &mut Value, difference: Difference) -> Result<(), Problem> 
             Some("KAFKA") => ("host", host.map(|host| json!(host)).ok_or("host")),
             _ => continue,
         };
-        listener[member] = place.map_err(|missing| wrong(missing, "the copy needs one"))?;
+        listener[key] =
+            location.map_err(|missing| invalid_field(missing, "required for the copy"))?;
     }
     let version = difference.version.filter(|version| !version.is_empty());
     let version = version.unwrap_or_else(|| text(api, "apiVersion").to_owned());
@@ -224,8 +227,8 @@ fn make_copy(export: &mut Value, difference: Difference) -> Result<(), Problem> 
     Ok(())
 }
 
-fn is_identity(member: &str) -> bool {
-    matches!(member, "id" | "crossId")
+fn is_identity(key: &str) -> bool {
+    matches!(key, "id" | "crossId")
 }
 
 #[cfg(test)]
@@ -245,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_has_its_own_name_and_place_and_nobodys_ids() {
+    fn copy_gets_new_name_and_path_without_ids() {
         let mut copy = original(&json!({"type": "HTTP", "paths": [{"path": "/shop"}]}));
         let difference = json!({
             "version": "2", "contextPath": "/new", "filteredFields": ["PAGES", "GROUPS"],
@@ -262,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_without_a_version_has_no_blank_behind_its_name() {
+    fn unversioned_copy_name_has_no_trailing_space() {
         let mut copy = original(&json!({"type": "HTTP"}));
         copy["api"].as_object_mut().unwrap().remove("apiVersion");
         let difference = json!({"contextPath": "/new"});
@@ -272,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_needs_a_place_of_its_own() {
+    fn copy_requires_path_or_host() {
         for (kind, missing) in [("HTTP", "contextPath"), ("TCP", "host"), ("KAFKA", "host")] {
             let mut copy = original(&json!({"type": kind}));
             let difference = serde_json::from_value(json!({})).unwrap();

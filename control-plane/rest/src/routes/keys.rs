@@ -1,4 +1,4 @@
-//! API keys of a subscription. A key itself is shown once, when it is made: nobody keeps it.
+//! API keys of a subscription. A key is returned once, on creation, and is never stored.
 
 use http::Method;
 use schemars::JsonSchema;
@@ -14,12 +14,12 @@ use super::{
     subscriptions::{self, OfSubscription},
 };
 use crate::{
-    answer::{Entity, Found},
     caller::Caller,
-    input::{Given, Nothing, Part, Presence},
-    moment::Moment,
+    input::{Input, Nothing, Presence, RequestPart},
     operation::Operation,
     page::{Page, Paging},
+    response::{Entity, Found},
+    timestamp::Timestamp,
 };
 
 pub(super) fn operations() -> Operations {
@@ -39,7 +39,7 @@ pub(super) fn operations() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/api-keys/_renew",
             ),
-            "Makes a new key; the old ones work for two more hours",
+            "Creates a new key; the old ones stay valid for two hours",
             renew,
         )?,
         Operation::new(
@@ -57,7 +57,7 @@ pub(super) fn operations() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/api-keys/{apiKeyId}/_revoke",
             ),
-            "Revokes a key for good",
+            "Revokes a key permanently",
             revoke,
         )?,
     ])
@@ -68,7 +68,7 @@ pub(super) fn operations() -> Operations {
 #[serde(rename_all = "camelCase")]
 pub(super) struct ApiKey {
     id: String,
-    /// The key itself, in the answer to the request that made it and never again.
+    /// The key itself. Returned only by the request that created it.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
     /// Its last four characters.
@@ -78,28 +78,28 @@ pub(super) struct ApiKey {
     expired: bool,
     /// Whether the subscription is paused.
     paused: bool,
-    created_at: Moment,
+    created_at: Timestamp,
     #[serde(skip_serializing_if = "Option::is_none")]
-    expire_at: Option<Moment>,
+    expire_at: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    revoked_at: Option<Moment>,
+    revoked_at: Option<Timestamp>,
 }
 
 impl Entity for ApiKey {}
 
 impl ApiKey {
     fn of(key: proto::ApiKey, subscription: &proto::Subscription) -> Self {
-        let expire_at = Moment::unless_zero(key.expires_ms);
+        let expire_at = Timestamp::unless_zero(key.expires_ms);
         Self {
             id: key.id,
             key: None,
             hint: key.hint,
             revoked: key.revoked_ms != 0,
-            expired: expire_at.is_some_and(Moment::has_passed),
+            expired: expire_at.is_some_and(Timestamp::has_passed),
             paused: subscription.status() == proto::SubscriptionStatus::Paused,
-            created_at: Moment(key.created_ms),
+            created_at: Timestamp(key.created_ms),
             expire_at,
-            revoked_at: Moment::unless_zero(key.revoked_ms),
+            revoked_at: Timestamp::unless_zero(key.revoked_ms),
         }
     }
 
@@ -129,48 +129,52 @@ async fn keys(
 
 async fn list(
     caller: Caller,
-    given: Given<OfSubscription, Paging>,
+    input: Input<OfSubscription, Paging>,
 ) -> Result<Found<Page<ApiKey>>, Problem> {
-    let subscription = subscriptions::find(&caller, &given.path).await?;
-    let (keys, total) = given.query.of(keys(&caller, &subscription).await?);
+    let subscription = subscriptions::find(&caller, &input.path).await?;
+    let (keys, total) = input.query.of(keys(&caller, &subscription).await?);
     let keys = keys
         .into_iter()
         .map(|key| ApiKey::of(key, &subscription))
         .collect();
-    Ok(Found(Page::new(&caller, given.query, keys, total)))
+    Ok(Found(Page::new(&caller, input.query, keys, total)))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct KeyRenewal {
-    /// A key of the client's own, instead of a random one.
+    /// Custom key to use instead of a random one.
     #[serde(default)]
     #[schemars(length(min = 8, max = 64))]
     custom_api_key: Option<String>,
 }
 
-impl Part for KeyRenewal {
+impl RequestPart for KeyRenewal {
     const PRESENCE: Presence = Presence::Optional;
 }
 
 async fn renew(
     caller: Caller,
-    given: Given<OfSubscription, Nothing, KeyRenewal>,
+    input: Input<OfSubscription, Nothing, KeyRenewal>,
 ) -> Result<Found<ApiKey>, Problem> {
-    let subscription = subscriptions::find(&caller, &given.path).await?;
+    let subscription = subscriptions::find(&caller, &input.path).await?;
     let request = RenewKeyRequest {
         environment: caller.environment.clone(),
         subscription: subscription.id.clone(),
-        api_key: given.body.custom_api_key.unwrap_or_default(),
+        api_key: input.body.custom_api_key.unwrap_or_default(),
         idempotency_key: caller.idempotency_key.clone(),
     };
-    let made = caller
+    let created = caller
         .subscriptions()
         .renew_key(request)
         .await?
         .into_inner();
-    let key = made.key.unwrap_or_default();
-    Ok(Found(ApiKey::with_secret(key, &subscription, made.api_key)))
+    let key = created.key.unwrap_or_default();
+    Ok(Found(ApiKey::with_secret(
+        key,
+        &subscription,
+        created.api_key,
+    )))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -181,7 +185,7 @@ struct OfKey {
     api_key_id: String,
 }
 
-impl Part for OfKey {}
+impl RequestPart for OfKey {}
 
 /// Returns the subscription of the path, if it has the key.
 async fn owner(caller: &Caller, path: &OfKey) -> Result<proto::Subscription, Problem> {
@@ -190,7 +194,7 @@ async fn owner(caller: &Caller, path: &OfKey) -> Result<proto::Subscription, Pro
     if keys.iter().any(|key| key.id == path.api_key_id) {
         return Ok(subscription);
     }
-    // Never echoed: somebody may have sent a key in place of its id.
+    // Never echo the ID: the client may have sent the key itself by mistake.
     let message = "the subscription has no such API key";
     Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message))
 }
@@ -198,33 +202,33 @@ async fn owner(caller: &Caller, path: &OfKey) -> Result<proto::Subscription, Pro
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct KeyExpiry {
-    expire_at: Moment,
+    expire_at: Timestamp,
 }
 
-impl Part for KeyExpiry {}
+impl RequestPart for KeyExpiry {}
 
 async fn expire(
     caller: Caller,
-    given: Given<OfKey, Nothing, KeyExpiry>,
+    input: Input<OfKey, Nothing, KeyExpiry>,
 ) -> Result<Found<ApiKey>, Problem> {
-    let subscription = owner(&caller, &given.path).await?;
+    let subscription = owner(&caller, &input.path).await?;
     let request = ExpireKeyRequest {
         environment: caller.environment.clone(),
-        key: given.path.api_key_id,
-        expires_ms: given.body.expire_at.0,
+        key: input.path.api_key_id,
+        expires_ms: input.body.expire_at.0,
         idempotency_key: caller.idempotency_key.clone(),
     };
-    let ended = caller.subscriptions().expire_key(request).await?;
-    Ok(Found(ApiKey::of(ended.into_inner(), &subscription)))
+    let updated = caller.subscriptions().expire_key(request).await?;
+    Ok(Found(ApiKey::of(updated.into_inner(), &subscription)))
 }
 
-async fn revoke(caller: Caller, given: Given<OfKey>) -> Result<Found<ApiKey>, Problem> {
-    let subscription = owner(&caller, &given.path).await?;
+async fn revoke(caller: Caller, input: Input<OfKey>) -> Result<Found<ApiKey>, Problem> {
+    let subscription = owner(&caller, &input.path).await?;
     let request = KeyActionRequest {
         environment: caller.environment.clone(),
-        key: given.path.api_key_id,
+        key: input.path.api_key_id,
         idempotency_key: caller.idempotency_key.clone(),
     };
-    let ended = caller.subscriptions().revoke_key(request).await?;
-    Ok(Found(ApiKey::of(ended.into_inner(), &subscription)))
+    let updated = caller.subscriptions().revoke_key(request).await?;
+    Ok(Found(ApiKey::of(updated.into_inner(), &subscription)))
 }

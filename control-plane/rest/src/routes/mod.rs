@@ -1,4 +1,4 @@
-//! The operations, by what they are about: one file per noun, each with a list of its own.
+//! REST operations, one module per resource.
 
 mod apis;
 mod applications;
@@ -12,12 +12,12 @@ mod verify;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::{input::Part, operation::Operation};
+use crate::{input::RequestPart, operation::Operation};
 
-/// Operations, or why one of them is described wrongly.
+/// A list of operations, or a schema compilation error.
 type Operations = Result<Vec<Operation>, jsonschema::ValidationError<'static>>;
 
-/// Every operation that is served, under the heading it has in the document.
+/// Returns all operations, grouped by OpenAPI tag.
 pub(crate) fn all()
 -> Result<Vec<(&'static str, Vec<Operation>)>, jsonschema::ValidationError<'static>> {
     Ok(vec![
@@ -32,12 +32,12 @@ pub(crate) fn all()
     ])
 }
 
-/// The path of an API.
+/// Path parameters of an API.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct OfApi {
-    /// Id or name of the API.
+    /// ID or name of the API.
     api_id: String,
 }
 
-impl Part for OfApi {}
+impl RequestPart for OfApi {}

@@ -1,4 +1,4 @@
-//! Plans of an API. They are part of its draft: edges have them after the next deployment.
+//! Plans of an API. They are part of the draft and reach the edges with the next deployment.
 
 use http::Method;
 use schemars::JsonSchema;
@@ -10,12 +10,12 @@ use tidegate_wire::problem::Problem;
 
 use super::{OfApi, Operations, apis};
 use crate::{
-    answer::{Created, Done, Entity, Found},
     caller::Caller,
-    definition::{Managed, Members, NewPlanDefinition, PlanDefinition, text},
-    input::{Given, Nothing, Part},
+    definition::{Fields, ManagementDocument, NewPlanDefinition, PlanDefinition, text},
+    input::{Input, Nothing, RequestPart},
     operation::Operation,
     page::{Page, Paging},
+    response::{Created, Entity, Found, NoContent},
 };
 
 pub(super) fn operations() -> Operations {
@@ -24,13 +24,13 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "listApiPlans",
             (Method::GET, "/apis/{apiId}/plans"),
-            "Lists the plans of an API, the published ones unless told otherwise",
+            "Lists the plans of an API, by default the published ones",
             list,
         )?,
         Operation::new(
             "createApiPlan",
             (Method::POST, "/apis/{apiId}/plans"),
-            "Adds a plan, which is to be published",
+            "Adds an unpublished plan",
             create,
         )?,
         Operation::new("getApiPlan", (Method::GET, PLAN), "Shows a plan", get)?,
@@ -55,13 +55,13 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "deprecateApiPlan",
             (Method::POST, "/apis/{apiId}/plans/{planId}/_deprecate"),
-            "Takes no more subscriptions to a plan",
+            "Deprecates a plan, so that it accepts no new subscriptions",
             deprecate,
         )?,
         Operation::new(
             "closeApiPlan",
             (Method::POST, "/apis/{apiId}/plans/{planId}/_close"),
-            "Closes a plan and its subscriptions for good",
+            "Closes a plan and its subscriptions permanently",
             close,
         )?,
     ])
@@ -91,8 +91,8 @@ enum PlanStatus {
 }
 
 impl PlanStatus {
-    /// Reads the status as management writes it; a plan without one is staging.
-    fn of(plan: &Members) -> Self {
+    /// Parses the status in the management API's format. The default is staging.
+    fn of(plan: &Fields) -> Self {
         match text(plan, "status") {
             "PUBLISHED" => Self::Published,
             "DEPRECATED" => Self::Deprecated,
@@ -103,7 +103,7 @@ impl PlanStatus {
 }
 
 impl Plan {
-    fn of(api_id: &str, mut plan: Members) -> Self {
+    fn of(api_id: &str, mut plan: Fields) -> Self {
         let status = PlanStatus::of(&plan);
         plan.shift_remove("status");
         let id = match plan.shift_remove("id") {
@@ -125,7 +125,7 @@ struct PlanFilter {
     paging: Paging,
     #[serde(default = "published")]
     statuses: Vec<PlanStatus>,
-    /// Only plans with one of these securities.
+    /// Only plans with one of these security types.
     #[serde(default)]
     securities: Vec<Security>,
     /// Only plans with one of these modes.
@@ -142,7 +142,7 @@ enum Mode {
 }
 
 impl Mode {
-    fn of(plan: &Members) -> Self {
+    fn of(plan: &Fields) -> Self {
         match text(plan, "mode") {
             "PUSH" => Self::Push,
             _ => Self::Standard,
@@ -154,7 +154,7 @@ fn published() -> Vec<PlanStatus> {
     vec![PlanStatus::Published]
 }
 
-impl Part for PlanFilter {}
+impl RequestPart for PlanFilter {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -178,7 +178,7 @@ impl Security {
         }
     }
 
-    fn is_of(self, plan: &Members) -> bool {
+    fn matches_plan(self, plan: &Fields) -> bool {
         let security = plan
             .get("security")
             .and_then(|security| security.get("type"));
@@ -189,30 +189,33 @@ impl Security {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct OfPlan {
-    /// Id or name of the API.
+    /// ID or name of the API.
     api_id: String,
-    /// Id or name of the plan.
+    /// ID or name of the plan.
     plan_id: String,
 }
 
-impl Part for OfPlan {}
+impl RequestPart for OfPlan {}
 
 async fn list(
     caller: Caller,
-    given: Given<OfApi, PlanFilter>,
+    input: Input<OfApi, PlanFilter>,
 ) -> Result<Found<Page<Plan>>, Problem> {
-    let api = apis::find(&caller, &given.path.api_id).await?;
+    let api = apis::find(&caller, &input.path.api_id).await?;
     let PlanFilter {
         paging,
         statuses,
         securities,
         mode,
-    } = given.query;
-    let mut plans = Managed::of(&api.document)?.plans;
+    } = input.query;
+    let mut plans = ManagementDocument::of(&api.document)?.plans;
     plans.retain(|plan| {
         statuses.contains(&PlanStatus::of(plan))
             && (mode.is_empty() || mode.contains(&Mode::of(plan)))
-            && (securities.is_empty() || securities.iter().any(|security| security.is_of(plan)))
+            && (securities.is_empty()
+                || securities
+                    .iter()
+                    .any(|security| security.matches_plan(plan)))
     });
     let (plans, total) = paging.of(plans);
     let plans = plans
@@ -222,15 +225,15 @@ async fn list(
     Ok(Found(Page::new(&caller, paging, plans, total)))
 }
 
-async fn get(caller: Caller, given: Given<OfPlan>) -> Result<Found<Plan>, Problem> {
-    find(&caller, given.path).await.map(Found)
+async fn get(caller: Caller, input: Input<OfPlan>) -> Result<Found<Plan>, Problem> {
+    find(&caller, input.path).await.map(Found)
 }
 
 async fn find(caller: &Caller, path: OfPlan) -> Result<Plan, Problem> {
     let OfPlan { api_id, plan_id } = path;
     let api = apis::find(caller, &api_id).await?;
-    let mut plans = Managed::of(&api.document)?.plans;
-    let at = |member: &str| plans.iter().position(|plan| text(plan, member) == plan_id);
+    let mut plans = ManagementDocument::of(&api.document)?.plans;
+    let at = |field: &str| plans.iter().position(|plan| text(plan, field) == plan_id);
     let Some(at) = at("id").or_else(|| at("name")) else {
         let message = format!("plan {plan_id:?} does not exist");
         return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
@@ -240,24 +243,24 @@ async fn find(caller: &Caller, path: OfPlan) -> Result<Plan, Problem> {
 
 async fn create(
     caller: Caller,
-    given: Given<OfApi, Nothing, NewPlanDefinition>,
+    input: Input<OfApi, Nothing, NewPlanDefinition>,
 ) -> Result<Created<Plan>, Problem> {
     let path = OfPlan {
-        api_id: given.path.api_id,
+        api_id: input.path.api_id,
         plan_id: String::new(),
     };
-    put(&caller, path, given.body.0).await.map(Created)
+    put(&caller, path, input.body.0).await.map(Created)
 }
 
 async fn update(
     caller: Caller,
-    given: Given<OfPlan, Nothing, NewPlanDefinition>,
+    input: Input<OfPlan, Nothing, NewPlanDefinition>,
 ) -> Result<Found<Plan>, Problem> {
-    put(&caller, given.path, given.body.0).await.map(Found)
+    put(&caller, input.path, input.body.0).await.map(Found)
 }
 
-async fn put(caller: &Caller, path: OfPlan, mut plan: Members) -> Result<Plan, Problem> {
-    // Both are said of a plan, never set with it.
+async fn put(caller: &Caller, path: OfPlan, mut plan: Fields) -> Result<Plan, Problem> {
+    // Both fields are read-only.
     plan.retain(|name, _| !matches!(name.as_str(), "apiId" | "status"));
     let request = PutPlanRequest {
         environment: caller.environment.clone(),
@@ -288,28 +291,28 @@ fn request(caller: &Caller, path: OfPlan) -> PlanRequest {
     }
 }
 
-async fn delete(caller: Caller, given: Given<OfPlan>) -> Result<Done, Problem> {
+async fn delete(caller: Caller, input: Input<OfPlan>) -> Result<NoContent, Problem> {
     caller
         .apis()
-        .delete_plan(request(&caller, given.path))
+        .delete_plan(request(&caller, input.path))
         .await?;
-    Ok(Done)
+    Ok(NoContent)
 }
 
-async fn publish(caller: Caller, given: Given<OfPlan>) -> Result<Found<Plan>, Problem> {
-    let request = request(&caller, given.path);
+async fn publish(caller: Caller, input: Input<OfPlan>) -> Result<Found<Plan>, Problem> {
+    let request = request(&caller, input.path);
     let plan = caller.apis().publish_plan(request).await?.into_inner();
     show(&caller, plan).await.map(Found)
 }
 
-async fn deprecate(caller: Caller, given: Given<OfPlan>) -> Result<Found<Plan>, Problem> {
-    let request = request(&caller, given.path);
+async fn deprecate(caller: Caller, input: Input<OfPlan>) -> Result<Found<Plan>, Problem> {
+    let request = request(&caller, input.path);
     let plan = caller.apis().deprecate_plan(request).await?.into_inner();
     show(&caller, plan).await.map(Found)
 }
 
-async fn close(caller: Caller, given: Given<OfPlan>) -> Result<Found<Plan>, Problem> {
-    let request = request(&caller, given.path);
+async fn close(caller: Caller, input: Input<OfPlan>) -> Result<Found<Plan>, Problem> {
+    let request = request(&caller, input.path);
     let plan = caller.apis().close_plan(request).await?.into_inner();
     show(&caller, plan).await.map(Found)
 }

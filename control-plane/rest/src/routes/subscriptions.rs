@@ -15,12 +15,12 @@ use tidegate_wire::problem::Problem;
 
 use super::{OfApi, Operations, keys::ApiKey};
 use crate::{
-    answer::{Created, Entity, Found},
     caller::Caller,
-    input::{Given, Nothing, Part, Presence},
-    moment::Moment,
+    input::{Input, Nothing, Presence, RequestPart},
     operation::Operation,
     page::{Page, Paging},
+    response::{Created, Entity, Found},
+    timestamp::Timestamp,
 };
 
 pub(super) fn operations() -> Operations {
@@ -35,7 +35,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "createApiSubscription",
             (Method::POST, "/apis/{apiId}/subscriptions"),
-            "Subscribes an application to a plan; a key is shown this once",
+            "Subscribes an application to a plan; the key is returned only once",
             create,
         )?,
         Operation::new(
@@ -51,12 +51,12 @@ pub(super) fn operations() -> Operations {
             update,
         )?,
     ];
-    operations.extend(steps()?);
+    operations.extend(lifecycle_operations()?);
     Ok(operations)
 }
 
-/// What becomes of a subscription.
-fn steps() -> Operations {
+/// Returns the lifecycle operations of a subscription.
+fn lifecycle_operations() -> Operations {
     Ok(vec![
         Operation::new(
             "acceptApiSubscription",
@@ -64,7 +64,7 @@ fn steps() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/_accept",
             ),
-            "Accepts a pending subscription; a key is shown this once",
+            "Accepts a pending subscription; the key is returned only once",
             accept,
         )?,
         Operation::new(
@@ -82,7 +82,7 @@ fn steps() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/_pause",
             ),
-            "Refuses the calls of a subscription until it is resumed",
+            "Pauses a subscription; its requests are rejected until it is resumed",
             pause,
         )?,
         Operation::new(
@@ -100,7 +100,7 @@ fn steps() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/_close",
             ),
-            "Closes a subscription for good",
+            "Closes a subscription permanently",
             close,
         )?,
         Operation::new(
@@ -109,7 +109,7 @@ fn steps() -> Operations {
                 Method::POST,
                 "/apis/{apiId}/subscriptions/{subscriptionId}/_transfer",
             ),
-            "Moves a subscription to another plan with the same security; its keys stay",
+            "Moves a subscription to another plan with the same security type, keeping its keys",
             transfer,
         )?,
     ])
@@ -126,23 +126,23 @@ pub(super) struct Subscription {
     status: Status,
     metadata: BTreeMap<String, String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    starting_at: Option<Moment>,
+    starting_at: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    ending_at: Option<Moment>,
-    created_at: Moment,
-    updated_at: Moment,
-    /// The key that was made by this very request.
+    ending_at: Option<Timestamp>,
+    created_at: Timestamp,
+    updated_at: Timestamp,
+    /// The key created by this request.
     #[serde(skip_serializing_if = "Option::is_none")]
     api_key: Option<ApiKey>,
 }
 
 impl Entity for Subscription {}
 
-/// What a subscription connects.
+/// An API, plan or application that a subscription refers to.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Named {
     id: String,
-    /// Empty if it is gone.
+    /// Empty if it has been deleted.
     name: String,
 }
 
@@ -194,21 +194,21 @@ impl From<proto::Subscription> for Subscription {
             application: named(found.application_id, found.application_name),
             status,
             metadata: found.metadata.into_iter().collect(),
-            starting_at: Moment::unless_zero(found.starting_ms),
-            ending_at: Moment::unless_zero(found.ending_ms),
-            created_at: Moment(found.created_ms),
-            updated_at: Moment(found.updated_ms),
+            starting_at: Timestamp::unless_zero(found.starting_ms),
+            ending_at: Timestamp::unless_zero(found.ending_ms),
+            created_at: Timestamp(found.created_ms),
+            updated_at: Timestamp(found.updated_ms),
             api_key: None,
         }
     }
 }
 
 impl From<proto::CreateSubscriptionResponse> for Subscription {
-    fn from(made: proto::CreateSubscriptionResponse) -> Self {
-        let subscription = made.subscription.unwrap_or_default();
-        let key = made
+    fn from(created: proto::CreateSubscriptionResponse) -> Self {
+        let subscription = created.subscription.unwrap_or_default();
+        let key = created
             .key
-            .map(|key| ApiKey::with_secret(key, &subscription, made.api_key));
+            .map(|key| ApiKey::with_secret(key, &subscription, created.api_key));
         Self {
             api_key: key,
             ..subscription.into()
@@ -227,33 +227,33 @@ struct Filter {
     plan_ids: Vec<String>,
     #[serde(default)]
     statuses: Vec<Status>,
-    /// Id of an API key, or the key itself.
+    /// ID of an API key, or the key itself.
     #[serde(default)]
     api_key: String,
 }
 
-impl Part for Filter {}
+impl RequestPart for Filter {}
 
-/// The path of a subscription.
+/// Path parameters of a subscription.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct OfSubscription {
-    /// Id or name of the API.
+    /// ID or name of the API.
     pub api_id: String,
     pub subscription_id: String,
 }
 
-impl Part for OfSubscription {}
+impl RequestPart for OfSubscription {}
 
 async fn list(
     caller: Caller,
-    given: Given<OfApi, Filter>,
+    input: Input<OfApi, Filter>,
 ) -> Result<Found<Page<Subscription>>, Problem> {
-    let filter = given.query;
+    let filter = input.query;
     let statuses = filter.statuses.into_iter();
     let request = SearchSubscriptionsRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
+        api: input.path.api_id,
         plans: filter.plan_ids,
         applications: filter.application_ids,
         statuses: statuses
@@ -281,7 +281,7 @@ async fn list(
     )))
 }
 
-/// Reads a subscription, if it is one to the API of its path.
+/// Reads a subscription and checks that it belongs to the API in the path.
 pub(super) async fn find(
     caller: &Caller,
     path: &OfSubscription,
@@ -302,20 +302,20 @@ pub(super) async fn find(
     Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message))
 }
 
-async fn get(caller: Caller, given: Given<OfSubscription>) -> Result<Found<Subscription>, Problem> {
-    Ok(Found(find(&caller, &given.path).await?.into()))
+async fn get(caller: Caller, input: Input<OfSubscription>) -> Result<Found<Subscription>, Problem> {
+    Ok(Found(find(&caller, &input.path).await?.into()))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct NewSubscription {
-    /// Id or name.
+    /// ID or name.
     #[schemars(length(min = 1))]
     application_id: String,
-    /// Id or name.
+    /// ID or name.
     #[schemars(length(min = 1))]
     plan_id: String,
-    /// A key of the client's own, instead of a random one.
+    /// Custom key to use instead of a random one.
     #[serde(default)]
     #[schemars(length(min = 8, max = 64))]
     custom_api_key: Option<String>,
@@ -323,56 +323,56 @@ struct NewSubscription {
     metadata: HashMap<String, String>,
 }
 
-impl Part for NewSubscription {}
+impl RequestPart for NewSubscription {}
 
 async fn create(
     caller: Caller,
-    given: Given<OfApi, Nothing, NewSubscription>,
+    input: Input<OfApi, Nothing, NewSubscription>,
 ) -> Result<Created<Subscription>, Problem> {
     let request = CreateSubscriptionRequest {
         environment: caller.environment.clone(),
-        api: given.path.api_id,
-        plan: given.body.plan_id,
-        application: given.body.application_id,
-        api_key: given.body.custom_api_key.unwrap_or_default(),
-        metadata: given.body.metadata,
+        api: input.path.api_id,
+        plan: input.body.plan_id,
+        application: input.body.application_id,
+        api_key: input.body.custom_api_key.unwrap_or_default(),
+        metadata: input.body.metadata,
         // As in Gravitee: a caller who may subscribe applications to an API may also accept subscriptions to it.
         accept: true,
         idempotency_key: caller.idempotency_key.clone(),
         ..CreateSubscriptionRequest::default()
     };
-    let made = caller.subscriptions().create_subscription(request).await?;
-    Ok(Created(made.into_inner().into()))
+    let created = caller.subscriptions().create_subscription(request).await?;
+    Ok(Created(created.into_inner().into()))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct SubscriptionUpdate {
-    /// None means at once.
+    /// If absent, the subscription starts immediately.
     #[serde(default)]
-    starting_at: Option<Moment>,
-    /// None means never.
+    starting_at: Option<Timestamp>,
+    /// If absent, the subscription never expires.
     #[serde(default)]
-    ending_at: Option<Moment>,
-    /// Replaces what there is.
+    ending_at: Option<Timestamp>,
+    /// Replaces the existing metadata.
     #[serde(default)]
     metadata: Option<HashMap<String, String>>,
 }
 
-impl Part for SubscriptionUpdate {}
+impl RequestPart for SubscriptionUpdate {}
 
 async fn update(
     caller: Caller,
-    given: Given<OfSubscription, Nothing, SubscriptionUpdate>,
+    input: Input<OfSubscription, Nothing, SubscriptionUpdate>,
 ) -> Result<Found<Subscription>, Problem> {
-    let found = find(&caller, &given.path).await?;
-    let ms = |moment: Option<Moment>| Some(moment.map_or(0, |moment| moment.0));
+    let found = find(&caller, &input.path).await?;
+    let ms = |timestamp: Option<Timestamp>| Some(timestamp.map_or(0, |timestamp| timestamp.0));
     let request = UpdateSubscriptionRequest {
         environment: caller.environment.clone(),
         id: found.id,
-        starting_ms: ms(given.body.starting_at),
-        ending_ms: ms(given.body.ending_at),
-        metadata: given
+        starting_ms: ms(input.body.starting_at),
+        ending_ms: ms(input.body.ending_at),
+        metadata: input
             .body
             .metadata
             .map(|entries| SubscriptionMetadata { entries }),
@@ -386,31 +386,31 @@ async fn update(
 #[serde(rename_all = "camelCase")]
 struct SubscriptionAcceptance {
     #[serde(default)]
-    starting_at: Option<Moment>,
+    starting_at: Option<Timestamp>,
     #[serde(default)]
-    ending_at: Option<Moment>,
-    /// A key of the client's own, instead of a random one.
+    ending_at: Option<Timestamp>,
+    /// Custom key to use instead of a random one.
     #[serde(default)]
     #[schemars(length(min = 8, max = 64))]
     custom_api_key: Option<String>,
 }
 
-impl Part for SubscriptionAcceptance {
+impl RequestPart for SubscriptionAcceptance {
     const PRESENCE: Presence = Presence::Optional;
 }
 
 async fn accept(
     caller: Caller,
-    given: Given<OfSubscription, Nothing, SubscriptionAcceptance>,
+    input: Input<OfSubscription, Nothing, SubscriptionAcceptance>,
 ) -> Result<Found<Subscription>, Problem> {
-    let found = find(&caller, &given.path).await?;
+    let found = find(&caller, &input.path).await?;
     let request = AcceptSubscriptionRequest {
         environment: caller.environment.clone(),
         id: found.id,
         idempotency_key: caller.idempotency_key.clone(),
-        api_key: given.body.custom_api_key.unwrap_or_default(),
-        starting_ms: given.body.starting_at.map(|moment| moment.0),
-        ending_ms: given.body.ending_at.map(|moment| moment.0),
+        api_key: input.body.custom_api_key.unwrap_or_default(),
+        starting_ms: input.body.starting_at.map(|timestamp| timestamp.0),
+        ending_ms: input.body.ending_at.map(|timestamp| timestamp.0),
     };
     let accepted = caller.subscriptions().accept_subscription(request).await?;
     Ok(Found(accepted.into_inner().into()))
@@ -418,23 +418,23 @@ async fn accept(
 
 #[derive(Debug, Deserialize, JsonSchema)]
 struct SubscriptionTransfer {
-    /// Id or name.
+    /// ID or name.
     #[serde(rename = "planId")]
     #[schemars(length(min = 1))]
     plan_id: String,
 }
 
-impl Part for SubscriptionTransfer {}
+impl RequestPart for SubscriptionTransfer {}
 
 async fn transfer(
     caller: Caller,
-    given: Given<OfSubscription, Nothing, SubscriptionTransfer>,
+    input: Input<OfSubscription, Nothing, SubscriptionTransfer>,
 ) -> Result<Found<Subscription>, Problem> {
-    let found = find(&caller, &given.path).await?;
+    let found = find(&caller, &input.path).await?;
     let request = TransferSubscriptionRequest {
         environment: caller.environment.clone(),
         id: found.id,
-        plan: given.body.plan_id,
+        plan: input.body.plan_id,
         idempotency_key: caller.idempotency_key.clone(),
     };
     let moved = caller
@@ -444,8 +444,8 @@ async fn transfer(
     Ok(Found(moved.into_inner().into()))
 }
 
-/// The request for a step in the life of the subscription of a path.
-async fn step(
+/// Builds the lifecycle request for the subscription in `path`.
+async fn action_request(
     caller: &Caller,
     path: &OfSubscription,
 ) -> Result<SubscriptionActionRequest, Problem> {
@@ -458,36 +458,36 @@ async fn step(
 
 async fn reject(
     caller: Caller,
-    given: Given<OfSubscription>,
+    input: Input<OfSubscription>,
 ) -> Result<Found<Subscription>, Problem> {
-    let request = step(&caller, &given.path).await?;
+    let request = action_request(&caller, &input.path).await?;
     let rejected = caller.subscriptions().reject_subscription(request).await?;
     Ok(Found(rejected.into_inner().into()))
 }
 
 async fn pause(
     caller: Caller,
-    given: Given<OfSubscription>,
+    input: Input<OfSubscription>,
 ) -> Result<Found<Subscription>, Problem> {
-    let request = step(&caller, &given.path).await?;
+    let request = action_request(&caller, &input.path).await?;
     let paused = caller.subscriptions().pause_subscription(request).await?;
     Ok(Found(paused.into_inner().into()))
 }
 
 async fn resume(
     caller: Caller,
-    given: Given<OfSubscription>,
+    input: Input<OfSubscription>,
 ) -> Result<Found<Subscription>, Problem> {
-    let request = step(&caller, &given.path).await?;
+    let request = action_request(&caller, &input.path).await?;
     let resumed = caller.subscriptions().resume_subscription(request).await?;
     Ok(Found(resumed.into_inner().into()))
 }
 
 async fn close(
     caller: Caller,
-    given: Given<OfSubscription>,
+    input: Input<OfSubscription>,
 ) -> Result<Found<Subscription>, Problem> {
-    let request = step(&caller, &given.path).await?;
+    let request = action_request(&caller, &input.path).await?;
     let closed = caller.subscriptions().close_subscription(request).await?;
     Ok(Found(closed.into_inner().into()))
 }

@@ -1,4 +1,4 @@
-//! Questions that change nothing: they are asked as dry runs of what would be done.
+//! Verification endpoints, implemented as dry runs.
 
 use http::Method;
 use schemars::JsonSchema;
@@ -10,10 +10,10 @@ use uuid::Uuid;
 
 use super::{OfApi, Operations, apis};
 use crate::{
-    answer::{Entity, Found},
     caller::Caller,
-    input::{Given, Nothing, Part, stored},
+    input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
+    response::{Entity, Found},
 };
 
 pub(super) fn operations() -> Operations {
@@ -21,35 +21,35 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "verifyPaths",
             (Method::POST, "/apis/_verify/paths"),
-            "Says whether an HTTP API could have these paths",
+            "Checks whether an HTTP API can use these paths",
             paths,
         )?,
         Operation::new(
             "verifyHosts",
             (Method::POST, "/apis/_verify/hosts"),
-            "Says whether a TCP or Kafka API could have these hosts",
+            "Checks whether a TCP or Kafka API can use these hosts",
             hosts,
         )?,
         Operation::new(
             "verifyApiDeployment",
             (Method::POST, "/apis/{apiId}/deployments/_verify"),
-            "Says whether edges could run the draft",
+            "Checks whether the draft can be deployed",
             deployment,
         )?,
         Operation::new(
             "getApiDeploymentVerification",
             (Method::GET, "/apis/{apiId}/deployments/_verify"),
-            "Says whether edges could run the draft, as POST does",
+            "Checks whether the draft can be deployed; same as POST",
             deployment,
         )?,
     ])
 }
 
-/// Whether something could be done.
+/// Result of a verification.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Verdict {
     ok: bool,
-    /// Why not.
+    /// Reason for the failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
 }
@@ -59,14 +59,14 @@ impl Entity for Verdict {}
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct PathsToVerify {
-    /// The API they are for, unless it is new.
+    /// The API that will use the hosts, unless it is new.
     #[serde(default)]
     api_id: Option<String>,
     #[schemars(length(min = 1))]
     paths: Vec<HttpPath>,
 }
 
-impl Part for PathsToVerify {}
+impl RequestPart for PathsToVerify {}
 
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 struct HttpPath {
@@ -77,10 +77,10 @@ struct HttpPath {
 
 async fn paths(
     caller: Caller,
-    given: Given<Nothing, Nothing, PathsToVerify>,
+    input: Input<Nothing, Nothing, PathsToVerify>,
 ) -> Result<Found<Verdict>, Problem> {
     let listener = json!({
-        "type": "http", "paths": given.body.paths, "entrypoints": [{"type": "http-proxy"}],
+        "type": "http", "paths": input.body.paths, "entrypoints": [{"type": "http-proxy"}],
     });
     let group = json!({
         "name": "default", "type": "http-proxy",
@@ -88,18 +88,18 @@ async fn paths(
             {"name": "first", "type": "http-proxy", "configuration": {"target": "http://localhost"}},
         ],
     });
-    listeners(&caller, given.body.api_id, &listener, &group).await
+    verify_listener(&caller, input.body.api_id, &listener, &group).await
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct HostsToVerify {
-    /// The API they are for, unless it is new.
+    /// The API that will use the hosts, unless it is new.
     #[serde(default)]
     api_id: Option<String>,
     #[schemars(length(min = 1))]
     hosts: Vec<String>,
-    /// TCP if there is none.
+    /// Defaults to TCP.
     #[serde(default)]
     listener_type: Option<ListenerType>,
 }
@@ -112,17 +112,17 @@ enum ListenerType {
     Kafka,
 }
 
-impl Part for HostsToVerify {}
+impl RequestPart for HostsToVerify {}
 
 async fn hosts(
     caller: Caller,
-    given: Given<Nothing, Nothing, HostsToVerify>,
+    input: Input<Nothing, Nothing, HostsToVerify>,
 ) -> Result<Found<Verdict>, Problem> {
-    if given.body.listener_type == Some(ListenerType::Kafka) {
-        return kafka_host(&caller, given.body).await;
+    if input.body.listener_type == Some(ListenerType::Kafka) {
+        return kafka_host(&caller, input.body).await;
     }
     let listener = json!({
-        "type": "tcp", "hosts": given.body.hosts, "entrypoints": [{"type": "tcp-proxy"}],
+        "type": "tcp", "hosts": input.body.hosts, "entrypoints": [{"type": "tcp-proxy"}],
     });
     let group = json!({
         "name": "default", "type": "tcp-proxy",
@@ -131,14 +131,14 @@ async fn hosts(
              "configuration": {"target": {"host": "localhost", "port": 1}}},
         ],
     });
-    listeners(&caller, given.body.api_id, &listener, &group).await
+    verify_listener(&caller, input.body.api_id, &listener, &group).await
 }
 
 async fn kafka_host(caller: &Caller, body: HostsToVerify) -> Result<Found<Verdict>, Problem> {
     let [host] = body.hosts.as_slice() else {
         return Ok(Found(Verdict {
             ok: false,
-            reason: Some("a Kafka listener has one host".to_owned()),
+            reason: Some("a Kafka listener must have exactly one host".to_owned()),
         }));
     };
     let listener =
@@ -149,11 +149,11 @@ async fn kafka_host(caller: &Caller, body: HostsToVerify) -> Result<Found<Verdic
             {"name": "first", "type": "native-kafka", "configuration": {"bootstrapServers": "localhost:9092"}},
         ],
     });
-    listeners(caller, body.api_id, &listener, &group).await
+    verify_listener(caller, body.api_id, &listener, &group).await
 }
 
-/// Asks whether an API with one listener could be stored: a new one, or in the place of `api`.
-async fn listeners(
+/// Dry-runs an API with one listener, either as a new API or replacing `api`.
+async fn verify_listener(
     caller: &Caller,
     api: Option<String>,
     listener: &Value,
@@ -179,9 +179,9 @@ async fn listeners(
     dry_run(caller, &document, false).await
 }
 
-async fn deployment(caller: Caller, given: Given<OfApi>) -> Result<Found<Verdict>, Problem> {
-    let api = apis::find(&caller, &given.path.api_id).await?;
-    dry_run(&caller, &stored(&api.document)?, true).await
+async fn deployment(caller: Caller, input: Input<OfApi>) -> Result<Found<Verdict>, Problem> {
+    let api = apis::find(&caller, &input.path.api_id).await?;
+    dry_run(&caller, &parse_document(&api.document)?, true).await
 }
 
 async fn dry_run(
@@ -199,15 +199,15 @@ async fn dry_run(
         deploy,
         ..ApplyRequest::default()
     };
-    let Err(refused) = caller.apis().apply(request).await else {
+    let Err(rejection) = caller.apis().apply(request).await else {
         return Ok(Found(Verdict {
             ok: true,
             reason: None,
         }));
     };
-    let violations = status::field_violations(&refused);
+    let violations = status::field_violations(&rejection);
     if violations.is_empty() {
-        return Err(refused.into());
+        return Err(rejection.into());
     }
     let reasons = violations
         .iter()

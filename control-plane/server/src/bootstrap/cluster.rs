@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tidegate_consensus::{Consensus, Member, ProposeError};
-use tidegate_control_auth::keys::{AUTHORITY_LIFE, ClusterFile, KeyError, KeyHolder};
-use tidegate_control_peers::Scope;
+use tidegate_control_auth::keys::{AUTHORITY_LIFETIME, ClusterFile, KeyError, KeyHolder};
+use tidegate_control_peers::AddressScope;
 use tidegate_identity::first_authority;
 use tidegate_state::{AuthorityRecord, ClusterRecord, Reply, query};
 use tidegate_telemetry::service_manager;
@@ -13,37 +13,37 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 
 use super::{error::BootstrapError, first_transaction::first_transaction};
-use crate::{config::KeyFiles, health::standing};
+use crate::{config::KeyFiles, health::ready_status};
 
-/// Time one attempt to propose gets; attempts go on until a quorum is there.
+/// Timeout of one proposal attempt. Attempts continue until there is a quorum.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Pause between attempts.
-const PAUSE: Duration = Duration::from_millis(200);
+/// Delay between attempts.
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// Makes the file with the cluster key and the first certificate authority.
+/// Generates the cluster key and the first CA.
 pub(crate) fn cluster_file(cluster_id: &str) -> Result<ClusterFile, BootstrapError> {
-    let made = ClusterFile::make(|keys| {
-        let kept = keys.make_authority()?;
+    let file = ClusterFile::generate(|keys| {
+        let sealed = keys.generate_authority()?;
         let certificate = first_authority(
-            &keys.authority(&kept)?,
+            &keys.authority(&sealed)?,
             cluster_id,
             OffsetDateTime::now_utc(),
-            AUTHORITY_LIFE,
+            AUTHORITY_LIFETIME,
         );
         Ok(AuthorityRecord {
             number: 1,
             certificate: Bytes::copy_from_slice(&certificate.map_err(KeyError::from)?),
-            key: kept,
+            key: sealed,
             ..AuthorityRecord::default()
         })
     });
-    Ok(made?)
+    Ok(file?)
 }
 
-/// Refuses a first member that the others, who come later, would look for where nobody is.
+/// Rejects an initial member with an unspecified address, which later members could not reach.
 pub(crate) fn check_reachable(member: &Member) -> Result<(), BootstrapError> {
     let mut addresses = [&member.raft_address, &member.grpc_address].into_iter();
-    match addresses.find(|address| Scope::of(address) == Scope::Unspecified) {
+    match addresses.find(|address| AddressScope::of(address) == AddressScope::Unspecified) {
         Some(address) => Err(BootstrapError::Unreachable(address.clone())),
         None => Ok(()),
     }
@@ -59,17 +59,17 @@ pub(crate) async fn create(
     keys: &dyn KeyHolder,
 ) -> Result<(), BootstrapError> {
     // After a crash the state may be behind the log, and a new root must never replace a real one.
-    let begun = Instant::now();
+    let started = Instant::now();
     while consensus.is_initialized() {
         let confirmed = consensus.read_index(PROPOSE_TIMEOUT).await;
         if confirmed.is_ok() {
             break;
         }
         tracing::info!("waiting for a quorum to see whether the cluster exists");
-        if let Some(standing) = standing(&confirmed, begun.elapsed()) {
-            service_manager::ready(standing);
+        if let Some(status) = ready_status(&confirmed, started.elapsed()) {
+            service_manager::ready(status);
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
     if query::cluster(&consensus.state())?.is_some() {
         return Ok(());
@@ -87,21 +87,21 @@ pub(crate) async fn create(
                 tracing::info!(cluster_id, %root_key, "cluster created; take the root key offline");
                 return Ok(());
             }
-            // Somebody else, or this node before a crash, was first.
+            // Another node, or this one before a crash, already created the cluster.
             Ok(Reply::Conflict { .. }) => return Ok(()),
             Ok(Reply::Rejected {
                 code,
                 message,
                 path,
             }) => {
-                return Err(BootstrapError::Refused(format!(
+                return Err(BootstrapError::Rejected(format!(
                     "{code} at {path}: {message}"
                 )));
             }
             Err(ProposeError::NoLeader | ProposeError::Timeout) => {
                 tracing::info!("waiting for a quorum to create the cluster");
                 service_manager::ready("waiting for a majority of the voters");
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(RETRY_DELAY).await;
             }
             Err(error) => return Err(BootstrapError::Propose(error)),
         }
@@ -111,18 +111,18 @@ pub(crate) async fn create(
 /// Waits until this node has applied the first transaction.
 pub(crate) async fn await_cluster(consensus: &Consensus) -> Result<ClusterRecord, BootstrapError> {
     let mut status = consensus.watch_status();
-    let mut told = false;
+    let mut logged = false;
     loop {
         status.mark_unchanged();
         if let Some(cluster) = query::cluster(&consensus.state())? {
             return Ok(cluster.value);
         }
-        if !told {
+        if !logged {
             tracing::info!("waiting for a cluster; see tidegate cluster add");
             service_manager::ready(
                 "waiting to be added to the cluster: tidegate cluster add HOST:PORT",
             );
-            told = true;
+            logged = true;
         }
         status
             .changed()

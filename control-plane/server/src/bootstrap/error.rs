@@ -9,7 +9,7 @@ use tidegate_control_auth::{
 use tidegate_state::ReadError;
 use tidegate_view::SignError;
 
-/// Why a cluster cannot be born or joined.
+/// Error creating or joining a cluster.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BootstrapError {
     #[error(transparent)]
@@ -21,18 +21,18 @@ pub(crate) enum BootstrapError {
     #[error(transparent)]
     Key(#[from] KeyError),
     #[error(
-        "the data directory holds no cluster: start once with --bootstrap to make one, or with --join to get into one"
+        "the data directory holds no cluster: start once with --bootstrap to create one, or with --join to join one"
     )]
     NoCluster,
     #[error(
-        "nobody reaches this node at {0}: other nodes and edges are told where it is, so say by which name or address they \
-         find it (--advertise HOST)"
+        "other nodes and edges cannot reach this node at {0}: set the name or address that \
+         they should use (--advertise HOST)"
     )]
     Unreachable(String),
     #[error("cannot form the cluster")]
     Form(#[source] tidegate_consensus::Error),
-    #[error("the first transaction was refused: {0}")]
-    Refused(String),
+    #[error("the first transaction was rejected: {0}")]
+    Rejected(String),
     #[error("the node was shut down")]
     Shutdown,
     #[error("cannot propose the first transaction")]

@@ -1,4 +1,4 @@
-//! The files of a new cluster: each is read if it exists and made if it does not.
+//! Files of a new cluster. Each is read if it exists and created otherwise.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use tidegate_view::FileSigner;
 
 use super::error::BootstrapError;
 
-/// File with the name of the cluster.
+/// File that holds the cluster ID.
 const CLUSTER_ID: &str = "cluster-id";
 
 fn invalid(what: &'static str, path: &Path) -> BootstrapError {
@@ -26,7 +26,7 @@ fn text(what: &'static str, path: &Path) -> Result<Option<String>, BootstrapErro
     }
 }
 
-/// Reads the root key, or makes one.
+/// Reads or generates the root key.
 pub(super) fn root_key(path: &Path) -> Result<FileSigner, BootstrapError> {
     if let Some(pkcs8) = private_file::read(path)? {
         return FileSigner::from_pkcs8(&pkcs8).map_err(|_sign| invalid("key", path));
@@ -36,7 +36,7 @@ pub(super) fn root_key(path: &Path) -> Result<FileSigner, BootstrapError> {
     Ok(FileSigner::from_pkcs8(&pkcs8)?)
 }
 
-/// Reads a token, or makes one.
+/// Reads or generates a token.
 pub(super) fn token(path: &Path) -> Result<Token, BootstrapError> {
     if let Some(text) = text("token", path)? {
         return Token::parse(&text).ok_or_else(|| invalid("token", path));
@@ -46,18 +46,18 @@ pub(super) fn token(path: &Path) -> Result<Token, BootstrapError> {
     Ok(token)
 }
 
-/// The name of a lone node's cluster: made up once, then kept in the data directory.
+/// Returns the cluster ID of a standalone node, generated once and stored in the data directory.
 pub(crate) fn cluster_id(data_dir: &Path) -> Result<String, BootstrapError> {
     if let Some(id) = text("cluster id", &data_dir.join(CLUSTER_ID))? {
         return Ok(id);
     }
     let id = format!("tidegate-{}", random_hex::<8>()?);
-    keep_cluster_id(data_dir, &id)?;
+    store_cluster_id(data_dir, &id)?;
     Ok(id)
 }
 
-/// Notes which cluster the node of a data directory belongs to.
-pub(crate) fn keep_cluster_id(data_dir: &Path, id: &str) -> Result<(), BootstrapError> {
+/// Stores the cluster ID in a data directory.
+pub(crate) fn store_cluster_id(data_dir: &Path, id: &str) -> Result<(), BootstrapError> {
     let path = data_dir.join(CLUSTER_ID);
     Ok(private_file::write(&path, format!("{id}\n").as_bytes())?)
 }
@@ -69,20 +69,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_exists_is_used_again() {
+    fn reuses_existing_files() {
         let directory = tempfile::tempdir().unwrap();
         let path = |name: &str| directory.path().join(name);
         let key = root_key(&path("key")).unwrap();
         let again = root_key(&path("key")).unwrap();
         assert_eq!(again.public_key(), key.public_key());
-        let made = token(&path("token")).unwrap();
-        assert_eq!(token(&path("token")).unwrap(), made);
+        let created = token(&path("token")).unwrap();
+        assert_eq!(token(&path("token")).unwrap(), created);
         let id = cluster_id(directory.path()).unwrap();
         assert_eq!(cluster_id(directory.path()).unwrap(), id);
     }
 
     #[test]
-    fn a_broken_file_is_named_and_never_replaced() {
+    fn reports_corrupt_file_without_replacing_it() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("token");
         private_file::write(&path, b"not a token").unwrap();

@@ -23,7 +23,7 @@ use crate::config::KeyFiles;
 /// Epoch of a new cluster.
 const EPOCH: u64 = 1;
 
-/// Everything a new cluster begins with, as one transaction.
+/// Builds the transaction that creates a cluster.
 pub(super) fn first_transaction(
     cluster_id: &str,
     files: &KeyFiles,
@@ -31,8 +31,8 @@ pub(super) fn first_transaction(
     keys: &dyn KeyHolder,
 ) -> Result<Txn, BootstrapError> {
     let root = files::root_key(&files.root_key)?;
-    let kept = keys.make_signer()?;
-    let signer = keys.signer(&kept)?;
+    let sealed = keys.generate_signer()?;
+    let signer = keys.signer(&sealed)?;
     let keyset = first_keyset(cluster_id, &root, &*signer);
     let signed = SignedKeyset::sign(&keyset, &[&root])?;
     let admin = files::token(&files.admin_token)?;
@@ -62,9 +62,9 @@ pub(super) fn first_transaction(
         PutSigningKey {
             record: SigningKeyRecord {
                 id: signer.key_id().to_owned(),
-                key: kept,
+                key: sealed,
             },
-            forgotten: Vec::new(),
+            removed_ids: Vec::new(),
         }
         .into(),
         PutToken {
@@ -80,7 +80,7 @@ pub(super) fn first_transaction(
         })
     }));
     Ok(Txn {
-        // The pepper differs from attempt to attempt; the precondition is what makes it once.
+        // The pepper differs between attempts, so the precondition is what prevents duplicates.
         idempotency_key: String::new(),
         actor: "bootstrap".to_owned(),
         time_ms: now_ms,
@@ -95,7 +95,7 @@ pub(super) fn first_transaction(
     })
 }
 
-/// One root vouches for one signing key.
+/// Builds a keyset with one root and one signing key.
 fn first_keyset(cluster_id: &str, root: &dyn Signer, signer: &dyn Signer) -> Keyset {
     Keyset {
         version: 1,

@@ -1,11 +1,10 @@
-//! The birth of a cluster: its trust root, its first tokens and its first environment.
+//! Cluster bootstrap: creates the trust root, the first token and the first environment.
 //!
-//! The node started with `--bootstrap` makes the files, then proposes one transaction that demands
-//! that no cluster exists. Files that are there already are used again, so a crash at any point is
-//! followed by the same proposal; a cluster that exists leaves the files alone.
+//! The node started with `--bootstrap` creates the files, then proposes one transaction with the
+//! precondition that no cluster exists. Existing files are reused, so a crash at any point leads to
+//! the same proposal; if the cluster exists, the files are left alone.
 //!
-//! `root.key` signs keysets and nothing else. No program needs it before keys are rotated: take it
-//! offline.
+//! `root.key` only signs keysets. It is not needed until keys are rotated, so keep it offline.
 
 mod cluster;
 mod error;
@@ -15,5 +14,5 @@ mod first_transaction;
 pub(crate) use self::{
     cluster::{await_cluster, check_reachable, cluster_file, create},
     error::BootstrapError,
-    files::{cluster_id, keep_cluster_id},
+    files::{cluster_id, store_cluster_id},
 };

@@ -7,13 +7,13 @@ use tidegate_input::{ReadError, SettingsError};
 use super::peers::PeersError;
 use crate::node::NodeError;
 
-/// Why a node does not start with the settings given.
+/// Error in the settings of a node.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConfigError {
     /// The file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The file is not TOML or has a key it must not have.
+    /// The file is not valid TOML or has an unknown key.
     #[error("configuration file {path} is invalid")]
     Parse {
         path: PathBuf,
@@ -32,7 +32,7 @@ pub(crate) enum ConfigError {
         setting: &'static str,
         reason: &'static str,
     },
-    /// The data directory does not say which node it belongs to.
+    /// The node ID cannot be read from the data directory.
     #[error(transparent)]
     Node(#[from] NodeError),
 }

@@ -1,4 +1,4 @@
-//! Where the join bundle of this node is.
+//! Source of this node's join bundle.
 
 use std::path::PathBuf;
 

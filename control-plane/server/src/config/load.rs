@@ -16,22 +16,26 @@ impl Config {
         Self::resolve(merge(flags, file)?)
     }
 
-    /// The same for a node that becomes a cluster of its own, and so ignores how to join another one.
-    pub(crate) fn load_alone(flags: RawConfig, file: Option<&Path>) -> Result<Self, ConfigError> {
+    /// Like `load`, but ignores the join setting, for a node that becomes a new single-node
+    /// cluster.
+    pub(crate) fn load_standalone(
+        flags: RawConfig,
+        file: Option<&Path>,
+    ) -> Result<Self, ConfigError> {
         let mut merged = merge(flags, file)?;
         merged.join = None;
         Self::resolve(merged)
     }
 
     fn resolve(mut merged: RawConfig) -> Result<Self, ConfigError> {
-        let known = NodeFile::id_in(&data_dir(&merged))?;
-        if merged.join.is_some() && merged.node_id.is_some() && known.is_none() {
+        let stored_id = NodeFile::id_in(&data_dir(&merged))?;
+        if merged.join.is_some() && merged.node_id.is_some() && stored_id.is_none() {
             return Err(ConfigError::Invalid {
                 setting: "node-id",
-                reason: "a node that joins is given its number".to_owned(),
+                reason: "a joining node is assigned its number".to_owned(),
             });
         }
-        merged.node_id = merged.node_id.or(known);
+        merged.node_id = merged.node_id.or(stored_id);
         Self::validate(&merged)
     }
 }

@@ -1,6 +1,6 @@
-//! The settings of a node: read from flags, environment and file, validated once, then fixed.
+//! Node settings: read from flags, environment and file, validated once, then immutable.
 //!
-//! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default named here.
+//! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default defined here.
 
 mod describe;
 mod error;

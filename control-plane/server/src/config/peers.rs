@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fmt};
 
-/// Most nodes one cluster may have; five voters survive two failures, the rest are learners.
+/// Maximum cluster size. Five voters tolerate two failures; the rest are learners.
 const PEERS_MAX: usize = 32;
 
 /// One node of the cluster.
@@ -15,11 +15,11 @@ pub(crate) struct Peer {
     pub grpc_port: u16,
 }
 
-/// Why a list of nodes does not parse.
+/// Error parsing a list of nodes.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PeersError {
     #[error("{0:?} is not of the form id=host:raftport/grpcport")]
-    Form(String),
+    Malformed(String),
     #[error("node {0} is listed twice")]
     Duplicate(u64),
     #[error("more than {PEERS_MAX} nodes")]
@@ -59,7 +59,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Peer>, PeersError> {
         .map(str::trim)
         .filter(|item| !item.is_empty())
     {
-        let peer = parse_one(item).ok_or_else(|| PeersError::Form(item.to_owned()))?;
+        let peer = parse_one(item).ok_or_else(|| PeersError::Malformed(item.to_owned()))?;
         if !seen.insert(peer.id) {
             return Err(PeersError::Duplicate(peer.id));
         }

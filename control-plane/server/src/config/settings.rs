@@ -3,13 +3,13 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use tidegate_control_admin::RestrictedDomains;
-use tidegate_control_distribution::dynamic_values::Reach;
+use tidegate_control_distribution::dynamic_values::EgressConfig;
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;
 
 use super::{join::JoinSource, peers::Peer};
 
-/// The pace of the consensus protocol.
+/// Timing profile of the consensus protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Timing {
     Lan,
@@ -17,39 +17,41 @@ pub(crate) enum Timing {
     Dev,
 }
 
-/// Where the secrets of a node live.
+/// Paths of a node's secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct KeyFiles {
-    /// What nodes share.
+    /// Secrets shared by all nodes.
     pub cluster_key: PathBuf,
-    /// Private key of the trust root; made at bootstrap and taken offline by the operator.
+    /// Private key of the trust root, created at bootstrap and taken offline by the operator.
     pub root_key: PathBuf,
     pub admin_token: PathBuf,
 }
 
-/// What certificates say, beside who they are for.
+/// Certificate settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Certificates {
-    /// Where the authorities are written.
+    /// File that the CA certificates are written to.
     pub ca_file: PathBuf,
-    /// Names and addresses of this node that it cannot know itself.
+    /// Additional names and addresses of this node, which it cannot discover itself.
     pub hosts: Vec<String>,
-    pub life: Duration,
+    pub lifetime: Duration,
 }
 
-/// This node's place in its cluster.
+/// Cluster membership settings of this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Placement {
-    /// 0 before a node that joins has got its number.
+pub(crate) struct MembershipConfig {
+    /// 0 until a joining node has been assigned its ID.
     pub node_id: u64,
-    /// `None` for a lone node, which makes one up, and for one that joins: then the data directory knows.
+    /// `None` for a standalone node, which generates one, and for a joining node, which stores it
+    /// in the data directory.
     pub cluster_id: Option<String>,
-    /// All members, this node included; empty for a lone node.
+    /// All members, including this node; empty for a standalone node.
     pub peers: Vec<Peer>,
-    /// Where others reach a lone node, if not where it listens; an IPv6 address has its brackets.
+    /// Advertised host of a standalone node, if different from its listen address. An IPv6 address
+    /// includes brackets.
     pub advertise: Option<String>,
     pub bootstrap: bool,
-    /// How this node gets into a running cluster, if it is not in one.
+    /// Join bundle for joining a running cluster, unless already a member.
     pub join: Option<JoinSource>,
     /// Region label, may be empty.
     pub region: String,
@@ -60,8 +62,8 @@ pub(crate) struct Placement {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RestPort {
     pub address: SocketAddr,
-    /// True if the operator named the address: then no other will do.
-    pub is_given: bool,
+    /// Whether the operator set the address, in which case there is no fallback port.
+    pub is_explicit: bool,
     /// Origins that browsers may call it from.
     pub origins: Option<Origins>,
 }
@@ -73,16 +75,16 @@ pub(crate) struct Config {
     pub grpc: SocketAddr,
     pub raft: SocketAddr,
     pub rest: RestPort,
-    pub placement: Placement,
+    pub membership: MembershipConfig,
     pub certificates: Certificates,
     pub keys: KeyFiles,
     pub log_format: LogFormat,
-    /// How providers of entries are called.
-    pub reach: Reach,
-    /// What the hosts of APIs are held to.
+    /// Outbound HTTP settings for dynamic value providers.
+    pub egress: EgressConfig,
+    /// Domains that API hosts are restricted to.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
-    /// Free space below which writes are refused.
+    /// Free space below which writes are rejected.
     pub disk_reserve_mib: u64,
-    /// Edges served at a time.
+    /// Maximum number of edges served at a time.
     pub edges_max: usize,
 }

@@ -24,17 +24,17 @@ fn with_peers() -> RawConfig {
 }
 
 #[test]
-fn defaults_describe_a_lone_node_on_loopback() {
+fn defaults_to_standalone_on_loopback() {
     let config = Config::validate(&raw()).unwrap();
     assert_eq!(config.grpc, "127.0.0.1:7400".parse().unwrap());
     assert_eq!(config.raft, "127.0.0.1:7401".parse().unwrap());
-    assert_eq!(config.placement.node_id, 1);
-    assert!(config.placement.peers.is_empty());
-    assert!(!config.placement.bootstrap);
+    assert_eq!(config.membership.node_id, 1);
+    assert!(config.membership.peers.is_empty());
+    assert!(!config.membership.bootstrap);
 }
 
 #[test]
-fn a_flag_wins_over_the_file_and_the_file_over_the_default() {
+fn flag_overrides_file_overrides_default() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("control.toml");
     fs::write(
@@ -47,14 +47,14 @@ fn a_flag_wins_over_the_file_and_the_file_over_the_default() {
         ..raw()
     };
     let config = Config::load(flags, Some(&path)).unwrap();
-    assert_eq!(config.placement.node_id, 3);
+    assert_eq!(config.membership.node_id, 3);
     assert_eq!(config.grpc, "127.0.0.1:9000".parse().unwrap());
-    assert!(config.placement.bootstrap);
+    assert!(config.membership.bootstrap);
     assert_eq!(config.raft, "127.0.0.1:7401".parse().unwrap());
 }
 
 #[test]
-fn a_file_from_windows_with_arrays_means_the_same() {
+fn accepts_windows_file_with_arrays() {
     let file = tempfile::NamedTempFile::new().unwrap();
     fs::write(&file, "hosts = 'a,b'\nnode-id = 3\n").unwrap();
     let plain = read_file(file.path()).unwrap();
@@ -64,7 +64,7 @@ fn a_file_from_windows_with_arrays_means_the_same() {
 }
 
 #[test]
-fn an_unknown_key_of_the_file_is_refused_by_name() {
+fn rejects_unknown_key_by_name() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("control.toml");
     fs::write(&path, "node-di = 7\n").unwrap();
@@ -76,16 +76,16 @@ fn an_unknown_key_of_the_file_is_refused_by_name() {
 }
 
 #[test]
-fn a_reason_is_said_once() {
+fn error_reason_is_not_repeated() {
     let peers = Some("1=2".to_owned());
     let error = Config::validate(&RawConfig { peers, ..raw() }).unwrap_err();
-    let said = format!("{:#}", anyhow::Error::from(error));
-    assert!(said.starts_with("peers: "), "{said}");
-    assert_eq!(said.matches("not of the form").count(), 1, "{said}");
+    let message = format!("{:#}", anyhow::Error::from(error));
+    assert!(message.starts_with("peers: "), "{message}");
+    assert_eq!(message.matches("not of the form").count(), 1, "{message}");
 }
 
 #[test]
-fn settings_that_do_not_fit_together_are_refused() {
+fn rejects_conflicting_settings() {
     let check = |change: fn(&mut RawConfig), expected: &str| {
         let mut raw = with_peers();
         change(&mut raw);
@@ -105,10 +105,13 @@ fn settings_that_do_not_fit_together_are_refused() {
     }
     check(
         |raw| raw.advertise = Some("n1".to_owned()),
-        "not with peers",
+        "cannot be combined with peers",
     );
     check(|raw| raw.node_id = Some(9), "this node (9)");
-    check(|raw| raw.join = Some("n.join".to_owned()), "join: not with");
+    check(
+        |raw| raw.join = Some("n.join".to_owned()),
+        "join: cannot be combined with",
+    );
     check(|raw| raw.region = Some("a\nb".to_owned()), "region");
     check(|raw| raw.node_id = Some(0), "0 is not a node number");
     check(|raw| raw.cluster_id = Some("a b".to_owned()), "cluster-id");
@@ -129,16 +132,16 @@ fn settings_that_do_not_fit_together_are_refused() {
     );
     check(
         |raw| raw.raft = Some("127.0.0.1:7400".parse().unwrap()),
-        "is the gRPC address too",
+        "is also the gRPC address",
     );
 }
 
 #[test]
-fn a_lone_node_may_say_where_others_reach_it() {
+fn standalone_node_can_advertise() {
     let check = |given: &str, expected: Option<&str>| {
         let advertise = Some(given.to_owned());
         let config = Config::validate(&RawConfig { advertise, ..raw() });
-        let found = config.ok().and_then(|config| config.placement.advertise);
+        let found = config.ok().and_then(|config| config.membership.advertise);
         assert_eq!(found.as_deref(), expected, "{given}");
     };
     check("node-1.example.com", Some("node-1.example.com"));
@@ -151,7 +154,7 @@ fn a_lone_node_may_say_where_others_reach_it() {
 }
 
 #[test]
-fn a_node_that_joins_chooses_neither_number_nor_cluster() {
+fn joining_node_cannot_set_ids() {
     let directory = tempfile::tempdir().unwrap();
     let joins = RawConfig {
         data_dir: Some(directory.path().to_owned()),
@@ -159,24 +162,24 @@ fn a_node_that_joins_chooses_neither_number_nor_cluster() {
         ..raw()
     };
     let config = Config::load(joins.clone(), None).unwrap();
-    assert_eq!(config.placement.node_id, 0, "it has none yet");
+    assert_eq!(config.membership.node_id, 0, "it has none yet");
     assert!(!config.describe().contains("node-id"));
     let numbered = RawConfig {
         node_id: Some(7),
         ..joins.clone()
     };
-    let refused = Config::load(numbered.clone(), None).unwrap_err();
-    assert!(refused.to_string().contains("is given its number"));
+    let rejection = Config::load(numbered.clone(), None).unwrap_err();
+    assert!(rejection.to_string().contains("is assigned its number"));
 
     NodeFile::open(directory.path(), 7).unwrap();
     for settings in [joins, numbered] {
         let config = Config::load(settings, None).unwrap();
-        assert_eq!(config.placement.node_id, 7, "it has joined as that one");
+        assert_eq!(config.membership.node_id, 7, "it has joined as that one");
     }
 }
 
 #[test]
-fn a_node_that_becomes_a_cluster_of_its_own_keeps_the_settings_it_has_joined_with() {
+fn standalone_load_ignores_join() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("control.toml");
     let data_dir = directory.path().join("data");
@@ -187,12 +190,15 @@ fn a_node_that_becomes_a_cluster_of_its_own_keeps_the_settings_it_has_joined_wit
         ..raw()
     };
     assert!(Config::load(numbered.clone(), Some(&file)).is_err());
-    let config = Config::load_alone(numbered, Some(&file)).unwrap();
-    assert_eq!((config.placement.node_id, config.placement.join), (7, None));
+    let config = Config::load_standalone(numbered, Some(&file)).unwrap();
+    assert_eq!(
+        (config.membership.node_id, config.membership.join),
+        (7, None)
+    );
 }
 
 #[test]
-fn the_description_reads_back_as_the_same_configuration() {
+fn description_round_trips() {
     // Every setting, so that the next one is not forgotten.
     let settings = RawConfig {
         data_dir: Some("data \"one\"".into()),
@@ -234,7 +240,7 @@ fn the_description_reads_back_as_the_same_configuration() {
 }
 
 #[test]
-fn a_description_names_secrets_and_shows_none() {
+fn description_hides_secrets() {
     let settings = RawConfig {
         join: Some("{\"token\": \"hush\"}".to_owned()),
         system_proxy: Some("http://me:hush@proxy:3128".to_owned()),

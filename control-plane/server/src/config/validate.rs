@@ -8,7 +8,7 @@ use std::{
 };
 
 use tidegate_control_admin::{InvalidDomains, RestrictedDomains};
-use tidegate_control_distribution::dynamic_values::{InvalidProxy, Reach, SystemProxy};
+use tidegate_control_distribution::dynamic_values::{EgressConfig, InvalidProxy, SystemProxy};
 use tidegate_telemetry::LogFormat;
 
 use super::{
@@ -16,32 +16,34 @@ use super::{
     join::JoinSource,
     peers::{self, PeersError},
     raw::RawConfig,
-    settings::{Certificates, Config, KeyFiles, Placement, RestPort, Timing},
+    settings::{Certificates, Config, KeyFiles, MembershipConfig, RestPort, Timing},
 };
 
-/// Where a node keeps its data unless told otherwise: relative, so that a trial needs no root.
+/// Default data directory. It is relative, so that a trial run needs no root.
 const DATA_DIR: &str = "tidegate-data/control";
-/// Port of the operator and edge API; loopback until an operator decides to expose it.
+/// Default address of the operator and edge API: loopback until an operator exposes it.
 const GRPC: &str = "127.0.0.1:7400";
-/// Port between nodes.
+/// Default address for traffic between nodes.
 const RAFT: &str = "127.0.0.1:7401";
-/// Port of the REST API.
+/// Default address of the REST API.
 const REST: &str = "127.0.0.1:8083";
-/// Number of a lone node.
+/// Node ID of a standalone node.
 const NODE_ID: u64 = 1;
-/// Free space that writes need: what RocksDB still writes on its own once they stop, several times over.
+/// Default free space required for writes: several times what RocksDB still writes in the
+/// background after they stop.
 const DISK_RESERVE_MIB: u64 = 256;
-/// Most edges that one node serves, and what it serves unless told otherwise.
+/// Default and maximum number of edges per node.
 const EDGES_MAX: usize = 20_000;
-/// Life of certificates: short enough that a stolen one is of little use, long enough for a day without a control plane.
-const CERTIFICATE_LIFE: Duration = Duration::from_secs(86_400);
-/// With less, nobody renews in time.
-const CERTIFICATE_LIFE_MIN: Duration = Duration::from_secs(2);
-/// With more, revoking would be the only way to get rid of anybody.
-const CERTIFICATE_LIFE_MAX: Duration = Duration::from_secs(90 * 86_400);
-/// Longest accepted cluster name; it travels in every message between nodes.
+/// Default certificate lifetime: short enough to limit the use of a stolen one, long enough for a
+/// day without a control plane.
+const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(86_400);
+/// A shorter lifetime leaves no time to renew.
+const CERTIFICATE_LIFETIME_MIN: Duration = Duration::from_secs(2);
+/// With a longer lifetime, only revocation would ever remove a peer.
+const CERTIFICATE_LIFETIME_MAX: Duration = Duration::from_secs(90 * 86_400);
+/// Maximum length of the cluster ID, which is sent in every message between nodes.
 const CLUSTER_ID_CHARS_MAX: usize = 64;
-/// Longest region label; it travels with every list of nodes.
+/// Maximum length of the region label, which is sent with every list of nodes.
 const REGION_BYTES_MAX: usize = 64;
 
 impl Config {
@@ -63,11 +65,11 @@ impl Config {
         if grpc == raft && grpc.port() != 0 {
             return Err(ConfigError::Invalid {
                 setting: "raft",
-                reason: format!("{raft} is the gRPC address too"),
+                reason: format!("{raft} is also the gRPC address"),
             });
         }
         let rest = rest_port(raw, [grpc, raft])?;
-        let placement = placement(raw)?;
+        let membership = membership(raw)?;
         let certificates = certificates(raw, &data_dir)?;
         let keys = key_files(raw, &data_dir);
         Ok(Self {
@@ -75,11 +77,11 @@ impl Config {
             grpc,
             raft,
             rest,
-            placement,
+            membership,
             certificates,
             keys,
             log_format,
-            reach: Reach {
+            egress: EgressConfig {
                 allows_link_local: raw.allow_link_local.unwrap_or(false),
                 proxy: system_proxy(raw.system_proxy.as_deref())?,
             },
@@ -90,8 +92,8 @@ impl Config {
     }
 }
 
-fn edges_max(given: Option<usize>) -> Result<usize, ConfigError> {
-    match given.unwrap_or(EDGES_MAX) {
+fn edges_max(configured: Option<usize>) -> Result<usize, ConfigError> {
+    match configured.unwrap_or(EDGES_MAX) {
         count @ ..=EDGES_MAX => Ok(count),
         count => Err(ConfigError::Invalid {
             setting: "edges-max",
@@ -101,8 +103,8 @@ fn edges_max(given: Option<usize>) -> Result<usize, ConfigError> {
 }
 
 pub(super) fn data_dir(raw: &RawConfig) -> PathBuf {
-    let given = raw.data_dir.clone();
-    given.unwrap_or_else(|| PathBuf::from(DATA_DIR))
+    let configured = raw.data_dir.clone();
+    configured.unwrap_or_else(|| PathBuf::from(DATA_DIR))
 }
 
 pub(super) fn domains(names: Option<&str>) -> Result<Option<Arc<RestrictedDomains>>, ConfigError> {
@@ -124,11 +126,11 @@ fn system_proxy(url: Option<&str>) -> Result<Option<SystemProxy>, ConfigError> {
 }
 
 fn address(
-    given: Option<SocketAddr>,
+    configured: Option<SocketAddr>,
     default: &str,
     setting: &'static str,
 ) -> Result<SocketAddr, ConfigError> {
-    match given {
+    match configured {
         Some(address) => Ok(address),
         None => default
             .parse()
@@ -144,7 +146,7 @@ fn rest_port(raw: &RawConfig, others: [SocketAddr; 2]) -> Result<RestPort, Confi
     if others.contains(&address) && address.port() != 0 {
         return Err(ConfigError::Invalid {
             setting: "rest",
-            reason: format!("{address} is another address of this node too"),
+            reason: format!("{address} is already used for another port of this node"),
         });
     }
     let origins = raw.rest_origins.as_deref().map(str::parse).transpose();
@@ -156,19 +158,19 @@ fn rest_port(raw: &RawConfig, others: [SocketAddr; 2]) -> Result<RestPort, Confi
     )?;
     Ok(RestPort {
         address,
-        is_given: raw.rest.is_some(),
+        is_explicit: raw.rest.is_some(),
         origins,
     })
 }
 
-/// True for what a name or an address is made of.
+/// Returns whether `text` has only characters allowed in a host name or address.
 fn is_host(text: &str) -> bool {
-    let fine = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | ':' | '*');
-    !text.is_empty() && text.chars().all(fine)
+    let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | ':' | '*');
+    !text.is_empty() && text.chars().all(is_valid)
 }
 
 fn advertise(raw: &RawConfig) -> Result<Option<String>, ConfigError> {
-    let Some(given) = &raw.advertise else {
+    let Some(configured) = &raw.advertise else {
         return Ok(None);
     };
     let invalid = |reason: String| {
@@ -176,15 +178,17 @@ fn advertise(raw: &RawConfig) -> Result<Option<String>, ConfigError> {
         Err(ConfigError::Invalid { setting, reason })
     };
     if raw.peers.is_some() {
-        return invalid("not with peers, which say it for every node".to_owned());
+        return invalid(
+            "cannot be combined with peers, which lists the address of every node".to_owned(),
+        );
     }
-    let host = given.trim_matches(['[', ']']);
+    let host = configured.trim_matches(['[', ']']);
     if host.parse::<Ipv6Addr>().is_ok() {
         return Ok(Some(format!("[{host}]")));
     }
     if !is_host(host) || host.contains([':', '*']) {
         return invalid(format!(
-            "{given:?} is neither a name nor an address without a port"
+            "{configured:?} is neither a name nor an address without a port"
         ));
     }
     Ok(Some(host.to_owned()))
@@ -202,14 +206,16 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
             reason: format!("{host:?} is neither a name nor an address"),
         });
     }
-    let life = match raw.certificate_life.as_deref() {
-        None => CERTIFICATE_LIFE,
+    let lifetime = match raw.certificate_life.as_deref() {
+        None => CERTIFICATE_LIFETIME,
         Some(text) => humantime::parse_duration(text)
             .ok()
-            .filter(|life| (CERTIFICATE_LIFE_MIN..=CERTIFICATE_LIFE_MAX).contains(life))
+            .filter(|lifetime| {
+                (CERTIFICATE_LIFETIME_MIN..=CERTIFICATE_LIFETIME_MAX).contains(lifetime)
+            })
             .ok_or_else(|| ConfigError::Invalid {
                 setting: "certificate-life",
-                reason: format!("{text:?} is no time from 2s to 90days"),
+                reason: format!("{text:?} is not a duration from 2s to 90days"),
             })?,
     };
     Ok(Certificates {
@@ -218,18 +224,18 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
             .clone()
             .unwrap_or_else(|| data_dir.join("ca.pem")),
         hosts,
-        life,
+        lifetime,
     })
 }
 
-fn placement(raw: &RawConfig) -> Result<Placement, ConfigError> {
+fn membership(raw: &RawConfig) -> Result<MembershipConfig, ConfigError> {
     let join = raw.join.as_deref().map(JoinSource::new);
     let bootstrap = raw.bootstrap.unwrap_or(false);
     if join.is_some() && (bootstrap || raw.peers.is_some() || raw.cluster_id.is_some()) {
         return Err(ConfigError::Invalid {
             setting: "join",
             reason:
-                "not with bootstrap, peers or cluster-id: the cluster is there and says who it is"
+                "cannot be combined with bootstrap, peers or cluster-id: the running cluster provides them"
                     .to_owned(),
         });
     }
@@ -254,8 +260,8 @@ fn placement(raw: &RawConfig) -> Result<Placement, ConfigError> {
         }
     }
     if let Some(id) = &raw.cluster_id {
-        let fine = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-        if id.is_empty() || id.len() > CLUSTER_ID_CHARS_MAX || !id.chars().all(fine) {
+        let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+        if id.is_empty() || id.len() > CLUSTER_ID_CHARS_MAX || !id.chars().all(is_valid) {
             return Err(ConfigError::Invalid {
                 setting: "cluster-id",
                 reason: format!(
@@ -282,7 +288,7 @@ fn placement(raw: &RawConfig) -> Result<Placement, ConfigError> {
             });
         }
     };
-    Ok(Placement {
+    Ok(MembershipConfig {
         node_id,
         cluster_id: raw.cluster_id.clone(),
         peers,
@@ -295,8 +301,9 @@ fn placement(raw: &RawConfig) -> Result<Placement, ConfigError> {
 }
 
 fn key_files(raw: &RawConfig, data_dir: &Path) -> KeyFiles {
-    let or =
-        |given: &Option<PathBuf>, name: &str| given.clone().unwrap_or_else(|| data_dir.join(name));
+    let or = |configured: &Option<PathBuf>, name: &str| {
+        configured.clone().unwrap_or_else(|| data_dir.join(name))
+    };
     KeyFiles {
         cluster_key: or(&raw.cluster_key, "cluster.key"),
         root_key: data_dir.join("root.key"),

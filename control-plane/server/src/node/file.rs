@@ -1,7 +1,9 @@
-//! `node.json`: which node a data directory belongs to, and whether that node may still take part.
+//! `node.json`: which node a data directory belongs to, and whether that node may still take part
+//! in the cluster.
 //!
-//! The file is made with the directory. Its random incarnation is what tells a node that lost its disk from the one it
-//! was; what is noted when a node is dismissed keeps a supervisor from starting it again and again.
+//! The file is created with the directory. Its random incarnation distinguishes a node that lost
+//! its disk from its former self. The recorded eviction keeps a supervisor from restarting an
+//! evicted node in a loop.
 
 use std::{
     fmt,
@@ -9,7 +11,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use tidegate_consensus::{Dismissal, Incarnation};
+use tidegate_consensus::{EvictionReason, Incarnation};
 use tidegate_control_auth::{
     RandomError,
     private_file::{self, FileError},
@@ -18,32 +20,37 @@ use tidegate_control_auth::{
 
 const NAME: &str = "node.json";
 
-/// Why a node does not start on its data directory.
+/// Error starting a node on its data directory.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NodeError {
     #[error(transparent)]
     File(#[from] FileError),
     #[error(transparent)]
     Random(#[from] RandomError),
-    #[error("{0} is damaged; it must hold what this node wrote")]
+    #[error("{0} is corrupt; it must hold what this node wrote")]
     Content(PathBuf),
-    #[error("the data directory belongs to node {found}, not to node {given}")]
-    OtherNode { found: u64, given: u64 },
-    #[error("{dismissal}. {}", remedy(*dismissal, *node_id))]
-    Dismissed { node_id: u64, dismissal: Dismissal },
+    #[error("the data directory belongs to node {found}, not to node {configured}")]
+    OtherNode { found: u64, configured: u64 },
+    #[error("{reason}. {}", remedy(*reason, *node_id))]
+    Evicted {
+        node_id: u64,
+        reason: EvictionReason,
+    },
     #[error(
-        "node {node_id} was a member and its log is gone; a voter that forgot what it promised must not vote again. {}",
-        remedy(Dismissal::Wiped, *node_id)
+        "node {node_id} was a member and its log is gone; a voter that lost its Raft state must not vote again. {}",
+        remedy(EvictionReason::Wiped, *node_id)
     )]
     LogLost { node_id: u64 },
     #[error(
-        "`tidegate-control {0}` was cut off here or failed: a node that started now would be a second cluster beside the \
-         one that its data is of. Run the command again"
+        "`tidegate-control {0}` was interrupted or failed here: starting now would create a \
+         second cluster beside the original one. Run the \
+         command again"
     )]
     Unfinished(Recovery),
 }
 
-/// What makes the node of a data directory a cluster of its own. It does not start before that is done.
+/// An operation that turns a data directory into a new single-node cluster. The node does not start
+/// until it has finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Recovery {
@@ -62,14 +69,14 @@ impl fmt::Display for Recovery {
     }
 }
 
-/// What the operator does about a node that has no part in its cluster any more.
-fn remedy(dismissal: Dismissal, node_id: u64) -> String {
+/// Returns the operator's remedy for an evicted node.
+fn remedy(reason: EvictionReason, node_id: u64) -> String {
     let fresh = "start one with an empty --data-dir and a new join bundle (tidegate token create --kind node)";
-    match dismissal {
-        Dismissal::Removed | Dismissal::LeftBehind => format!(
-            "Ids are never used again: to have a node here, {fresh}, then add it: tidegate cluster add HOST:PORT"
+    match reason {
+        EvictionReason::Removed | EvictionReason::LeftBehind => format!(
+            "Ids are never reused: to have a node here, {fresh}, then add it: tidegate cluster add HOST:PORT"
         ),
-        Dismissal::Wiped | Dismissal::Diverged => format!(
+        EvictionReason::Wiped | EvictionReason::Diverged => format!(
             "Replace it: {fresh}, then: tidegate cluster add HOST:PORT, tidegate cluster replace {node_id} --with NEW"
         ),
     }
@@ -84,10 +91,10 @@ struct Content {
     /// Whether it has been a member of a cluster.
     #[serde(default)]
     member: bool,
-    /// Why it has no part any more.
+    /// Why the node was evicted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     dismissed: Option<String>,
-    /// What has begun and not ended.
+    /// An unfinished recovery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     recovery: Option<Recovery>,
 }
@@ -101,38 +108,38 @@ pub(crate) struct NodeFile {
 }
 
 impl NodeFile {
-    /// Id of the node a data directory belongs to; `None` for a new one.
+    /// Returns the ID of the node that a data directory belongs to; `None` for a new directory.
     pub(crate) fn id_in(data_dir: &Path) -> Result<Option<u64>, NodeError> {
         Ok(read(&data_dir.join(NAME))?.map(|content| content.id))
     }
 
-    /// What was begun in a data directory and has not ended.
+    /// Returns the unfinished recovery in a data directory, if any.
     pub(crate) fn recovery_in(data_dir: &Path) -> Result<Option<Recovery>, NodeError> {
         Ok(read(&data_dir.join(NAME))?.and_then(|content| content.recovery))
     }
 
-    /// Forgets which node a data directory belongs to.
+    /// Removes the file from a data directory.
     pub(crate) fn remove(data_dir: &Path) -> std::io::Result<()> {
         std::fs::remove_file(data_dir.join(NAME))
     }
 
-    /// Reads the file of node `id`, or makes it.
+    /// Reads or creates the file of node `id`.
     pub(crate) fn open(data_dir: &Path, id: u64) -> Result<Self, NodeError> {
         let path = data_dir.join(NAME);
         if let Some(content) = read(&path)? {
             if content.id != id {
                 return Err(NodeError::OtherNode {
                     found: content.id,
-                    given: id,
+                    configured: id,
                 });
             }
             let incarnation =
                 from_hex(&content.incarnation).ok_or_else(|| NodeError::Content(path.clone()))?;
             if let Some(name) = &content.dismissed {
-                return Err(NodeError::Dismissed {
+                return Err(NodeError::Evicted {
                     node_id: id,
-                    // A reason of a newer release is no reason to start.
-                    dismissal: Dismissal::named(name).unwrap_or(Dismissal::Removed),
+                    // An unknown reason from a newer release still means that the node was evicted.
+                    reason: EvictionReason::from_name(name).unwrap_or(EvictionReason::Removed),
                 });
             }
             return Ok(Self {
@@ -161,7 +168,7 @@ impl NodeFile {
         self.incarnation
     }
 
-    /// Refuses a node that was a member and has no log any more, and one that is being recovered.
+    /// Fails if the node was a member but has no log, or has an unfinished recovery.
     pub(crate) fn check_start(&self, has_log: bool) -> Result<(), NodeError> {
         if let Some(recovery) = self.content.recovery {
             return Err(NodeError::Unfinished(recovery));
@@ -173,35 +180,35 @@ impl NodeFile {
         Ok(())
     }
 
-    /// Notes that the node is a member.
-    pub(crate) fn joined(&self) -> Result<(), NodeError> {
+    /// Records that the node is a member.
+    pub(crate) fn mark_joined(&self) -> Result<(), NodeError> {
         let mut file = self.clone();
         file.content.member = true;
         file.write()
     }
 
-    /// Notes that the node must not start before [`NodeFile::recovered`].
-    pub(crate) fn recovering(&self, recovery: Recovery) -> Result<(), NodeError> {
+    /// Records that the node must not start before [`NodeFile::finish_recovery`].
+    pub(crate) fn begin_recovery(&self, recovery: Recovery) -> Result<(), NodeError> {
         let mut file = self.clone();
         file.content.recovery = Some(recovery);
         file.write()
     }
 
-    /// Notes that the node is a cluster of its own now.
-    pub(crate) fn recovered(&self) -> Result<(), NodeError> {
+    /// Records that the node is now a single-node cluster.
+    pub(crate) fn finish_recovery(&self) -> Result<(), NodeError> {
         let mut file = self.clone();
         file.content.recovery = None;
         file.content.member = true;
         file.write()
     }
 
-    /// Notes that the node has no part in its cluster any more; gives the error it ends with.
-    pub(crate) fn dismissed(mut self, dismissal: Dismissal) -> NodeError {
-        self.content.dismissed = Some(dismissal.name().to_owned());
+    /// Records that the node was evicted, and returns the error to exit with.
+    pub(crate) fn mark_evicted(mut self, reason: EvictionReason) -> NodeError {
+        self.content.dismissed = Some(reason.name().to_owned());
         match self.write() {
-            Ok(()) => NodeError::Dismissed {
+            Ok(()) => NodeError::Evicted {
                 node_id: self.content.id,
-                dismissal,
+                reason,
             },
             Err(error) => error,
         }
@@ -223,7 +230,7 @@ fn read(path: &Path) -> Result<Option<Content>, NodeError> {
     };
     serde_json::from_slice(&bytes)
         .map(Some)
-        .map_err(|_damaged| NodeError::Content(path.to_owned()))
+        .map_err(|_corrupt| NodeError::Content(path.to_owned()))
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -251,23 +258,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_belongs_to_one_node_and_remembers_who_it_is() {
+    fn directory_is_bound_to_one_node() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(NodeFile::id_in(directory.path()).unwrap(), None);
-        let made = NodeFile::open(directory.path(), 4).unwrap();
+        let created = NodeFile::open(directory.path(), 4).unwrap();
         let found = NodeFile::open(directory.path(), 4).unwrap();
-        assert_eq!(made.incarnation(), found.incarnation());
+        assert_eq!(created.incarnation(), found.incarnation());
         assert_eq!(NodeFile::id_in(directory.path()).unwrap(), Some(4));
         let other = NodeFile::open(directory.path(), 5).unwrap_err();
         assert!(other.to_string().contains("belongs to node 4"), "{other}");
     }
 
     #[test]
-    fn a_member_without_its_log_does_not_start() {
+    fn member_without_log_does_not_start() {
         let directory = tempfile::tempdir().unwrap();
         let node = NodeFile::open(directory.path(), 2).unwrap();
         node.check_start(false).unwrap();
-        node.joined().unwrap();
+        node.mark_joined().unwrap();
         let node = NodeFile::open(directory.path(), 2).unwrap();
         node.check_start(true).unwrap();
         let lost = node.check_start(false).unwrap_err().to_string();
@@ -275,34 +282,37 @@ mod tests {
     }
 
     #[test]
-    fn a_node_does_not_start_in_the_middle_of_its_recovery() {
+    fn unfinished_recovery_blocks_start() {
         let directory = tempfile::tempdir().unwrap();
         let node = NodeFile::open(directory.path(), 2).unwrap();
-        node.recovering(Recovery::Restore).unwrap();
+        node.begin_recovery(Recovery::Restore).unwrap();
         let found = NodeFile::recovery_in(directory.path()).unwrap();
         assert_eq!(found, Some(Recovery::Restore));
         let node = NodeFile::open(directory.path(), 2).unwrap();
-        let refused = node.check_start(true).unwrap_err().to_string();
-        assert!(refused.contains("tidegate-control restore"), "{refused}");
-        node.recovered().unwrap();
+        let rejection = node.check_start(true).unwrap_err().to_string();
+        assert!(
+            rejection.contains("tidegate-control restore"),
+            "{rejection}"
+        );
+        node.finish_recovery().unwrap();
         let node = NodeFile::open(directory.path(), 2).unwrap();
         node.check_start(true).unwrap();
     }
 
     #[test]
-    fn a_dismissed_node_stays_dismissed_and_says_what_to_do() {
+    fn eviction_persists_with_remedy() {
         let directory = tempfile::tempdir().unwrap();
-        for (dismissal, remedy) in [
-            (Dismissal::Removed, "tidegate cluster add"),
-            (Dismissal::Wiped, "tidegate cluster replace 3"),
+        for (reason, remedy) in [
+            (EvictionReason::Removed, "tidegate cluster add"),
+            (EvictionReason::Wiped, "tidegate cluster replace 3"),
         ] {
-            let place = directory.path().join(dismissal.name());
-            std::fs::create_dir(&place).unwrap();
-            let node = NodeFile::open(&place, 3).unwrap();
-            let told = node.dismissed(dismissal).to_string();
-            let again = NodeFile::open(&place, 3).unwrap_err().to_string();
-            assert_eq!(told, again);
-            assert!(told.contains(remedy), "{told}");
+            let location = directory.path().join(reason.name());
+            std::fs::create_dir(&location).unwrap();
+            let node = NodeFile::open(&location, 3).unwrap();
+            let error_text = node.mark_evicted(reason).to_string();
+            let again = NodeFile::open(&location, 3).unwrap_err().to_string();
+            assert_eq!(error_text, again);
+            assert!(error_text.contains(remedy), "{error_text}");
         }
     }
 }

@@ -6,6 +6,6 @@ mod record;
 
 pub(crate) use self::{
     file::{NodeError, NodeFile, Recovery},
-    leadership::hand_over,
+    leadership::transfer_leadership,
     record::keep as keep_record,
 };

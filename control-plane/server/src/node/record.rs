@@ -1,59 +1,60 @@
-//! Keeps the record of this node in the replicated state as it is, so that others recognise it.
+//! Keeps this node's record in the replicated state up to date, so that peers recognise it.
 
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use tidegate_consensus::{AppliedBatch, Dismissal};
-use tidegate_control_peers::Facts;
+use tidegate_consensus::{AppliedBatch, EvictionReason};
+use tidegate_control_peers::NodeContext;
 use tidegate_state::{NodeRecord, ReadError, Reply, ResourceKind, Txn, code, op::PutNode, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::sync::broadcast::{self, error::RecvError};
 
-/// Time one proposal may take; the next try follows at once.
+/// Timeout of one proposal.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Pause after a proposal that nobody took.
+/// Delay after a failed proposal.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Writes the record whenever it is not as it should be, until it is dropped.
-pub(crate) async fn keep(facts: Arc<Facts>) {
-    let mut events = facts.consensus.events();
+/// Rewrites the record whenever it is out of date, until the future is dropped.
+pub(crate) async fn keep(context: Arc<NodeContext>) {
+    let mut events = context.consensus.events();
     loop {
-        match put(&facts).await {
+        match put(&context).await {
             Ok(true) => await_change(&mut events).await,
             Ok(false) => tokio::time::sleep(RETRY_AFTER).await,
             Err(error) => {
-                tracing::error!(%error, "the record of this node cannot be read");
+                tracing::error!(%error, "cannot read the record of this node");
                 tokio::time::sleep(RETRY_AFTER).await;
             }
         }
     }
 }
 
-/// False if it must be tried again.
-async fn put(facts: &Facts) -> Result<bool, ReadError> {
+/// Writes the record if needed; returns false if it must be retried.
+async fn put(context: &NodeContext) -> Result<bool, ReadError> {
     let record = NodeRecord {
-        id: facts.node_id,
-        incarnation: Bytes::copy_from_slice(&facts.incarnation),
-        region: facts.region.clone(),
+        id: context.node_id,
+        incarnation: Bytes::copy_from_slice(&context.incarnation),
+        region: context.region.clone(),
         is_removed: false,
     };
-    let state = facts.consensus.state();
+    let state = context.consensus.state();
     if query::node(&state, record.id)?.is_some_and(|known| known.value == record) {
         return Ok(true);
     }
     let txn = Txn {
-        actor: format!("node {}", facts.node_id),
+        actor: format!("node {}", context.node_id),
         time_ms: now_ms(),
         ops: vec![PutNode { record }.into()],
         ..Txn::default()
     };
-    match facts.consensus.propose(txn, PROPOSE_TIMEOUT).await {
+    match context.consensus.propose(txn, PROPOSE_TIMEOUT).await {
         Ok(Reply::Done { .. }) => Ok(true),
         Ok(Reply::Rejected { code, message, .. }) => {
             match code.as_str() {
-                code::NODE_REMOVED => facts.consensus.dismiss(Dismissal::Removed),
-                code::NODE_TAKEN => facts.consensus.dismiss(Dismissal::Wiped),
-                // The cluster is at an older level: its record changes when the level is raised.
+                code::NODE_REMOVED => context.consensus.evict(EvictionReason::Removed),
+                code::NODE_TAKEN => context.consensus.evict(EvictionReason::Wiped),
+                // The cluster is at an older feature level. Raising it changes the cluster record,
+                // which triggers a retry.
                 _ => tracing::info!(message, "this node has no record yet"),
             }
             Ok(true)
@@ -62,7 +63,7 @@ async fn put(facts: &Facts) -> Result<bool, ReadError> {
     }
 }
 
-/// Returns when the cluster or a node was changed.
+/// Waits until the cluster record or a node record changes.
 async fn await_change(events: &mut broadcast::Receiver<Arc<AppliedBatch>>) {
     let kinds = [ResourceKind::Node, ResourceKind::Cluster];
     loop {

@@ -8,9 +8,11 @@ use tidegate_state::query;
 use tidegate_storage::StateDb;
 
 use super::{
-    beginning::BeginningArguments,
     cluster_key::KeyPaths,
-    single_node::{Own, check_level, member, newest_keyset, refound, say},
+    new_epoch::NewEpochArguments,
+    single_node::{
+        LocalCluster, check_level, member, newest_keyset, print_summary, start_new_epoch,
+    },
 };
 use crate::{
     bootstrap,
@@ -23,22 +25,22 @@ use crate::{
 pub(crate) struct RecoverArguments {
     #[command(flatten)]
     pub settings: RawConfig,
-    /// TOML file with the same settings; flags and variables win over it.
+    /// TOML file with the same settings; flags and environment variables override it.
     #[arg(long, env = "TIDEGATE_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Confirms that the other nodes are lost for good: what only they have is lost with them.
+    /// Confirms that the other nodes are permanently lost, along with any data that only they have.
     #[arg(long, required = true)]
     pub force_new_cluster: bool,
     #[command(flatten)]
-    pub beginning: BeginningArguments,
+    pub beginning: NewEpochArguments,
 }
 
-/// Makes the node of a data directory a cluster of its own.
+/// Turns a node's data directory into a single-node cluster.
 pub(crate) async fn recover(arguments: RecoverArguments) -> anyhow::Result<()> {
-    let config = Config::load_alone(arguments.settings.clone(), arguments.config.as_deref())?;
-    let beginning = arguments.beginning.load(&config)?;
+    let config = Config::load_standalone(arguments.settings.clone(), arguments.config.as_deref())?;
+    let new_epoch = arguments.beginning.load(&config)?;
     let node = member(&config);
-    // Everything that can be wrong is found before anything is changed: with wrong keys nobody would follow.
+    // Run all checks before changing anything: with the wrong keys, no edge would follow.
     bootstrap::check_reachable(&node)?;
     let tables = config.data_dir.join("state");
     ensure!(
@@ -47,17 +49,17 @@ pub(crate) async fn recover(arguments: RecoverArguments) -> anyhow::Result<()> {
         config.data_dir.display()
     );
     let key_paths = KeyPaths::check(&config, arguments.settings, arguments.config.as_deref())?;
-    let own = Own::of(&config).await?;
+    let local = LocalCluster::of(&config).await?;
     let state = StateDb::open(&tables).context("is the node still running? Stop it first")?;
-    beginning.keyset_after(&newest_keyset(&state)?)?;
-    own.trust.check(&state)?;
+    new_epoch.keyset_after(&newest_keyset(&state)?)?;
+    local.trust.check(&state)?;
     check_level(query::feature_level(&state)?)?;
     drop(state);
     key_paths.install()?;
-    let file = NodeFile::open(&config.data_dir, config.placement.node_id)?;
-    file.recovering(Recovery::Recover)?;
+    let file = NodeFile::open(&config.data_dir, config.membership.node_id)?;
+    file.begin_recovery(Recovery::Recover)?;
     force_sole_voter(&config.data_dir, &node)
         .context("is the node still running? Stop it first")?;
-    let founded = refound(&config, &file, own, &beginning).await?;
-    say(&founded, &config)
+    let recovered = start_new_epoch(&config, &file, local, &new_epoch).await?;
+    print_summary(&recovered, &config)
 }

@@ -7,14 +7,14 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use tidegate_backup::{BackupFile, Index, find_chunk, records};
-use tidegate_consensus::{Refill, found_on};
+use tidegate_consensus::{Refill, init_from_state};
 use tidegate_storage::StateDb;
 use tidegate_view::RootPin;
 
 use super::{
-    beginning::BeginningArguments,
     cluster_key::KeyPaths,
-    single_node::{Own, check_level, member, refound, say},
+    new_epoch::NewEpochArguments,
+    single_node::{LocalCluster, check_level, member, print_summary, start_new_epoch},
 };
 use crate::{
     bootstrap,
@@ -28,22 +28,22 @@ const PARTS: [&str; 3] = ["log", "state", "snapshots"];
 /// Settings of `tidegate-control restore`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct RestoreArguments {
-    /// The backup; after an incremental one the files it builds on
+    /// The backup file; for an incremental backup, followed by the files it builds on
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// File with the pin of the cluster's roots, to refuse a backup of any other
+    /// File with the pin of the cluster's roots, to reject a backup of another cluster
     #[arg(long, value_name = "FILE")]
     pub trust: Option<PathBuf>,
     #[command(flatten)]
     pub settings: RawConfig,
-    /// TOML file with the same settings; flags and variables win over it
+    /// TOML file with the same settings; flags and environment variables override it
     #[arg(long, env = "TIDEGATE_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
     #[command(flatten)]
-    pub beginning: BeginningArguments,
+    pub beginning: NewEpochArguments,
 }
 
-/// Fills an empty data directory from a backup and makes its node a cluster of its own.
+/// Restores a backup into an empty data directory as a single-node cluster.
 pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<()> {
     let files: Vec<BackupFile> = arguments
         .files
@@ -54,35 +54,35 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
     let newest = files.first().context("no file")?;
     let (index, _) = newest.index().verify(pin.as_ref())?;
     check_level(index.feature_level)?;
-    // Ids are never used again, not even after a disaster.
+    // Node IDs are never reused, even after a disaster.
     let node_id = *arguments.settings.node_id.get_or_insert(index.next_node_id);
     ensure!(
         node_id >= index.next_node_id,
         "the cluster had a node {node_id} before: give --node-id {} or higher, or none",
         index.next_node_id
     );
-    let config = Config::load_alone(arguments.settings.clone(), arguments.config.as_deref())?;
-    let beginning = arguments.beginning.load(&config)?;
+    let config = Config::load_standalone(arguments.settings.clone(), arguments.config.as_deref())?;
+    let new_epoch = arguments.beginning.load(&config)?;
     let newest = index.keysets.last().context("the backup has no keyset")?;
-    beginning.keyset_after(newest)?;
+    new_epoch.keyset_after(newest)?;
     bootstrap::check_reachable(&member(&config))?;
     let key_paths = KeyPaths::check(&config, arguments.settings, arguments.config.as_deref())?;
     fs::create_dir_all(&config.data_dir)
-        .with_context(|| format!("cannot make {}", config.data_dir.display()))?;
+        .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
     clear_unfinished(&config.data_dir)?;
     ensure!(
         PARTS
             .iter()
             .all(|part| !config.data_dir.join(part).exists()),
-        "{} holds data of a node already: name an empty directory (--data-dir)",
+        "{} already holds data of a node: name an empty directory (--data-dir)",
         config.data_dir.display()
     );
-    bootstrap::keep_cluster_id(&config.data_dir, &index.cluster_id)?;
-    let own = Own::of(&config).await?;
-    let file = NodeFile::open(&config.data_dir, config.placement.node_id)?;
-    file.recovering(Recovery::Restore)?;
+    bootstrap::store_cluster_id(&config.data_dir, &index.cluster_id)?;
+    let local = LocalCluster::of(&config).await?;
+    let file = NodeFile::open(&config.data_dir, config.membership.node_id)?;
+    file.begin_recovery(Recovery::Restore)?;
 
-    found_on(
+    init_from_state(
         &config.data_dir,
         &member(&config),
         index.revision,
@@ -91,20 +91,20 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
     let state = StateDb::open(&config.data_dir.join("state"))?;
     ensure!(
         state.digest()? == index.digest,
-        "the restored state is not what was backed up: use another backup"
+        "the restored state does not match the backup's digest: use another backup"
     );
-    own.trust.check(&state)?;
+    local.trust.check(&state)?;
     drop(state);
     key_paths.install()?;
-    let founded = refound(&config, &file, own, &beginning).await?;
-    say(&founded, &config)
+    let recovered = start_new_epoch(&config, &file, local, &new_epoch).await?;
+    print_summary(&recovered, &config)
 }
 
 fn read_pin(path: &Path) -> anyhow::Result<RootPin> {
     Ok(tidegate_input::read_text(path)?.parse()?)
 }
 
-/// Removes what a restore that did not end has left; a directory of any other node stays as it is.
+/// Removes the remains of an interrupted restore. Any other data directory is left alone.
 fn clear_unfinished(data_dir: &Path) -> anyhow::Result<()> {
     if NodeFile::recovery_in(data_dir)? != Some(Recovery::Restore) {
         return Ok(());
@@ -115,14 +115,14 @@ fn clear_unfinished(data_dir: &Path) -> anyhow::Result<()> {
             _ => {}
         }
     }
-    // Last: until then the directory can be told from that of a node.
+    // Removed last, since it is what marks the directory as an interrupted restore.
     Ok(NodeFile::remove(data_dir)?)
 }
 
 fn fill(tables: &mut Refill<'_>, files: &[BackupFile], index: &Index) -> anyhow::Result<()> {
     for id in &index.chunks {
         for record in records(&find_chunk(files, id)?) {
-            let record = record.context("a record of the backup is cut off")?;
+            let record = record.context("a record of the backup is truncated")?;
             tables.put(record.table, record.key, record.value)?;
         }
     }

@@ -16,7 +16,7 @@ use tidegate_state::{
 };
 use tidegate_telemetry::clock::now_ms;
 
-use super::beginning::Beginning;
+use super::new_epoch::NewEpoch;
 use crate::{
     config::Config,
     node::NodeFile,
@@ -24,10 +24,10 @@ use crate::{
     startup::{self, Trust},
 };
 
-/// Time the node has to elect itself and apply its log.
+/// Timeout for the node to elect itself and apply its log.
 const LEAD_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Refuses data that a newer release has written.
+/// Rejects data written by a newer release.
 pub(super) fn check_level(needed: u32) -> anyhow::Result<()> {
     ensure!(
         needed <= level::SUPPORTED,
@@ -37,13 +37,13 @@ pub(super) fn check_level(needed: u32) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What this node has of its cluster, from its files.
-pub(super) struct Own {
+/// Cluster ID and keys from this node's files.
+pub(super) struct LocalCluster {
     pub(super) cluster_id: String,
     pub(super) trust: Trust,
 }
 
-impl Own {
+impl LocalCluster {
     pub(super) async fn of(config: &Config) -> anyhow::Result<Self> {
         let cluster_id = startup::cluster_id(config)?;
         let trust = startup::trust(config, &cluster_id, &addresses(config)).await?;
@@ -51,21 +51,21 @@ impl Own {
     }
 }
 
-/// What a recovered cluster is.
-pub(super) struct Founded {
+/// Summary of a recovered cluster.
+pub(super) struct RecoveredCluster {
     cluster_id: String,
     epoch: u64,
     revision: u64,
     left_behind: Vec<u64>,
 }
 
-pub(super) fn say(founded: &Founded, config: &Config) -> anyhow::Result<()> {
-    let Founded {
+pub(super) fn print_summary(recovered: &RecoveredCluster, config: &Config) -> anyhow::Result<()> {
+    let RecoveredCluster {
         cluster_id,
         epoch,
         revision,
         left_behind,
-    } = founded;
+    } = recovered;
     let behind = match left_behind.as_slice() {
         [] => String::new(),
         ids => {
@@ -78,19 +78,19 @@ pub(super) fn say(founded: &Founded, config: &Config) -> anyhow::Result<()> {
         out,
         "cluster {cluster_id} is node {} now, epoch {epoch}, revision {revision}{behind}\nStart the node, then add \
          others with empty data directories: tidegate cluster add HOST:PORT",
-        config.placement.node_id
+        config.membership.node_id
     )
     .context("cannot print the outcome")
 }
 
-/// This node as others reach it, as far as the settings say.
+/// Returns this node's advertised addresses, according to the settings.
 pub(super) fn member(config: &Config) -> Member {
     startup::member(config, &addresses(config))
 }
 
 fn addresses(config: &Config) -> Addresses {
     Addresses {
-        id: config.placement.node_id,
+        id: config.membership.node_id,
         grpc: config.grpc,
         raft: config.raft,
         rest: config.rest.address,
@@ -102,22 +102,23 @@ pub(super) fn newest_keyset(state: &dyn StateReader) -> anyhow::Result<Bytes> {
     Ok(newest.context("the data directory holds no cluster")?.bytes)
 }
 
-/// Runs the node without any port until it leads, raises the epoch and spends the ids of all other nodes.
-pub(super) async fn refound(
+/// Runs the node without listeners until it is the leader, then raises the epoch and retires the
+/// IDs of all other nodes.
+pub(super) async fn start_new_epoch(
     config: &Config,
     file: &NodeFile,
-    Own { cluster_id, trust }: Own,
-    beginning: &Beginning,
-) -> anyhow::Result<Founded> {
+    LocalCluster { cluster_id, trust }: LocalCluster,
+    new_epoch: &NewEpoch,
+) -> anyhow::Result<RecoveredCluster> {
     let mut options = startup::options(config, &cluster_id, &addresses(config), &trust.tls);
     options.incarnation = file.incarnation();
     let consensus = Consensus::open(options)
         .await
         .context("cannot open consensus")?;
-    let node_id = config.placement.node_id;
-    let founded = raise_epoch(&consensus, file, node_id, &trust, beginning).await;
+    let node_id = config.membership.node_id;
+    let recovered = raise_epoch(&consensus, file, node_id, &trust, new_epoch).await;
     consensus.shutdown().await;
-    founded
+    recovered
 }
 
 async fn raise_epoch(
@@ -125,15 +126,15 @@ async fn raise_epoch(
     file: &NodeFile,
     node_id: u64,
     trust: &Trust,
-    beginning: &Beginning,
-) -> anyhow::Result<Founded> {
+    new_epoch: &NewEpoch,
+) -> anyhow::Result<RecoveredCluster> {
     consensus
         .read_index(LEAD_TIMEOUT)
         .await
-        .context("the node does not lead")?;
+        .context("the node did not become leader")?;
     let state = consensus.state();
     let before = query::cluster(&state)?.context("the log holds no cluster")?;
-    let (keyset, signed) = beginning.keyset_after(&newest_keyset(&state)?)?;
+    let (keyset, signed) = new_epoch.keyset_after(&newest_keyset(&state)?)?;
     let epoch = keyset.epoch;
     let mut ops: Vec<Op> = vec![
         PutKeyset {
@@ -156,17 +157,21 @@ async fn raise_epoch(
         .map(|node| node.id)
         .collect();
     if before.value.feature_level >= level::NODE_RECORDS {
-        let gone = left_behind.iter().map(|id| NodeRecord {
+        let removed = left_behind.iter().map(|id| NodeRecord {
             id: *id,
             is_removed: true,
             ..NodeRecord::default()
         });
-        let own = NodeRecord {
+        let local = NodeRecord {
             id: node_id,
             incarnation: Bytes::copy_from_slice(&file.incarnation()),
             ..NodeRecord::default()
         };
-        ops.extend(gone.chain([own]).map(|record| PutNode { record }.into()));
+        ops.extend(
+            removed
+                .chain([local])
+                .map(|record| PutNode { record }.into()),
+        );
     }
     let txn = Txn {
         actor: "recovery".to_owned(),
@@ -176,15 +181,15 @@ async fn raise_epoch(
     };
     match consensus.propose(txn, LEAD_TIMEOUT).await? {
         Reply::Done { revision, .. } => {
-            file.recovered()?;
-            Ok(Founded {
+            file.finish_recovery()?;
+            Ok(RecoveredCluster {
                 cluster_id: before.value.cluster_id,
                 epoch,
                 revision,
                 left_behind,
             })
         }
-        refused => bail!("the new epoch was refused: {refused:?}"),
+        rejection => bail!("the new epoch was rejected: {rejection:?}"),
     }
 }
 
@@ -193,9 +198,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn data_of_a_newer_release_is_left_as_it_is() {
+    fn rejects_data_of_newer_release() {
         check_level(level::SUPPORTED).unwrap();
-        let refused = check_level(level::SUPPORTED + 1).unwrap_err().to_string();
-        assert!(refused.contains("newer release"), "{refused}");
+        let rejection = check_level(level::SUPPORTED + 1).unwrap_err().to_string();
+        assert!(rejection.contains("newer release"), "{rejection}");
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     ports::Addresses,
 };
 
-/// Settings of consensus; the caller says who the node is.
+/// Returns the consensus options. The caller sets the incarnation.
 pub(crate) fn options(
     config: &Config,
     cluster_id: &str,
@@ -19,13 +19,13 @@ pub(crate) fn options(
 ) -> Options {
     let me = member(config, addresses);
     Options {
-        node_id: config.placement.node_id,
+        node_id: config.membership.node_id,
         cluster_id: cluster_id.to_owned(),
         data_dir: config.data_dir.clone(),
         raft_address: me.raft_address,
         grpc_address: me.grpc_address,
         tls: tls.client(),
-        timing: match config.placement.timing {
+        timing: match config.membership.timing {
             config::Timing::Lan => Timing::lan(),
             config::Timing::Wan => Timing::wan(),
             config::Timing::Dev => Timing::dev(),
@@ -40,13 +40,13 @@ pub(super) fn reserve_bytes(config: &Config) -> u64 {
     config.disk_reserve_mib.saturating_mul(1 << 20)
 }
 
-/// This node as others reach it: as the settings say, else where it listens.
+/// Returns this node's advertised addresses: as configured, or else the bound ones.
 pub(crate) fn member(config: &Config, addresses: &Addresses) -> Member {
-    let placement = &config.placement;
-    match placement
+    let membership = &config.membership;
+    match membership
         .peers
         .iter()
-        .find(|peer| peer.id == placement.node_id)
+        .find(|peer| peer.id == membership.node_id)
     {
         Some(peer) => Member {
             id: peer.id,
@@ -54,25 +54,25 @@ pub(crate) fn member(config: &Config, addresses: &Addresses) -> Member {
             grpc_address: peer.grpc_address(),
         },
         None => {
-            let reached = |listens: SocketAddr| match &placement.advertise {
-                Some(host) => format!("{host}:{}", listens.port()),
-                None => listens.to_string(),
+            let advertised = |bound: SocketAddr| match &membership.advertise {
+                Some(host) => format!("{host}:{}", bound.port()),
+                None => bound.to_string(),
             };
             Member {
-                id: placement.node_id,
-                raft_address: reached(addresses.raft),
-                grpc_address: reached(addresses.grpc),
+                id: membership.node_id,
+                raft_address: advertised(addresses.raft),
+                grpc_address: advertised(addresses.grpc),
             }
         }
     }
 }
 
 pub(super) fn members(config: &Config, addresses: &Addresses) -> Vec<Member> {
-    let placement = &config.placement;
-    if placement.peers.is_empty() {
+    let membership = &config.membership;
+    if membership.peers.is_empty() {
         return vec![member(config, addresses)];
     }
-    placement
+    membership
         .peers
         .iter()
         .map(|peer| Member {

@@ -8,11 +8,11 @@ use std::{
 use anyhow::Context as _;
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{
-    Authenticator, GateLayer,
+    AuthLayer, Authenticator,
     tls::{self, Port},
 };
 use tidegate_control_distribution::{dynamic_values, edges::EdgeDirectory, sync};
-use tidegate_control_peers::{Facts, Peers};
+use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_control_quota::Quotas;
 use tidegate_telemetry::{service_manager, tasks::Tasks};
 use tokio::{
@@ -25,7 +25,7 @@ use tower::Layer as _;
 use super::{
     consensus::{members, options, reserve_bytes},
     credentials::{Trust, cluster_id, trust},
-    services::Present,
+    services::LiveState,
 };
 use crate::{
     bootstrap,
@@ -36,42 +36,42 @@ use crate::{
     ports::{self, Addresses, Ports},
 };
 
-/// Time leadership, calls in progress and background tasks each get to end.
-const DRAIN_TIME: Duration = Duration::from_secs(5);
-/// Longest time that a stop takes, with some to spare.
+/// Timeout of each shutdown phase: leadership transfer, in-flight calls and background tasks.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Upper bound on the shutdown time, with a margin.
 const STOP_MAX: Duration = Duration::from_secs(60);
-/// Time connections get to close once the streams of edges were given theirs.
-const CLOSE_TIME: Duration = Duration::from_secs(1);
+/// Time for connections to close after the edge streams have drained.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Runs a node until it is told to stop.
+/// Runs a node until it receives a stop signal.
 pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
     let mut stop = Box::pin(ports::stop_signal().context("cannot listen for signals")?);
     std::fs::create_dir_all(&config.data_dir)
-        .with_context(|| format!("cannot make {}", config.data_dir.display()))?;
+        .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
     tokio::select! {
         () = &mut stop => return Ok(()),
-        entered = join_client::enter(&mut config) => entered?,
+        entered = join_client::join_cluster(&mut config) => entered?,
     }
     let ports = Ports::bind(&config).await?;
     let cluster_id = cluster_id(&config)?;
-    let file = NodeFile::open(&config.data_dir, config.placement.node_id)?;
+    let file = NodeFile::open(&config.data_dir, config.membership.node_id)?;
     file.check_start(config.data_dir.join("log").exists())?;
     let trust = trust(&config, &cluster_id, &ports.addresses).await?;
     let mut options = options(&config, &cluster_id, &ports.addresses, &trust.tls);
     options.incarnation = file.incarnation();
-    // It may wait for room on the disk.
+    // Opening may wait for free disk space.
     let consensus = tokio::select! {
         () = &mut stop => return Ok(()),
         opened = Consensus::open(options) => opened.context("cannot open consensus")?,
     };
     let tasks = Tasks::new();
     let raft_stop = CancellationToken::new();
-    let left = consensus.clone();
+    let watched = consensus.clone();
     let stop = async move {
         tokio::select! {
             () = stop => {}
-            dismissal = left.dismissed() => {
-                tracing::error!(alarm = "NODE_DISMISSED", %dismissal, "this node stops");
+            dismissal = watched.evicted() => {
+                tracing::error!(alarm = "NODE_DISMISSED", %dismissal, "node was evicted; stopping");
             }
         }
     };
@@ -86,16 +86,17 @@ pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
     };
     let mut raft = None;
     let outcome = node.serve(ports, stop, &raft_stop, &mut raft).await;
-    // However serving ended: consensus that is dropped while it runs looks dead to its supervisor.
-    tasks.stop(DRAIN_TIME).await;
+    // Always shut down explicitly: consensus that is dropped while running looks crashed to its
+    // supervisor.
+    tasks.stop(DRAIN_TIMEOUT).await;
     consensus.shutdown().await;
     raft_stop.cancel();
     if let Some(raft) = raft.filter(|raft| !raft.is_finished()) {
-        let _ = tokio::time::timeout(DRAIN_TIME, raft).await;
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, raft).await;
     }
     tracing::info!("stopped");
-    match consensus.dismissal() {
-        Some(dismissal) => Err(file.dismissed(dismissal).into()),
+    match consensus.eviction_reason() {
+        Some(dismissal) => Err(file.mark_evicted(dismissal).into()),
         None => outcome,
     }
 }
@@ -114,8 +115,8 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// Serves both ports until `stop`, then drains the one of operators and edges. The one between nodes, left in
-    /// `raft_port`, is needed until consensus has ended.
+    /// Serves both gRPC ports until `stop`, then drains the client port. The peer port is left in
+    /// `raft_port`, because consensus needs it until it has shut down.
     async fn serve(
         &self,
         ports: Ports,
@@ -123,21 +124,22 @@ impl Node {
         raft_stop: &CancellationToken,
         raft_port: &mut Option<Serving>,
     ) -> anyhow::Result<()> {
-        // Streams of operators end at once when the node leaves; those of edges get time to move.
+        // Operator streams close immediately at shutdown; edge streams get time to move to another
+        // node.
         let calls = Tasks::new();
         let drain = CancellationToken::new();
-        let node_id = self.config.placement.node_id;
+        let node_id = self.config.membership.node_id;
         let tls = &self.trust.tls;
         tls.follow(&self.consensus, &self.tasks)?;
-        let facts = Arc::new(self.facts());
-        let peers = Arc::new(Peers::new(Arc::clone(&facts), tls.clone()));
-        let present = Present {
+        let node_context = Arc::new(self.node_context());
+        let peers = Arc::new(Peers::new(Arc::clone(&node_context), tls.clone()));
+        let live = LiveState {
             edges: EdgeDirectory::start(node_id, Arc::clone(&peers), &self.tasks),
-            quotas: Quotas::start(Arc::clone(&facts), Arc::clone(&peers), &self.tasks),
+            quotas: Quotas::start(Arc::clone(&node_context), Arc::clone(&peers), &self.tasks),
             peers,
         };
-        let quotas = Arc::clone(&present.quotas);
-        let peer_service = peer_service::service(&facts, &present.edges, &quotas);
+        let quotas = Arc::clone(&live.quotas);
+        let peer_service = peer_service::service(&node_context, &live.edges, &quotas);
         let raft = ports::server()
             .add_service(self.consensus.raft_service())
             .add_service(peer_service)
@@ -149,38 +151,39 @@ impl Node {
         tokio::pin!(stop);
         let mut grpc = tokio::select! {
             () = &mut stop => return Ok(()),
-            grpc = self.serve_clients(ports.grpc, ports.rest, present, &calls, &drain) => grpc?,
+            grpc = self.serve_clients(ports.grpc, ports.rest, live, &calls, &drain) => grpc?,
         };
-        self.tasks.spawn("node record", node::keep_record(facts));
+        self.tasks
+            .spawn("node record", node::keep_record(node_context));
         self.consensus.schedule_checks(&self.tasks);
         let outcome = tokio::select! {
             () = &mut stop => Ok(()),
-            ended = &mut grpc => return port_ended(ended, "gRPC"),
-            ended = raft => port_ended(ended, "Raft"),
+            ended = &mut grpc => return port_exited(ended, "gRPC"),
+            ended = raft => port_exited(ended, "Raft"),
         };
         tracing::info!("draining");
         service_manager::stopping(STOP_MAX);
         drain.cancel();
-        node::hand_over(&self.consensus, DRAIN_TIME).await;
-        calls.stop(DRAIN_TIME).await;
-        let _ = tokio::time::timeout(sync::Settings::default().drain + CLOSE_TIME, grpc).await;
+        node::transfer_leadership(&self.consensus, DRAIN_TIMEOUT).await;
+        calls.stop(DRAIN_TIMEOUT).await;
+        let _ = tokio::time::timeout(sync::Settings::default().drain + CLOSE_TIMEOUT, grpc).await;
         quotas.hand_over_all().await;
         outcome
     }
 
-    fn facts(&self) -> Facts {
-        let placement = &self.config.placement;
-        Facts {
-            node_id: placement.node_id,
+    fn node_context(&self) -> NodeContext {
+        let membership = &self.config.membership;
+        NodeContext {
+            node_id: membership.node_id,
             cluster_id: self.cluster_id.clone(),
             incarnation: self.file.incarnation(),
-            region: placement.region.clone(),
+            region: membership.region.clone(),
             data_dir: self.config.data_dir.clone(),
             disk_reserve_bytes: reserve_bytes(&self.config),
             tls: self.trust.tls.clone(),
             grpc_port: self.addresses.grpc.port(),
             consensus: self.consensus.clone(),
-            quota_life: AtomicU64::new(0),
+            quota_boot_id: AtomicU64::new(0),
         }
     }
 
@@ -189,28 +192,29 @@ impl Node {
         &self,
         listener: TcpListener,
         rest: TcpListener,
-        present: Present,
+        live: LiveState,
         calls: &Tasks,
         drain: &CancellationToken,
     ) -> anyhow::Result<Serving> {
         let consensus = &self.consensus;
         self.join().await?;
-        self.file.joined()?;
-        dynamic_values::start(consensus.clone(), self.config.reach.clone(), &self.tasks)
-            .context("cannot prepare calls to providers of entries")?;
+        self.file.mark_joined()?;
+        dynamic_values::start(consensus.clone(), self.config.egress.clone(), &self.tasks)
+            .context("cannot create the client for dynamic value providers")?;
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let metrics = metrics::router(metrics::Sources {
             authenticator: authenticator.clone(),
             consensus: consensus.clone(),
-            edges: Arc::clone(&present.edges),
-            quotas: Arc::clone(&present.quotas),
+            edges: Arc::clone(&live.edges),
+            quotas: Arc::clone(&live.quotas),
         });
-        let services = self.services(present, calls, drain).await?;
-        // One for each port: load balancers ask the REST port for this node's health, however busy the other is.
-        let gate = || GateLayer::new(authenticator.clone());
-        let rest = self.serve_rest(rest, gate().layer(services.clone()), metrics, drain)?;
+        let services = self.services(live, calls, drain).await?;
+        // One layer per port, so that health checks on the REST port succeed however busy the gRPC
+        // port is.
+        let auth_layer = || AuthLayer::new(authenticator.clone());
+        let rest = self.serve_rest(rest, auth_layer().layer(services.clone()), metrics, drain)?;
         let grpc = ports::server()
-            .layer(gate())
+            .layer(auth_layer())
             .add_routes(services)
             .serve_with_incoming_shutdown(
                 tls::incoming(listener, Port::Clients, self.trust.tls.clone()),
@@ -219,7 +223,7 @@ impl Node {
         let grpc = tokio::spawn(async move {
             let served = grpc.await;
             if served.is_ok() {
-                // Both drain at once; requests in progress are answered.
+                // Both ports drain concurrently and finish their in-flight requests.
                 let _ = rest.await;
             }
             served
@@ -228,10 +232,10 @@ impl Node {
         Ok(grpc)
     }
 
-    /// Creates the cluster if this node is to, and waits until it is part of it.
+    /// Bootstraps the cluster if configured to, then waits until this node is a member.
     pub(super) async fn join(&self) -> anyhow::Result<()> {
-        let (placement, consensus) = (&self.config.placement, &self.consensus);
-        if placement.bootstrap {
+        let (membership, consensus) = (&self.config.membership, &self.consensus);
+        if membership.bootstrap {
             let members = members(&self.config, &self.addresses);
             let (cluster, keys) = (&*self.trust.cluster, &*self.trust.keys);
             let (id, files) = (&self.cluster_id, &self.config.keys);
@@ -242,12 +246,12 @@ impl Node {
     }
 }
 
-/// A port that stops serving on its own has failed.
-fn port_ended(
-    ended: Result<Result<(), tonic::transport::Error>, JoinError>,
+/// Handles a server that exited by itself, which is a failure.
+fn port_exited(
+    exited: Result<Result<(), tonic::transport::Error>, JoinError>,
     port: &str,
 ) -> anyhow::Result<()> {
-    ended
+    exited
         .map_err(anyhow::Error::from)
         .and_then(|served| Ok(served?))
         .with_context(|| format!("the {port} port failed"))

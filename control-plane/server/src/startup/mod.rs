@@ -1,4 +1,4 @@
-//! How a node comes up and goes down: every part and its wiring, in order.
+//! Node start-up and shutdown: creates and wires all components in order.
 
 mod consensus;
 mod credentials;

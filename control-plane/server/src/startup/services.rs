@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::Router;
 use tidegate_control_admin::AdminParts;
 use tidegate_control_auth::{
-    Authenticator, EdgeAccess, Gated,
+    AuthService, Authenticator, EdgeAccess,
     join::JoinEndpoint,
     keys::{PropertyKeys, SigningKeys},
 };
 use tidegate_control_distribution::{
-    edges::{Attendance, EdgeDirectory},
+    edges::{EdgeDirectory, LastSeenTracker},
     sync::{self, SyncParts},
     views::Views,
 };
@@ -24,18 +24,19 @@ use tonic::service::Routes;
 use super::{credentials::Trust, lifecycle::Node};
 use crate::health;
 
-/// What is true right now and in no log: each node knows its part, and asks its peers for theirs.
-pub(super) struct Present {
+/// Live state that is not in the Raft log. Each node holds its own part and queries its peers for
+/// theirs.
+pub(super) struct LiveState {
     pub(super) edges: Arc<EdgeDirectory>,
     pub(super) quotas: Arc<Quotas>,
     pub(super) peers: Arc<Peers>,
 }
 
 impl Node {
-    /// Everything the gRPC port serves.
+    /// Builds all services of the gRPC port.
     pub(super) async fn services(
         &self,
-        present: Present,
+        live: LiveState,
         calls: &Tasks,
         drain: &CancellationToken,
     ) -> anyhow::Result<Routes> {
@@ -46,17 +47,17 @@ impl Node {
             tasks,
             ..
         } = self;
-        let Present {
+        let LiveState {
             edges,
             quotas,
             peers,
-        } = present;
+        } = live;
         let Trust { cluster, keys, tls } = trust;
         let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
         let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
-        let attendance = Attendance::start(consensus, &edges, tls.life(), tasks);
+        let attendance = LastSeenTracker::start(consensus, &edges, tls.lifetime(), tasks);
         let join = JoinEndpoint {
             consensus: consensus.clone(),
             authenticator: authenticator.clone(),
@@ -65,7 +66,7 @@ impl Node {
             property_keys: property_keys.clone(),
         };
         let access = EdgeAccess::follow(consensus, authenticator, tls.clone(), tasks);
-        let (health_service, alone) = health::service(consensus, tasks, drain).await;
+        let (health_service, isolated) = health::service(consensus, tasks, drain).await;
         let parts = SyncParts {
             consensus: consensus.clone(),
             views,
@@ -74,7 +75,7 @@ impl Node {
             property_keys: property_keys.clone(),
             settings: sync::Settings::default(),
             streams_max: config.edges_max,
-            alone,
+            isolated,
             drain: drain.clone(),
         };
         let quota_parts = QuotaParts {
@@ -104,11 +105,11 @@ impl Node {
             .add_service(reflection().build_v1alpha()?))
     }
 
-    /// Serves the REST API, whose requests become calls of `services`, and metrics and health beside it.
+    /// Serves the REST API on top of `services`, plus metrics and health.
     pub(super) fn serve_rest(
         &self,
         listener: TcpListener,
-        services: Gated<Routes>,
+        services: AuthService<Routes>,
         metrics: Router,
         drain: &CancellationToken,
     ) -> anyhow::Result<JoinHandle<Option<()>>> {
@@ -117,7 +118,7 @@ impl Node {
         let router = router.merge(metrics).merge(health::router(admin));
         let serving = tidegate_rest::serve(
             listener,
-            self.trust.tls.without_clients(),
+            self.trust.tls.config_without_client_auth(),
             router,
             drain.clone(),
         );
@@ -129,6 +130,6 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
     tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(tidegate_proto::FILE_DESCRIPTOR_SET)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-        // With them clients can read what errors say in detail.
+        // Lets clients decode error details.
         .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
 }

@@ -1,4 +1,4 @@
-//! Who may do what, and how the first secrets are left.
+//! Authorisation, and the secrets that bootstrap writes.
 
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
@@ -6,16 +6,16 @@ use tidegate_proto::admin::v1::{
     CreateTokenRequest, GetStatusRequest, ListApisRequest, ListTokensRequest, RevokeTokenRequest,
     Role, WatchRequest, WhoAmIRequest,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tonic::Code;
 
 use crate::{
-    edge::invitation,
+    edge::edge_token_request,
     support::{Node, apply, definition},
 };
 
 #[tokio::test]
-async fn bootstrap_leaves_private_files_and_an_administrator() {
+async fn bootstrap_writes_private_files_and_admin_token() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     for file in ["admin-token", "root.key", "cluster.key"] {
@@ -45,14 +45,14 @@ async fn bootstrap_leaves_private_files_and_an_administrator() {
 }
 
 #[tokio::test]
-async fn each_role_may_do_its_own_part_only() {
+async fn roles_allow_only_their_methods() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let list = ListApisRequest::default;
     for token in [None, Some("tdg_abc.def")] {
         let mut stranger = node.clients(token).await.unwrap();
-        let refused = stranger.apis.list_apis(list()).await.unwrap_err();
-        assert_eq!(refused.code(), Code::Unauthenticated, "{token:?}");
+        let rejection = stranger.apis.list_apis(list()).await.unwrap_err();
+        assert_eq!(rejection.code(), Code::Unauthenticated, "{token:?}");
     }
 
     let mut admin = node.admin().await.unwrap();
@@ -61,31 +61,35 @@ async fn each_role_may_do_its_own_part_only() {
         role: Role::Viewer.into(),
         ..CreateTokenRequest::default()
     };
-    let made = admin
+    let created = admin
         .tokens
         .create_token(wanted)
         .await
         .unwrap()
         .into_inner();
-    let mut viewer = node.clients(Some(&made.secret)).await.unwrap();
+    let mut viewer = node.clients(Some(&created.secret)).await.unwrap();
     viewer.apis.list_apis(list()).await.unwrap();
     let document = definition("echo", "Echo", "/echo");
-    let refused = viewer
+    let rejection = viewer
         .apis
         .apply(apply(&[&document], true))
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::PermissionDenied);
+    assert_eq!(rejection.code(), Code::PermissionDenied);
 
-    let made = admin.tokens.create_token(invitation(1)).await.unwrap();
-    let token = made.into_inner().secret;
+    let created = admin
+        .tokens
+        .create_token(edge_token_request(1))
+        .await
+        .unwrap();
+    let token = created.into_inner().secret;
     let mut edge = node.clients(Some(&token)).await.unwrap();
-    let refused = edge.apis.list_apis(list()).await.unwrap_err();
-    assert_eq!(refused.code(), Code::PermissionDenied);
+    let rejection = edge.apis.list_apis(list()).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::PermissionDenied);
 }
 
 #[tokio::test]
-async fn a_revoked_token_is_worth_nothing_and_the_last_administrator_stays() {
+async fn rejects_revoked_token_and_keeps_last_admin() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -95,7 +99,7 @@ async fn a_revoked_token_is_worth_nothing_and_the_last_administrator_stays() {
         idempotency_key: "one".to_owned(),
         ..CreateTokenRequest::default()
     };
-    let made = admin
+    let created = admin
         .tokens
         .create_token(wanted.clone())
         .await
@@ -107,21 +111,21 @@ async fn a_revoked_token_is_worth_nothing_and_the_last_administrator_stays() {
         .await
         .unwrap()
         .into_inner();
-    assert_eq!(made, again, "a repeated call gives the same token");
+    assert_eq!(created, again, "a repeated call gives the same token");
 
-    let mut viewer = node.clients(Some(&made.secret)).await.unwrap();
+    let mut viewer = node.clients(Some(&created.secret)).await.unwrap();
     let revoke = |id: &str| RevokeTokenRequest {
         id: id.to_owned(),
         ..RevokeTokenRequest::default()
     };
-    let id = made.token.unwrap().id;
+    let id = created.token.unwrap().id;
     admin.tokens.revoke_token(revoke(&id)).await.unwrap();
-    let refused = viewer
+    let rejection = viewer
         .apis
         .list_apis(ListApisRequest::default())
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::Unauthenticated);
+    assert_eq!(rejection.code(), Code::Unauthenticated);
 
     let tokens = admin
         .tokens
@@ -134,16 +138,16 @@ async fn a_revoked_token_is_worth_nothing_and_the_last_administrator_stays() {
         .iter()
         .find(|token| token.role() == Role::Admin)
         .unwrap();
-    let refused = admin
+    let rejection = admin
         .tokens
         .revoke_token(revoke(&last.id))
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
 }
 
 #[tokio::test]
-async fn an_administrator_for_good_is_always_left() {
+async fn non_expiring_admin_always_remains() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -169,11 +173,11 @@ async fn an_administrator_for_good_is_always_left() {
     let who = admin.tokens.who_am_i(WhoAmIRequest {}).await.unwrap();
     let first = who.into_inner().token_id;
     let temporary = make(3600).await.token.unwrap().id;
-    let refused = admin.tokens.revoke_token(revoke(&first)).await.unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
+    let rejection = admin.tokens.revoke_token(revoke(&first)).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
     admin.tokens.revoke_token(revoke(&temporary)).await.unwrap();
 
-    // Two that revoke each other at once: one is left.
+    // Two admins revoke each other concurrently; one remains.
     let second = make(0).await;
     let mut other = node.clients(Some(&second.secret)).await.unwrap();
     let (one, another) = tokio::join!(
@@ -184,7 +188,7 @@ async fn an_administrator_for_good_is_always_left() {
 }
 
 #[tokio::test]
-async fn whoever_watches_with_a_token_that_is_revoked_sees_nothing_more() {
+async fn revocation_closes_watch() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -193,19 +197,19 @@ async fn whoever_watches_with_a_token_that_is_revoked_sees_nothing_more() {
         role: Role::Viewer.into(),
         ..CreateTokenRequest::default()
     };
-    let made = admin.tokens.create_token(wanted).await.unwrap();
-    let made = made.into_inner();
-    let mut viewer = node.clients(Some(&made.secret)).await.unwrap();
+    let created = admin.tokens.create_token(wanted).await.unwrap();
+    let created = created.into_inner();
+    let mut viewer = node.clients(Some(&created.secret)).await.unwrap();
     let events = viewer.watch.watch(WatchRequest::default()).await.unwrap();
     let mut events = events.into_inner();
     let revoke = RevokeTokenRequest {
-        id: made.token.unwrap().id,
+        id: created.token.unwrap().id,
         ..RevokeTokenRequest::default()
     };
     admin.tokens.revoke_token(revoke).await.unwrap();
     let document = definition("echo", "Echo", "/echo");
     admin.apis.apply(apply(&[&document], true)).await.unwrap();
-    let ended = tokio::time::timeout(PATIENCE, async {
+    let ended = tokio::time::timeout(TEST_TIMEOUT, async {
         loop {
             match events.message().await {
                 Ok(Some(event)) => assert_ne!(event.kind, "api", "{event:?}"),

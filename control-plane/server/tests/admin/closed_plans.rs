@@ -1,4 +1,4 @@
-//! What no write of a draft can change: a closed plan stays closed, and an API keeps its type.
+//! Invariants of draft writes: a closed plan stays closed, and an API keeps its type.
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -70,7 +70,7 @@ impl Shop {
         published.map(|plan| plan.name).collect()
     }
 
-    /// Tries the old file and deployment 1 in every way.
+    /// Tries every way of reapplying the old file or deployment 1.
     async fn assert_free_stays_closed(&mut self, remove_first: bool) {
         for route in ["rollback", "restore", "apply", "apply as staging"] {
             if remove_first {
@@ -98,13 +98,13 @@ impl Shop {
                 route == "restore" || codes == ["plan-stays-closed"],
                 "{route}: {codes:?}"
             );
-            let refused = self
+            let rejection = self
                 .admin
                 .apis
                 .publish_plan(plan("Free"))
                 .await
                 .unwrap_err();
-            assert_eq!(key_of(&refused).as_deref(), Some("PLAN_STATE"), "{route}");
+            assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_STATE"), "{route}");
         }
     }
 }
@@ -122,7 +122,7 @@ fn plan(name: &str) -> PlanRequest {
 }
 
 #[tokio::test]
-async fn a_closed_plan_stays_closed_even_after_it_left_the_draft() {
+async fn removed_closed_plan_stays_closed() {
     for with_plan_ids in [true, false] {
         let mut shop = Shop::deployed(with_plan_ids).await;
         shop.close("Free").await;
@@ -137,7 +137,7 @@ async fn a_closed_plan_stays_closed_even_after_it_left_the_draft() {
 }
 
 #[tokio::test]
-async fn a_plan_that_a_file_closed_and_a_call_deleted_stays_closed() {
+async fn deleted_closed_plan_stays_closed() {
     let mut shop = Shop::deployed(true).await;
     shop.apply(|plans| plans[0]["status"] = json!("closed"))
         .await;
@@ -147,8 +147,8 @@ async fn a_plan_that_a_file_closed_and_a_call_deleted_stays_closed() {
         document: shop.document["plans"][0].to_string().into(),
         ..PutPlanRequest::default()
     };
-    let refused = shop.admin.apis.put_plan(again).await.unwrap_err();
-    assert_eq!(key_of(&refused).as_deref(), Some("PLAN_STATE"));
+    let rejection = shop.admin.apis.put_plan(again).await.unwrap_err();
+    assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_STATE"));
     shop.assert_free_stays_closed(false).await;
 }
 
@@ -161,13 +161,13 @@ async fn a_new_id_makes_a_new_plan_of_the_same_name() {
             .await
             .is_empty()
     );
-    // Without its id it is taken for the open plan of that name, not for the closed one.
+    // Without its ID, it matches the open plan of that name, not the closed one.
     assert!(shop.apply(|_| {}).await.is_empty());
     assert_eq!(shop.published().await, ["Free", "Gold"]);
 }
 
 #[tokio::test]
-async fn a_plan_that_only_a_rollback_closed_can_return() {
+async fn plan_closed_by_rollback_can_reopen() {
     let mut shop = Shop::deployed(true).await;
     let extra = json!({"name": "Extra", "status": "published", "security": {"type": "api-key"}});
     shop.apply(|plans| plans.push(extra.clone())).await;
@@ -209,20 +209,20 @@ async fn errors_of_a_rollback_name_plans_and_applications() {
         .create_subscription(subscription)
         .await
         .unwrap();
-    let refused = shop.roll_back(1).await.unwrap_err();
-    let said = refused.message();
+    let rejection = shop.roll_back(1).await.unwrap_err();
+    let message = rejection.message();
     assert!(
-        said.contains("plan \"Extra\"") && said.contains("application \"Mobile\""),
-        "{said}"
+        message.contains("plan \"Extra\"") && message.contains("application \"Mobile\""),
+        "{message}"
     );
 
     for name in ["Free", "Gold", "Extra"] {
         shop.close(name).await;
     }
-    let refused = shop.roll_back(1).await.unwrap_err();
+    let rejection = shop.roll_back(1).await.unwrap_err();
     assert!(
-        refused.message().contains("plan \"Free\" was closed"),
-        "{refused}"
+        rejection.message().contains("plan \"Free\" was closed"),
+        "{rejection}"
     );
 }
 
@@ -232,8 +232,8 @@ async fn the_type_of_an_api_cannot_change() {
     for kind in ["message", "native"] {
         let mut document = shop.document.clone();
         document["type"] = json!(kind);
-        let refused = shop.admin.apis.apply(apply(&[&document], false)).await;
-        let found = field_violations(&refused.unwrap_err());
+        let rejection = shop.admin.apis.apply(apply(&[&document], false)).await;
+        let found = field_violations(&rejection.unwrap_err());
         assert_eq!(found[0].field, "type");
         assert!(found[0].description.contains("cannot change"), "{found:?}");
     }

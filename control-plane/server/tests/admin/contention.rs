@@ -1,4 +1,4 @@
-//! Many who write at once.
+//! Concurrent writes.
 
 use serde_json::Value;
 use tidegate_proto::admin::v1::{
@@ -9,9 +9,9 @@ use tonic::{Code, Status};
 
 use crate::support::{Node, apply, definition};
 
-/// Clients of each test.
+/// Number of clients per test.
 const CLIENTS: usize = 16;
-/// Calls of each client, one after the other.
+/// Number of sequential calls per client.
 const CALLS: usize = 8;
 
 async fn all_succeed(mut clients: JoinSet<Result<(), Status>>) {
@@ -21,7 +21,7 @@ async fn all_succeed(mut clients: JoinSet<Result<(), Status>>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn teams_apply_apis_of_their_own_at_once() {
+async fn concurrent_applies_of_different_apis() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut teams = JoinSet::new();
@@ -43,7 +43,7 @@ async fn teams_apply_apis_of_their_own_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_of_two_gets_a_path_that_both_want() {
+async fn only_one_api_gets_a_contested_path() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let (mut first, mut second) = (node.admin().await.unwrap(), node.admin().await.unwrap());
@@ -55,18 +55,18 @@ async fn one_of_two_gets_a_path_that_both_want() {
             first.apis.apply(apply(&[&wide], false)),
             second.apis.apply(apply(&[&narrow], false)),
         );
-        let refused = match (wide, narrow) {
-            (Ok(_), Err(refused)) | (Err(refused), Ok(_)) => refused,
+        let rejection = match (wide, narrow) {
+            (Ok(_), Err(rejection)) | (Err(rejection), Ok(_)) => rejection,
             other => panic!("{other:?}"),
         };
-        // Found when it was decided, or when both were on their way.
+        // Detected either while preparing the write or by the state machine.
         let codes = [Code::InvalidArgument, Code::AlreadyExists];
-        assert!(codes.contains(&refused.code()), "{refused}");
+        assert!(codes.contains(&rejection.code()), "{rejection}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everybody_who_changes_the_same_gets_a_turn() {
+async fn contended_writes_all_succeed() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -74,8 +74,8 @@ async fn everybody_who_changes_the_same_gets_a_turn() {
         name: "shared".to_owned(),
         ..CreateApplicationRequest::default()
     };
-    let made = admin.applications.create_application(create).await.unwrap();
-    let id = made.into_inner().id;
+    let created = admin.applications.create_application(create).await.unwrap();
+    let id = created.into_inner().id;
     let mut clients = JoinSet::new();
     for client in 0..CLIENTS {
         let (mut admin, application) = (node.admin().await.unwrap(), id.clone());

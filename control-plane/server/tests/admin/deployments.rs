@@ -1,17 +1,17 @@
-//! Deployments: history, comparison, rollback, refusal.
+//! Deployments: history, comparison, rollback and rejection.
 
 use serde_json::json;
 use tidegate_proto::admin::v1::{
     CompareApiRequest, DeploymentState, ListDeploymentsRequest, ListEdgesRequest,
     RevokeEdgeRequest, RollbackApiRequest, WatchDeploymentRequest,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tidegate_wire::status::field_violations;
 use tonic::Code;
 
 use crate::{
     api, deploy,
-    edge::{Edge, invitation},
+    edge::{Edge, edge_token_request},
     support::{Node, apply, definition},
 };
 
@@ -138,15 +138,15 @@ async fn deployments_can_be_compared_and_rolled_back() {
 }
 
 #[tokio::test]
-async fn an_api_that_no_edge_can_run_is_refused_at_deploy() {
+async fn rejects_undeployable_api() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let mut document = definition("echo", "Echo", "/echo");
     document["plans"] = json!([]);
     admin.apis.apply(apply(&[&document], false)).await.unwrap();
-    let refused = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
+    let rejection = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
 
     document["plans"] = json!([{
         "id": "p", "name": "P", "status": "published", "security": {"type": "key-less"},
@@ -168,9 +168,9 @@ async fn an_api_that_no_edge_can_run_is_refused_at_deploy() {
         .map(|notice| notice.code.as_str())
         .collect();
     assert!(codes.contains(&"unknown-policy"), "{codes:?}");
-    let refused = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
-    let found = field_violations(&refused);
+    let rejection = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
+    let found = field_violations(&rejection);
     assert!(
         found
             .iter()
@@ -178,7 +178,7 @@ async fn an_api_that_no_edge_can_run_is_refused_at_deploy() {
         "{found:?}"
     );
 
-    // Places are those of the draft, whatever of it edges would get.
+    // Paths refer to the draft, not to its deployed part.
     let plan = |id: &str, status: &str| {
         let flow = json!({"name": "{#secrets.get('/k/test', 'a')}"});
         json!({"id": id, "name": id, "status": status, "security": {"type": "key-less"},
@@ -187,14 +187,14 @@ async fn an_api_that_no_edge_can_run_is_refused_at_deploy() {
     document["flows"] = json!([]);
     document["plans"] = json!([plan("next", "staging"), plan("p", "published")]);
     admin.apis.apply(apply(&[&document], false)).await.unwrap();
-    let refused = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
-    let found = field_violations(&refused);
+    let rejection = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
+    let found = field_violations(&rejection);
     let places: Vec<&str> = found.iter().map(|one| one.field.as_str()).collect();
     assert_eq!(places, ["plans[1].flows[0].name"]);
 }
 
 #[tokio::test]
-async fn templates_of_the_kubernetes_operator_are_stored_and_named_at_deploy() {
+async fn operator_templates_are_stored_but_block_deploy() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -214,13 +214,13 @@ async fn templates_of_the_kubernetes_operator_are_stored_and_named_at_deploy() {
         .collect();
     let target = "endpointGroups[0].endpoints[0].configuration.target";
     assert_eq!(places, [target, "plans[0].security.type"]);
-    let refused = admin
+    let rejection = admin
         .apis
         .deploy_api(deploy("Stock", ""))
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
-    let found = field_violations(&refused);
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
+    let found = field_violations(&rejection);
     let fields: Vec<&str> = found.iter().map(|one| one.field.as_str()).collect();
     assert_eq!(fields.len(), 2, "{found:?}");
     assert!(fields.contains(&"plans[0].security.type"), "{found:?}");
@@ -231,7 +231,11 @@ async fn a_revoked_edge_is_not_waited_for() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
-    let token = admin.tokens.create_token(invitation(1)).await.unwrap();
+    let token = admin
+        .tokens
+        .create_token(edge_token_request(1))
+        .await
+        .unwrap();
     let edge = Edge::join(&node, &token.into_inner().secret, "fra").await;
     let mut stream = edge.unwrap().stream(&node).await.unwrap();
     stream.next().await.unwrap();
@@ -255,7 +259,9 @@ async fn a_revoked_edge_is_not_waited_for() {
             }
         }
     };
-    tokio::time::timeout(PATIENCE, disconnected).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, disconnected)
+        .await
+        .unwrap();
     let progress = admin.apis.watch_deployment(request).await.unwrap();
     let first = progress.into_inner().message().await.unwrap().unwrap();
     assert!(first.settled && first.edges[0].absent, "{first:?}");

@@ -1,4 +1,4 @@
-//! Documents as text, for clients that speak JSON.
+//! Documents as text, for JSON clients.
 
 use tidegate_proto::admin::v1::{ApplyRequest, ExportApiRequest, PutPlanRequest, TextDocument};
 use tonic::Code;
@@ -9,7 +9,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn documents_go_in_and_come_out_as_text() {
+async fn accepts_and_returns_text_documents() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut apis = node.admin().await.unwrap().apis;

@@ -1,4 +1,4 @@
-//! What applying documents stores and refuses.
+//! Storing and rejecting applied documents.
 
 use serde_json::json;
 use tidegate_proto::admin::v1::{
@@ -26,20 +26,20 @@ fn file(text: &str) -> ApplyRequest {
 }
 
 #[tokio::test]
-async fn apply_stores_all_documents_or_none_and_reports_every_violation() {
+async fn apply_is_atomic_and_reports_all_violations() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let good = definition("good", "Good", "/good");
     let mut bad = definition("bad", "", "/bad");
     bad["endpointGroups"] = json!([]);
-    let refused = admin
+    let rejection = admin
         .apis
         .apply(apply(&[&good, &bad], false))
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument);
-    let found = field_violations(&refused);
+    assert_eq!(rejection.code(), Code::InvalidArgument);
+    let found = field_violations(&rejection);
     assert!(found.len() >= 2, "{found:?}");
     assert!(
         found
@@ -79,11 +79,11 @@ async fn apply_stores_all_documents_or_none_and_reports_every_violation() {
     assert_eq!(results[0].outcome(), Outcome::Unchanged);
 
     let rival = definition("rival", "Rival", "/good/below");
-    let refused = admin.apis.apply(apply(&[&rival], false)).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument, "the paths collide");
+    let rejection = admin.apis.apply(apply(&[&rival], false)).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::InvalidArgument, "the paths collide");
     let twin = definition("twin", "Good", "/twin");
-    let refused = admin.apis.apply(apply(&[&twin], false)).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument, "the name is taken");
+    let rejection = admin.apis.apply(apply(&[&twin], false)).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::InvalidArgument, "the name is taken");
     let free = definition("free", "Free", "/goodness");
     let mut dry = apply(&[&free], true);
     dry.dry_run = true;
@@ -132,7 +132,7 @@ async fn a_plan_id_of_another_api_is_renamed_and_kept_as_cross_id() {
 }
 
 #[tokio::test]
-async fn an_import_without_id_is_about_the_api_and_the_plans_with_its_cross_ids() {
+async fn import_without_id_matches_by_cross_id() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -164,14 +164,15 @@ async fn an_import_without_id_is_about_the_api_and_the_plans_with_its_cross_ids(
     assert_eq!(plans, ["known-free", "known-gold"]);
 
     import["name"] = json!("Other");
-    let refused = admin
+    let rejection = admin
         .apis
         .apply(apply(&[&import], false))
         .await
         .unwrap_err();
-    assert_eq!(field_violations(&refused)[0].field, "name");
+    assert_eq!(field_violations(&rejection)[0].field, "name");
 
-    // Without a known cross id it is another API, with ids of its own; nothing is served before it is deployed.
+    // Without a known cross ID it is a new API with its own IDs, and is not served until it is
+    // deployed.
     import["crossId"] = json!("cross-unknown");
     import["name"] = json!("New");
     import["listeners"][0]["paths"][0]["path"] = json!("/new");
@@ -218,7 +219,7 @@ async fn a_plan_of_a_manifest_keeps_its_id_when_it_is_renamed() {
 }
 
 #[tokio::test]
-async fn the_second_of_two_editors_gets_a_conflict_with_both_sides() {
+async fn concurrent_edit_gets_conflict_with_diff() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -239,9 +240,9 @@ async fn the_second_of_two_editors_gets_a_conflict_with_both_sides() {
         request
     };
     admin.apis.apply(edit("2.0")).await.unwrap();
-    let refused = admin.apis.apply(edit("3.0")).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Aborted);
-    let conflict = conflict_of(&refused).unwrap();
+    let rejection = admin.apis.apply(edit("3.0")).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::Aborted);
+    let conflict = conflict_of(&rejection).unwrap();
     assert_eq!(conflict.yours, etag);
     assert_ne!(conflict.current, etag);
     assert!(
@@ -254,15 +255,15 @@ async fn the_second_of_two_editors_gets_a_conflict_with_both_sides() {
 }
 
 #[tokio::test]
-async fn hosts_stay_in_the_domains_of_the_installation() {
+async fn enforces_restricted_domains() {
     let directory = tempfile::tempdir().unwrap();
     let settings = ["--restricted-domains", "api.example.com"];
     let node = Node::start_with(directory.path(), &settings).unwrap();
     let mut admin = node.admin().await.unwrap();
     let mut api = definition("a", "A", "/a");
     api["listeners"][0]["paths"][0]["host"] = json!("elsewhere.test");
-    let refused = admin.apis.apply(apply(&[&api], false)).await.unwrap_err();
-    let found = field_violations(&refused);
+    let rejection = admin.apis.apply(apply(&[&api], false)).await.unwrap_err();
+    let found = field_violations(&rejection);
     assert!(found[0].field.contains("paths[0].host"), "{found:?}");
     let api = definition("a", "A", "/a");
     for expected in [Outcome::Created, Outcome::Unchanged] {
@@ -275,7 +276,7 @@ async fn hosts_stay_in_the_domains_of_the_installation() {
 }
 
 #[tokio::test]
-async fn an_export_outlives_a_deployment_but_no_edit_and_no_stop_of_others() {
+async fn export_etag_survives_deploy_but_not_edit_or_stop() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -295,9 +296,9 @@ async fn an_export_outlives_a_deployment_but_no_edit_and_no_stop_of_others() {
 
     admin.apis.deploy_api(deploy("Echo", "one")).await.unwrap();
     admin.apis.apply(edit("2.0")).await.unwrap();
-    // The same file once more, edited from what is no longer there.
-    let refused = admin.apis.apply(edit("3.0")).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Aborted, "a lost update");
+    // The same file again, edited from a stale version.
+    let rejection = admin.apis.apply(edit("3.0")).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::Aborted, "a lost update");
     // Applying twice changes nothing, and is no conflict.
     admin.apis.apply(edit("2.0")).await.unwrap();
 
@@ -312,10 +313,10 @@ async fn an_export_outlives_a_deployment_but_no_edit_and_no_stop_of_others() {
         ..StopApiRequest::default()
     };
     admin.apis.stop_api(stop).await.unwrap();
-    let refused = admin.apis.apply(file(&exported)).await.unwrap_err();
-    let changes = conflict_of(&refused).unwrap().changes;
+    let rejection = admin.apis.apply(file(&exported)).await.unwrap_err();
+    let changes = conflict_of(&rejection).unwrap().changes;
     assert_eq!(changes, ["state: stored stopped, yours started"]);
-    // Without a state the document has nothing to say about it.
+    // A document without a state does not conflict with a state change.
     let text = exported
         .replace("  state: started\n", "")
         .replace("\"2.0\"", "\"4.0\"");
@@ -326,7 +327,7 @@ async fn an_export_outlives_a_deployment_but_no_edit_and_no_stop_of_others() {
 }
 
 #[tokio::test]
-async fn an_api_that_was_stopped_by_hand_is_a_difference() {
+async fn manual_stop_shows_in_diff() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();

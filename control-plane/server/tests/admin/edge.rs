@@ -1,4 +1,4 @@
-//! An edge as bare as can be: a key, a certificate and a stream.
+//! A minimal test edge: a key, a certificate and a stream.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use tidegate_proto::{
         sync_service_client::SyncServiceClient,
     },
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{
@@ -24,7 +24,7 @@ use tonic::{
 use crate::support::Node;
 
 /// A request for a token with which `uses` edges may join.
-pub(crate) fn invitation(uses: u32) -> CreateTokenRequest {
+pub(crate) fn edge_token_request(uses: u32) -> CreateTokenRequest {
     CreateTokenRequest {
         name: "edges".to_owned(),
         role: Role::Edge.into(),
@@ -33,7 +33,7 @@ pub(crate) fn invitation(uses: u32) -> CreateTokenRequest {
     }
 }
 
-/// An edge that has joined, or wants to.
+/// A joined edge.
 pub(crate) struct Edge {
     pub(crate) name: String,
     pub(crate) key: KeyPair,
@@ -41,7 +41,7 @@ pub(crate) struct Edge {
 }
 
 impl Edge {
-    /// Makes a key and joins with it.
+    /// Generates a key and joins with it.
     pub(crate) async fn join(node: &Node, token: &str, name: &str) -> Result<Self, Status> {
         Self::join_with(node, token, name, KeyPair::generate().unwrap()).await
     }
@@ -65,7 +65,7 @@ impl Edge {
         })
     }
 
-    /// Asks for a new certificate as `name`, with the request signed by `key`.
+    /// Requests a new certificate as `name`, signed by `key`.
     pub(crate) async fn renew_as(
         &self,
         node: &Node,
@@ -84,12 +84,12 @@ impl Edge {
         self.renew_as(node, &self.name, &self.key).await
     }
 
-    /// What the certificate says.
+    /// Returns the parsed certificate.
     pub(crate) fn certificate(&self) -> tidegate_identity::Certificate {
         certificate(&self.credentials)
     }
 
-    /// A connection that shows the certificate.
+    /// Opens a connection that presents the certificate.
     pub(crate) async fn channel(&self, node: &Node) -> Result<Channel> {
         let pem = |der: &Bytes| tidegate_identity::certificate_pem(&der.as_ref().into());
         let chain: String = self.credentials.chain.iter().map(pem).collect();
@@ -98,12 +98,12 @@ impl Edge {
             .domain_name(tidegate_identity::NODE_HOST)
             .identity(Identity::from_pem(chain, self.key.serialize_pem()));
         let endpoint = Endpoint::from_shared(format!("https://{}", node.grpc()))?;
-        // Little room for what nobody has read, so that a stream which is not read stops soon.
+        // A small flow-control window, so that an unread stream stalls quickly.
         let endpoint = endpoint.initial_stream_window_size(65_535);
         Ok(endpoint.tls_config(tls)?.connect().await?)
     }
 
-    /// Opens a stream as itself.
+    /// Opens a stream under the edge's own name.
     pub(crate) async fn stream(&self, node: &Node) -> Result<Stream> {
         let hello = hello(&self.name);
         Stream::open(&self.channel(node).await?, hello).await
@@ -122,7 +122,7 @@ pub(crate) fn hello(edge_id: &str) -> Hello {
     }
 }
 
-/// A stream that never acknowledges anything; it ends when dropped.
+/// A stream that never acknowledges anything. It closes when dropped.
 pub(crate) struct Stream {
     outbox: mpsc::Sender<EdgeMessage>,
     inbound: Streaming<NodeMessage>,
@@ -141,25 +141,25 @@ impl Stream {
         })
     }
 
-    pub(crate) async fn say(&self, kind: edge_message::Kind) -> Result<()> {
+    pub(crate) async fn send(&self, kind: edge_message::Kind) -> Result<()> {
         let kind = Some(kind);
         Ok(self.outbox.send(EdgeMessage { kind }).await?)
     }
 
     pub(crate) async fn next(&mut self) -> Result<Kind> {
-        let message = tokio::time::timeout(PATIENCE, self.inbound.message());
+        let message = tokio::time::timeout(TEST_TIMEOUT, self.inbound.message());
         let message = message.await??.context("the stream ended")?;
         message.kind.context("an empty message")
     }
 
-    /// True if the stream goes on for a moment.
+    /// Returns whether the stream stays open for a moment.
     pub(crate) async fn is_open(&mut self) -> bool {
-        let end = tokio::time::timeout(Duration::from_millis(200), self.end());
+        let end = tokio::time::timeout(Duration::from_millis(200), self.closed());
         end.await.is_err()
     }
 
-    /// Reads to the end of the stream and gives why it ended.
-    pub(crate) async fn end(&mut self) -> Status {
+    /// Reads until the stream closes and returns its status.
+    pub(crate) async fn closed(&mut self) -> Status {
         let end = async {
             loop {
                 match self.inbound.message().await {
@@ -169,7 +169,7 @@ impl Stream {
                 }
             }
         };
-        let end = tokio::time::timeout(PATIENCE, end).await;
+        let end = tokio::time::timeout(TEST_TIMEOUT, end).await;
         end.expect("the stream goes on")
     }
 }

@@ -1,4 +1,4 @@
-//! Joining, renewing and revoking, as honest and other edges try it.
+//! Joining, renewal and revocation, by well-behaved and misbehaving edges.
 
 use std::{
     process::Command,
@@ -15,28 +15,28 @@ use tidegate_proto::{
     join::v1::{JoinNodeRequest, JoinRequest, join_service_client::JoinServiceClient},
     sync::v1::{Hello, node_message::Kind},
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tonic::{Code, Status};
 
 use crate::{
-    edge::{Edge, Stream, certificate, hello, invitation},
+    edge::{Edge, Stream, certificate, edge_token_request, hello},
     support::Node,
 };
 
-/// A node and a token for `uses` edges with the tags `eu` and `internal`.
-async fn invited(node: &Node, uses: u32) -> String {
+/// Creates a token for `uses` edges with the tags `eu` and `internal`.
+async fn edge_token(node: &Node, uses: u32) -> String {
     let wanted = CreateTokenRequest {
         tags: vec!["eu".to_owned(), "internal".to_owned()],
         region: "fra".to_owned(),
-        ..invitation(uses)
+        ..edge_token_request(uses)
     };
     let mut admin = node.admin().await.unwrap();
-    let made = admin.tokens.create_token(wanted).await.unwrap();
-    made.into_inner().secret
+    let created = admin.tokens.create_token(wanted).await.unwrap();
+    created.into_inner().secret
 }
 
-fn refused<T>(result: Result<T, Status>, code: Code) {
-    let status = result.err().expect("it must be refused");
+fn assert_rejected<T>(result: Result<T, Status>, code: Code) {
+    let status = result.err().expect("the call must be rejected");
     assert_eq!(status.code(), code, "{status}");
 }
 
@@ -51,28 +51,32 @@ async fn revoke(node: &Node, name: &str) -> Result<bool, Status> {
 }
 
 #[tokio::test]
-async fn a_bundle_holds_all_that_an_edge_needs() {
+async fn bundle_is_complete() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
-    let made = admin.tokens.create_token(invitation(1)).await.unwrap();
-    let made = made.into_inner();
-    let bundle = JoinBundle::parse(&made.bundle, PeerKind::Edge).unwrap();
+    let created = admin
+        .tokens
+        .create_token(edge_token_request(1))
+        .await
+        .unwrap();
+    let created = created.into_inner();
+    let bundle = JoinBundle::parse(&created.bundle, PeerKind::Edge).unwrap();
     assert_eq!(bundle.control, [format!("https://{}", node.grpc())]);
-    assert_eq!(bundle.token, made.secret);
+    assert_eq!(bundle.token, created.secret);
     assert_eq!((bundle.trust.len(), &*bundle.environment), (64, "DEFAULT"));
     let authorities = std::fs::read_to_string(directory.path().join("ca.pem")).unwrap();
     assert_eq!(bundle.authorities, authorities);
-    let token = made.token.unwrap();
+    let token = created.token.unwrap();
     assert_eq!(token.uses_left, Some(1));
     assert!(token.expires_ms > 0, "tokens for joining always end");
 }
 
 #[tokio::test]
-async fn an_edge_gets_what_its_token_grants_and_nothing_by_asking() {
+async fn edge_gets_only_token_grants() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
-    let edge = Edge::join(&node, &invited(&node, 1).await, "a")
+    let edge = Edge::join(&node, &edge_token(&node, 1).await, "a")
         .await
         .unwrap();
     let read = edge.certificate();
@@ -117,83 +121,83 @@ async fn an_edge_gets_what_its_token_grants_and_nothing_by_asking() {
 }
 
 #[tokio::test]
-async fn an_edge_that_came_with_a_bundle_for_many_is_not_missed() {
+async fn edge_of_shared_bundle_is_not_reported_missing() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let for_many = CreateTokenRequest {
         ttl_seconds: 365 * 86_400,
-        ..invitation(100)
+        ..edge_token_request(100)
     };
     let for_many = admin.tokens.create_token(for_many).await.unwrap();
     let for_many = for_many.into_inner().secret;
-    for (token, name) in [(for_many, "pod"), (invited(&node, 1).await, "machine")] {
+    for (token, name) in [(for_many, "pod"), (edge_token(&node, 1).await, "machine")] {
         let edge = Edge::join(&node, &token, name).await.unwrap();
         let mut stream = edge.stream(&node).await.unwrap();
         stream.next().await.unwrap();
     }
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     let missed = loop {
         let diagnosis = admin.cluster.diagnose(DiagnoseRequest {}).await.unwrap();
         let mut findings = diagnosis.into_inner().findings.into_iter();
         if let Some(gone) = findings.find(|finding| finding.code == "EDGES_GONE") {
             break gone.message;
         }
-        assert!(Instant::now() < deadline, "nobody is missed");
+        assert!(Instant::now() < deadline, "no edge is reported missing");
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
     assert!(missed.ends_with(": machine"), "{missed}");
 }
 
 #[tokio::test]
-async fn without_a_good_token_nobody_joins() {
+async fn join_requires_valid_token() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
-    let token = invited(&node, 1).await;
+    let token = edge_token(&node, 1).await;
     let key = KeyPair::generate().unwrap();
     let pem = key.serialize_pem();
     Edge::join_with(&node, &token, "a", key).await.unwrap();
-    // The answer may have been lost: the same key may ask again, nobody else.
+    // The response may have been lost, so the same key may retry, but no other.
     let key = KeyPair::from_pem(&pem).unwrap();
     Edge::join_with(&node, &token, "a", key).await.unwrap();
-    refused(
+    assert_rejected(
         Edge::join(&node, &token, "b").await,
         Code::FailedPrecondition,
     );
-    refused(Edge::join(&node, &token, "a").await, Code::AlreadyExists);
+    assert_rejected(Edge::join(&node, &token, "a").await, Code::AlreadyExists);
 
-    let other = invited(&node, 9).await;
-    refused(Edge::join(&node, &other, "a").await, Code::AlreadyExists);
-    refused(
+    let other = edge_token(&node, 9).await;
+    assert_rejected(Edge::join(&node, &other, "a").await, Code::AlreadyExists);
+    assert_rejected(
         Edge::join(&node, &other, "a/b").await,
         Code::InvalidArgument,
     );
     let forged = format!("{other}0");
-    refused(Edge::join(&node, &forged, "c").await, Code::Unauthenticated);
+    assert_rejected(Edge::join(&node, &forged, "c").await, Code::Unauthenticated);
     let admin = node.admin_token().unwrap();
-    refused(Edge::join(&node, &admin, "c").await, Code::PermissionDenied);
+    assert_rejected(Edge::join(&node, &admin, "c").await, Code::PermissionDenied);
 
     let short = CreateTokenRequest {
         ttl_seconds: 1,
-        ..invitation(1)
+        ..edge_token_request(1)
     };
     let mut admin = node.admin().await.unwrap();
-    let made = admin.tokens.create_token(short).await.unwrap().into_inner();
-    let ends = made.token.unwrap().expires_ms;
+    let created = admin.tokens.create_token(short).await.unwrap().into_inner();
+    let ends = created.token.unwrap().expires_ms;
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let left = u128::from(ends).saturating_sub(now.unwrap().as_millis()) + 10;
     tokio::time::sleep(Duration::from_millis(u64::try_from(left).unwrap())).await;
-    refused(
-        Edge::join(&node, &made.secret, "d").await,
+    assert_rejected(
+        Edge::join(&node, &created.secret, "d").await,
         Code::Unauthenticated,
     );
 }
 
 #[tokio::test]
-async fn malformed_and_foreign_requests_are_refused() {
+async fn rejects_malformed_and_foreign_requests() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
-    let token = invited(&node, 2).await;
+    let token = edge_token(&node, 2).await;
     let edge = Edge::join(&node, &token, "a").await.unwrap();
     let mut client = JoinServiceClient::new(node.channel().await.unwrap());
     for bytes in [&b""[..], b"nonsense", &[0x30; 3000], &[0; 60_000]] {
@@ -201,43 +205,43 @@ async fn malformed_and_foreign_requests_are_refused() {
             token: token.clone(),
             request: Bytes::copy_from_slice(bytes),
         };
-        refused(client.join(request).await, Code::InvalidArgument);
+        assert_rejected(client.join(request).await, Code::InvalidArgument);
     }
     let endless = JoinRequest {
         token: token.clone(),
         request: vec![0; 100_000].into(),
     };
-    refused(client.join(endless).await, Code::OutOfRange);
+    assert_rejected(client.join(endless).await, Code::OutOfRange);
 
     // Renewing for another name, or for another key.
     let other = Edge::join(&node, &token, "b").await.unwrap();
     let stolen = edge.renew_as(&node, "b", &edge.key).await;
-    refused(stolen, Code::Unauthenticated);
+    assert_rejected(stolen, Code::Unauthenticated);
     let stolen = edge.renew_as(&node, "a", &other.key).await;
-    refused(stolen, Code::Unauthenticated);
+    assert_rejected(stolen, Code::Unauthenticated);
     // A certificate that some other authority issued.
     let elsewhere = tempfile::tempdir().unwrap();
     let elsewhere = Node::start(elsewhere.path()).unwrap();
-    refused(edge.renew(&elsewhere).await, Code::Unauthenticated);
+    assert_rejected(edge.renew(&elsewhere).await, Code::Unauthenticated);
     edge.renew(&node).await.unwrap();
     assert!(edge.channel(&elsewhere).await.is_err());
 }
 
 #[tokio::test]
-async fn a_certificate_is_renewed_by_its_key_also_when_it_has_ended() {
+async fn renews_expired_certificate_with_its_key() {
     let directory = tempfile::tempdir().unwrap();
     let life = ["--certificate-life", "2s"];
     let node = Node::start_with(directory.path(), &life).unwrap();
-    let reusable = invited(&node, 3).await;
+    let reusable = edge_token(&node, 3).await;
     let silent = Edge::join(&node, &reusable, "silent").await.unwrap();
     let mut edge = Edge::join(&node, &reusable, "a").await.unwrap();
     let first = edge.certificate();
-    // The stream ends with the certificate it was opened by.
+    // The stream closes when the certificate that opened it expires.
     let mut stream = edge.stream(&node).await.unwrap();
-    assert_eq!(stream.end().await.code(), Code::Unauthenticated);
+    assert_eq!(stream.closed().await.code(), Code::Unauthenticated);
     assert!(time::OffsetDateTime::now_utc() >= first.not_after);
-    // Certificates end with a second, not at its beginning.
-    let deadline = Instant::now() + PATIENCE;
+    // A certificate is valid until the end of its last second.
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while edge.stream(&node).await.is_ok() {
         assert!(Instant::now() < deadline, "it ends for new streams, too");
     }
@@ -249,17 +253,18 @@ async fn a_certificate_is_renewed_by_its_key_also_when_it_has_ended() {
     let grace = edge.certificate().not_after + time::Duration::seconds(15);
     let left = grace - time::OffsetDateTime::now_utc();
     tokio::time::sleep(Duration::try_from(left).unwrap()).await;
-    refused(edge.renew(&node).await, Code::Unauthenticated);
+    assert_rejected(edge.renew(&node).await, Code::Unauthenticated);
 
-    // It is forgotten, and somebody else may have its name.
-    let token = invited(&node, 1).await;
-    let deadline = Instant::now() + PATIENCE;
+    // Its identity is pruned, and another edge may take its name.
+    let token = edge_token(&node, 1).await;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while let Err(taken) = Edge::join(&node, &token, "a").await {
         assert_eq!(taken.code(), Code::AlreadyExists);
         assert!(Instant::now() < deadline, "the name is never free");
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    // So is the one that was silent for longer, and a token that has uses left lets the same key in again.
+    // So is the one that was absent for longer, and a token with uses left admits the same key
+    // again.
     let key = KeyPair::from_pem(&silent.key.serialize_pem()).unwrap();
     let back = Edge::join_with(&node, &reusable, "silent", key).await;
     back.unwrap().stream(&node).await.unwrap();
@@ -267,10 +272,10 @@ async fn a_certificate_is_renewed_by_its_key_also_when_it_has_ended() {
 
 /// As after a restore from a backup that was made before it joined.
 #[tokio::test]
-async fn an_edge_that_nobody_knows_any_more_hears_that_it_has_to_join_again() {
+async fn unknown_edge_must_rejoin() {
     let (directory, backup) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let node = Node::start(directory.path()).unwrap();
-    let token = invited(&node, 1).await;
+    let token = edge_token(&node, 1).await;
     assert!(node.stop().unwrap());
     let mut copying = Command::new("cp");
     let copying = copying.arg("-a").arg(directory.path().join("."));
@@ -280,17 +285,17 @@ async fn an_edge_that_nobody_knows_any_more_hears_that_it_has_to_join_again() {
     let edge = Edge::join(&node, &token, "a").await.unwrap();
     node.kill().unwrap();
     let node = Node::start(backup.path()).unwrap();
-    refused(edge.renew(&node).await, Code::Unauthenticated);
+    assert_rejected(edge.renew(&node).await, Code::Unauthenticated);
     let key = KeyPair::from_pem(&edge.key.serialize_pem()).unwrap();
     let back = Edge::join_with(&node, &token, "a", key).await.unwrap();
     back.stream(&node).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_revoked_edge_is_cut_off_and_stays_out() {
+async fn revoked_edge_is_disconnected_and_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
-    let token = invited(&node, 9).await;
+    let token = edge_token(&node, 9).await;
     let edge = Edge::join(&node, &token, "a").await.unwrap();
     let other = Edge::join(&node, &token, "b").await.unwrap();
     let (mut stream, mut stays) = (
@@ -301,27 +306,27 @@ async fn a_revoked_edge_is_cut_off_and_stays_out() {
     assert!(matches!(stays.next().await.unwrap(), Kind::Accept(_)));
 
     assert!(revoke(&node, "a").await.unwrap(), "its token is still open");
-    assert_eq!(stream.end().await.code(), Code::PermissionDenied);
-    refused(edge.renew(&node).await, Code::PermissionDenied);
+    assert_eq!(stream.closed().await.code(), Code::PermissionDenied);
+    assert_rejected(edge.renew(&node).await, Code::PermissionDenied);
     assert!(edge.stream(&node).await.is_err());
-    refused(
+    assert_rejected(
         Edge::join(&node, &token, "a").await,
         Code::FailedPrecondition,
     );
-    assert!(stays.is_open().await, "nobody else is concerned");
-    refused(revoke(&node, "nobody").await, Code::NotFound);
+    assert!(stays.is_open().await, "other edges are unaffected");
+    assert_rejected(revoke(&node, "nobody").await, Code::NotFound);
 
-    let fresh = invited(&node, 1).await;
+    let fresh = edge_token(&node, 1).await;
     let back = Edge::join(&node, &fresh, "a").await.unwrap();
     back.stream(&node).await.unwrap();
     assert!(edge.stream(&node).await.is_err(), "the old key stays out");
 }
 
 #[tokio::test]
-async fn after_a_rotation_old_and_new_certificates_are_good() {
+async fn rotation_keeps_old_certificates_valid() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
-    let mut edge = Edge::join(&node, &invited(&node, 1).await, "a")
+    let mut edge = Edge::join(&node, &edge_token(&node, 1).await, "a")
         .await
         .unwrap();
     let mut stream = edge.stream(&node).await.unwrap();
@@ -336,7 +341,7 @@ async fn after_a_rotation_old_and_new_certificates_are_good() {
         let renewed = edge.renew(&node).await.unwrap();
         (renewed.authorities.matches("BEGIN").count() == 3).then_some(renewed)
     };
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     let renewed = loop {
         if let Some(renewed) = renewed().await {
             break renewed;
@@ -345,7 +350,8 @@ async fn after_a_rotation_old_and_new_certificates_are_good() {
     };
     assert_eq!(certificate(&renewed).peer.id(), "edge/a");
     assert!(stream.is_open().await, "who was connected stays so");
-    // It still trusts the first authority only, as after a weekend off: the node shows the way from there.
+    // It still trusts only the first CA, as after a weekend offline, so the node presents the cross
+    // certificate.
     edge.stream(&node).await.unwrap();
     edge.credentials.chain = renewed.chain;
     edge.stream(&node).await.unwrap();
@@ -354,24 +360,24 @@ async fn after_a_rotation_old_and_new_certificates_are_good() {
 }
 
 #[tokio::test]
-async fn a_node_gets_a_number_and_the_secrets_of_the_cluster() {
+async fn joining_node_gets_id_and_secrets() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let wanted = CreateTokenRequest {
         role: Role::Node.into(),
         uses: 2,
-        ..invitation(1)
+        ..edge_token_request(1)
     };
-    let made = admin
+    let created = admin
         .tokens
         .create_token(wanted)
         .await
         .unwrap()
         .into_inner();
-    let bundle = JoinBundle::parse(&made.bundle, PeerKind::Node).unwrap();
-    refused(
-        Edge::join(&node, &made.secret, "a").await,
+    let bundle = JoinBundle::parse(&created.bundle, PeerKind::Node).unwrap();
+    assert_rejected(
+        Edge::join(&node, &created.secret, "a").await,
         Code::PermissionDenied,
     );
     let mut client = JoinServiceClient::new(node.channel().await.unwrap());
@@ -386,9 +392,12 @@ async fn a_node_gets_a_number_and_the_secrets_of_the_cluster() {
     let joined = join(&first).await.unwrap().into_inner();
     assert!(joined.node_id > 1 && joined.secrets.len() > 100);
     let again = join(&first).await.unwrap().into_inner();
-    assert_eq!(again.node_id, joined.node_id, "an answer was lost");
+    assert_eq!(
+        again.node_id, joined.node_id,
+        "a retry after a lost response"
+    );
     let other = join(&second).await.unwrap().into_inner();
     assert_ne!(other.node_id, joined.node_id);
     let third = KeyPair::generate().unwrap();
-    refused(join(&third).await, Code::FailedPrecondition);
+    assert_rejected(join(&third).await, Code::FailedPrecondition);
 }

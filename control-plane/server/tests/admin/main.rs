@@ -1,4 +1,4 @@
-//! The admin API of a real node, as its clients see it.
+//! Tests of the operator API against a real node.
 
 #![allow(
     clippy::unwrap_used,

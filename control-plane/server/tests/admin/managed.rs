@@ -1,4 +1,4 @@
-//! Documents that are all that somebody manages: what they leave out goes, and nothing else does.
+//! Pruning: only a manager's resources that no document describes are deleted.
 
 use serde_json::{Value, json};
 use tidegate_proto::admin::v1::{
@@ -33,21 +33,21 @@ async fn ids(admin: &mut Clients) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn what_a_manager_leaves_out_goes_with_the_write_and_nothing_else_does() {
+async fn prunes_only_omitted_resources_of_manager() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let orders = definition("orders", "Orders", "/orders");
     let stock = definition("stock", "Stock", "/stock");
     let codes = json!({"id": "codes", "name": "Codes", "type": "MANUAL", "properties": {"a": "b"}});
-    let made = managed(&[&orders, &stock, &codes], "shop");
-    admin.apis.apply(made).await.unwrap();
+    let created = managed(&[&orders, &stock, &codes], "shop");
+    admin.apis.apply(created).await.unwrap();
     let bank = definition("bank", "Bank", "/bank");
     admin.apis.apply(managed(&[&bank], "bank")).await.unwrap();
     let own = definition("own", "Own", "/own");
     admin.apis.apply(apply(&[&own], true)).await.unwrap();
 
-    // Another API takes the path and the plan of one that goes.
+    // Another API takes the path and the plan of a pruned one.
     let mut store = definition("store", "Store", "/stock");
     store["plans"][0]["id"] = json!("stock-free");
     let request = ApplyRequest {
@@ -71,8 +71,8 @@ async fn what_a_manager_leaves_out_goes_with_the_write_and_nothing_else_does() {
         prunable: vec!["Api/stock".to_owned()],
         ..request.clone()
     };
-    let refused = admin.apis.apply(unseen).await.unwrap_err();
-    assert_eq!(key_of(&refused).as_deref(), Some("PRUNE_CHANGED"));
+    let rejection = admin.apis.apply(unseen).await.unwrap_err();
+    assert_eq!(key_of(&rejection).as_deref(), Some("PRUNE_CHANGED"));
     let seen = ApplyRequest {
         prunable: vec!["Api/stock".to_owned(), "Dictionary/codes".to_owned()],
         ..request
@@ -84,28 +84,28 @@ async fn what_a_manager_leaves_out_goes_with_the_write_and_nothing_else_does() {
 }
 
 #[tokio::test]
-async fn an_api_with_subscriptions_does_not_go_by_being_left_out() {
+async fn does_not_prune_subscribed_api() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let orders = definition("orders", "Orders", "/orders");
     let stock = definition("stock", "Stock", "/stock");
-    let made = managed(&[&orders, &stock], "shop");
-    admin.apis.apply(made).await.unwrap();
+    let created = managed(&[&orders, &stock], "shop");
+    admin.apis.apply(created).await.unwrap();
     let application = CreateApplicationRequest {
         name: "App".to_owned(),
         ..CreateApplicationRequest::default()
     };
-    let made = admin.applications.create_application(application).await;
-    made.unwrap();
+    let created = admin.applications.create_application(application).await;
+    created.unwrap();
     let subscribe = CreateSubscriptionRequest {
         api: "Stock".to_owned(),
         plan: "Gold".to_owned(),
         application: "App".to_owned(),
         ..CreateSubscriptionRequest::default()
     };
-    let made = admin.subscriptions.create_subscription(subscribe).await;
-    let subscription = made.unwrap().into_inner().subscription.unwrap();
+    let created = admin.subscriptions.create_subscription(subscribe).await;
+    let subscription = created.unwrap().into_inner().subscription.unwrap();
 
     let request = ApplyRequest {
         prune: true,
@@ -116,19 +116,19 @@ async fn an_api_with_subscriptions_does_not_go_by_being_left_out() {
             dry_run,
             ..request.clone()
         };
-        let refused = admin.apis.apply(request).await.unwrap_err();
-        assert_eq!(key_of(&refused).as_deref(), Some("API_SUBSCRIBED"));
-        assert!(refused.message().contains("\"Stock\" (1)"), "{refused}");
+        let rejection = admin.apis.apply(request).await.unwrap_err();
+        assert_eq!(key_of(&rejection).as_deref(), Some("API_SUBSCRIBED"));
+        assert!(rejection.message().contains("\"Stock\" (1)"), "{rejection}");
     }
-    // A plan that is left out of its API is as safe, and a dry run says so as well.
+    // A plan omitted from its API is protected too, also in a dry run.
     let mut smaller = stock.clone();
     smaller["plans"].as_array_mut().unwrap().remove(1);
     let dry = ApplyRequest {
         dry_run: true,
         ..apply(&[&smaller], false)
     };
-    let refused = admin.apis.apply(dry).await.unwrap_err();
-    assert_eq!(key_of(&refused).as_deref(), Some("PLAN_IN_USE"));
+    let rejection = admin.apis.apply(dry).await.unwrap_err();
+    assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_IN_USE"));
 
     let close = SubscriptionActionRequest {
         id: subscription.id,
@@ -140,7 +140,7 @@ async fn an_api_with_subscriptions_does_not_go_by_being_left_out() {
 }
 
 #[tokio::test]
-async fn a_shared_group_that_others_use_stays() {
+async fn does_not_prune_group_in_use() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -149,8 +149,8 @@ async fn a_shared_group_that_others_use_stays() {
     let group = json!({"id": "stamp", "crossId": "stamp", "name": "Stamp", "apiType": "PROXY",
                        "phase": "REQUEST", "steps": [stamp]});
     let orders = definition("orders", "Orders", "/orders");
-    let made = managed(&[&group, &orders], "shop");
-    admin.apis.apply(made).await.unwrap();
+    let created = managed(&[&group, &orders], "shop");
+    admin.apis.apply(created).await.unwrap();
     let step = json!({"policy": "shared-policy-group-policy",
                       "configuration": {"sharedPolicyGroupId": "stamp"}});
     let mut user = definition("user", "User", "/user");
@@ -162,10 +162,13 @@ async fn a_shared_group_that_others_use_stays() {
         dry_run: true,
         ..managed(&[&orders], "shop")
     };
-    let refused = admin.apis.apply(request).await.unwrap_err();
-    assert_eq!(key_of(&refused).as_deref(), Some("ASSET_IN_USE"));
-    assert!(refused.message().contains("\"stamp\" cannot"), "{refused}");
-    // The same request may end its use.
+    let rejection = admin.apis.apply(request).await.unwrap_err();
+    assert_eq!(key_of(&rejection).as_deref(), Some("ASSET_IN_USE"));
+    assert!(
+        rejection.message().contains("\"stamp\" cannot"),
+        "{rejection}"
+    );
+    // The same request may stop using it.
     user["flows"] = json!([]);
     let request = ApplyRequest {
         prune: true,
@@ -176,7 +179,7 @@ async fn a_shared_group_that_others_use_stays() {
 }
 
 #[tokio::test]
-async fn who_manages_something_stays_until_a_document_says_otherwise() {
+async fn manager_persists_until_changed() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -184,14 +187,14 @@ async fn who_manages_something_stays_until_a_document_says_otherwise() {
     admin.apis.apply(managed(&[&orders], "shop")).await.unwrap();
     let again = admin.apis.apply(apply(&[&orders], false)).await.unwrap();
     assert_eq!(outcomes(again)[0].1, Outcome::Unchanged);
-    let refused = admin.apis.apply(managed(&[&orders], "bank")).await;
-    let found = field_violations(&refused.unwrap_err());
+    let rejection = admin.apis.apply(managed(&[&orders], "bank")).await;
+    let found = field_violations(&rejection.unwrap_err());
     assert_eq!(found[0].field, "metadata.managedBy");
 
     let nameless = ApplyRequest {
         prune: true,
         ..apply(&[&orders], false)
     };
-    let refused = admin.apis.apply(nameless).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument);
+    let rejection = admin.apis.apply(nameless).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::InvalidArgument);
 }

@@ -1,4 +1,4 @@
-//! A node as a process: watching, death and return, health, settings.
+//! A node as a process: watches, crash and restart, health and settings.
 
 use std::process::Command;
 
@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     BackupRequest, ExportApiRequest, GetStatusRequest, WatchRequest, backup_part,
     watch_event::Operation,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tonic::Code;
 
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn a_watcher_resumes_where_it_was() {
+async fn watch_resumes_from_revision() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -33,7 +33,7 @@ async fn a_watcher_resumes_where_it_was() {
         ..WatchRequest::default()
     };
     let mut events = admin.watch.watch(request).await.unwrap().into_inner();
-    let first = tokio::time::timeout(PATIENCE, events.message())
+    let first = tokio::time::timeout(TEST_TIMEOUT, events.message())
         .await
         .unwrap();
     let first = first.unwrap().unwrap();
@@ -47,18 +47,18 @@ async fn a_watcher_resumes_where_it_was() {
         kind: "nothing".to_owned(),
         ..WatchRequest::default()
     };
-    let refused = admin.watch.watch(wrong).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument);
+    let rejection = admin.watch.watch(wrong).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::InvalidArgument);
     let from_another_life = WatchRequest {
         after_revision: first.revision + 1_000_000,
         ..WatchRequest::default()
     };
-    let refused = admin.watch.watch(from_another_life).await.unwrap_err();
-    assert_eq!(refused.code(), Code::OutOfRange);
+    let rejection = admin.watch.watch(from_another_life).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::OutOfRange);
 }
 
 #[tokio::test]
-async fn a_killed_node_comes_back_with_everything_it_acknowledged() {
+async fn acknowledged_writes_survive_kill() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -84,7 +84,7 @@ async fn a_killed_node_comes_back_with_everything_it_acknowledged() {
 }
 
 #[tokio::test]
-async fn a_node_with_a_nearly_full_disk_reads_and_refuses_writes_by_name() {
+async fn full_disk_rejects_writes_but_serves_reads() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -96,19 +96,22 @@ async fn a_node_with_a_nearly_full_disk_reads_and_refuses_writes_by_name() {
     let node = Node::start_with(directory.path(), &more_than_any_disk).unwrap();
     let mut admin = node.admin().await.unwrap();
     admin.apis.get_api(api("Echo")).await.unwrap();
-    let refused = admin
+    let rejection = admin
         .apis
         .deploy_api(deploy("Echo", "full"))
         .await
         .unwrap_err();
-    assert_eq!(refused.code(), Code::ResourceExhausted, "{refused}");
-    let place = directory.path().display().to_string();
-    assert!(refused.message().contains(&place), "{refused}");
-    assert!(refused.message().contains("free some space"), "{refused}");
+    assert_eq!(rejection.code(), Code::ResourceExhausted, "{rejection}");
+    let location = directory.path().display().to_string();
+    assert!(rejection.message().contains(&location), "{rejection}");
+    assert!(
+        rejection.message().contains("free some space"),
+        "{rejection}"
+    );
 }
 
 #[tokio::test]
-async fn a_backup_may_follow_another_at_once() {
+async fn backups_can_run_back_to_back() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -116,7 +119,7 @@ async fn a_backup_may_follow_another_at_once() {
         let parts = admin.cluster.backup(BackupRequest::default());
         let mut parts = parts.await.unwrap().into_inner();
         while let Some(part) = parts.message().await.unwrap() {
-            // The last one, before the stream has ended.
+            // The last part, before the stream has closed.
             if let Some(backup_part::Kind::Index(_)) = part.kind {
                 break;
             }
@@ -131,10 +134,10 @@ async fn health_and_reflection_need_no_token() {
     let channel = node.channel().await.unwrap();
     let mut health = tonic_health::pb::health_client::HealthClient::new(channel.clone());
     let request = tonic_health::pb::HealthCheckRequest::default();
-    let mut answers = health.watch(request).await.unwrap().into_inner();
-    // From when the node leads.
+    let mut responses = health.watch(request).await.unwrap().into_inner();
+    // Healthy once the node is the leader.
     let serving = tonic_health::pb::health_check_response::ServingStatus::Serving;
-    while answers.message().await.unwrap().unwrap().status() != serving {}
+    while responses.message().await.unwrap().unwrap().status() != serving {}
     use tonic_reflection::pb::v1::{
         ServerReflectionRequest, server_reflection_client::ServerReflectionClient,
         server_reflection_request::MessageRequest, server_reflection_response::MessageResponse,
@@ -144,13 +147,13 @@ async fn health_and_reflection_need_no_token() {
         ..ServerReflectionRequest::default()
     };
     let mut reflection = ServerReflectionClient::new(channel);
-    let answers = reflection
+    let responses = reflection
         .server_reflection_info(tokio_stream::once(request))
         .await
         .unwrap();
-    let answer = answers.into_inner().message().await.unwrap().unwrap();
-    let Some(MessageResponse::ListServicesResponse(list)) = answer.message_response else {
-        panic!("{answer:?}")
+    let response = responses.into_inner().message().await.unwrap().unwrap();
+    let Some(MessageResponse::ListServicesResponse(list)) = response.message_response else {
+        panic!("{response:?}")
     };
     let names: Vec<&str> = list
         .service
@@ -161,7 +164,7 @@ async fn health_and_reflection_need_no_token() {
 }
 
 #[tokio::test]
-async fn a_first_node_that_listens_everywhere_says_where_it_is_found() {
+async fn wildcard_bootstrap_requires_advertise() {
     let directory = tempfile::tempdir().unwrap();
     let everywhere = "0.0.0.0:0";
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
@@ -185,7 +188,7 @@ async fn a_first_node_that_listens_everywhere_says_where_it_is_found() {
 }
 
 #[test]
-fn check_config_prints_what_is_in_effect_and_refuses_what_is_wrong() {
+fn check_config_prints_settings_and_rejects_invalid() {
     let run = |arguments: &[&str]| {
         Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
             .args(arguments)
@@ -208,7 +211,7 @@ fn check_config_prints_what_is_in_effect_and_refuses_what_is_wrong() {
 }
 
 #[test]
-fn a_node_that_belongs_to_no_cluster_says_so_and_ends_in_order() {
+fn node_without_cluster_exits_cleanly() {
     let directory = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
         .args([

@@ -1,4 +1,4 @@
-//! Tokens of limits, as bare edges and operators see them.
+//! Quota tokens, as seen by minimal edges and by operators.
 
 use std::time::{Duration, Instant};
 
@@ -10,27 +10,27 @@ use tidegate_proto::{
         node_message::Kind, quota_service_client::QuotaServiceClient,
     },
 };
-use tidegate_quota::{CounterId, Names};
-use tidegate_testkit::PATIENCE;
+use tidegate_quota::{CounterHasher, CounterId};
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{sync::mpsc, time::timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status, Streaming};
 
 use crate::{
-    edge::{Edge, invitation},
+    edge::{Edge, edge_token_request},
     support::Node,
 };
 
 const MINUTE_MS: u64 = 60_000;
 
-/// A stream for tokens.
-struct Tokens {
+/// A quota stream.
+struct QuotaStream {
     outbox: mpsc::Sender<EdgeMessage>,
     inbound: Streaming<NodeMessage>,
     sent_ms: u64,
 }
 
-impl Tokens {
+impl QuotaStream {
     async fn open(node: &Node, edge: &Edge, hello: Hello) -> Result<Self> {
         let (outbox, messages) = mpsc::channel(4);
         let kind = Some(edge_message::Kind::Hello(hello));
@@ -45,8 +45,8 @@ impl Tokens {
     }
 
     /// Opens a stream and waits until the node owns counters.
-    async fn ready(node: &Node, edge: &Edge, life: u64) -> Result<Self> {
-        let mut tokens = Self::open(node, edge, hello(&edge.name, life)).await?;
+    async fn ready(node: &Node, edge: &Edge, boot_id: u64) -> Result<Self> {
+        let mut tokens = Self::open(node, edge, hello(&edge.name, boot_id)).await?;
         loop {
             let owners = tokens.owners().await?;
             if owners.owners.len() == 1 {
@@ -56,7 +56,7 @@ impl Tokens {
     }
 
     async fn next(&mut self) -> Result<Kind> {
-        let message = timeout(PATIENCE, self.inbound.message()).await??;
+        let message = timeout(TEST_TIMEOUT, self.inbound.message()).await??;
         message.and_then(|it| it.kind).context("the stream ended")
     }
 
@@ -68,10 +68,10 @@ impl Tokens {
         }
     }
 
-    /// Reports until the edge was given `granted` tokens. The owner may have to wait for consensus, and gives what it has
-    /// at once.
+    /// Reports until the edge has `granted` tokens. The owner may have to wait for consensus, and
+    /// grants what it has immediately.
     async fn obtain(&mut self, report: Report, granted: u64) -> Result<Grant> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         let mut newest = None;
         while Instant::now() < deadline {
             self.sent_ms += 1;
@@ -99,8 +99,8 @@ impl Tokens {
         Ok(self.outbox.send(EdgeMessage { kind }).await?)
     }
 
-    /// Why the node ends the stream.
-    async fn end(&mut self) -> Status {
+    /// Reads until the node closes the stream and returns its status.
+    async fn closed(&mut self) -> Status {
         let end = async {
             loop {
                 match self.inbound.message().await {
@@ -110,25 +110,25 @@ impl Tokens {
                 }
             }
         };
-        timeout(PATIENCE, end).await.unwrap()
+        timeout(TEST_TIMEOUT, end).await.unwrap()
     }
 }
 
-fn hello(edge_id: &str, life: u64) -> Hello {
+fn hello(edge_id: &str, boot_id: u64) -> Hello {
     Hello {
         edge_id: edge_id.to_owned(),
-        life,
+        life: boot_id,
     }
 }
 
-/// A first report: so many requests wait.
+/// A first report with `needed` waiting requests.
 fn needs(key: &str, limit: u64, length_ms: u64, needed: u64) -> Report {
-    needs_named(Names::default(), key, limit, length_ms, needed)
+    needs_named(CounterHasher::default(), key, limit, length_ms, needed)
 }
 
-/// The same of an edge that names counters as others do.
-fn needs_named(names: Names, key: &str, limit: u64, length_ms: u64, needed: u64) -> Report {
-    let CounterId(counter) = names.of(key);
+/// The same, with counter IDs derived by `names`.
+fn needs_named(names: CounterHasher, key: &str, limit: u64, length_ms: u64, needed: u64) -> Report {
+    let CounterId(counter) = names.counter_id(key);
     Report {
         counter_high: u64::try_from(counter >> 64).unwrap(),
         counter_low: u64::try_from(counter & u128::from(u64::MAX)).unwrap(),
@@ -144,8 +144,12 @@ fn needs_named(names: Names, key: &str, limit: u64, length_ms: u64, needed: u64)
 
 async fn edges<const N: usize>(node: &Node, names: [&str; N]) -> [Edge; N] {
     let mut admin = node.admin().await.unwrap();
-    let made = admin.tokens.create_token(invitation(10)).await.unwrap();
-    let token = made.into_inner().secret;
+    let created = admin
+        .tokens
+        .create_token(edge_token_request(10))
+        .await
+        .unwrap();
+    let token = created.into_inner().secret;
     let join = names.map(|name| Edge::join(node, &token, name));
     let joined = futures::future::join_all(join).await;
     let joined: Vec<_> = joined.into_iter().map(Result::unwrap).collect();
@@ -153,14 +157,14 @@ async fn edges<const N: usize>(node: &Node, names: [&str; N]) -> [Edge; N] {
 }
 
 #[tokio::test]
-async fn edges_share_a_limit_and_operators_see_how() {
+async fn edges_share_a_limit_visible_to_operators() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let [one, other] = edges(&node, ["one", "other"]).await;
-    let names = Names::new(&one.credentials.api_key_pepper);
+    let names = CounterHasher::new(&one.credentials.api_key_pepper);
     let seven = needs_named(names, "plan:a", 10, MINUTE_MS, 7);
-    let mut one = Tokens::ready(&node, &one, 1).await.unwrap();
-    let mut other = Tokens::ready(&node, &other, 1).await.unwrap();
+    let mut one = QuotaStream::ready(&node, &one, 1).await.unwrap();
+    let mut other = QuotaStream::ready(&node, &other, 1).await.unwrap();
 
     let most = one.obtain(seven.clone(), 7).await;
     let most = most.unwrap();
@@ -168,7 +172,7 @@ async fn edges_share_a_limit_and_operators_see_how() {
     let rest = rest.unwrap();
     assert_eq!(rest.window, most.window);
     assert!(rest.remaining_ms <= MINUTE_MS && rest.retry_ms > 0);
-    // A window so short that nothing of it is written anywhere.
+    // A window so short that nothing about it is persisted.
     let short = one.obtain(needs("plan:b", 5, 1000, 1), 1).await.unwrap();
     assert!(short.remaining_ms <= 1000);
 
@@ -209,28 +213,28 @@ async fn edges_share_a_limit_and_operators_see_how() {
 }
 
 #[tokio::test]
-async fn a_node_that_starts_again_gives_no_token_twice() {
+async fn restart_grants_no_token_twice() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let [edge] = edges(&node, ["edge"]).await;
-    let mut tokens = Tokens::ready(&node, &edge, 1).await.unwrap();
+    let mut tokens = QuotaStream::ready(&node, &edge, 1).await.unwrap();
     let hour = |needed| needs("a", 80, MINUTE_MS * 60, needed);
     let before = tokens.obtain(hour(20), 20).await.unwrap();
     node.kill().unwrap();
 
     let node = Node::start(directory.path()).unwrap();
-    let mut tokens = Tokens::ready(&node, &edge, 2).await.unwrap();
-    // Lost is what the first life had set aside: an eighth.
+    let mut tokens = QuotaStream::ready(&node, &edge, 2).await.unwrap();
+    // What the first process had reserved is lost: an eighth.
     let after = tokens.obtain(hour(80), 50).await.unwrap();
     assert!(after.remaining_ms < before.remaining_ms, "the same window");
 }
 
 #[tokio::test]
-async fn a_node_that_is_stopped_loses_no_token() {
+async fn graceful_stop_loses_no_token() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let [edge] = edges(&node, ["edge"]).await;
-    let mut tokens = Tokens::ready(&node, &edge, 1).await.unwrap();
+    let mut tokens = QuotaStream::ready(&node, &edge, 1).await.unwrap();
     let hour = |needed| needs("a", 80, MINUTE_MS * 60, needed);
     tokens.obtain(hour(20), 20).await.unwrap();
     assert!(
@@ -241,18 +245,18 @@ async fn a_node_that_is_stopped_loses_no_token() {
     );
 
     let node = Node::start(directory.path()).unwrap();
-    let mut tokens = Tokens::ready(&node, &edge, 2).await.unwrap();
+    let mut tokens = QuotaStream::ready(&node, &edge, 2).await.unwrap();
     tokens.obtain(hour(80), 60).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_reset_outlives_the_node() {
+async fn reset_survives_restart() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let [edge] = edges(&node, ["edge"]).await;
-    let names = Names::new(&edge.credentials.api_key_pepper);
+    let names = CounterHasher::new(&edge.credentials.api_key_pepper);
     let all = needs_named(names, "a", 80, MINUTE_MS * 60, 80);
-    let mut tokens = Tokens::ready(&node, &edge, 1).await.unwrap();
+    let mut tokens = QuotaStream::ready(&node, &edge, 1).await.unwrap();
     tokens.obtain(all.clone(), 80).await.unwrap();
     let mut admin = node.admin().await.unwrap();
     let reset = |key: &str| ResetQuotaRequest {
@@ -266,12 +270,12 @@ async fn a_reset_outlives_the_node() {
     node.kill().unwrap();
 
     let node = Node::start(directory.path()).unwrap();
-    let mut tokens = Tokens::ready(&node, &edge, 2).await.unwrap();
+    let mut tokens = QuotaStream::ready(&node, &edge, 2).await.unwrap();
     tokens.obtain(all, 80).await.unwrap();
 }
 
 #[tokio::test]
-async fn an_edge_speaks_for_itself_until_it_is_revoked() {
+async fn stream_enforces_edge_identity_and_revocation() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let [edge, other] = edges(&node, ["edge", "other"]).await;
@@ -279,22 +283,22 @@ async fn an_edge_speaks_for_itself_until_it_is_revoked() {
         (hello("other", 1), Code::PermissionDenied),
         (hello("edge", 0), Code::InvalidArgument),
     ] {
-        let mut refused = Tokens::open(&node, &edge, hello).await.unwrap();
-        assert_eq!(refused.end().await.code(), code);
+        let mut rejection = QuotaStream::open(&node, &edge, hello).await.unwrap();
+        assert_eq!(rejection.closed().await.code(), code);
     }
-    let mut flooding = Tokens::ready(&node, &other, 1).await.unwrap();
+    let mut flooding = QuotaStream::ready(&node, &other, 1).await.unwrap();
     let many = vec![needs("a", 1, MINUTE_MS, 1); 1001];
     flooding.send(many).await.unwrap();
-    assert_eq!(flooding.end().await.code(), Code::InvalidArgument);
+    assert_eq!(flooding.closed().await.code(), Code::InvalidArgument);
 
-    let mut first = Tokens::ready(&node, &edge, 1).await.unwrap();
-    let mut second = Tokens::ready(&node, &edge, 1).await.unwrap();
-    assert_eq!(first.end().await.code(), Code::Aborted, "one at a time");
+    let mut first = QuotaStream::ready(&node, &edge, 1).await.unwrap();
+    let mut second = QuotaStream::ready(&node, &edge, 1).await.unwrap();
+    assert_eq!(first.closed().await.code(), Code::Aborted, "one at a time");
     let mut admin = node.admin().await.unwrap();
     let request = RevokeEdgeRequest {
         id: "edge".to_owned(),
         ..RevokeEdgeRequest::default()
     };
     admin.edges.revoke_edge(request).await.unwrap();
-    assert_eq!(second.end().await.code(), Code::PermissionDenied);
+    assert_eq!(second.closed().await.code(), Code::PermissionDenied);
 }

@@ -1,4 +1,4 @@
-//! Calls that are repeated because their answer was lost.
+//! Calls that are retried because their response was lost.
 
 use tidegate_proto::admin::v1::{
     ApplyRequest, ApplyResponse, CreateTokenRequest, DeleteApiRequest, DeployApiRequest,
@@ -12,7 +12,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn a_repeated_deployment_gives_the_first_one_whatever_came_between() {
+async fn retried_deploy_returns_first_result() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -59,16 +59,16 @@ async fn a_repeated_deployment_gives_the_first_one_whatever_came_between() {
         label: "other".to_owned(),
         ..request
     };
-    let refused = admin.apis.deploy_api(other).await.unwrap_err();
+    let rejection = admin.apis.deploy_api(other).await.unwrap_err();
     assert_eq!(
-        refused.code(),
+        rejection.code(),
         Code::FailedPrecondition,
-        "one key, two requests: {refused}"
+        "one key, two requests: {rejection}"
     );
 }
 
 #[tokio::test]
-async fn a_repeated_apply_tells_what_the_first_did_whatever_came_between() {
+async fn retried_apply_returns_first_result() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -77,7 +77,7 @@ async fn a_repeated_apply_tells_what_the_first_did_whatever_came_between() {
         label: "first".to_owned(),
         ..apply(&[&definition("echo", "Echo", "/echo")], true)
     };
-    let told = |response: tonic::Response<ApplyResponse>| {
+    let summarize = |response: tonic::Response<ApplyResponse>| {
         let result = response.into_inner().results.remove(0);
         let deployment = result.deployment.clone().unwrap();
         (
@@ -87,17 +87,20 @@ async fn a_repeated_apply_tells_what_the_first_did_whatever_came_between() {
             deployment.label,
         )
     };
-    let answer = told(admin.apis.apply(first.clone()).await.unwrap());
+    let response = summarize(admin.apis.apply(first.clone()).await.unwrap());
     assert_eq!(
-        (answer.0, answer.2, answer.3.as_str()),
+        (response.0, response.2, response.3.as_str()),
         (Outcome::Created, 1, "first")
     );
 
-    // Somebody else goes on: what was applied must not come back, and is no conflict either.
+    // Another client makes changes: the retry must neither revert them nor conflict.
     let other = apply(&[&definition("echo", "Echo", "/elsewhere")], true);
     admin.apis.apply(other).await.unwrap();
     let stored = admin.apis.get_api(api("Echo")).await.unwrap().into_inner();
-    assert_eq!(told(admin.apis.apply(first.clone()).await.unwrap()), answer);
+    assert_eq!(
+        summarize(admin.apis.apply(first.clone()).await.unwrap()),
+        response
+    );
     let kept = admin.apis.get_api(api("Echo")).await.unwrap().into_inner();
     assert_eq!((kept.etag, kept.deployment_number), (stored.etag, 2));
 
@@ -107,13 +110,13 @@ async fn a_repeated_apply_tells_what_the_first_did_whatever_came_between() {
         ..DeleteApiRequest::default()
     };
     admin.apis.delete_api(delete).await.unwrap();
-    assert_eq!(told(admin.apis.apply(first).await.unwrap()), answer);
+    assert_eq!(summarize(admin.apis.apply(first).await.unwrap()), response);
     let missing = admin.apis.get_api(api("Echo")).await.unwrap_err();
     assert_eq!(missing.code(), Code::NotFound);
 }
 
 #[tokio::test]
-async fn a_repeated_delete_or_revoke_succeeds_and_does_nothing() {
+async fn retried_delete_and_revoke_are_no_ops() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -126,13 +129,13 @@ async fn a_repeated_delete_or_revoke_succeeds_and_does_nothing() {
         role: Role::Viewer.into(),
         ..CreateTokenRequest::default()
     };
-    let made = admin
+    let created = admin
         .tokens
         .create_token(request)
         .await
         .unwrap()
         .into_inner();
-    let id = made.token.unwrap().id;
+    let id = created.token.unwrap().id;
     let revoke = RevokeTokenRequest {
         id,
         idempotency_key: key(),
@@ -147,7 +150,7 @@ async fn a_repeated_delete_or_revoke_succeeds_and_does_nothing() {
         admin.tokens.revoke_token(revoke.clone()).await.unwrap();
         admin.apis.delete_api(delete.clone()).await.unwrap();
     }
-    // Under the same name, but not what the first call was about.
+    // Same name, but not the resource of the first call.
     admin.apis.apply(apply(&[&document], true)).await.unwrap();
     admin.apis.delete_api(delete.clone()).await.unwrap();
     admin.apis.get_api(api("Echo")).await.unwrap();
@@ -161,6 +164,6 @@ async fn a_repeated_delete_or_revoke_succeeds_and_does_nothing() {
         idempotency_key: "m".to_owned(),
         ..new
     };
-    let refused = admin.apis.delete_api(missing).await.unwrap_err();
-    assert_eq!(refused.code(), Code::NotFound);
+    let rejection = admin.apis.delete_api(missing).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::NotFound);
 }

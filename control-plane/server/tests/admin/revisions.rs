@@ -1,9 +1,9 @@
-//! Lists name the revision after which a watcher starts.
+//! Lists return the revision from which to start a watch.
 
 use std::collections::BTreeSet;
 
 use tidegate_proto::admin::v1::{self as pb, watch_event::Operation};
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::time::timeout;
 
 use crate::{
@@ -76,7 +76,7 @@ async fn a_list_and_a_watch_from_its_revision_show_each_write_once() {
         };
         let mut events = admin.watch.watch(request).await.unwrap().into_inner();
         while known.len() < APIS {
-            let event = timeout(PATIENCE, events.message()).await.unwrap();
+            let event = timeout(TEST_TIMEOUT, events.message()).await.unwrap();
             let event = event.unwrap().unwrap();
             assert_eq!(event.operation(), Operation::Put, "a write was skipped");
             assert!(known.insert(event.id), "a write was repeated");

@@ -13,7 +13,7 @@ use crate::{
     support::{Clients, Node, apply, definition},
 };
 
-/// Applies an API with an API-key plan and makes an application for it.
+/// Applies an API with an API-key plan and creates an application for it.
 async fn prepare(admin: &mut Clients) -> Result<Application, Status> {
     let document = definition("echo", "Echo", "/echo");
     admin.apis.apply(apply(&[&document], true)).await?;
@@ -21,8 +21,8 @@ async fn prepare(admin: &mut Clients) -> Result<Application, Status> {
         name: "App".to_owned(),
         ..CreateApplicationRequest::default()
     };
-    let made = admin.applications.create_application(request).await?;
-    Ok(made.into_inner())
+    let created = admin.applications.create_application(request).await?;
+    Ok(created.into_inner())
 }
 
 fn subscribe(plan: &str, idempotency_key: &str) -> CreateSubscriptionRequest {
@@ -36,20 +36,20 @@ fn subscribe(plan: &str, idempotency_key: &str) -> CreateSubscriptionRequest {
 }
 
 #[tokio::test]
-async fn a_subscription_gives_one_key_once() {
+async fn subscription_returns_its_key_once() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     let application = prepare(&mut admin).await.unwrap();
     let request = subscribe("Gold", "s1");
-    let made = admin
+    let created = admin
         .subscriptions
         .create_subscription(request.clone())
         .await
         .unwrap()
         .into_inner();
-    assert_eq!(made.api_key.len(), 64);
-    let subscription = made.subscription.unwrap();
+    assert_eq!(created.api_key.len(), 64);
+    let subscription = created.subscription.unwrap();
     assert_eq!(subscription.status(), SubscriptionStatus::Accepted);
     assert_eq!(subscription.application_id, application.id);
     let again = admin
@@ -59,18 +59,18 @@ async fn a_subscription_gives_one_key_once() {
         .unwrap()
         .into_inner();
     assert_eq!(
-        again.api_key, made.api_key,
+        again.api_key, created.api_key,
         "a repeated call shows the same key"
     );
     for (plan, code) in [
         ("Gold", Code::AlreadyExists),
         ("Free", Code::FailedPrecondition),
     ] {
-        let refused = admin
+        let rejection = admin
             .subscriptions
             .create_subscription(subscribe(plan, ""))
             .await;
-        assert_eq!(refused.unwrap_err().code(), code, "{plan}");
+        assert_eq!(rejection.unwrap_err().code(), code, "{plan}");
     }
 }
 
@@ -86,7 +86,7 @@ async fn count(admin: &mut Clients, api: &str) -> usize {
 }
 
 #[tokio::test]
-async fn many_subscriptions_are_made_together_or_none() {
+async fn bulk_create_is_atomic() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -124,13 +124,16 @@ async fn many_subscriptions_are_made_together_or_none() {
     assert_eq!((echo.as_str(), other.as_str()), ("Echo", "Other"));
     assert!(first.len() == 64 && second.len() == 64 && first != second);
 
-    for refused in [["Third", "Echo"], ["Third", "Third"]] {
-        let refused = admin.subscriptions.create_subscriptions(to(&refused)).await;
-        let refused = refused.unwrap_err();
-        assert_eq!(refused.code(), Code::AlreadyExists);
+    for rejection in [["Third", "Echo"], ["Third", "Third"]] {
+        let rejection = admin
+            .subscriptions
+            .create_subscriptions(to(&rejection))
+            .await;
+        let rejection = rejection.unwrap_err();
+        assert_eq!(rejection.code(), Code::AlreadyExists);
         assert!(
-            refused.message().starts_with("subscriptions[1]: "),
-            "{refused}"
+            rejection.message().starts_with("subscriptions[1]: "),
+            "{rejection}"
         );
     }
     assert_eq!(count(&mut admin, "Third").await, 0);
@@ -138,7 +141,7 @@ async fn many_subscriptions_are_made_together_or_none() {
 }
 
 #[tokio::test]
-async fn of_many_subscriptions_the_one_that_is_refused_is_named() {
+async fn bulk_create_names_rejected_subscription() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -149,8 +152,8 @@ async fn of_many_subscriptions_the_one_that_is_refused_is_named() {
         name: "Stranger".to_owned(),
         ..CreateApplicationRequest::default()
     };
-    let made = admin.applications.create_application(request).await;
-    made.unwrap();
+    let created = admin.applications.create_application(request).await;
+    created.unwrap();
     let wish = |api: &str, application: &str, key: &str| CreateSubscriptionRequest {
         api: api.to_owned(),
         application: application.to_owned(),
@@ -158,8 +161,8 @@ async fn of_many_subscriptions_the_one_that_is_refused_is_named() {
         ..subscribe("Gold", "")
     };
     let first = wish("Echo", "App", "the-key-of-the-app");
-    let made = admin.subscriptions.create_subscription(first).await;
-    made.unwrap();
+    let created = admin.subscriptions.create_subscription(first).await;
+    created.unwrap();
 
     let is_taken = "another subscription has the key";
     for (second, expected) in [
@@ -174,15 +177,16 @@ async fn of_many_subscriptions_the_one_that_is_refused_is_named() {
             subscriptions: vec![wish("Other", "App", "one-key-for-both"), second],
             ..CreateSubscriptionsRequest::default()
         };
-        let refused = admin.subscriptions.create_subscriptions(request).await;
+        let rejection = admin.subscriptions.create_subscriptions(request).await;
         let expected = format!("subscriptions[1]: {expected}");
-        assert_eq!(refused.unwrap_err().message(), expected);
+        assert_eq!(rejection.unwrap_err().message(), expected);
     }
 }
 
-/// Whoever was accepted elsewhere is so here, even if nobody else would be any more.
+/// A subscription accepted in another system is imported as accepted, even if the plan takes no new
+/// ones.
 #[tokio::test]
-async fn subscriptions_are_brought_over_as_often_as_one_likes() {
+async fn import_is_idempotent() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -234,9 +238,9 @@ async fn subscriptions_are_brought_over_as_often_as_one_likes() {
     }
 }
 
-/// The memory that this takes must not grow with the square of their number, or worse.
+/// Memory use must not be quadratic in the number of keys.
 #[tokio::test]
-async fn hundreds_of_keys_of_one_subscription_are_brought_over_together() {
+async fn imports_hundreds_of_keys_at_once() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -262,7 +266,7 @@ async fn hundreds_of_keys_of_one_subscription_are_brought_over_together() {
 }
 
 #[tokio::test]
-async fn an_application_may_show_one_key_to_several_apis_until_it_is_revoked() {
+async fn key_is_shared_across_apis_until_revoked() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -294,8 +298,8 @@ async fn an_application_may_show_one_key_to_several_apis_until_it_is_revoked() {
         made.push(created.await.unwrap().into_inner().subscription.unwrap().id);
     }
     let stranger = with_key("Third", "Stranger");
-    let refused = admin.subscriptions.create_subscription(stranger).await;
-    assert!(refused.is_err(), "a key belongs to one application");
+    let rejection = admin.subscriptions.create_subscription(stranger).await;
+    assert!(rejection.is_err(), "a key belongs to one application");
     let request = KeyActionRequest {
         key: "one-key-for-all".to_owned(),
         ..KeyActionRequest::default()
@@ -310,8 +314,8 @@ async fn an_application_may_show_one_key_to_several_apis_until_it_is_revoked() {
         assert!(keys.into_inner().keys[0].revoked_ms > 0);
     }
     let again = with_key("Third", "App");
-    let refused = admin.subscriptions.create_subscription(again).await;
-    assert!(refused.is_err(), "what was revoked stays so");
+    let rejection = admin.subscriptions.create_subscription(again).await;
+    assert!(rejection.is_err(), "what was revoked stays so");
 }
 
 #[tokio::test]
@@ -320,12 +324,12 @@ async fn keys_are_renewed_and_revoked() {
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
     prepare(&mut admin).await.unwrap();
-    let made = admin
+    let created = admin
         .subscriptions
         .create_subscription(subscribe("Gold", ""))
         .await
         .unwrap();
-    let subscription = made.into_inner().subscription.unwrap().id;
+    let subscription = created.into_inner().subscription.unwrap().id;
     let own = || "my-own-key-1".to_owned();
     let request = RenewKeyRequest {
         subscription: subscription.clone(),
@@ -370,7 +374,7 @@ async fn keys_are_renewed_and_revoked() {
 }
 
 #[tokio::test]
-async fn an_api_goes_only_with_its_plans_closed() {
+async fn delete_requires_closed_plans() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -387,15 +391,15 @@ async fn an_api_goes_only_with_its_plans_closed() {
         .unwrap()
         .into_inner();
     assert_eq!(plan.status, "closed");
-    let refused = admin.apis.publish_plan(request).await.unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
+    let rejection = admin.apis.publish_plan(request).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
 
     let delete = DeleteApiRequest {
         api: "Echo".to_owned(),
         ..DeleteApiRequest::default()
     };
-    let refused = admin.apis.delete_api(delete.clone()).await.unwrap_err();
-    assert_eq!(refused.code(), Code::FailedPrecondition);
+    let rejection = admin.apis.delete_api(delete.clone()).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
     let stop = StopApiRequest {
         api: "Echo".to_owned(),
         ..StopApiRequest::default()

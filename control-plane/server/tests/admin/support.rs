@@ -1,4 +1,4 @@
-//! Starts the real program on free ports and talks to it as a client does: TLS, token, gRPC.
+//! Starts the real binary on free ports and calls it as a client does: TLS, token, gRPC.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -16,7 +16,7 @@ use tidegate_proto::admin::v1::{
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, watch_service_client::WatchServiceClient,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tonic::{
     Request, Status,
     metadata::{Ascii, MetadataValue},
@@ -50,17 +50,17 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Starts a lone node and waits until it serves.
+    /// Starts a standalone node and waits until it serves.
     pub(crate) fn start(data_dir: &Path) -> Result<Self> {
         Self::start_with(data_dir, &[])
     }
 
-    /// The same with further settings.
+    /// Like `start`, with additional settings.
     pub(crate) fn start_with(data_dir: &Path, settings: &[&str]) -> Result<Self> {
         Self::start_on("127.0.0.1:0", data_dir, settings)
     }
 
-    /// The same on another address than loopback.
+    /// Like `start_with`, on the given listen address.
     pub(crate) fn start_on(listen: &str, data_dir: &Path, settings: &[&str]) -> Result<Self> {
         let mut child = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
             .args(["--bootstrap", "--timing", "dev", "--parent-bound"])
@@ -87,21 +87,21 @@ impl Node {
         })
     }
 
-    /// Asks the node to stop and says whether it ended well.
+    /// Stops the node gracefully and returns whether it exited successfully.
     pub(crate) fn stop(mut self) -> Result<bool> {
         let pid = nix::unistd::Pid::from_raw(i32::try_from(self.child.id())?);
         nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGTERM)?;
         Ok(self.child.wait()?.success())
     }
 
-    /// Ends the node without any warning.
+    /// Kills the node.
     pub(crate) fn kill(mut self) -> Result<()> {
         self.child.kill()?;
         self.child.wait()?;
         Ok(())
     }
 
-    /// The token that bootstrap left for the administrator.
+    /// Returns the admin token written at bootstrap.
     pub(crate) fn admin_token(&self) -> Result<String> {
         Ok(std::fs::read_to_string(self.data_dir.join("admin-token"))?
             .trim()
@@ -113,14 +113,14 @@ impl Node {
         &self.grpc
     }
 
-    /// A bare connection.
+    /// Opens a connection without credentials.
     pub(crate) async fn channel(&self) -> Result<Channel> {
         let ca = std::fs::read(self.data_dir.join("ca.pem"))?;
         let tls = ClientTlsConfig::new().ca_certificate(Certificate::from_pem(ca));
         let endpoint = Endpoint::from_shared(format!("https://{}", self.grpc))?;
         Ok(endpoint
             .tls_config(tls)?
-            .connect_timeout(PATIENCE)
+            .connect_timeout(TEST_TIMEOUT)
             .connect()
             .await?)
     }

@@ -1,5 +1,5 @@
-//! Any text in any place is taken, or refused as the client's mistake, with the field. The replicated rules have limits of
-//! their own, and what only they refuse would be an internal error.
+//! Any string in any field is either accepted or rejected as a client error that names the field.
+//! The state machine has its own limits, and input that only it rejects would be an internal error.
 
 use std::collections::HashMap;
 
@@ -13,40 +13,46 @@ use tonic::Status;
 
 use crate::support::{Clients, Node, apply, definition};
 
-/// Control characters, and as many characters of four bytes as one limit or another allows.
+/// Returns strings with control characters, and strings of four-byte characters at each length
+/// limit.
 fn awkward() -> Vec<String> {
     let controls = ["a\nb", "a\tb", "a\0b", "a\u{85}b"].map(str::to_owned);
     let long = [32, 64, 128, 256, 512, 1024].map(|count| "𝒶".repeat(count));
     controls.into_iter().chain(long).collect()
 }
 
-/// The JSON pointers of all texts of a document.
-fn places(value: &Value, at: &str) -> Vec<String> {
-    let below = |(name, value): (String, &Value)| places(value, &format!("{at}/{name}"));
+/// Returns the JSON pointers of all strings in a document.
+fn string_pointers(value: &Value, at: &str) -> Vec<String> {
+    let below = |(name, value): (String, &Value)| string_pointers(value, &format!("{at}/{name}"));
     match value {
         Value::String(_) => vec![at.to_owned()],
         Value::Array(items) => (0_u32..)
             .zip(items)
             .flat_map(|(index, item)| below((index.to_string(), item)))
             .collect(),
-        Value::Object(members) => members
+        Value::Object(fields) => fields
             .iter()
-            .flat_map(|(name, member)| below((name.clone(), member)))
+            .flat_map(|(name, field)| below((name.clone(), field)))
             .collect(),
         _ => Vec::new(),
     }
 }
 
-/// A text that every place takes: it shows that nothing else is wrong with a request.
+/// A string that every field accepts, to show that nothing else is wrong with a request.
 const HARMLESS: &str = "harmless";
 
-/// Says what is wrong with the answer to a text in a place, if anything: only an awkward one may be refused, by a field.
-fn fault<T>(place: &str, text: &str, answer: Result<T, Status>) -> Option<String> {
-    let status = answer.err()?;
+/// Describes what is wrong with the response to `text` in a field, if anything. Only an awkward
+/// string may be rejected, and only with a field violation.
+fn unexpected_response<T>(
+    location: &str,
+    text: &str,
+    response: Result<T, Status>,
+) -> Option<String> {
+    let status = response.err()?;
     let is_explained = text != HARMLESS && !field_violations(&status).is_empty();
     let begin: String = text.chars().take(3).collect();
     let why: String = status.to_string().chars().take(200).collect();
-    (!is_explained).then(|| format!("{place}: {begin:?}, {} bytes: {why}", text.len()))
+    (!is_explained).then(|| format!("{location}: {begin:?}, {} bytes: {why}", text.len()))
 }
 
 fn documents() -> [Value; 5] {
@@ -72,43 +78,48 @@ fn documents() -> [Value; 5] {
 }
 
 #[tokio::test]
-async fn any_text_of_a_document_is_taken_or_refused_by_its_field() {
+async fn document_strings_are_accepted_or_rejected_by_field() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
-    // A dry run asks the replicated rules too, and leaves nothing that the next document could collide with.
-    let rehearsal = |document: &Value| ApplyRequest {
+    // A dry run also runs the state machine, and leaves nothing for the next document to collide
+    // with.
+    let dry_run = |document: &Value| ApplyRequest {
         dry_run: true,
         ..apply(&[document], true)
     };
     let mut failures = Vec::new();
     for document in documents() {
-        admin.apis.apply(rehearsal(&document)).await.unwrap();
+        admin.apis.apply(dry_run(&document)).await.unwrap();
         let kind = document["kind"].as_str().unwrap_or("Api");
-        for place in places(&document, "") {
+        for location in string_pointers(&document, "") {
             for text in awkward() {
                 let mut changed = document.clone();
-                *changed.pointer_mut(&place).unwrap() = json!(text);
-                let answer = admin.apis.apply(rehearsal(&changed)).await;
-                failures.extend(fault(&format!("{kind}{place}"), &text, answer));
+                *changed.pointer_mut(&location).unwrap() = json!(text);
+                let response = admin.apis.apply(dry_run(&changed)).await;
+                failures.extend(unexpected_response(
+                    &format!("{kind}{location}"),
+                    &text,
+                    response,
+                ));
             }
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// Its id.
+/// Creates an application and returns its ID.
 async fn new_application(admin: &mut Clients, name: &str) -> String {
     let request = CreateApplicationRequest {
         name: name.to_owned(),
         ..CreateApplicationRequest::default()
     };
-    let made = admin.applications.create_application(request).await;
-    made.unwrap().into_inner().id
+    let created = admin.applications.create_application(request).await;
+    created.unwrap().into_inner().id
 }
 
 #[tokio::test]
-async fn any_text_of_a_request_is_taken_or_refused_by_its_field() {
+async fn request_strings_are_accepted_or_rejected_by_field() {
     let directory = tempfile::tempdir().unwrap();
     let node = Node::start(directory.path()).unwrap();
     let mut admin = node.admin().await.unwrap();
@@ -119,8 +130,8 @@ async fn any_text_of_a_request_is_taken_or_refused_by_its_field() {
     for (round, text) in texts.enumerate() {
         let plain = format!("plain-{round}");
         let application = new_application(&mut admin, &plain).await;
-        for place in ["name", "description", "client_id"] {
-            let at = |field| if field == place { &text } else { &plain }.clone();
+        for location in ["name", "description", "client_id"] {
+            let at = |field| if field == location { &text } else { &plain }.clone();
             let request = UpdateApplicationRequest {
                 application: application.clone(),
                 name: at("name"),
@@ -128,11 +139,15 @@ async fn any_text_of_a_request_is_taken_or_refused_by_its_field() {
                 client_id: at("client_id"),
                 ..UpdateApplicationRequest::default()
             };
-            let answer = admin.applications.update_application(request).await;
-            failures.extend(fault(&format!("application {place}"), &text, answer));
+            let response = admin.applications.update_application(request).await;
+            failures.extend(unexpected_response(
+                &format!("application {location}"),
+                &text,
+                response,
+            ));
         }
-        for place in ["name", "region", "tags"] {
-            let at = |field| if field == place { &text } else { &plain }.clone();
+        for location in ["name", "region", "tags"] {
+            let at = |field| if field == location { &text } else { &plain }.clone();
             let request = CreateTokenRequest {
                 role: Role::Edge.into(),
                 name: at("name"),
@@ -140,35 +155,47 @@ async fn any_text_of_a_request_is_taken_or_refused_by_its_field() {
                 tags: vec![at("tags")],
                 ..CreateTokenRequest::default()
             };
-            let answer = admin.tokens.create_token(request).await;
-            failures.extend(fault(&format!("token {place}"), &text, answer));
+            let response = admin.tokens.create_token(request).await;
+            failures.extend(unexpected_response(
+                &format!("token {location}"),
+                &text,
+                response,
+            ));
         }
-        for place in ["label", "message"] {
-            let at = |field| if field == place { &text } else { &plain }.clone();
+        for location in ["label", "message"] {
+            let at = |field| if field == location { &text } else { &plain }.clone();
             let mut changed = api.clone();
-            changed["apiVersion"] = json!(format!("{round} {place}"));
+            changed["apiVersion"] = json!(format!("{round} {location}"));
             admin.apis.apply(apply(&[&changed], false)).await.unwrap();
             let request = DeployApiRequest {
                 message: at("message"),
                 ..crate::deploy("Shop", &at("label"))
             };
-            let answer = admin.apis.deploy_api(request).await;
-            failures.extend(fault(&format!("deployment {place}"), &text, answer));
+            let response = admin.apis.deploy_api(request).await;
+            failures.extend(unexpected_response(
+                &format!("deployment {location}"),
+                &text,
+                response,
+            ));
         }
-        for place in ["api_key", "metadata"] {
-            let at = |field| if field == place { &text } else { &plain }.clone();
-            // An application has one subscription to a plan, and a key one subscription.
+        for location in ["api_key", "metadata"] {
+            let at = |field| if field == location { &text } else { &plain }.clone();
+            // An application has one subscription per plan, and a key belongs to one subscription.
             let request = CreateSubscriptionRequest {
                 api: "Shop".to_owned(),
                 plan: "Gold".to_owned(),
-                application: new_application(&mut admin, &format!("{plain}-{place}")).await,
-                api_key: format!("own-key-for-{place}-{}", at("api_key")),
+                application: new_application(&mut admin, &format!("{plain}-{location}")).await,
+                api_key: format!("own-key-for-{location}-{}", at("api_key")),
                 metadata: HashMap::from([(at("metadata"), at("metadata"))]),
                 accept: true,
                 ..CreateSubscriptionRequest::default()
             };
-            let answer = admin.subscriptions.create_subscription(request).await;
-            failures.extend(fault(&format!("subscription {place}"), &text, answer));
+            let response = admin.subscriptions.create_subscription(request).await;
+            failures.extend(unexpected_response(
+                &format!("subscription {location}"),
+                &text,
+                response,
+            ));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));

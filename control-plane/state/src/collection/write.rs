@@ -3,9 +3,9 @@
 use super::{Collection, NamedRecord};
 use crate::{
     ReadError, code,
-    draft::Draft,
     query::Record as _,
     rejection::{NAME_BYTES_MAX, OpError, check_id, check_text, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// The replicated rules that are particular to a collection.
@@ -38,7 +38,7 @@ pub(crate) trait Rules: Collection {
     /// Returns the record to store when `record` replaces `before`, or rejects it.
     fn on_put(
         self,
-        _draft: &Draft<'_>,
+        _draft: &TxnOverlay<'_>,
         _environment: &str,
         _before: Option<&Self::Record>,
         record: &Self::Record,
@@ -49,7 +49,7 @@ pub(crate) trait Rules: Collection {
     /// Removes what depends on a resource that is about to be deleted, or rejects the deletion.
     fn on_delete(
         self,
-        _draft: &mut Draft<'_>,
+        _draft: &mut TxnOverlay<'_>,
         _environment: &str,
         _record: &Self::Record,
     ) -> Result<(), OpError> {
@@ -59,7 +59,7 @@ pub(crate) trait Rules: Collection {
 
 /// Creates or replaces a resource.
 pub(crate) fn put<C: Rules>(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     collection: C,
     environment: &str,
     record: &C::Record,
@@ -68,51 +68,51 @@ pub(crate) fn put<C: Rules>(
     check_id("record.id", id)?;
     check_text("record.name", name, NAME_BYTES_MAX)?;
     let value = collection.qualify(name);
-    draft.require_free(C::Record::NAME_INDEX, environment, &value, id, |holder| {
+    overlay.require_free(C::Record::NAME_INDEX, environment, &value, id, |holder| {
         let message = collection.name_taken(name, holder);
         reject(code::NAME_TAKEN, "record.name", message)
     })?;
     for key in record.keys().iter().filter(|key| !key.is_empty()) {
         check_text(C::KEY_FIELD, key, NAME_BYTES_MAX)?;
         let value = collection.qualify(key);
-        draft.require_free(C::Record::KEY_INDEX, environment, &value, id, |holder| {
+        overlay.require_free(C::Record::KEY_INDEX, environment, &value, id, |holder| {
             let message = collection.key_taken(key, holder);
             reject(C::KEY_TAKEN, C::KEY_FIELD, message)
         })?;
     }
-    let before = collection.get(draft.state(), environment, id)?;
+    let before = collection.get(overlay.state(), environment, id)?;
     let before = before.map(|before| before.value);
-    let record = collection.on_put(draft, environment, before.as_ref(), record)?;
+    let record = collection.on_put(overlay, environment, before.as_ref(), record)?;
     let before = before.unwrap_or_default();
-    reindex(draft, collection, environment, id, &before, &record);
-    Ok(store(draft, collection, environment, &record)?)
+    reindex(overlay, collection, environment, id, &before, &record);
+    Ok(store(overlay, collection, environment, &record)?)
 }
 
 /// Deletes a resource, which must exist.
 pub(crate) fn delete<C: Rules>(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     collection: C,
     environment: &str,
     id: &str,
 ) -> Result<(), OpError> {
-    let record = require(draft, collection, environment, id)?;
-    collection.on_delete(draft, environment, &record)?;
+    let record = require(overlay, collection, environment, id)?;
+    collection.on_delete(overlay, environment, &record)?;
     let none = C::Record::default();
-    reindex(draft, collection, environment, id, &record, &none);
+    reindex(overlay, collection, environment, id, &record, &none);
     let id = collection.qualify(id);
-    draft.delete_record(C::Record::KIND, environment, &id);
-    draft.changed(C::Record::KIND, environment, &id, record.name(), true);
+    overlay.delete_record(C::Record::KIND, environment, &id);
+    overlay.changed(C::Record::KIND, environment, &id, record.name(), true);
     Ok(())
 }
 
 /// Reads a resource, and rejects the operation if it does not exist.
 pub(crate) fn require<C: Rules>(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     collection: C,
     environment: &str,
     id: &str,
 ) -> Result<C::Record, OpError> {
-    match collection.get(draft.state(), environment, id)? {
+    match collection.get(overlay.state(), environment, id)? {
         Some(found) => Ok(found.value),
         None => Err(reject(code::NOT_FOUND, "id", collection.not_found(id))),
     }
@@ -120,7 +120,7 @@ pub(crate) fn require<C: Rules>(
 
 /// Stores a record whose name and keys are already indexed, and records the event.
 pub(crate) fn store<C: Collection>(
-    draft: &mut Draft<'_>,
+    draft: &mut TxnOverlay<'_>,
     collection: C,
     environment: &str,
     record: &C::Record,
@@ -132,7 +132,7 @@ pub(crate) fn store<C: Collection>(
 }
 
 fn reindex<C: Collection>(
-    draft: &mut Draft<'_>,
+    draft: &mut TxnOverlay<'_>,
     collection: C,
     environment: &str,
     id: &str,

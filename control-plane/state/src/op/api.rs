@@ -6,27 +6,28 @@ use crate::{
     ApiRecord, ReadError, ResourceKind, TXN_CLAIM_SLASHES_MAX, Table,
     bounds::SCAN_PAGE,
     code,
-    draft::Draft,
     key::{self, Index},
     op::{asset, deployment, fallback, feed, live, subscription},
     rejection::{NAME_BYTES_MAX, OpError, check_id, check_text, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Longest listener claim, in bytes.
 const CLAIM_BYTES_MAX: usize = 4096;
-/// Most slashes of a listener claim: each is a look for an API that has what stands before it.
+/// Maximum slashes in a listener claim. Each costs a lookup of the prefix before it.
 const CLAIM_SLASHES_MAX: usize = 128;
 
 /// Writes the draft of an API.
 ///
-/// Name and plan ids are unique in the environment, and no two APIs listen on the same: a claim ends in a slash and covers all
-/// that begin with it. A plan disappears only without open subscriptions.
+/// Name and plan IDs are unique in the environment, and the listeners of two APIs cannot overlap: a
+/// claim ends in a slash and covers all claims that it is a prefix of. A plan with open
+/// subscriptions cannot be removed.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutApi {
     /// Environment of the API.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// The draft; what it says about deployments is ignored.
+    /// The draft. Its deployment fields are ignored.
     #[prost(message, required, tag = "2")]
     pub record: ApiRecord,
 }
@@ -42,25 +43,25 @@ pub struct DeleteApi {
     pub id: String,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutApi) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutApi) -> Result<(), OpError> {
     let PutApi {
         environment,
         record,
     } = op;
-    draft.require_environment(environment)?;
+    overlay.require_environment(environment)?;
     check_id("record.id", &record.id)?;
     check_text("record.name", &record.name, NAME_BYTES_MAX)?;
-    let before = draft
+    let before = overlay
         .record::<ApiRecord>(environment, &record.id)?
         .map(|before| before.value);
     let before = before.unwrap_or_default();
-    check_unique(draft, environment, record)?;
-    check_claims(draft, environment, &before, record)?;
-    check_removed_plans(draft, environment, &before, record)?;
+    check_unique(overlay, environment, record)?;
+    check_claims(overlay, environment, &before, record)?;
+    check_removed_plans(overlay, environment, &before, record)?;
 
-    index(draft, environment, &before, record);
+    index(overlay, environment, &before, record);
     asset::reindex_uses(
-        draft,
+        overlay,
         Index::AssetUse,
         environment,
         &record.id,
@@ -73,8 +74,8 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutApi) -> Result<(), OpError> {
         has_feed: before.has_feed,
         ..record.clone()
     };
-    draft.put_record(environment, &record.id, &stored)?;
-    draft.changed(
+    overlay.put_record(environment, &record.id, &stored)?;
+    overlay.changed(
         ResourceKind::Api,
         environment,
         &record.id,
@@ -83,28 +84,28 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutApi) -> Result<(), OpError> {
     );
     let claims = |record: &ApiRecord| record.claims.iter().cloned().collect::<BTreeSet<_>>();
     if claims(&before) != claims(record) {
-        draft.put_record(environment, "", &())?;
+        overlay.put_record(environment, "", &())?;
     }
     Ok(())
 }
 
-pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteApi) -> Result<(), OpError> {
+pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteApi) -> Result<(), OpError> {
     let DeleteApi { environment, id } = op;
-    let record = require(draft, environment, id, "id")?;
-    subscription::remove_all(draft, Index::SubscriptionByApi, environment, id)?;
-    live::clear(draft, environment, live::API, id)?;
-    fallback::clear(draft, environment, live::API, id)?;
-    live::clear(draft, environment, feed::PROPERTIES, id)?;
-    feed::remove(draft, environment, feed::PROPERTIES, id)?;
-    deployment::remove_all(draft, environment, id)?;
+    let record = require(overlay, environment, id, "id")?;
+    subscription::remove_all(overlay, Index::SubscriptionByApi, environment, id)?;
+    live::clear(overlay, environment, live::API, id)?;
+    fallback::clear(overlay, environment, live::API, id)?;
+    live::clear(overlay, environment, feed::PROPERTIES, id)?;
+    feed::remove(overlay, environment, feed::PROPERTIES, id)?;
+    deployment::remove_all(overlay, environment, id)?;
     for (index, groups) in [
         (Index::AssetUse, &record.groups),
         (Index::AssetLiveUse, &record.deployed_groups),
     ] {
-        asset::reindex_uses(draft, index, environment, id, groups, &[]);
+        asset::reindex_uses(overlay, index, environment, id, groups, &[]);
     }
     index(
-        draft,
+        overlay,
         environment,
         &record,
         &ApiRecord {
@@ -113,21 +114,21 @@ pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteApi) -> Result<(), OpErro
         },
     );
     if !record.claims.is_empty() {
-        draft.put_record(environment, "", &())?;
+        overlay.put_record(environment, "", &())?;
     }
-    draft.delete_record(ResourceKind::Api, environment, id);
-    draft.changed(ResourceKind::Api, environment, id, &record.name, true);
+    overlay.delete_record(ResourceKind::Api, environment, id);
+    overlay.changed(ResourceKind::Api, environment, id, &record.name, true);
     Ok(())
 }
 
 /// Reads an API that an operation needs.
 pub(super) fn require(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     id: &str,
     field: &str,
 ) -> Result<ApiRecord, OpError> {
-    match draft.record::<ApiRecord>(environment, id)? {
+    match overlay.record::<ApiRecord>(environment, id)? {
         Some(api) => Ok(api.value),
         None => Err(reject(
             code::NOT_FOUND,
@@ -137,18 +138,22 @@ pub(super) fn require(
     }
 }
 
-fn check_unique(draft: &Draft<'_>, environment: &str, record: &ApiRecord) -> Result<(), OpError> {
+fn check_unique(
+    overlay: &TxnOverlay<'_>,
+    environment: &str,
+    record: &ApiRecord,
+) -> Result<(), OpError> {
     let ApiRecord {
         id, name, plan_ids, ..
     } = record;
-    draft.require_free(Index::ApiName, environment, name, id, |holder| {
+    overlay.require_free(Index::ApiName, environment, name, id, |holder| {
         let message = format!("the name \"{name}\" is that of API \"{holder}\" already");
         reject(code::NAME_TAKEN, "record.name", message)
     })?;
     for (position, plan_id) in plan_ids.iter().enumerate() {
         let field = format!("record.plan_ids[{position}]");
         check_id(&field, plan_id)?;
-        draft.require_free(Index::PlanId, environment, plan_id, id, |holder| {
+        overlay.require_free(Index::PlanId, environment, plan_id, id, |holder| {
             let message = format!("the plan id \"{plan_id}\" is one of API \"{holder}\" already");
             reject(code::PLAN_ID_TAKEN, field, message)
         })?;
@@ -156,14 +161,14 @@ fn check_unique(draft: &Draft<'_>, environment: &str, record: &ApiRecord) -> Res
     Ok(())
 }
 
-/// Refuses what another API listens on. What the API had before is its own.
+/// Rejects claims that overlap another API's. Claims that the API already has are not rechecked.
 fn check_claims(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     before: &ApiRecord,
     after: &ApiRecord,
 ) -> Result<(), OpError> {
-    let kept: BTreeSet<_> = before.claims.iter().collect();
+    let retained: BTreeSet<_> = before.claims.iter().collect();
     for (position, claim) in after.claims.iter().enumerate() {
         let field = format!("record.claims[{position}]");
         check_text(&field, claim, CLAIM_BYTES_MAX)?;
@@ -175,17 +180,17 @@ fn check_claims(
             let message = format!("expected at most {CLAIM_SLASHES_MAX} slashes");
             return Err(reject(code::LIMIT, field, message));
         }
-        if kept.contains(claim) {
+        if retained.contains(claim) {
             continue;
         }
-        draft.claim_slashes += slashes;
-        if draft.claim_slashes > TXN_CLAIM_SLASHES_MAX {
+        overlay.claim_slashes += slashes;
+        if overlay.claim_slashes > TXN_CLAIM_SLASHES_MAX {
             let message = format!(
                 "expected at most {TXN_CLAIM_SLASHES_MAX} slashes in all claims added together"
             );
             return Err(reject(code::LIMIT, field, message));
         }
-        if let Some((taken, holder)) = overlapping(draft, environment, claim, &after.id)? {
+        if let Some((taken, holder)) = overlapping(overlay, environment, claim, &after.id)? {
             let message = format!("API \"{holder}\" listens on \"{taken}\"");
             return Err(reject(code::CLAIM_TAKEN, field, message));
         }
@@ -193,9 +198,10 @@ fn check_claims(
     Ok(())
 }
 
-/// A claim of another API that `claim` begins with, or that begins with `claim`; and the id of that API.
+/// Finds another API's claim that is a prefix or an extension of `claim`. Returns it with that
+/// API's ID.
 fn overlapping(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     claim: &str,
     api_id: &str,
@@ -203,7 +209,7 @@ fn overlapping(
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let ends = claim.match_indices('/').map(|(slash, _)| slash);
     for above in ends.filter_map(|slash| claim.get(..=slash)) {
-        let holder = draft
+        let holder = overlay
             .state()
             .get(Table::Index, &key::index(Index::Claim, environment, above))?;
         if let Some(holder) = holder.filter(|holder| holder != api_id.as_bytes()) {
@@ -211,18 +217,18 @@ fn overlapping(
         }
     }
     let prefix = key::index(Index::Claim, environment, claim);
-    let behind = key::index_prefix(Index::Claim, environment).len();
+    let prefix_len = key::index_prefix(Index::Claim, environment).len();
     let mut after = prefix.clone();
     loop {
-        let page = draft
+        let page = overlay
             .state()
             .scan(Table::Index, &prefix, Some(&after), SCAN_PAGE)?;
         let foreign = page.iter().find(|(_, holder)| holder != api_id.as_bytes());
         if let Some((key, holder)) = foreign {
-            let below = key.get(behind..).unwrap_or_default();
+            let below = key.get(prefix_len..).unwrap_or_default();
             return Ok(Some((text(below), text(holder))));
         }
-        // All of them are its own: there may be more.
+        // The whole page is this API's own; continue scanning.
         match page.into_iter().next_back() {
             Some((last, _)) => after = last,
             None => return Ok(None),
@@ -231,23 +237,23 @@ fn overlapping(
 }
 
 fn check_removed_plans(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     before: &ApiRecord,
     after: &ApiRecord,
 ) -> Result<(), OpError> {
-    let kept: BTreeSet<_> = after.plan_ids.iter().collect();
+    let retained: BTreeSet<_> = after.plan_ids.iter().collect();
     let removed: BTreeSet<_> = before
         .plan_ids
         .iter()
-        .filter(|plan_id| !kept.contains(plan_id))
+        .filter(|plan_id| !retained.contains(plan_id))
         .collect();
     if removed.is_empty() {
         return Ok(());
     }
     let mut used = None;
-    subscription::each(
-        draft,
+    subscription::for_each(
+        overlay,
         Index::SubscriptionByApi,
         environment,
         &after.id,
@@ -269,21 +275,21 @@ fn check_removed_plans(
 }
 
 /// Moves all index entries of an API from one draft to the next.
-fn index(draft: &mut Draft<'_>, environment: &str, before: &ApiRecord, after: &ApiRecord) {
+fn index(overlay: &mut TxnOverlay<'_>, environment: &str, before: &ApiRecord, after: &ApiRecord) {
     let id = &after.id;
-    draft.reindex(
+    overlay.reindex(
         Index::ApiName,
         environment,
         id,
         [&before.name],
         [&after.name],
     );
-    draft.reindex(
+    overlay.reindex(
         Index::PlanId,
         environment,
         id,
         &before.plan_ids,
         &after.plan_ids,
     );
-    draft.reindex(Index::Claim, environment, id, &before.claims, &after.claims);
+    overlay.reindex(Index::Claim, environment, id, &before.claims, &after.claims);
 }

@@ -3,10 +3,10 @@
 use crate::{
     ApplicationRecord, Applications, code,
     collection::write::{self, Rules},
-    draft::Draft,
     key::Index,
     op::subscription,
     rejection::OpError,
+    txn_overlay::TxnOverlay,
 };
 
 /// Writes an application. Name and client id are unique in the environment.
@@ -49,13 +49,13 @@ impl Rules for Applications {
 
     fn on_delete(
         self,
-        draft: &mut Draft<'_>,
+        overlay: &mut TxnOverlay<'_>,
         environment: &str,
         record: &ApplicationRecord,
     ) -> Result<(), OpError> {
         let list = Index::SubscriptionByApplication;
         Ok(subscription::remove_all(
-            draft,
+            overlay,
             list,
             environment,
             &record.id,
@@ -63,11 +63,11 @@ impl Rules for Applications {
     }
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutApplication) -> Result<(), OpError> {
-    draft.require_environment(&op.environment)?;
-    write::put(draft, Applications, &op.environment, &op.record)
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutApplication) -> Result<(), OpError> {
+    overlay.require_environment(&op.environment)?;
+    write::put(overlay, Applications, &op.environment, &op.record)
 }
 
-pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteApplication) -> Result<(), OpError> {
-    write::delete(draft, Applications, &op.environment, &op.id)
+pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteApplication) -> Result<(), OpError> {
+    write::delete(overlay, Applications, &op.environment, &op.id)
 }

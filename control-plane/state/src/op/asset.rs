@@ -6,14 +6,14 @@ use crate::{
     AssetKind, AssetRecord, Collection as _, DeploymentRecord, LiveRecord, ReadError, ResourceKind,
     Table, code,
     collection::write::{self, Rules},
-    draft::Draft,
     key::{self, Index},
     op::{deployment, fallback, feed, live},
     query,
     rejection::{OpError, reject},
+    txn_overlay::TxnOverlay,
 };
 
-/// Most assets of one environment: every edge of the environment holds those that are deployed.
+/// Maximum assets per environment. Every edge of the environment holds the deployed ones.
 const ASSETS_PER_ENVIRONMENT_MAX: usize = 10_000;
 
 /// Writes the draft of an asset. Name and alias are unique among those of its kind.
@@ -22,18 +22,18 @@ pub struct PutAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// The draft; what it says about deployments is ignored.
+    /// The draft. Its deployment fields are ignored.
     #[prost(message, required, tag = "2")]
     pub record: AssetRecord,
 }
 
-/// Removes an asset with its history. Refused while an API uses it.
+/// Removes an asset with its history. Rejected while an API uses it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DeleteAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// What it is.
+    /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
     /// Id of the asset.
@@ -47,13 +47,13 @@ pub struct DeployAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// What it is.
+    /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
     /// Id of the asset.
     #[prost(string, tag = "3")]
     pub id: String,
-    /// Must be the last number of the asset plus one: it stands inside `object` too.
+    /// Must be the asset's last number plus one; it is also embedded in `object`.
     #[prost(uint64, tag = "4")]
     pub number: u64,
     /// Short label, may be empty.
@@ -70,13 +70,13 @@ pub struct DeployAsset {
     pub has_feed: bool,
 }
 
-/// Takes an asset out of all views. Refused while a deployed API uses it.
+/// Removes an asset from all views. Rejected while a deployed API uses it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct WithdrawAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// What it is.
+    /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
     /// Id of the asset.
@@ -89,12 +89,12 @@ impl Rules for AssetKind {
 
     fn on_put(
         self,
-        draft: &Draft<'_>,
+        overlay: &TxnOverlay<'_>,
         environment: &str,
         before: Option<&AssetRecord>,
         record: &AssetRecord,
     ) -> Result<AssetRecord, OpError> {
-        if before.is_none() && is_full(draft, environment)? {
+        if before.is_none() && is_full(overlay, environment)? {
             let message = format!("the environment has {ASSETS_PER_ENVIRONMENT_MAX} assets");
             return Err(reject(code::LIMIT, "record.id", message));
         }
@@ -109,32 +109,37 @@ impl Rules for AssetKind {
 
     fn on_delete(
         self,
-        draft: &mut Draft<'_>,
+        overlay: &mut TxnOverlay<'_>,
         environment: &str,
         record: &AssetRecord,
     ) -> Result<(), OpError> {
-        refuse_used(draft, environment, self, record, Index::AssetUse)?;
-        refuse_used(draft, environment, self, record, Index::AssetLiveUse)?;
-        live::clear(draft, environment, self.name(), &record.id)?;
-        fallback::clear(draft, environment, self.name(), &record.id)?;
-        feed::remove(draft, environment, self.name(), &record.id)?;
-        deployment::remove_all(draft, environment, &self.owner(&record.id))?;
+        reject_if_used(overlay, environment, self, record, Index::AssetUse)?;
+        reject_if_used(overlay, environment, self, record, Index::AssetLiveUse)?;
+        live::clear(overlay, environment, self.name(), &record.id)?;
+        fallback::clear(overlay, environment, self.name(), &record.id)?;
+        feed::remove(overlay, environment, self.name(), &record.id)?;
+        deployment::remove_all(overlay, environment, &self.owner(&record.id))?;
         Ok(())
     }
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutAsset) -> Result<(), OpError> {
-    draft.require_environment(&op.environment)?;
-    write::put(draft, kind_of(op.record.kind)?, &op.environment, &op.record)
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutAsset) -> Result<(), OpError> {
+    overlay.require_environment(&op.environment)?;
+    write::put(
+        overlay,
+        kind_of(op.record.kind)?,
+        &op.environment,
+        &op.record,
+    )
 }
 
-pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteAsset) -> Result<(), OpError> {
-    write::delete(draft, kind_of(op.kind)?, &op.environment, &op.id)
+pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteAsset) -> Result<(), OpError> {
+    write::delete(overlay, kind_of(op.kind)?, &op.environment, &op.id)
 }
 
-pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpError> {
+pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(), OpError> {
     let (environment, kind) = (&op.environment, kind_of(op.kind)?);
-    let record = write::require(draft, kind, environment, &op.id)?;
+    let record = write::require(overlay, kind, environment, &op.id)?;
     deployment::check_new(
         op.number,
         record.deployed_number,
@@ -143,33 +148,33 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpEr
         &op.message,
     )?;
     let owner = kind.owner(&op.id);
-    let object_hash = draft.retain_bytes(&op.object)?;
-    let document_hash = draft.retain_bytes(&record.document)?;
+    let object_hash = overlay.retain_bytes(&op.object)?;
+    let document_hash = overlay.retain_bytes(&record.document)?;
     let deployment = DeploymentRecord {
         api_id: owner.clone(),
         number: op.number,
         label: op.label.clone(),
         message: op.message.clone(),
-        author: draft.actor.to_owned(),
-        created_ms: draft.time_ms,
-        revision: draft.index,
+        author: overlay.actor.to_owned(),
+        created_ms: overlay.time_ms,
+        revision: overlay.index,
         object_hash: Bytes::copy_from_slice(&object_hash),
         document_hash: Bytes::copy_from_slice(&document_hash),
         ..DeploymentRecord::default()
     };
-    draft.put_record(environment, &format!("{owner}/{}", op.number), &deployment)?;
+    overlay.put_record(environment, &format!("{owner}/{}", op.number), &deployment)?;
     let live = LiveRecord {
         object_hash: deployment.object_hash,
         object_len: live::length(&op.object),
         is_everywhere: true,
         ..LiveRecord::default()
     };
-    live::set(draft, environment, kind.name(), &op.id, &live)?;
-    fallback::clear(draft, environment, kind.name(), &op.id)?;
+    live::set(overlay, environment, kind.name(), &op.id, &live)?;
+    fallback::clear(overlay, environment, kind.name(), &op.id)?;
     if op.has_feed {
-        feed::mark(draft, environment, kind.name(), &op.id, true)?;
+        feed::set_listed(overlay, environment, kind.name(), &op.id, true)?;
     } else {
-        feed::remove(draft, environment, kind.name(), &op.id)?;
+        feed::remove(overlay, environment, kind.name(), &op.id)?;
     }
     let stored = AssetRecord {
         deployed_number: op.number,
@@ -177,36 +182,36 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &DeployAsset) -> Result<(), OpEr
         has_feed: op.has_feed,
         ..record
     };
-    write::store(draft, kind, environment, &stored)?;
-    draft.numbers.push(op.number);
-    deployment::forget_oldest(draft, environment, &owner, op.number)?;
+    write::store(overlay, kind, environment, &stored)?;
+    overlay.numbers.push(op.number);
+    deployment::prune_oldest(overlay, environment, &owner, op.number)?;
     Ok(())
 }
 
-pub(super) fn withdraw(draft: &mut Draft<'_>, op: &WithdrawAsset) -> Result<(), OpError> {
+pub(super) fn withdraw(overlay: &mut TxnOverlay<'_>, op: &WithdrawAsset) -> Result<(), OpError> {
     let (environment, kind) = (&op.environment, kind_of(op.kind)?);
-    let record = write::require(draft, kind, environment, &op.id)?;
-    refuse_used(draft, environment, kind, &record, Index::AssetLiveUse)?;
-    live::clear(draft, environment, kind.name(), &op.id)?;
-    fallback::clear(draft, environment, kind.name(), &op.id)?;
-    // What was fetched stays, for the next start.
-    feed::mark(draft, environment, kind.name(), &op.id, false)?;
+    let record = write::require(overlay, kind, environment, &op.id)?;
+    reject_if_used(overlay, environment, kind, &record, Index::AssetLiveUse)?;
+    live::clear(overlay, environment, kind.name(), &op.id)?;
+    fallback::clear(overlay, environment, kind.name(), &op.id)?;
+    // The fetched values are retained for the next deployment.
+    feed::set_listed(overlay, environment, kind.name(), &op.id, false)?;
     let stored = AssetRecord {
         is_deployed: false,
         ..record
     };
-    write::store(draft, kind, environment, &stored)?;
+    write::store(overlay, kind, environment, &stored)?;
     Ok(())
 }
 
-/// Demands that every group an API is deployed with is deployed itself.
+/// Requires that every group an API is deployed with is itself deployed.
 pub(super) fn require_groups(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     groups: &[String],
 ) -> Result<(), OpError> {
     for (position, id) in groups.iter().enumerate() {
-        let group = AssetKind::SharedPolicyGroup.get(draft.state(), environment, id)?;
+        let group = AssetKind::SharedPolicyGroup.get(overlay.state(), environment, id)?;
         if !group.is_some_and(|group| group.value.is_deployed) {
             let message = format!("the shared-policy-group \"{id}\" is not deployed");
             let field = format!("groups[{position}]");
@@ -216,9 +221,9 @@ pub(super) fn require_groups(
     Ok(())
 }
 
-/// Moves the entries of one API among the users of groups.
+/// Updates an API's entries in the group usage index.
 pub(super) fn reindex_uses(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     index: Index,
     environment: &str,
     api_id: &str,
@@ -227,11 +232,11 @@ pub(super) fn reindex_uses(
 ) {
     for id in before.iter().filter(|id| !after.contains(id)) {
         let key = key::index_member(index, environment, id, api_id);
-        draft.write(Table::Index, key, None);
+        overlay.write(Table::Index, key, None);
     }
     for id in after.iter().filter(|id| !before.contains(id)) {
         let key = key::index_member(index, environment, id, api_id);
-        draft.write(Table::Index, key, Some(Bytes::new()));
+        overlay.write(Table::Index, key, Some(Bytes::new()));
     }
 }
 
@@ -242,9 +247,9 @@ fn kind_of(number: i32) -> Result<AssetKind, OpError> {
     }
 }
 
-/// Refuses while an API stands in a list of users.
-fn refuse_used(
-    draft: &Draft<'_>,
+/// Rejects the operation if the usage index lists an API.
+fn reject_if_used(
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     kind: AssetKind,
     record: &AssetRecord,
@@ -253,7 +258,7 @@ fn refuse_used(
     if kind != AssetKind::SharedPolicyGroup {
         return Ok(());
     }
-    let users = query::users_of_asset(draft.state(), uses, environment, &record.id, 1)?;
+    let users = query::users_of_asset(overlay.state(), uses, environment, &record.id, 1)?;
     let Some(api_id) = users.first() else {
         return Ok(());
     };
@@ -265,9 +270,9 @@ fn refuse_used(
     Err(reject(code::ASSET_IN_USE, "id", message))
 }
 
-fn is_full(draft: &Draft<'_>, environment: &str) -> Result<bool, ReadError> {
+fn is_full(overlay: &TxnOverlay<'_>, environment: &str) -> Result<bool, ReadError> {
     let prefix = key::resource_prefix(ResourceKind::Asset, environment);
-    let found = draft
+    let found = overlay
         .state()
         .scan(Table::Resource, &prefix, None, ASSETS_PER_ENVIRONMENT_MAX)?;
     Ok(found.len() >= ASSETS_PER_ENVIRONMENT_MAX)

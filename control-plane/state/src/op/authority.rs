@@ -1,31 +1,31 @@
-//! Keys of the cluster: certificate authorities and what signs manifests. Private parts are opaque here.
+//! Cluster keys: CAs and manifest signing keys. Private parts are opaque here.
 
 use crate::{
-    AuthorityRecord, ResourceKind, SigningKeyRecord, code,
-    draft::Draft,
-    key, query,
+    AuthorityRecord, ResourceKind, SigningKeyRecord, code, key, query,
     rejection::{OpError, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
-/// Authorities kept. The certificates of older ones have ended long ago.
+/// Maximum CAs retained. The certificates of older ones expired long ago.
 const AUTHORITIES_MAX: usize = 8;
 /// Signing keys kept.
 const SIGNING_KEYS_MAX: usize = 64;
 /// Largest certificate, and largest private part, in bytes.
 const PART_BYTES_MAX: usize = 8 * 1024;
 
-/// Adds the next authority. From then on it issues, and the one before is trusted for a time only.
+/// Adds the next CA, which becomes the issuer. The previous one is trusted for a limited time.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutAuthority {
     /// The authority, with the number after the highest.
     #[prost(message, required, tag = "1")]
     pub record: AuthorityRecord,
-    /// End of the trust in the one before, milliseconds since the Unix epoch; of no meaning for the first.
+    /// When the previous CA stops being trusted, in milliseconds since the Unix epoch. Ignored for
+    /// the first CA.
     #[prost(uint64, tag = "2")]
     pub predecessor_until_ms: u64,
 }
 
-/// Keeps a new signing key. It signs when a keyset names it.
+/// Stores a new signing key. It is used once a keyset lists it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutSigningKey {
     /// The key.
@@ -33,13 +33,13 @@ pub struct PutSigningKey {
     pub record: SigningKeyRecord,
     /// Ids of keys that no keyset needs any more; unknown ones are ignored.
     #[prost(string, repeated, tag = "2")]
-    pub forgotten: Vec<String>,
+    pub removed_ids: Vec<String>,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutAuthority) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutAuthority) -> Result<(), OpError> {
     let record = &op.record;
-    let known = query::authorities(draft.state())?;
-    let newest = known.last();
+    let existing = query::authorities(overlay.state())?;
+    let newest = existing.last();
     if record.number != newest.map_or(1, |newest| newest.number.saturating_add(1)) {
         let message = "expected the number after the highest one";
         return Err(reject(code::OUT_OF_SEQUENCE, "record.number", message));
@@ -55,45 +55,49 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutAuthority) -> Result<(), OpErro
     }
     if let Some(newest) = newest {
         let replaced = AuthorityRecord {
-            // Nobody needs it again, so nobody can steal it.
+            // The key is never needed again, and an erased key cannot be stolen.
             key: bytes::Bytes::new(),
             trusted_until_ms: Some(op.predecessor_until_ms),
             ..newest.clone()
         };
-        draft.put_record("", &key::authority_id(newest.number), &replaced)?;
+        overlay.put_record("", &key::authority_id(newest.number), &replaced)?;
     }
-    let surplus = (known.len() + 1).saturating_sub(AUTHORITIES_MAX);
-    for old in known.iter().take(surplus) {
-        draft.delete_record(ResourceKind::Authority, "", &key::authority_id(old.number));
+    let surplus = (existing.len() + 1).saturating_sub(AUTHORITIES_MAX);
+    for old in existing.iter().take(surplus) {
+        overlay.delete_record(ResourceKind::Authority, "", &key::authority_id(old.number));
     }
     let id = key::authority_id(record.number);
-    draft.put_record("", &id, record)?;
-    draft.changed(ResourceKind::Authority, "", &id, "", false);
+    overlay.put_record("", &id, record)?;
+    overlay.changed(ResourceKind::Authority, "", &id, "", false);
     Ok(())
 }
 
-pub(super) fn put_signing_key(draft: &mut Draft<'_>, op: &PutSigningKey) -> Result<(), OpError> {
+pub(super) fn put_signing_key(
+    overlay: &mut TxnOverlay<'_>,
+    op: &PutSigningKey,
+) -> Result<(), OpError> {
     let record = &op.record;
     check_id("record.id", &record.id)?;
     check_part("record.key", &record.key)?;
-    for id in op.forgotten.iter().filter(|id| **id != record.id) {
-        draft.delete_record(ResourceKind::SigningKey, "", id);
+    for id in op.removed_ids.iter().filter(|id| **id != record.id) {
+        overlay.delete_record(ResourceKind::SigningKey, "", id);
     }
-    let known = query::resources::<SigningKeyRecord>(draft.state(), "", None, query::PAGE_MAX)?;
-    match known.items.iter().find(|key| key.value.id == record.id) {
+    let existing =
+        query::resources::<SigningKeyRecord>(overlay.state(), "", None, query::PAGE_MAX)?;
+    match existing.items.iter().find(|key| key.value.id == record.id) {
         Some(same) if same.value == *record => return Ok(()),
         Some(_) => {
             let message = "another private key has the id";
             return Err(reject(code::IMMUTABLE, "record.key", message));
         }
-        None if known.items.len() >= SIGNING_KEYS_MAX => {
+        None if existing.items.len() >= SIGNING_KEYS_MAX => {
             let message = format!("more than {SIGNING_KEYS_MAX} signing keys");
             return Err(reject(code::LIMIT, "record", message));
         }
         None => {}
     }
-    draft.put_record("", &record.id, record)?;
-    draft.changed(ResourceKind::SigningKey, "", &record.id, "", false);
+    overlay.put_record("", &record.id, record)?;
+    overlay.changed(ResourceKind::SigningKey, "", &record.id, "", false);
     Ok(())
 }
 

@@ -3,10 +3,9 @@
 use bytes::Bytes;
 
 use crate::{
-    ApplyError, ClusterRecord, KeysetRecord, ResourceKind, code,
-    draft::Draft,
-    key, level, query,
+    ApplyError, ClusterRecord, KeysetRecord, ResourceKind, code, key, level, query,
     rejection::{OpError, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Largest signed keyset, in bytes.
@@ -45,7 +44,7 @@ pub struct SetFeatureLevel {
     pub level: u32,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutCluster) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutCluster) -> Result<(), OpError> {
     let PutCluster {
         cluster_id,
         trust_domain,
@@ -56,7 +55,7 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutCluster) -> Result<(), OpError>
     if *epoch == 0 {
         return Err(reject(code::INVALID, "epoch", "expected at least 1"));
     }
-    let before = query::cluster(draft.state())?.map(|before| before.value);
+    let before = query::cluster(overlay.state())?.map(|before| before.value);
     if let Some(before) = &before {
         let fixed = [
             ("cluster_id", &before.cluster_id, cluster_id),
@@ -82,12 +81,12 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutCluster) -> Result<(), OpError>
         epoch: *epoch,
         feature_level: before.map_or(1, |before| before.feature_level),
     };
-    draft.put_record("", "", &record)?;
-    draft.changed(ResourceKind::Cluster, "", "", cluster_id, false);
+    overlay.put_record("", "", &record)?;
+    overlay.changed(ResourceKind::Cluster, "", "", cluster_id, false);
     Ok(())
 }
 
-pub(super) fn put_keyset(draft: &mut Draft<'_>, op: &PutKeyset) -> Result<(), OpError> {
+pub(super) fn put_keyset(overlay: &mut TxnOverlay<'_>, op: &PutKeyset) -> Result<(), OpError> {
     let PutKeyset { version, bytes } = op;
     if bytes.is_empty() || bytes.len() > KEYSET_BYTES_MAX {
         let message = format!("expected 1 to {KEYSET_BYTES_MAX} bytes");
@@ -98,9 +97,9 @@ pub(super) fn put_keyset(draft: &mut Draft<'_>, op: &PutKeyset) -> Result<(), Op
     let follows = match previous {
         None => false,
         Some(0) => true,
-        Some(previous) => query::keyset(draft.state(), previous)?.is_some(),
+        Some(previous) => query::keyset(overlay.state(), previous)?.is_some(),
     };
-    if !follows || query::keyset(draft.state(), *version)?.is_some() {
+    if !follows || query::keyset(overlay.state(), *version)?.is_some() {
         let message = "expected the version after the newest one";
         return Err(reject(code::OUT_OF_SEQUENCE, "version", message));
     }
@@ -109,13 +108,13 @@ pub(super) fn put_keyset(draft: &mut Draft<'_>, op: &PutKeyset) -> Result<(), Op
         version: *version,
         bytes: bytes.clone(),
     };
-    draft.put_record("", &id, &record)?;
-    draft.changed(ResourceKind::Keyset, "", &id, "", false);
+    overlay.put_record("", &id, &record)?;
+    overlay.changed(ResourceKind::Keyset, "", &id, "", false);
     Ok(())
 }
 
 pub(super) fn set_feature_level(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     op: &SetFeatureLevel,
 ) -> Result<(), OpError> {
     if op.level > level::SUPPORTED {
@@ -125,7 +124,7 @@ pub(super) fn set_feature_level(
             supported,
         }));
     }
-    let Some(before) = query::cluster(draft.state())? else {
+    let Some(before) = query::cluster(overlay.state())? else {
         return Err(reject(code::NOT_FOUND, "", "the cluster has no name yet"));
     };
     if op.level < before.value.feature_level.max(1) {
@@ -139,7 +138,7 @@ pub(super) fn set_feature_level(
         feature_level: op.level,
         ..before.value
     };
-    draft.put_record("", "", &record)?;
-    draft.changed(ResourceKind::Cluster, "", "", &record.cluster_id, false);
+    overlay.put_record("", "", &record)?;
+    overlay.changed(ResourceKind::Cluster, "", "", &record.cluster_id, false);
     Ok(())
 }

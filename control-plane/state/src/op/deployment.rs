@@ -6,12 +6,12 @@ use crate::{
     ApiRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table,
     bounds::PRUNE_BATCH,
     code,
-    draft::{Draft, stored_hash},
     key::{self, Index},
     op::{api, asset, fallback, feed, live},
     query,
     record::TagSet,
     rejection::{OpError, reject},
+    txn_overlay::{TxnOverlay, stored_hash},
 };
 
 /// Longest label, in bytes: 32 characters of any script.
@@ -28,7 +28,7 @@ pub struct Deploy {
     /// Id of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
-    /// Must be the last number of the API plus one: it stands inside `object` too.
+    /// Must be the API's last number plus one; it is also embedded in `object`.
     #[prost(uint64, tag = "3")]
     pub number: u64,
     /// Short label, may be empty.
@@ -74,36 +74,36 @@ pub struct SetApiState {
     pub object: Bytes,
 }
 
-pub(super) fn deploy(draft: &mut Draft<'_>, op: &Deploy) -> Result<(), OpError> {
-    let record = api::require(draft, &op.environment, &op.api_id, "api_id")?;
-    check(draft, op, &record)?;
-    asset::require_groups(draft, &op.environment, &op.groups)?;
+pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), OpError> {
+    let record = api::require(overlay, &op.environment, &op.api_id, "api_id")?;
+    check(overlay, op, &record)?;
+    asset::require_groups(overlay, &op.environment, &op.groups)?;
     asset::reindex_uses(
-        draft,
+        overlay,
         Index::AssetLiveUse,
         &op.environment,
         &op.api_id,
         &record.deployed_groups,
         &op.groups,
     );
-    let object_hash = draft.retain_bytes(&op.object)?;
-    let document_hash = draft.retain_bytes(&record.document)?;
+    let object_hash = overlay.retain_bytes(&op.object)?;
+    let document_hash = overlay.retain_bytes(&record.document)?;
     let deployment = DeploymentRecord {
         api_id: op.api_id.clone(),
         number: op.number,
         label: op.label.clone(),
         message: op.message.clone(),
-        author: draft.actor.to_owned(),
-        created_ms: draft.time_ms,
-        revision: draft.index,
+        author: overlay.actor.to_owned(),
+        created_ms: overlay.time_ms,
+        revision: overlay.index,
         rollback_of: op.rollback_of,
         object_hash: Bytes::copy_from_slice(&object_hash),
         document_hash: Bytes::copy_from_slice(&document_hash),
-        refusals: Vec::new(),
+        rejections: Vec::new(),
         tags: op.tags.clone(),
     };
     let deployment_id = format!("{}/{}", op.api_id, op.number);
-    draft.put_record(&op.environment, &deployment_id, &deployment)?;
+    overlay.put_record(&op.environment, &deployment_id, &deployment)?;
     let name = record.name.clone();
     let record = ApiRecord {
         deployed_number: op.number,
@@ -111,16 +111,16 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &Deploy) -> Result<(), OpError> 
         has_feed: op.has_feed,
         ..record
     };
-    draft.put_record(&op.environment, &op.api_id, &record)?;
-    draft.changed(
+    overlay.put_record(&op.environment, &op.api_id, &record)?;
+    overlay.changed(
         ResourceKind::Deployment,
         &op.environment,
         &deployment_id,
         &name,
         false,
     );
-    draft.changed(ResourceKind::Api, &op.environment, &op.api_id, &name, false);
-    draft.numbers.push(op.number);
+    overlay.changed(ResourceKind::Api, &op.environment, &op.api_id, &name, false);
+    overlay.numbers.push(op.number);
 
     let live = LiveRecord {
         api_id: op.api_id.clone(),
@@ -130,22 +130,22 @@ pub(super) fn deploy(draft: &mut Draft<'_>, op: &Deploy) -> Result<(), OpError> 
         plan_tags: op.plan_tags.clone(),
         is_everywhere: false,
     };
-    live::set_api(draft, &op.environment, &live)?;
-    fallback::clear(draft, &op.environment, live::API, &op.api_id)?;
-    feed::follow_api(draft, &op.environment, &live, op.has_feed)?;
-    forget_oldest(draft, &op.environment, &op.api_id, op.number)?;
+    live::set_api(overlay, &op.environment, &live)?;
+    fallback::clear(overlay, &op.environment, live::API, &op.api_id)?;
+    feed::follow_api(overlay, &op.environment, &live, op.has_feed)?;
+    prune_oldest(overlay, &op.environment, &op.api_id, op.number)?;
     Ok(())
 }
 
-pub(super) fn set_state(draft: &mut Draft<'_>, op: &SetApiState) -> Result<(), OpError> {
+pub(super) fn set_state(overlay: &mut TxnOverlay<'_>, op: &SetApiState) -> Result<(), OpError> {
     let SetApiState {
         environment,
         api_id,
         started,
         object,
     } = op;
-    let record = api::require(draft, environment, api_id, "api_id")?;
-    let live = draft.record::<LiveRecord>(environment, &format!("{}/{api_id}", live::API))?;
+    let record = api::require(overlay, environment, api_id, "api_id")?;
+    let live = overlay.record::<LiveRecord>(environment, &format!("{}/{api_id}", live::API))?;
     match live {
         None if !object.is_empty() => {
             let message = "expected no object: the API was never deployed";
@@ -157,27 +157,27 @@ pub(super) fn set_state(draft: &mut Draft<'_>, op: &SetApiState) -> Result<(), O
             return Err(reject(code::INVALID, "object", message));
         }
         Some(before) => {
-            let hash = draft.retain_bytes(object)?;
+            let hash = overlay.retain_bytes(object)?;
             let live = LiveRecord {
                 object_hash: Bytes::copy_from_slice(&hash),
                 object_len: live::length(object),
                 ..before.value
             };
-            live::set_api(draft, environment, &live)?;
+            live::set_api(overlay, environment, &live)?;
             // The live object holds its own reference now.
-            draft.release(&hash)?;
+            overlay.release(&hash)?;
         }
     }
     let record = ApiRecord {
         started: *started,
         ..record
     };
-    draft.put_record(environment, api_id, &record)?;
-    draft.changed(ResourceKind::Api, environment, api_id, &record.name, false);
+    overlay.put_record(environment, api_id, &record)?;
+    overlay.changed(ResourceKind::Api, environment, api_id, &record.name, false);
     Ok(())
 }
 
-fn check(draft: &Draft<'_>, op: &Deploy, record: &ApiRecord) -> Result<(), OpError> {
+fn check(overlay: &TxnOverlay<'_>, op: &Deploy, record: &ApiRecord) -> Result<(), OpError> {
     check_new(
         op.number,
         record.deployed_number,
@@ -188,7 +188,7 @@ fn check(draft: &Draft<'_>, op: &Deploy, record: &ApiRecord) -> Result<(), OpErr
     if op.rollback_of == 0 {
         return Ok(());
     }
-    match query::deployment(draft.state(), &op.environment, &op.api_id, op.rollback_of)? {
+    match query::deployment(overlay.state(), &op.environment, &op.api_id, op.rollback_of)? {
         Some(_) => Ok(()),
         None => {
             let message = format!("deployment {} is not in the history", op.rollback_of);
@@ -197,7 +197,8 @@ fn check(draft: &Draft<'_>, op: &Deploy, record: &ApiRecord) -> Result<(), OpErr
     }
 }
 
-/// Demands what every deployment has: the next number, an object, remarks of bounded length.
+/// Validates any new deployment: the next number, an object, and a label and message within their
+/// limits.
 pub(super) fn check_new(
     number: u64,
     newest: u64,
@@ -231,19 +232,19 @@ pub(super) fn check_new(
 
 /// Removes the whole history of an API or asset.
 pub(super) fn remove_all(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     owner: &str,
 ) -> Result<(), ReadError> {
     loop {
         // Each page is removed before the next is read, so every read starts at the front.
-        let page = query::deployments(draft.state(), environment, owner, None, query::PAGE_MAX)?;
+        let page = query::deployments(overlay.state(), environment, owner, None, query::PAGE_MAX)?;
         for deployment in &page.items {
             for hash in [&deployment.object_hash, &deployment.document_hash] {
-                draft.release(&stored_hash(Table::Deployment, hash)?)?;
+                overlay.release(&stored_hash(Table::Deployment, hash)?)?;
             }
             let key = key::deployment(environment, owner, deployment.number);
-            draft.write(Table::Deployment, key, None);
+            overlay.write(Table::Deployment, key, None);
         }
         if page.next.is_none() {
             return Ok(());
@@ -252,23 +253,23 @@ pub(super) fn remove_all(
 }
 
 /// Drops deployments beyond the bound. Numbers are dense, so the oldest kept one follows from the newest.
-pub(super) fn forget_oldest(
-    draft: &mut Draft<'_>,
+pub(super) fn prune_oldest(
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     api_id: &str,
     newest: u64,
 ) -> Result<(), ReadError> {
-    let Some(mut number) = newest.checked_sub(draft.bounds.deployments_per_api) else {
+    let Some(mut number) = newest.checked_sub(overlay.bounds.deployments_per_api) else {
         return Ok(());
     };
     for _ in 0..PRUNE_BATCH {
-        let Some(old) = query::deployment(draft.state(), environment, api_id, number)? else {
+        let Some(old) = query::deployment(overlay.state(), environment, api_id, number)? else {
             return Ok(());
         };
         for hash in [&old.object_hash, &old.document_hash] {
-            draft.release(&stored_hash(Table::Deployment, hash)?)?;
+            overlay.release(&stored_hash(Table::Deployment, hash)?)?;
         }
-        draft.write(
+        overlay.write(
             Table::Deployment,
             key::deployment(environment, api_id, number),
             None,

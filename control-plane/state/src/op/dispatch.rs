@@ -8,18 +8,18 @@ use super::{
     cluster::{self, PutCluster, PutKeyset, SetFeatureLevel},
     deployment::{self, Deploy, SetApiState},
     document::{self, DeleteDocument, PutDocument},
+    edge_rejection::{self, RecordRejection},
     environment::{self, PutEnvironment},
     fallback::{self, PutFallback},
     feed::{self, PutFeed},
     identity::{self, ForgetIdentities, Join, RevokeIdentity, SeeIdentities},
     node::{self, CheckState, PutNode},
     quota::{self, MarkQuotas, PutQuotaOwners, SetQuotaMarks},
-    refusal::{self, RecordRefusal},
     subscription::{self, PutSubscription},
     token::{self, DeleteToken, PutToken},
     view::{self, PublishView, RegisterView, UnregisterView},
 };
-use crate::{draft::Draft, rejection::OpError};
+use crate::{rejection::OpError, txn_overlay::TxnOverlay};
 
 /// One operation of a transaction.
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -27,7 +27,7 @@ pub enum Op {
     /// Writes the draft of an API.
     #[prost(message, tag = "1")]
     PutApi(PutApi),
-    /// Removes an API and all that hangs on it.
+    /// Removes an API and everything that depends on it.
     #[prost(message, tag = "2")]
     DeleteApi(DeleteApi),
     /// Publishes an API under a new number.
@@ -66,9 +66,9 @@ pub enum Op {
     /// Publishes a manifest of a view.
     #[prost(message, tag = "14")]
     PublishView(PublishView),
-    /// Records that an edge could not use a deployment.
+    /// Records that an edge rejected a deployment.
     #[prost(message, tag = "15")]
-    RecordRefusal(RecordRefusal),
+    RecordRejection(RecordRejection),
     /// Removes a view and its manifest.
     #[prost(message, tag = "16")]
     UnregisterView(UnregisterView),
@@ -87,40 +87,40 @@ pub enum Op {
     /// Takes an asset out of all views.
     #[prost(message, tag = "21")]
     WithdrawAsset(WithdrawAsset),
-    /// Records what was fetched.
+    /// Records the result of a fetch.
     #[prost(message, tag = "22")]
     PutFeed(PutFeed),
-    /// Lets an edge or a node in, by a token.
+    /// Admits an edge or a node with a join token.
     #[prost(message, tag = "23")]
     Join(Join),
-    /// Takes the right to connect from an edge or a node.
+    /// Revokes the identity of an edge or a node.
     #[prost(message, tag = "24")]
     RevokeIdentity(RevokeIdentity),
     /// Adds a certificate authority, which issues from then on.
     #[prost(message, tag = "25")]
     PutAuthority(PutAuthority),
-    /// Keeps a key that signs manifests.
+    /// Stores a manifest signing key.
     #[prost(message, tag = "26")]
     PutSigningKey(PutSigningKey),
     /// Publishes an older version of an object for edges that reject the live one.
     #[prost(message, tag = "27")]
     PutFallback(PutFallback),
-    /// Records a node, or that it is gone.
+    /// Records a node or its removal.
     #[prost(message, tag = "30")]
     PutNode(PutNode),
     /// Makes the replicas compare their states.
     #[prost(message, tag = "31")]
     CheckState(CheckState),
-    /// Notes who has renewed its certificate.
+    /// Updates the last-seen time of identities.
     #[prost(message, tag = "32")]
     SeeIdentities(SeeIdentities),
-    /// Forgets who has not been seen for long.
+    /// Prunes identities that have not been seen for a long time.
     #[prost(message, tag = "33")]
     ForgetIdentities(ForgetIdentities),
     /// Names the nodes that own counters.
     #[prost(message, tag = "40")]
     PutQuotaOwners(PutQuotaOwners),
-    /// Records how many tokens owners of counters may give away.
+    /// Records how many tokens the counters' owners may grant.
     #[prost(message, tag = "41")]
     MarkQuotas(MarkQuotas),
     /// Replaces marks of counters with exact counts.
@@ -159,7 +159,7 @@ into_op!(
     PutCluster,
     RegisterView,
     PublishView,
-    RecordRefusal,
+    RecordRejection,
     UnregisterView,
     SetFeatureLevel,
     PutAsset,
@@ -183,7 +183,7 @@ into_op!(
     DeleteDocument,
 );
 
-/// Protobuf cannot repeat a oneof: each operation travels in a message of its own.
+/// Wraps one operation, since protobuf cannot repeat a oneof.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct OpEnvelope {
     #[prost(
@@ -193,44 +193,44 @@ pub(crate) struct OpEnvelope {
     pub(crate) kind: Option<Op>,
 }
 
-/// Applies one operation to the draft of the next state.
-pub(crate) fn run(draft: &mut Draft<'_>, op: &Op) -> Result<(), OpError> {
+/// Applies one operation to the transaction's overlay.
+pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> {
     match op {
-        Op::PutApi(op) => api::put(draft, op),
-        Op::DeleteApi(op) => api::delete(draft, op),
-        Op::Deploy(op) => deployment::deploy(draft, op),
-        Op::SetApiState(op) => deployment::set_state(draft, op),
-        Op::PutApplication(op) => application::put(draft, op),
-        Op::DeleteApplication(op) => application::delete(draft, op),
-        Op::PutSubscription(op) => subscription::put(draft, op),
-        Op::PutToken(op) => token::put(draft, op),
-        Op::DeleteToken(op) => token::delete(draft, op),
-        Op::PutEnvironment(op) => environment::put(draft, op),
-        Op::PutKeyset(op) => cluster::put_keyset(draft, op),
-        Op::PutCluster(op) => cluster::put(draft, op),
-        Op::RegisterView(op) => view::register(draft, op),
-        Op::UnregisterView(op) => view::unregister(draft, op),
-        Op::PublishView(op) => view::publish(draft, op),
-        Op::RecordRefusal(op) => refusal::record(draft, op),
-        Op::SetFeatureLevel(op) => cluster::set_feature_level(draft, op),
-        Op::PutAsset(op) => asset::put(draft, op),
-        Op::DeleteAsset(op) => asset::delete(draft, op),
-        Op::DeployAsset(op) => asset::deploy(draft, op),
-        Op::WithdrawAsset(op) => asset::withdraw(draft, op),
-        Op::PutFeed(op) => feed::put(draft, op),
-        Op::Join(op) => identity::join(draft, op),
-        Op::RevokeIdentity(op) => identity::revoke(draft, op),
-        Op::PutAuthority(op) => authority::put(draft, op),
-        Op::PutSigningKey(op) => authority::put_signing_key(draft, op),
-        Op::PutFallback(op) => fallback::put(draft, op),
-        Op::PutNode(op) => node::put(draft, op),
+        Op::PutApi(op) => api::put(overlay, op),
+        Op::DeleteApi(op) => api::delete(overlay, op),
+        Op::Deploy(op) => deployment::deploy(overlay, op),
+        Op::SetApiState(op) => deployment::set_state(overlay, op),
+        Op::PutApplication(op) => application::put(overlay, op),
+        Op::DeleteApplication(op) => application::delete(overlay, op),
+        Op::PutSubscription(op) => subscription::put(overlay, op),
+        Op::PutToken(op) => token::put(overlay, op),
+        Op::DeleteToken(op) => token::delete(overlay, op),
+        Op::PutEnvironment(op) => environment::put(overlay, op),
+        Op::PutKeyset(op) => cluster::put_keyset(overlay, op),
+        Op::PutCluster(op) => cluster::put(overlay, op),
+        Op::RegisterView(op) => view::register(overlay, op),
+        Op::UnregisterView(op) => view::unregister(overlay, op),
+        Op::PublishView(op) => view::publish(overlay, op),
+        Op::RecordRejection(op) => edge_rejection::record(overlay, op),
+        Op::SetFeatureLevel(op) => cluster::set_feature_level(overlay, op),
+        Op::PutAsset(op) => asset::put(overlay, op),
+        Op::DeleteAsset(op) => asset::delete(overlay, op),
+        Op::DeployAsset(op) => asset::deploy(overlay, op),
+        Op::WithdrawAsset(op) => asset::withdraw(overlay, op),
+        Op::PutFeed(op) => feed::put(overlay, op),
+        Op::Join(op) => identity::join(overlay, op),
+        Op::RevokeIdentity(op) => identity::revoke(overlay, op),
+        Op::PutAuthority(op) => authority::put(overlay, op),
+        Op::PutSigningKey(op) => authority::put_signing_key(overlay, op),
+        Op::PutFallback(op) => fallback::put(overlay, op),
+        Op::PutNode(op) => node::put(overlay, op),
         Op::CheckState(CheckState {}) => Ok(()),
-        Op::SeeIdentities(op) => identity::see(draft, op),
-        Op::ForgetIdentities(op) => identity::forget(draft, op),
-        Op::PutQuotaOwners(op) => quota::put_owners(draft, op),
-        Op::MarkQuotas(op) => quota::mark(draft, op),
-        Op::SetQuotaMarks(op) => quota::set_marks(draft, op),
-        Op::PutDocument(op) => document::put(draft, op),
-        Op::DeleteDocument(op) => document::delete(draft, op),
+        Op::SeeIdentities(op) => identity::touch(overlay, op),
+        Op::ForgetIdentities(op) => identity::prune(overlay, op),
+        Op::PutQuotaOwners(op) => quota::put_owners(overlay, op),
+        Op::MarkQuotas(op) => quota::mark(overlay, op),
+        Op::SetQuotaMarks(op) => quota::set_marks(overlay, op),
+        Op::PutDocument(op) => document::put(overlay, op),
+        Op::DeleteDocument(op) => document::delete(overlay, op),
     }
 }

@@ -5,9 +5,9 @@ use bytes::Bytes;
 use crate::{
     Documents, code,
     collection::write::{self, Rules},
-    draft::Draft,
     level,
     rejection::{OpError, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Most secondary keys of one document. Each costs a read and a write while the log is applied.
@@ -65,22 +65,22 @@ impl Rules for Documents<'_> {
     const KEY_FIELD: &'static str = "record.keys";
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutDocument) -> Result<(), OpError> {
-    let documents = collection(draft, &op.environment, &op.kind)?;
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDocument) -> Result<(), OpError> {
+    let documents = collection(overlay, &op.environment, &op.kind)?;
     if op.record.keys.len() > KEYS_MAX {
         let message = format!("expected at most {KEYS_MAX} keys");
         return Err(reject(code::LIMIT, "record.keys", message));
     }
-    write::put(draft, documents, &op.environment, &op.record)
+    write::put(overlay, documents, &op.environment, &op.record)
 }
 
-pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteDocument) -> Result<(), OpError> {
+pub(super) fn delete(draft: &mut TxnOverlay<'_>, op: &DeleteDocument) -> Result<(), OpError> {
     let documents = collection(draft, &op.environment, &op.kind)?;
     write::delete(draft, documents, &op.environment, &op.id)
 }
 
 fn collection<'a>(
-    draft: &Draft<'_>,
+    draft: &TxnOverlay<'_>,
     environment: &str,
     kind: &'a str,
 ) -> Result<Documents<'a>, OpError> {

@@ -4,8 +4,8 @@ use bytes::Bytes;
 
 use crate::{
     EnvironmentRecord, ResourceKind, code,
-    draft::Draft,
     rejection::{OpError, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Shortest pepper, in bytes: as strong as the hash it keys.
@@ -24,7 +24,7 @@ pub struct PutEnvironment {
     pub api_key_pepper: Bytes,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutEnvironment) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(), OpError> {
     let PutEnvironment { id, api_key_pepper } = op;
     check_id("id", id)?;
     if id.contains('/') {
@@ -35,7 +35,7 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutEnvironment) -> Result<(), OpEr
         let message = format!("expected {PEPPER_BYTES_MIN} to {PEPPER_BYTES_MAX} bytes");
         return Err(reject(code::INVALID, "api_key_pepper", message));
     }
-    if let Some(before) = draft.record::<EnvironmentRecord>("", id)? {
+    if let Some(before) = overlay.record::<EnvironmentRecord>("", id)? {
         if before.value.api_key_pepper != *api_key_pepper {
             // Every key hash of the environment would become useless.
             return Err(reject(
@@ -50,7 +50,7 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutEnvironment) -> Result<(), OpEr
         id: id.clone(),
         api_key_pepper: api_key_pepper.clone(),
     };
-    draft.put_record("", id, &record)?;
-    draft.changed(ResourceKind::Environment, "", id, id, false);
+    overlay.put_record("", id, &record)?;
+    overlay.changed(ResourceKind::Environment, "", id, id, false);
     Ok(())
 }

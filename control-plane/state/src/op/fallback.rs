@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use crate::{
     LiveRecord, ReadError, TagSet, code,
-    draft::Draft,
     op::live,
     rejection::{OpError, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Adds an older version of a live object to views, under the kind `<kind>-fallback`. It is removed with the object, and by
@@ -33,13 +33,13 @@ pub struct PutFallback {
     pub plan_tags: Vec<TagSet>,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutFallback) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFallback) -> Result<(), OpError> {
     let name = format!("{}/{}", op.kind, op.id);
-    let Some(current) = draft.record::<LiveRecord>(&op.environment, &name)? else {
+    let Some(current) = overlay.record::<LiveRecord>(&op.environment, &name)? else {
         let message = format!("the {} \"{}\" is not deployed", op.kind, op.id);
         return Err(reject(code::NOT_FOUND, "id", message));
     };
-    let hash = draft.retain_bytes(&op.object)?;
+    let hash = overlay.retain_bytes(&op.object)?;
     let record = LiveRecord {
         object_hash: Bytes::copy_from_slice(&hash),
         object_len: live::length(&op.object),
@@ -48,20 +48,20 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutFallback) -> Result<(), OpError
         ..current.value
     };
     let kind = fallback_kind(&op.kind);
-    live::set(draft, &op.environment, &kind, &op.id, &record)?;
+    live::set(overlay, &op.environment, &kind, &op.id, &record)?;
     // The live record holds its own reference.
-    draft.release(&hash)?;
+    overlay.release(&hash)?;
     Ok(())
 }
 
 /// Removes the fallback of an object, if it has one.
 pub(super) fn clear(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {
-    live::clear(draft, environment, &fallback_kind(kind), id)
+    live::clear(overlay, environment, &fallback_kind(kind), id)
 }
 
 fn fallback_kind(kind: &str) -> String {

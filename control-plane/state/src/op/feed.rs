@@ -1,16 +1,16 @@
-//! What was fetched for dictionaries and for properties of APIs.
+//! Fetched values of dynamic dictionaries and API properties.
 //!
-//! One node fetches and proposes what it got, so that all edges agree and a restart loses nothing. A failure is
-//! recorded beside the last values, which stay.
+//! One node fetches and proposes the result, so that all edges agree and a restart loses nothing. A
+//! failure is recorded alongside the last values, which are retained.
 
 use bytes::Bytes;
 
 use crate::{
     FeedRecord, LiveRecord, ReadError, ResourceKind, Table, code,
-    draft::Draft,
     key::{self, Index},
     op::live,
     rejection::{OpError, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Longest error, in bytes.
@@ -41,7 +41,7 @@ pub(super) const PROPERTIES: &str = "properties";
 /// Object kind of a dictionary.
 pub(super) const DICTIONARY: &str = "dictionary";
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutFeed) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFeed) -> Result<(), OpError> {
     let PutFeed {
         environment,
         kind,
@@ -58,88 +58,89 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutFeed) -> Result<(), OpError> {
         let message = format!("expected at most {ERROR_BYTES_MAX} bytes");
         return Err(reject(code::INVALID, "record.error", message));
     }
-    // Whoever fetched may not know yet that the owner changed, stopped or went away.
+    // The fetching node may not know yet that the owner changed, stopped or was removed.
     let name = name_of(kind, id);
     let listed = key::index(Index::Feed, environment, &name);
-    if draft.state().get(Table::Index, &listed)?.is_none() {
+    if overlay.state().get(Table::Index, &listed)?.is_none() {
         let message = format!("the {kind} of \"{id}\" are not fetched from anywhere");
         return Err(reject(code::NOT_FOUND, "id", message));
     }
-    let before = draft.record::<FeedRecord>(environment, &name)?;
+    let before = overlay.record::<FeedRecord>(environment, &name)?;
     let mut hash = before.map(|before| before.value.object_hash);
     if !object.is_empty() {
-        let facts = facts(draft, environment, kind, id)?;
-        let new = draft.retain_bytes(object)?;
+        let scope = view_scope(overlay, environment, kind, id)?;
+        let new = overlay.retain_bytes(object)?;
         let record = LiveRecord {
             object_hash: Bytes::copy_from_slice(&new),
             object_len: live::length(object),
-            ..facts
+            ..scope
         };
-        live::set(draft, environment, kind, id, &record)?;
-        release(draft, hash.as_ref())?;
+        live::set(overlay, environment, kind, id, &record)?;
+        release(overlay, hash.as_ref())?;
         hash = Some(record.object_hash);
     }
     let stored = FeedRecord {
         object_hash: hash.unwrap_or_default(),
         ..record.clone()
     };
-    draft.put_record(environment, &name, &stored)?;
-    draft.changed(ResourceKind::Feed, environment, &name, "", false);
+    overlay.put_record(environment, &name, &stored)?;
+    overlay.changed(ResourceKind::Feed, environment, &name, "", false);
     Ok(())
 }
 
-/// Notes whether something is fetched for an owner from now on.
-pub(super) fn mark(
-    draft: &mut Draft<'_>,
+/// Sets whether an owner is listed in the feed index.
+pub(super) fn set_listed(
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
     has_feed: bool,
 ) -> Result<(), ReadError> {
     let key = key::index(Index::Feed, environment, &name_of(kind, id));
-    let is_listed = draft.state().get(Table::Index, &key)?.is_some();
+    let is_listed = overlay.state().get(Table::Index, &key)?.is_some();
     if is_listed != has_feed {
-        draft.write(Table::Index, key, has_feed.then(Bytes::new));
+        overlay.write(Table::Index, key, has_feed.then(Bytes::new));
     }
     Ok(())
 }
 
-/// Forgets what was fetched for an owner. Its live object is the caller's.
+/// Removes an owner's fetched values. The caller clears its live object.
 pub(super) fn remove(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {
-    mark(draft, environment, kind, id, false)?;
+    set_listed(overlay, environment, kind, id, false)?;
     let name = name_of(kind, id);
-    let Some(record) = draft.record::<FeedRecord>(environment, &name)? else {
+    let Some(record) = overlay.record::<FeedRecord>(environment, &name)? else {
         return Ok(());
     };
-    release(draft, Some(&record.value.object_hash))?;
-    draft.delete_record(ResourceKind::Feed, environment, &name);
-    draft.changed(ResourceKind::Feed, environment, &name, "", true);
+    release(overlay, Some(&record.value.object_hash))?;
+    overlay.delete_record(ResourceKind::Feed, environment, &name);
+    overlay.changed(ResourceKind::Feed, environment, &name, "", true);
     Ok(())
 }
 
-/// Follows a deployment of an API: its fetched properties go on under its new facts, or end.
+/// Updates the feed for a new API deployment: its fetched properties continue under the new tags,
+/// or are removed.
 pub(super) fn follow_api(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     api: &LiveRecord,
     has_feed: bool,
 ) -> Result<(), ReadError> {
     let id = api.api_id.as_str();
     if !has_feed {
-        live::clear(draft, environment, PROPERTIES, id)?;
-        return remove(draft, environment, PROPERTIES, id);
+        live::clear(overlay, environment, PROPERTIES, id)?;
+        return remove(overlay, environment, PROPERTIES, id);
     }
-    mark(draft, environment, PROPERTIES, id, true)
+    set_listed(overlay, environment, PROPERTIES, id, true)
 }
 
-/// What decides which views the object is in.
-fn facts(
-    draft: &Draft<'_>,
+/// Returns the data that decides which views contain the object.
+fn view_scope(
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
@@ -150,7 +151,7 @@ fn facts(
             ..LiveRecord::default()
         });
     }
-    match draft.record::<LiveRecord>(environment, &format!("{}/{id}", live::API))? {
+    match overlay.record::<LiveRecord>(environment, &format!("{}/{id}", live::API))? {
         Some(api) => Ok(api.value),
         None => {
             let message = format!("API \"{id}\" is not deployed");
@@ -159,11 +160,11 @@ fn facts(
     }
 }
 
-fn release(draft: &mut Draft<'_>, hash: Option<&Bytes>) -> Result<(), ReadError> {
+fn release(overlay: &mut TxnOverlay<'_>, hash: Option<&Bytes>) -> Result<(), ReadError> {
     match hash.filter(|hash| !hash.is_empty()) {
         Some(hash) => {
-            let hash = crate::draft::stored_hash(Table::Resource, hash)?;
-            draft.release(&hash)
+            let hash = crate::txn_overlay::stored_hash(Table::Resource, hash)?;
+            overlay.release(&hash)
         }
         None => Ok(()),
     }

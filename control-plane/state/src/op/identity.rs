@@ -1,26 +1,27 @@
-//! Who may connect: edges and nodes that joined by a token, until they are revoked.
+//! Identities: edges and nodes that joined with a token and may connect until revoked.
 
 use bytes::Bytes;
 
 use crate::{
-    IdentityRecord, ResourceKind, Role, TokenRecord, code,
-    draft::Draft,
-    level, query,
+    IdentityRecord, ResourceKind, Role, TokenRecord, code, level, query,
     rejection::{OpError, check_hash, check_id, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Identities in one operation.
 const IDS_MAX: usize = 1_000;
 
-/// Lets a newcomer in. What it may do comes from the token alone, and certificates are issued for its key only.
+/// Admits a new edge or node. Its permissions come from the token alone, and certificates are
+/// issued only for its key.
 ///
-/// The same key joins with the same token as often as it likes: an answer may have been lost.
+/// Repeating a join with the same key and token succeeds, since the response may have been lost.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct Join {
-    /// Token it showed; the proposer has checked the secret.
+    /// ID of the presented token. The proposer has verified the secret.
     #[prost(string, tag = "1")]
     pub token_id: String,
-    /// Name of an edge, without `/`. Nodes have none: each is called by the log index of its joining.
+    /// Name of an edge, without `/`. Empty for nodes, which are named by the log index of their
+    /// join.
     #[prost(string, tag = "2")]
     pub name: String,
     /// BLAKE3 of its public key.
@@ -28,7 +29,7 @@ pub struct Join {
     pub key_hash: Bytes,
 }
 
-/// Takes the right to connect from an edge or a node. Doing it twice is no error.
+/// Revokes the identity of an edge or a node. Idempotent.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct RevokeIdentity {
     /// `edge/<name>` or `node/<number>`.
@@ -36,7 +37,8 @@ pub struct RevokeIdentity {
     pub id: String,
 }
 
-/// Notes that edges have just shown their keys. Unknown and revoked ones are left out.
+/// Updates the last-seen time of edges that just authenticated. Unknown and revoked ones are
+/// skipped.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct SeeIdentities {
     /// `edge/<name>` each.
@@ -44,22 +46,23 @@ pub struct SeeIdentities {
     pub ids: Vec<String>,
 }
 
-/// Forgets those that nobody has seen for so long that their keys bring them back no more. Their names are free again.
+/// Prunes identities unseen for so long that their keys can no longer renew, which frees their
+/// names.
 ///
-/// Who was revoked stays known for as long as the token it had joined with lets anybody in.
+/// A revoked identity is retained as long as the token it joined with is still usable.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ForgetIdentities {
-    /// Who may have to go; each is looked at once more.
+    /// Candidates for pruning. Each is checked again.
     #[prost(string, repeated, tag = "1")]
     pub ids: Vec<String>,
-    /// Who was seen then or later stays, milliseconds since the Unix epoch.
+    /// Identities seen at or after this time are retained, in milliseconds since the Unix epoch.
     #[prost(uint64, tag = "2")]
     pub unseen_since_ms: u64,
 }
 
-pub(super) fn join(draft: &mut Draft<'_>, op: &Join) -> Result<(), OpError> {
+pub(super) fn join(overlay: &mut TxnOverlay<'_>, op: &Join) -> Result<(), OpError> {
     check_hash("key_hash", &op.key_hash)?;
-    let Some(token) = draft.record::<TokenRecord>("", &op.token_id)? else {
+    let Some(token) = overlay.record::<TokenRecord>("", &op.token_id)? else {
         return Err(reject(
             code::NOT_FOUND,
             "token_id",
@@ -67,13 +70,13 @@ pub(super) fn join(draft: &mut Draft<'_>, op: &Join) -> Result<(), OpError> {
         ));
     };
     let token = token.value;
-    let id = identity_id(draft, &token, &op.name)?;
-    if let Some(before) = draft.record::<IdentityRecord>("", &id)? {
+    let id = identity_id(overlay, &token, &op.name)?;
+    if let Some(before) = overlay.record::<IdentityRecord>("", &id)? {
         let before = before.value;
         let is_same = before.key_hash == op.key_hash && before.token_id == token.id;
         match before.revoked_ms {
             None if is_same => return Ok(()),
-            // Whoever revoked it did not mean the tokens it may still have.
+            // Revocation also covers any tokens that it may still hold.
             Some(revoked_ms) if token.created_ms <= revoked_ms => {
                 let message = "revoked after this token was made: make a new token";
                 return Err(reject(code::REVOKED, "name", message));
@@ -85,8 +88,8 @@ pub(super) fn join(draft: &mut Draft<'_>, op: &Join) -> Result<(), OpError> {
             None | Some(_) => {}
         }
     }
-    use_token(draft, &token)?;
-    let notes_seen = query::feature_level(draft.state())? >= level::SEEN_IDENTITIES;
+    use_token(overlay, &token)?;
+    let tracks_last_seen = query::feature_level(overlay.state())? >= level::SEEN_IDENTITIES;
     let identity = IdentityRecord {
         id: id.clone(),
         key_hash: op.key_hash.clone(),
@@ -95,15 +98,19 @@ pub(super) fn join(draft: &mut Draft<'_>, op: &Join) -> Result<(), OpError> {
         tags: token.tags,
         region: token.region,
         revoked_ms: None,
-        seen_ms: notes_seen.then_some(draft.time_ms),
+        seen_ms: tracks_last_seen.then_some(overlay.time_ms),
         relays: token.relays,
     };
-    draft.put_record("", &id, &identity)?;
-    draft.changed(ResourceKind::Identity, "", &id, &token.name, false);
+    overlay.put_record("", &id, &identity)?;
+    overlay.changed(ResourceKind::Identity, "", &id, &token.name, false);
     Ok(())
 }
 
-fn identity_id(draft: &Draft<'_>, token: &TokenRecord, name: &str) -> Result<String, OpError> {
+fn identity_id(
+    overlay: &TxnOverlay<'_>,
+    token: &TokenRecord,
+    name: &str,
+) -> Result<String, OpError> {
     match token.role() {
         Role::Edge => {
             check_id("name", name)?;
@@ -112,7 +119,7 @@ fn identity_id(draft: &Draft<'_>, token: &TokenRecord, name: &str) -> Result<Str
             }
             Ok(format!("edge/{name}"))
         }
-        Role::Node if name.is_empty() => Ok(format!("node/{}", draft.index)),
+        Role::Node if name.is_empty() => Ok(format!("node/{}", overlay.index)),
         Role::Node => Err(reject(
             code::INVALID,
             "name",
@@ -125,13 +132,13 @@ fn identity_id(draft: &Draft<'_>, token: &TokenRecord, name: &str) -> Result<Str
     }
 }
 
-fn has_expired(draft: &Draft<'_>, token: &TokenRecord) -> bool {
-    let is_over = |expires_ms| expires_ms <= draft.time_ms;
+fn has_expired(overlay: &TxnOverlay<'_>, token: &TokenRecord) -> bool {
+    let is_over = |expires_ms| expires_ms <= overlay.time_ms;
     token.expires_ms.is_some_and(is_over)
 }
 
-fn use_token(draft: &mut Draft<'_>, token: &TokenRecord) -> Result<(), OpError> {
-    if has_expired(draft, token) {
+fn use_token(overlay: &mut TxnOverlay<'_>, token: &TokenRecord) -> Result<(), OpError> {
+    if has_expired(overlay, token) {
         return Err(reject(
             code::TOKEN_UNFIT,
             "token_id",
@@ -149,11 +156,11 @@ fn use_token(draft: &mut Draft<'_>, token: &TokenRecord) -> Result<(), OpError> 
         uses_left: Some(uses_left),
         ..token.clone()
     };
-    Ok(draft.put_record("", &token.id, &used)?)
+    Ok(overlay.put_record("", &token.id, &used)?)
 }
 
-pub(super) fn revoke(draft: &mut Draft<'_>, op: &RevokeIdentity) -> Result<(), OpError> {
-    let Some(before) = draft.record::<IdentityRecord>("", &op.id)? else {
+pub(super) fn revoke(overlay: &mut TxnOverlay<'_>, op: &RevokeIdentity) -> Result<(), OpError> {
+    let Some(before) = overlay.record::<IdentityRecord>("", &op.id)? else {
         let message = format!("\"{}\" has not joined", op.id);
         return Err(reject(code::NOT_FOUND, "id", message));
     };
@@ -161,61 +168,63 @@ pub(super) fn revoke(draft: &mut Draft<'_>, op: &RevokeIdentity) -> Result<(), O
         return Ok(());
     }
     let revoked = IdentityRecord {
-        revoked_ms: Some(draft.time_ms),
+        revoked_ms: Some(overlay.time_ms),
         ..before.value
     };
     // The record stays: its key and its older tokens must not come back.
-    draft.put_record("", &op.id, &revoked)?;
-    draft.changed(ResourceKind::Identity, "", &op.id, "", true);
+    overlay.put_record("", &op.id, &revoked)?;
+    overlay.changed(ResourceKind::Identity, "", &op.id, "", true);
     Ok(())
 }
 
-pub(super) fn see(draft: &mut Draft<'_>, op: &SeeIdentities) -> Result<(), OpError> {
+pub(super) fn touch(overlay: &mut TxnOverlay<'_>, op: &SeeIdentities) -> Result<(), OpError> {
     check_count(&op.ids)?;
     for id in &op.ids {
-        let seen = draft.record::<IdentityRecord>("", id)?;
+        let seen = overlay.record::<IdentityRecord>("", id)?;
         if let Some(seen) = seen.filter(|seen| seen.value.revoked_ms.is_none()) {
-            note_seen(draft, seen.value)?;
+            set_last_seen(overlay, seen.value)?;
         }
     }
     Ok(())
 }
 
-pub(super) fn forget(draft: &mut Draft<'_>, op: &ForgetIdentities) -> Result<(), OpError> {
+pub(super) fn prune(overlay: &mut TxnOverlay<'_>, op: &ForgetIdentities) -> Result<(), OpError> {
     check_count(&op.ids)?;
     for id in &op.ids {
-        let Some(known) = draft.record::<IdentityRecord>("", id)? else {
+        let Some(stored) = overlay.record::<IdentityRecord>("", id)? else {
             continue;
         };
-        let identity = known.value;
+        let identity = stored.value;
         match identity.seen_ms {
-            // Nobody knows; the time begins now.
-            None => note_seen(draft, identity)?,
+            // No last-seen time yet, so start counting now.
+            None => set_last_seen(overlay, identity)?,
             Some(seen_ms) if seen_ms >= op.unseen_since_ms => {}
-            Some(_) if identity.revoked_ms.is_some() && is_open(draft, &identity.token_id)? => {}
+            Some(_) if identity.revoked_ms.is_some() && is_usable(overlay, &identity.token_id)? => {
+            }
             Some(_) => {
-                draft.delete_record(ResourceKind::Identity, "", id);
-                draft.changed(ResourceKind::Identity, "", id, "", true);
+                overlay.delete_record(ResourceKind::Identity, "", id);
+                overlay.changed(ResourceKind::Identity, "", id, "", true);
             }
         }
     }
     Ok(())
 }
 
-/// True if a token lets in anybody yet.
-fn is_open(draft: &Draft<'_>, token_id: &str) -> Result<bool, OpError> {
-    let token = draft.record::<TokenRecord>("", token_id)?;
-    Ok(token
-        .is_some_and(|token| token.value.uses_left != Some(0) && !has_expired(draft, &token.value)))
+/// Returns true if a token can still be used to join.
+fn is_usable(overlay: &TxnOverlay<'_>, token_id: &str) -> Result<bool, OpError> {
+    let token = overlay.record::<TokenRecord>("", token_id)?;
+    Ok(token.is_some_and(|token| {
+        token.value.uses_left != Some(0) && !has_expired(overlay, &token.value)
+    }))
 }
 
-fn note_seen(draft: &mut Draft<'_>, identity: IdentityRecord) -> Result<(), OpError> {
+fn set_last_seen(overlay: &mut TxnOverlay<'_>, identity: IdentityRecord) -> Result<(), OpError> {
     let seen = IdentityRecord {
-        seen_ms: Some(draft.time_ms),
+        seen_ms: Some(overlay.time_ms),
         ..identity
     };
     let id = seen.id.clone();
-    Ok(draft.put_record("", &id, &seen)?)
+    Ok(overlay.put_record("", &id, &seen)?)
 }
 
 fn check_count(ids: &[String]) -> Result<(), OpError> {

@@ -1,13 +1,12 @@
-//! The objects that views are made of, and the facts that decide which views each is in.
+//! Live objects, and the tags that decide which views contain each.
 
 use bytes::Bytes;
 
 use crate::{
-    LiveChange, LiveRecord, ReadError, ResourceKind, Table,
-    draft::{Draft, stored_hash},
-    key,
+    LiveChange, LiveRecord, ReadError, ResourceKind, Table, key,
     op::{feed::PROPERTIES, subscription},
     record::TagSet,
+    txn_overlay::{TxnOverlay, stored_hash},
 };
 
 /// Object kind of an API.
@@ -17,96 +16,96 @@ pub(super) const SUBSCRIPTION: &str = "subscription";
 
 /// Makes an object live, or replaces it. Its bytes must be stored. Nothing happens when nothing differs.
 pub(super) fn set(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
     record: &LiveRecord,
 ) -> Result<(), ReadError> {
     let name = format!("{kind}/{id}");
-    let before = draft
+    let before = overlay
         .record::<LiveRecord>(environment, &name)?
         .map(|before| before.value);
     if before.as_ref() == Some(record) {
         return Ok(());
     }
     let hash = stored_hash(Table::Live, &record.object_hash)?;
-    draft.retain(&hash)?;
+    overlay.retain(&hash)?;
     if let Some(before) = before {
-        draft.release(&stored_hash(Table::Live, &before.object_hash)?)?;
+        overlay.release(&stored_hash(Table::Live, &before.object_hash)?)?;
     }
-    draft.put_record(environment, &name, record)?;
-    announce(draft, environment, kind, id, record, Some(hash));
+    overlay.put_record(environment, &name, record)?;
+    emit_event(overlay, environment, kind, id, record, Some(hash));
     Ok(())
 }
 
 /// Takes an object out of all views, if it is live.
 pub(super) fn clear(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {
     let name = format!("{kind}/{id}");
-    let Some(before) = draft.record::<LiveRecord>(environment, &name)? else {
+    let Some(before) = overlay.record::<LiveRecord>(environment, &name)? else {
         return Ok(());
     };
-    draft.release(&stored_hash(Table::Live, &before.value.object_hash)?)?;
-    draft.delete_record(ResourceKind::Live, environment, &name);
-    announce(draft, environment, kind, id, &before.value, None);
+    overlay.release(&stored_hash(Table::Live, &before.value.object_hash)?)?;
+    overlay.delete_record(ResourceKind::Live, environment, &name);
+    emit_event(overlay, environment, kind, id, &before.value, None);
     Ok(())
 }
 
-/// Makes an API live, and moves its subscriptions and fetched properties along when its entitlement facts change.
+/// Makes an API live. If its tags changed, also updates its subscriptions and fetched properties.
 pub(super) fn set_api(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     record: &LiveRecord,
 ) -> Result<(), ReadError> {
     let api_id = record.api_id.as_str();
-    let before = draft.record::<LiveRecord>(environment, &format!("{API}/{api_id}"))?;
-    let facts_moved = before.is_none_or(|before| {
+    let before = overlay.record::<LiveRecord>(environment, &format!("{API}/{api_id}"))?;
+    let tags_changed = before.is_none_or(|before| {
         before.value.tags != record.tags || before.value.plan_tags != record.plan_tags
     });
-    set(draft, environment, API, api_id, record)?;
-    if !facts_moved {
+    set(overlay, environment, API, api_id, record)?;
+    if !tags_changed {
         return Ok(());
     }
     let properties = format!("{PROPERTIES}/{api_id}");
-    if let Some(before) = draft.record::<LiveRecord>(environment, &properties)? {
+    if let Some(before) = overlay.record::<LiveRecord>(environment, &properties)? {
         let moved = LiveRecord {
             object_hash: before.value.object_hash,
             object_len: before.value.object_len,
             ..record.clone()
         };
-        set(draft, environment, PROPERTIES, api_id, &moved)?;
+        set(overlay, environment, PROPERTIES, api_id, &moved)?;
     }
     let index = key::Index::SubscriptionByApi;
-    subscription::each(draft, index, environment, api_id, |draft, held| {
-        set_subscription(draft, environment, record, &held.id, &held.object_hash)
+    subscription::for_each(overlay, index, environment, api_id, |overlay, held| {
+        set_subscription(overlay, environment, record, &held.id, &held.object_hash)
     })
 }
 
-/// Makes a subscription's object live under the facts of its live API; takes it out when it has none.
+/// Makes a subscription's object live with its API's tags, or clears it if there is no object.
 pub(super) fn set_subscription(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     api: &LiveRecord,
     id: &str,
     object_hash: &Bytes,
 ) -> Result<(), ReadError> {
     if object_hash.is_empty() {
-        return clear(draft, environment, SUBSCRIPTION, id);
+        return clear(overlay, environment, SUBSCRIPTION, id);
     }
     let hash = stored_hash(Table::Resource, object_hash)?;
-    let object = crate::query::object(draft.state(), &hash)?
+    let object = crate::query::object(overlay.state(), &hash)?
         .ok_or_else(|| ReadError::corrupt(Table::Object, "a referenced object is missing"))?;
     let record = LiveRecord {
         object_hash: object_hash.clone(),
         object_len: length(&object),
         ..api.clone()
     };
-    set(draft, environment, SUBSCRIPTION, id, &record)
+    set(overlay, environment, SUBSCRIPTION, id, &record)
 }
 
 /// Length of an object as it is stored.
@@ -114,8 +113,8 @@ pub(super) fn length(object: &Bytes) -> u64 {
     u64::try_from(object.len()).unwrap_or(u64::MAX)
 }
 
-fn announce(
-    draft: &mut Draft<'_>,
+fn emit_event(
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     kind: &str,
     id: &str,
@@ -124,7 +123,7 @@ fn announce(
 ) {
     let deleted = object_hash.is_none();
     let name = format!("{kind}/{id}");
-    let mut event = draft.event(ResourceKind::Live, environment, &name, "", deleted);
+    let mut event = overlay.event(ResourceKind::Live, environment, &name, "", deleted);
     event.live = Some(LiveChange {
         environment: environment.to_owned(),
         kind: kind.to_owned(),
@@ -139,5 +138,5 @@ fn announce(
             .collect(),
         is_everywhere: record.is_everywhere,
     });
-    draft.events.push(event);
+    overlay.events.push(event);
 }

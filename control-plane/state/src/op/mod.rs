@@ -1,4 +1,4 @@
-//! Operations: one file per aggregate says what its operations hold and how each applies.
+//! Operations. One file per aggregate defines its operations and how they apply.
 
 mod api;
 mod application;
@@ -8,6 +8,7 @@ mod cluster;
 mod deployment;
 mod dispatch;
 mod document;
+mod edge_rejection;
 mod environment;
 mod fallback;
 mod feed;
@@ -15,7 +16,6 @@ mod identity;
 mod live;
 mod node;
 mod quota;
-mod refusal;
 mod subscription;
 mod token;
 mod view;
@@ -29,13 +29,13 @@ pub use deployment::{Deploy, SetApiState};
 pub use dispatch::Op;
 pub(crate) use dispatch::{OpEnvelope, run};
 pub use document::{DeleteDocument, DocumentRecord, PutDocument};
+pub use edge_rejection::RecordRejection;
 pub use environment::PutEnvironment;
 pub use fallback::PutFallback;
 pub use feed::PutFeed;
 pub use identity::{ForgetIdentities, Join, RevokeIdentity, SeeIdentities};
 pub use node::{CheckState, PutNode};
 pub use quota::{MarkQuotas, PutQuotaOwners, SetQuotaMarks};
-pub use refusal::RecordRefusal;
 pub use subscription::PutSubscription;
 pub use token::{DeleteToken, PutToken};
 pub use view::{PublishView, RegisterView, UnregisterView};

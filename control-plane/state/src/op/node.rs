@@ -1,15 +1,14 @@
-//! The nodes of the cluster: who each one is, and which ids are spent.
+//! Node records: each node's incarnation, and which IDs are used up.
 //!
-//! Consensus knows members by id alone. What it cannot know is whether the node that answers under an id still has the
-//! log that made it a member; a record per node says so, and stays when the node is gone.
+//! Raft knows members only by ID and cannot tell whether a node still has the log that made it a
+//! member. The record establishes that, and is retained after the node is removed.
 
 use bytes::Bytes;
 
 use crate::{
-    NodeRecord, ResourceKind, code,
-    draft::Draft,
-    key, query,
+    NodeRecord, ResourceKind, code, key, query,
     rejection::{OpError, reject},
+    txn_overlay::TxnOverlay,
 };
 
 /// Length of an incarnation, in bytes.
@@ -17,7 +16,7 @@ pub(crate) const INCARNATION_BYTES: usize = 16;
 /// Longest region label, in bytes.
 const REGION_BYTES_MAX: usize = 64;
 
-/// Records a node, or that it is gone for good.
+/// Records a node or its permanent removal.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutNode {
     /// The node.
@@ -29,7 +28,7 @@ pub struct PutNode {
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct CheckState {}
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutNode) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutNode) -> Result<(), OpError> {
     let record = &op.record;
     if record.id == 0 {
         return Err(reject(code::INVALID, "record.id", "0 is not a node"));
@@ -43,7 +42,7 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutNode) -> Result<(), OpError> {
             format!("expected at most {REGION_BYTES_MAX} bytes without control characters");
         return Err(reject(code::INVALID, "record.region", message));
     }
-    let before = query::node(draft.state(), record.id)?.map(|before| before.value);
+    let before = query::node(overlay.state(), record.id)?.map(|before| before.value);
     if let Some(before) = &before {
         if before.is_removed && !record.is_removed {
             let message = format!("node {} was removed; ids are never used again", record.id);
@@ -61,16 +60,16 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutNode) -> Result<(), OpError> {
         }
     }
     let id = key::node_id(record.id);
-    let kept = NodeRecord {
-        // Who it was stays known when it is gone.
+    let stored = NodeRecord {
+        // A removed node retains its incarnation.
         incarnation: match before {
             Some(before) if record.is_removed => before.incarnation,
             _ => Bytes::copy_from_slice(&record.incarnation),
         },
         ..record.clone()
     };
-    draft.put_record("", &id, &kept)?;
-    draft.changed(ResourceKind::Node, "", &id, "", record.is_removed);
+    overlay.put_record("", &id, &stored)?;
+    overlay.changed(ResourceKind::Node, "", &id, "", record.is_removed);
     Ok(())
 }
 
@@ -113,7 +112,7 @@ mod tests {
             replica
         }
 
-        /// The code of the rejection; empty for what was done.
+        /// Returns the rejection code, or an empty string on success.
         fn code(&mut self, ops: Vec<Op>) -> String {
             self.index += 1;
             let txn = Txn {
@@ -131,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_belongs_to_one_node_for_ever() {
+    fn node_ids_are_never_reused() {
         let mut replica = Replica::at_level(level::SUPPORTED);
         for (op, expected) in [
             (node(2, 7, false), ""),
@@ -152,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_of_an_older_level_refuses_and_says_why() {
+    fn rejects_node_records_at_older_level() {
         let mut replica = Replica::at_level(1);
         assert_eq!(replica.code(vec![node(2, 7, false)]), code::FEATURE_LEVEL);
         assert_eq!(

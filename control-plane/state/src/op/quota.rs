@@ -1,8 +1,8 @@
-//! Quotas: who owns the counters, and how many tokens owners may have given away.
+//! Quotas: the owners of counters, and how many tokens they may have granted.
 //!
-//! Owners give tokens from memory. What a next owner must know of the windows that run is a mark for each: tokens below it
-//! may be in use. Marks are written by owners of the newest epoch only, so whoever reads the marks after a change of owners
-//! has all there will ever be of the old ones.
+//! Owners grant tokens from memory. For each open window the next owner needs only a high-water
+//! mark: tokens below it may be in use. Only owners of the newest epoch can write marks, so the
+//! marks read after an ownership change are final for the old owners.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -10,22 +10,21 @@ use prost::Message as _;
 use crate::{
     QuotaMark, QuotaOwner, QuotaOwnersRecord, ReadError, ResourceKind, Table,
     bounds::PRUNE_BATCH,
-    code,
-    draft::Draft,
-    key, query,
+    code, key, query,
     rejection::{OpError, reject},
+    txn_overlay::TxnOverlay,
 };
 
-/// Most nodes that own counters.
+/// Maximum nodes that own counters.
 const OWNERS_MAX: usize = 64;
-/// Most marks in one operation.
+/// Maximum marks in one operation.
 const MARKS_MAX: usize = 1000;
 /// Length of the name of a counter, in bytes.
 const COUNTER_BYTES: usize = 16;
-/// Name of the last key of [`key::QUOTA_END`] that was removed: what is before it is never scanned again.
-const ENDED: &[u8] = b"quota-ended";
+/// Meta key that holds the last pruned [`key::QUOTA_END`] key. Nothing before it is scanned again.
+const PRUNED_KEY: &[u8] = b"quota-ended";
 
-/// Names the nodes that own counters from now on. Marks of earlier epochs are refused from then on.
+/// Sets the nodes that own counters. Marks from earlier epochs are then rejected.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutQuotaOwners {
     /// Must be the last epoch plus one.
@@ -36,9 +35,10 @@ pub struct PutQuotaOwners {
     pub owners: Vec<QuotaOwner>,
 }
 
-/// Records marks of counters that the proposer owns. For a window that has one, the higher `up_to` counts.
+/// Records high-water marks of counters that the proposer owns. If a window already has one, the
+/// higher `up_to` wins.
 ///
-/// The reply's `numbers` are the positions of marks for which their tenant had no room.
+/// The reply's `numbers` are the positions of marks that exceeded their tenant's limit.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct MarkQuotas {
     /// Epoch in which the proposer owns the counters; must be the newest.
@@ -60,9 +60,9 @@ pub struct SetQuotaMarks {
     pub marks: Vec<QuotaMark>,
 }
 
-pub(super) fn put_owners(draft: &mut Draft<'_>, op: &PutQuotaOwners) -> Result<(), OpError> {
+pub(super) fn put_owners(overlay: &mut TxnOverlay<'_>, op: &PutQuotaOwners) -> Result<(), OpError> {
     let PutQuotaOwners { epoch, owners } = op;
-    let newest = query::quota_owners(draft.state())?.epoch;
+    let newest = query::quota_owners(overlay.state())?.epoch;
     if *epoch != newest.saturating_add(1) {
         let message = format!("expected {}", newest.saturating_add(1));
         return Err(reject(code::OUT_OF_SEQUENCE, "epoch", message));
@@ -72,7 +72,7 @@ pub(super) fn put_owners(draft: &mut Draft<'_>, op: &PutQuotaOwners) -> Result<(
         return Err(reject(code::LIMIT, "owners", message));
     }
     let is_ordered = owners.is_sorted_by(|one, next| one.node_id < next.node_id);
-    let is_named = |owner: &QuotaOwner| owner.node_id != 0 && owner.life != 0;
+    let is_named = |owner: &QuotaOwner| owner.node_id != 0 && owner.instance_id != 0;
     if !is_ordered || !owners.iter().all(is_named) {
         let message = "expected ids and lives above 0, ordered by id, each id once";
         return Err(reject(code::INVALID, "owners", message));
@@ -81,13 +81,13 @@ pub(super) fn put_owners(draft: &mut Draft<'_>, op: &PutQuotaOwners) -> Result<(
         epoch: *epoch,
         owners: owners.clone(),
     };
-    draft.put_record("", "", &record)?;
-    draft.changed(ResourceKind::QuotaOwners, "", "", "", false);
+    overlay.put_record("", "", &record)?;
+    overlay.changed(ResourceKind::QuotaOwners, "", "", "", false);
     Ok(())
 }
 
-fn check_marks(draft: &Draft<'_>, epoch: u64, marks: &[QuotaMark]) -> Result<(), OpError> {
-    let newest = query::quota_owners(draft.state())?.epoch;
+fn check_marks(overlay: &TxnOverlay<'_>, epoch: u64, marks: &[QuotaMark]) -> Result<(), OpError> {
+    let newest = query::quota_owners(overlay.state())?.epoch;
     if epoch != newest || newest == 0 {
         let message = format!("epoch {epoch} is over, {newest} is the newest");
         return Err(reject(code::EPOCH_OVER, "epoch", message));
@@ -110,96 +110,100 @@ fn check_marks(draft: &Draft<'_>, epoch: u64, marks: &[QuotaMark]) -> Result<(),
     Ok(())
 }
 
-pub(super) fn set_marks(draft: &mut Draft<'_>, op: &SetQuotaMarks) -> Result<(), OpError> {
-    check_marks(draft, op.epoch, &op.marks)?;
+pub(super) fn set_marks(overlay: &mut TxnOverlay<'_>, op: &SetQuotaMarks) -> Result<(), OpError> {
+    check_marks(overlay, op.epoch, &op.marks)?;
     for mark in &op.marks {
         let key = key::quota_mark(&mark.counter, mark.window);
-        if let Some(before) = query::quota_mark(draft.state(), &key)? {
+        if let Some(before) = query::quota_mark(overlay.state(), &key)? {
             let exact = QuotaMark {
                 up_to: mark.up_to,
                 handover: mark.handover.clone(),
                 ..before
             };
-            write_mark(draft, key, &exact);
+            write_mark(overlay, key, &exact);
         }
     }
     Ok(())
 }
 
-pub(super) fn mark(draft: &mut Draft<'_>, op: &MarkQuotas) -> Result<(), OpError> {
-    check_marks(draft, op.epoch, &op.marks)?;
-    let ended_ms = remove_ended(draft, op.marks.len())?;
+pub(super) fn mark(overlay: &mut TxnOverlay<'_>, op: &MarkQuotas) -> Result<(), OpError> {
+    check_marks(overlay, op.epoch, &op.marks)?;
+    let pruned_ms = prune_expired(overlay, op.marks.len())?;
     for (position, mark) in (0_u64..).zip(&op.marks) {
-        if !raise(draft, mark, ended_ms)? {
-            draft.numbers.push(position);
+        if !raise(overlay, mark, pruned_ms)? {
+            overlay.numbers.push(position);
         }
     }
     Ok(())
 }
 
-/// Raises a mark, or makes it; false if its tenant has no room.
-fn raise(draft: &mut Draft<'_>, mark: &QuotaMark, ended_ms: u64) -> Result<bool, ReadError> {
+/// Raises or creates a mark. Returns false if its tenant is at the limit.
+fn raise(
+    overlay: &mut TxnOverlay<'_>,
+    mark: &QuotaMark,
+    pruned_ms: u64,
+) -> Result<bool, ReadError> {
     let key = key::quota_mark(&mark.counter, mark.window);
-    if let Some(before) = query::quota_mark(draft.state(), &key)? {
+    if let Some(before) = query::quota_mark(overlay.state(), &key)? {
         if before.up_to < mark.up_to {
             let raised = QuotaMark {
                 up_to: mark.up_to,
                 handover: None,
                 ..before
             };
-            write_mark(draft, key, &raised);
+            write_mark(overlay, key, &raised);
         }
         return Ok(true);
     }
-    let count = count(draft, mark.tenant)?;
-    if count >= draft.bounds.quota_marks_per_tenant {
+    let count = count(overlay, mark.tenant)?;
+    if count >= overlay.bounds.quota_marks_per_tenant {
         return Ok(false);
     }
-    set_count(draft, mark.tenant, count.saturating_add(1));
+    set_count(overlay, mark.tenant, count.saturating_add(1));
     let mark = QuotaMark {
         counter: Bytes::copy_from_slice(&mark.counter),
-        // One that ended before others that are gone already would never be found again.
-        ends_ms: mark.ends_ms.max(ended_ms.saturating_add(1)),
+        // A mark that sorts before already pruned ones would never be pruned.
+        ends_ms: mark.ends_ms.max(pruned_ms.saturating_add(1)),
         handover: None,
         ..mark.clone()
     };
     let end = key::quota_end(mark.ends_ms, &mark.counter, mark.window);
     let tenant = Bytes::copy_from_slice(&mark.tenant.to_be_bytes());
-    draft.write(Table::Meta, end, Some(tenant));
-    write_mark(draft, key, &mark);
+    overlay.write(Table::Meta, end, Some(tenant));
+    write_mark(overlay, key, &mark);
     Ok(true)
 }
 
-fn write_mark(draft: &mut Draft<'_>, key: Bytes, mark: &QuotaMark) {
-    draft.write(Table::Meta, key, Some(mark.encode_to_vec().into()));
+fn write_mark(overlay: &mut TxnOverlay<'_>, key: Bytes, mark: &QuotaMark) {
+    overlay.write(Table::Meta, key, Some(mark.encode_to_vec().into()));
 }
 
-/// Removes marks whose windows ended long enough ago, more of them than are added; gives the end of the last one that was
-/// ever removed.
-fn remove_ended(draft: &mut Draft<'_>, added: usize) -> Result<u64, ReadError> {
-    let last = draft.state().get(Table::Meta, ENDED)?;
+/// Prunes marks whose retention has passed, more than are being added. Returns the window end of
+/// the last mark ever pruned.
+fn prune_expired(overlay: &mut TxnOverlay<'_>, added: usize) -> Result<u64, ReadError> {
+    let last = overlay.state().get(Table::Meta, PRUNED_KEY)?;
     let batch = usize::try_from(PRUNE_BATCH).unwrap_or(usize::MAX);
     let limit = added.saturating_mul(2).saturating_add(batch);
-    let oldest = draft
+    let oldest = overlay
         .state()
         .scan(Table::Meta, key::QUOTA_END, last.as_deref(), limit)?;
     let mut removed = None;
     for (end, tenant) in oldest {
         let (ends_ms, mark) = split_end(&end)?;
-        if ends_ms.saturating_add(draft.bounds.quota_mark_kept_ms) >= draft.time_ms {
+        if ends_ms.saturating_add(overlay.bounds.quota_mark_retention_ms) >= overlay.time_ms {
             break;
         }
-        draft.write(Table::Meta, [key::QUOTA_MARK, mark].concat().into(), None);
-        draft.write(Table::Meta, end.clone(), None);
+        overlay.write(Table::Meta, [key::QUOTA_MARK, mark].concat().into(), None);
+        overlay.write(Table::Meta, end.clone(), None);
         let tenant = number(&tenant)?;
-        let count = count(draft, tenant)?;
-        set_count(draft, tenant, count.saturating_sub(1));
+        let count = count(overlay, tenant)?;
+        set_count(overlay, tenant, count.saturating_sub(1));
         removed = Some(end);
     }
     if let Some(removed) = &removed {
-        draft.write(
+        overlay.write(
             Table::Meta,
-            Bytes::from_static(ENDED),
+            Bytes::from_static(PRUNED_KEY),
             Some(removed.clone()),
         );
     }
@@ -209,26 +213,29 @@ fn remove_ended(draft: &mut Draft<'_>, added: usize) -> Result<u64, ReadError> {
     }
 }
 
-/// The time in a key of [`key::QUOTA_END`], and what names the mark.
+/// Splits a [`key::QUOTA_END`] key into the window end and the mark's key suffix.
 fn split_end(end: &[u8]) -> Result<(u64, &[u8]), ReadError> {
     let parts = end
         .strip_prefix(key::QUOTA_END)
         .and_then(<[u8]>::split_first_chunk);
     let (ends_ms, mark) =
-        parts.ok_or_else(|| ReadError::corrupt(Table::Meta, "the end of a mark is cut short"))?;
+        parts.ok_or_else(|| ReadError::corrupt(Table::Meta, "a quota-end key is truncated"))?;
     Ok((u64::from_be_bytes(*ends_ms), mark))
 }
 
-fn count(draft: &Draft<'_>, tenant: u64) -> Result<u64, ReadError> {
-    match draft.state().get(Table::Meta, &key::quota_count(tenant))? {
+fn count(overlay: &TxnOverlay<'_>, tenant: u64) -> Result<u64, ReadError> {
+    match overlay
+        .state()
+        .get(Table::Meta, &key::quota_count(tenant))?
+    {
         Some(count) => number(&count),
         None => Ok(0),
     }
 }
 
-fn set_count(draft: &mut Draft<'_>, tenant: u64, count: u64) {
+fn set_count(overlay: &mut TxnOverlay<'_>, tenant: u64, count: u64) {
     let value = (count > 0).then(|| Bytes::copy_from_slice(&count.to_be_bytes()));
-    draft.write(Table::Meta, key::quota_count(tenant), value);
+    overlay.write(Table::Meta, key::quota_count(tenant), value);
 }
 
 fn number(bytes: &[u8]) -> Result<u64, ReadError> {
@@ -251,7 +258,7 @@ mod tests {
 
     const BOUNDS: Bounds = Bounds {
         quota_marks_per_tenant: 2,
-        quota_mark_kept_ms: 10,
+        quota_mark_retention_ms: 10,
         ..Bounds::REPLICATED
     };
 
@@ -307,7 +314,7 @@ mod tests {
     fn owners(epoch: u64, ids: &[u64]) -> PutQuotaOwners {
         let owner = |node_id: &u64| QuotaOwner {
             node_id: *node_id,
-            life: 7,
+            instance_id: 7,
         };
         let owners = ids.iter().map(owner).collect();
         PutQuotaOwners { epoch, owners }
@@ -330,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn owners_follow_one_another_and_are_named_once() {
+    fn owner_epochs_are_sequential_and_ids_unique() {
         let mut replica = Replica::new();
         for (op, expected) in [
             (owners(1, &[1]), Err(code::OUT_OF_SEQUENCE)),
@@ -348,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_never_falls_and_owners_that_are_replaced_write_none() {
+    fn mark_only_rises_and_stale_owner_is_rejected() {
         let mut replica = Replica::new();
         replica.apply(0, marks(1, &[(1, 50, 100)])).unwrap();
         replica.apply(0, marks(1, &[(1, 40, 100)])).unwrap();
@@ -356,7 +363,7 @@ mod tests {
         replica.apply(0, owners(2, &[2])).unwrap();
         let late = replica.apply(0, marks(1, &[(1, 60, 100)]));
         assert_eq!(late, Err(code::EPOCH_OVER.to_owned()));
-        // The next owner goes on with the same window, whose end is known from the first.
+        // The next owner continues the same window, whose end is known from the first.
         replica.apply(0, marks(2, &[(1, 60, 103)])).unwrap();
         assert_eq!(replica.marks(), [(1, 60, 100)]);
     }
@@ -380,15 +387,15 @@ mod tests {
     }
 
     #[test]
-    fn marks_go_when_their_windows_are_over_and_make_room() {
+    fn prunes_expired_marks() {
         let mut replica = Replica::new();
         let three = [(1, 5, 100), (2, 5, 200), (3, 5, 100)];
         assert_eq!(replica.apply(0, marks(1, &three)), Ok(vec![2]));
-        // Kept a while after the end: another node's clock may be behind.
+        // Retained for a while after the window, since another node's clock may be behind.
         assert_eq!(replica.apply(110, marks(1, &[(3, 5, 300)])), Ok(vec![0]));
         assert_eq!(replica.apply(111, marks(1, &[(3, 5, 300)])), Ok(vec![]));
         assert_eq!(replica.marks(), [(2, 5, 200), (3, 5, 300)]);
-        // A mark that comes when later ones are gone already goes, too.
+        // A mark that arrives after later ones were pruned is pruned too.
         replica.apply(400, marks(1, &[(4, 5, 1)])).unwrap();
         assert_eq!(replica.marks(), [(4, 5, 301)]);
         replica.apply(400, marks(1, &[])).unwrap();

@@ -7,11 +7,11 @@ use crate::{
     Table,
     bounds::SCAN_PAGE,
     code,
-    draft::{Draft, stored_hash},
     key::{self, Index},
     op::{api, live},
     query,
     rejection::{OpError, check_id, reject},
+    txn_overlay::{TxnOverlay, stored_hash},
 };
 
 /// Keys of one subscription, revoked and expired ones included.
@@ -31,29 +31,29 @@ pub struct PutSubscription {
     pub object: Option<Bytes>,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutSubscription) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutSubscription) -> Result<(), OpError> {
     let PutSubscription {
         environment,
         record,
         object,
     } = op;
-    draft.require_environment(environment)?;
-    let before = draft.record::<SubscriptionRecord>(environment, &record.id)?;
+    overlay.require_environment(environment)?;
+    let before = overlay.record::<SubscriptionRecord>(environment, &record.id)?;
     let before = before.map(|before| before.value);
-    check(draft, op, before.as_ref())?;
-    check_keys(draft, environment, record)?;
+    check(overlay, op, before.as_ref())?;
+    check_keys(overlay, environment, record)?;
 
     let object_hash = match object {
-        Some(object) => Bytes::copy_from_slice(&draft.retain_bytes(object)?),
+        Some(object) => Bytes::copy_from_slice(&overlay.retain_bytes(object)?),
         None => Bytes::new(),
     };
     let stored = SubscriptionRecord {
         object_hash,
         ..record.clone()
     };
-    index(draft, environment, before.as_ref(), Some(&stored));
-    draft.put_record(environment, &record.id, &stored)?;
-    draft.changed(
+    index(overlay, environment, before.as_ref(), Some(&stored));
+    overlay.put_record(environment, &record.id, &stored)?;
+    overlay.changed(
         ResourceKind::Subscription,
         environment,
         &record.id,
@@ -61,28 +61,28 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutSubscription) -> Result<(), OpE
         false,
     );
     let api_name = format!("{}/{}", live::API, record.api_id);
-    if let Some(api) = draft.record::<LiveRecord>(environment, &api_name)? {
+    if let Some(api) = overlay.record::<LiveRecord>(environment, &api_name)? {
         let hash = &stored.object_hash;
-        live::set_subscription(draft, environment, &api.value, &record.id, hash)?;
+        live::set_subscription(overlay, environment, &api.value, &record.id, hash)?;
     }
     // Released last, so that an unchanged object is never removed and written again.
-    release_object(draft, before.as_ref())?;
+    release_object(overlay, before.as_ref())?;
     Ok(())
 }
 
 /// Removes all subscriptions that an index lists under `owner`.
 pub(super) fn remove_all(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     list: Index,
     environment: &str,
     owner: &str,
 ) -> Result<(), ReadError> {
-    each(draft, list, environment, owner, |draft, record| {
-        live::clear(draft, environment, live::SUBSCRIPTION, &record.id)?;
-        index(draft, environment, Some(&record), None);
-        release_object(draft, Some(&record))?;
-        draft.delete_record(ResourceKind::Subscription, environment, &record.id);
-        draft.changed(
+    for_each(overlay, list, environment, owner, |overlay, record| {
+        live::clear(overlay, environment, live::SUBSCRIPTION, &record.id)?;
+        index(overlay, environment, Some(&record), None);
+        release_object(overlay, Some(&record))?;
+        overlay.delete_record(ResourceKind::Subscription, environment, &record.id);
+        overlay.changed(
             ResourceKind::Subscription,
             environment,
             &record.id,
@@ -93,26 +93,26 @@ pub(super) fn remove_all(
     })
 }
 
-/// A draft that can be read by all and written by those who own it.
-pub(super) trait Reads {
+/// Read access through a shared or mutable overlay reference.
+pub(super) trait AsState {
     fn state(&self) -> &dyn crate::StateReader;
 }
 
-impl Reads for &Draft<'_> {
+impl AsState for &TxnOverlay<'_> {
     fn state(&self) -> &dyn crate::StateReader {
-        Draft::state(self)
+        TxnOverlay::state(self)
     }
 }
 
-impl Reads for &mut Draft<'_> {
+impl AsState for &mut TxnOverlay<'_> {
     fn state(&self) -> &dyn crate::StateReader {
-        Draft::state(self)
+        TxnOverlay::state(self)
     }
 }
 
 /// Visits all subscriptions that an index lists under `owner`, by id; the visit may remove the visited one.
-pub(super) fn each<D: Reads>(
-    mut draft: D,
+pub(super) fn for_each<D: AsState>(
+    mut overlay: D,
     list: Index,
     environment: &str,
     owner: &str,
@@ -126,14 +126,14 @@ pub(super) fn each<D: Reads>(
     let mut after = None;
     loop {
         let page = list(
-            draft.state(),
+            overlay.state(),
             environment,
             owner,
             after.as_deref(),
             SCAN_PAGE,
         )?;
         for subscription in page.items {
-            visit(&mut draft, subscription.value)?;
+            visit(&mut overlay, subscription.value)?;
         }
         match page.next {
             Some(next) => after = Some(next),
@@ -143,7 +143,7 @@ pub(super) fn each<D: Reads>(
 }
 
 fn check(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     op: &PutSubscription,
     before: Option<&SubscriptionRecord>,
 ) -> Result<(), OpError> {
@@ -184,12 +184,12 @@ fn check(
             }
         }
     }
-    let api = api::require(draft, environment, &record.api_id, "record.api_id")?;
+    let api = api::require(overlay, environment, &record.api_id, "record.api_id")?;
     if status.is_open() && !api.plan_ids.contains(&record.plan_id) {
         let message = format!("API \"{}\" has no plan \"{}\"", api.id, record.plan_id);
         return Err(reject(code::NOT_FOUND, "record.plan_id", message));
     }
-    let application = draft.record::<ApplicationRecord>(environment, &record.application_id)?;
+    let application = overlay.record::<ApplicationRecord>(environment, &record.application_id)?;
     if application.is_none() {
         let message = format!("application \"{}\" does not exist", record.application_id);
         return Err(reject(code::NOT_FOUND, "record.application_id", message));
@@ -198,7 +198,7 @@ fn check(
 }
 
 fn check_keys(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     record: &SubscriptionRecord,
 ) -> Result<(), OpError> {
@@ -228,13 +228,13 @@ fn check_keys(
                 "the key is there twice",
             ));
         }
-        // The other subscription is not named: whoever guesses keys learns nothing from it.
+        // The other subscription is not named, so a caller guessing keys learns nothing.
         let taken = || {
             let message = "another subscription has the key";
             reject(code::KEY_TAKEN, field("hash"), message)
         };
-        draft.require_free(Index::KeyId, environment, &key.id, &record.id, |_| taken())?;
-        if is_foreign(draft, environment, &key.hash, record)? {
+        overlay.require_free(Index::KeyId, environment, &key.id, &record.id, |_| taken())?;
+        if is_foreign(overlay, environment, &key.hash, record)? {
             return Err(taken());
         }
     }
@@ -243,22 +243,28 @@ fn check_keys(
 
 /// Whether a key already belongs to a subscription that `record` cannot share it with.
 fn is_foreign(
-    draft: &Draft<'_>,
+    overlay: &TxnOverlay<'_>,
     environment: &str,
     key_hash: &str,
     record: &SubscriptionRecord,
 ) -> Result<bool, ReadError> {
     let mut is_foreign = false;
-    each(draft, Index::KeyHash, environment, key_hash, |_, other| {
-        is_foreign |= record.shares_no_key_with(&other);
-        Ok(())
-    })?;
+    for_each(
+        overlay,
+        Index::KeyHash,
+        environment,
+        key_hash,
+        |_, other| {
+            is_foreign |= record.forbids_shared_key(&other);
+            Ok(())
+        },
+    )?;
     Ok(is_foreign)
 }
 
 /// Moves all index entries of a subscription from one version to the next; `None` is no subscription.
 fn index(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     environment: &str,
     before: Option<&SubscriptionRecord>,
     after: Option<&SubscriptionRecord>,
@@ -273,7 +279,7 @@ fn index(
         (Index::SubscriptionByApplication, &any.application_id),
     ];
     for (list, owner) in lists {
-        draft.write(
+        overlay.write(
             Table::Index,
             key::index_member(list, environment, owner, id),
             listed.clone(),
@@ -285,7 +291,7 @@ fn index(
     let keys_after = after
         .map(|record| record.keys.as_slice())
         .unwrap_or_default();
-    draft.reindex(
+    overlay.reindex(
         Index::KeyId,
         environment,
         id,
@@ -296,18 +302,18 @@ fn index(
     for (keys, listed) in [(keys_before, None), (keys_after, Some(Bytes::new()))] {
         for key in keys {
             let member = key::index_member(Index::KeyHash, environment, &key.hash, id);
-            draft.write(Table::Index, member, listed.clone());
+            overlay.write(Table::Index, member, listed.clone());
         }
     }
 }
 
 fn release_object(
-    draft: &mut Draft<'_>,
+    overlay: &mut TxnOverlay<'_>,
     record: Option<&SubscriptionRecord>,
 ) -> Result<(), ReadError> {
     match record {
         Some(record) if !record.object_hash.is_empty() => {
-            draft.release(&stored_hash(Table::Resource, &record.object_hash)?)
+            overlay.release(&stored_hash(Table::Resource, &record.object_hash)?)
         }
         _ => Ok(()),
     }

@@ -2,9 +2,9 @@
 
 use crate::{
     ResourceKind, Role, TokenRecord, code,
-    draft::{Draft, stored_hash},
     key::Index,
     rejection::{NAME_BYTES_MAX, OpError, check_hash, check_id, check_text, reject},
+    txn_overlay::{TxnOverlay, stored_hash},
 };
 
 /// Writes a token. Its secret is unique.
@@ -23,7 +23,7 @@ pub struct DeleteToken {
     pub id: String,
 }
 
-pub(super) fn put(draft: &mut Draft<'_>, op: &PutToken) -> Result<(), OpError> {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutToken) -> Result<(), OpError> {
     let record = &op.record;
     check_id("record.id", &record.id)?;
     check_text("record.name", &record.name, NAME_BYTES_MAX)?;
@@ -36,37 +36,37 @@ pub(super) fn put(draft: &mut Draft<'_>, op: &PutToken) -> Result<(), OpError> {
         ));
     }
     let secret = secret_index(record)?;
-    draft.require_free(Index::TokenSecret, "", &secret, &record.id, |_| {
+    overlay.require_free(Index::TokenSecret, "", &secret, &record.id, |_| {
         reject(
             code::TOKEN_TAKEN,
             "record.secret_hash",
             "another token has the secret",
         )
     })?;
-    let before = draft.record::<TokenRecord>("", &record.id)?;
+    let before = overlay.record::<TokenRecord>("", &record.id)?;
     let before = before
         .map(|before| secret_index(&before.value))
         .transpose()?;
-    draft.reindex(Index::TokenSecret, "", &record.id, &before, [&secret]);
-    draft.put_record("", &record.id, record)?;
-    draft.changed(ResourceKind::Token, "", &record.id, &record.name, false);
+    overlay.reindex(Index::TokenSecret, "", &record.id, &before, [&secret]);
+    overlay.put_record("", &record.id, record)?;
+    overlay.changed(ResourceKind::Token, "", &record.id, &record.name, false);
     Ok(())
 }
 
-pub(super) fn delete(draft: &mut Draft<'_>, op: &DeleteToken) -> Result<(), OpError> {
-    let Some(before) = draft.record::<TokenRecord>("", &op.id)? else {
+pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteToken) -> Result<(), OpError> {
+    let Some(before) = overlay.record::<TokenRecord>("", &op.id)? else {
         let message = format!("token \"{}\" does not exist", op.id);
         return Err(reject(code::NOT_FOUND, "id", message));
     };
-    draft.reindex(
+    overlay.reindex(
         Index::TokenSecret,
         "",
         &op.id,
         [&secret_index(&before.value)?],
         [],
     );
-    draft.delete_record(ResourceKind::Token, "", &op.id);
-    draft.changed(ResourceKind::Token, "", &op.id, &before.value.name, true);
+    overlay.delete_record(ResourceKind::Token, "", &op.id);
+    overlay.changed(ResourceKind::Token, "", &op.id, &before.value.name, true);
     Ok(())
 }
 

@@ -5,10 +5,9 @@ use bytes::Bytes;
 use crate::{
     ManifestRecord, PublishedView, ReadError, ResourceKind, StateReader, Table, ViewRecord,
     bounds::VIEWS_PER_ENVIRONMENT_MAX,
-    code,
-    draft::{Draft, stored_hash},
-    key, query,
+    code, key, query,
     rejection::{OpError, check_hash, check_text, reject},
+    txn_overlay::{TxnOverlay, stored_hash},
 };
 
 /// Longest view id, in bytes: 64 tags of 64 characters and the environment.
@@ -64,14 +63,14 @@ pub struct PublishView {
     pub key_id: String,
 }
 
-pub(super) fn register(draft: &mut Draft<'_>, op: &RegisterView) -> Result<(), OpError> {
+pub(super) fn register(overlay: &mut TxnOverlay<'_>, op: &RegisterView) -> Result<(), OpError> {
     let RegisterView {
         environment,
         view_id,
         inclusions,
         exclusions,
     } = op;
-    draft.require_environment(environment)?;
+    overlay.require_environment(environment)?;
     check_text("view_id", view_id, VIEW_ID_BYTES_MAX)?;
     if !view_id.starts_with(&format!("{environment}/")) {
         let message = format!("expected to start with \"{environment}/\"");
@@ -83,7 +82,7 @@ pub(super) fn register(draft: &mut Draft<'_>, op: &RegisterView) -> Result<(), O
         inclusions: inclusions.clone(),
         exclusions: exclusions.clone(),
     };
-    if let Some(before) = query::view(draft.state(), view_id)? {
+    if let Some(before) = query::view(overlay.state(), view_id)? {
         if before.value != record {
             return Err(reject(
                 code::IMMUTABLE,
@@ -93,42 +92,42 @@ pub(super) fn register(draft: &mut Draft<'_>, op: &RegisterView) -> Result<(), O
         }
         return Ok(());
     }
-    if is_full(draft.state(), environment)? {
+    if is_full(overlay.state(), environment)? {
         let message = format!("the environment has {VIEWS_PER_ENVIRONMENT_MAX} views");
         return Err(reject(code::LIMIT, "view_id", message));
     }
-    draft.put_record("", view_id, &record)?;
-    draft.changed(ResourceKind::View, environment, view_id, "", false);
+    overlay.put_record("", view_id, &record)?;
+    overlay.changed(ResourceKind::View, environment, view_id, "", false);
     Ok(())
 }
 
-pub(super) fn unregister(draft: &mut Draft<'_>, op: &UnregisterView) -> Result<(), OpError> {
-    let view = require(draft, &op.view_id)?;
-    draft.delete_record(ResourceKind::View, "", &op.view_id);
-    draft.delete_record(ResourceKind::Manifest, "", &op.view_id);
-    draft.changed(ResourceKind::View, &view.environment, &op.view_id, "", true);
+pub(super) fn unregister(overlay: &mut TxnOverlay<'_>, op: &UnregisterView) -> Result<(), OpError> {
+    let view = require(overlay, &op.view_id)?;
+    overlay.delete_record(ResourceKind::View, "", &op.view_id);
+    overlay.delete_record(ResourceKind::Manifest, "", &op.view_id);
+    overlay.changed(ResourceKind::View, &view.environment, &op.view_id, "", true);
     Ok(())
 }
 
-pub(super) fn publish(draft: &mut Draft<'_>, op: &PublishView) -> Result<(), OpError> {
-    let view = require(draft, &op.view_id)?;
+pub(super) fn publish(overlay: &mut TxnOverlay<'_>, op: &PublishView) -> Result<(), OpError> {
+    let view = require(overlay, &op.view_id)?;
     check_hash("root", &op.root)?;
     if op.manifest.is_empty() || op.manifest.len() > MANIFEST_BYTES_MAX {
         let message = format!("expected 1 to {MANIFEST_BYTES_MAX} bytes");
         return Err(reject(code::INVALID, "manifest", message));
     }
-    if op.revision >= draft.index {
+    if op.revision >= overlay.index {
         let message = "expected a revision before this transaction";
         return Err(reject(code::INVALID, "revision", message));
     }
-    let epoch = query::cluster(draft.state())?.map_or(1, |cluster| cluster.value.epoch);
-    if let Some(before) = query::manifest(draft.state(), &op.view_id)? {
+    let epoch = query::cluster(overlay.state())?.map_or(1, |cluster| cluster.value.epoch);
+    if let Some(before) = query::manifest(overlay.state(), &op.view_id)? {
         // A higher epoch may start lower: disaster recovery rewinds revisions.
-        let floor = (before.value.epoch, before.value.revision);
-        if (epoch, op.revision) <= floor {
+        let last = (before.value.epoch, before.value.revision);
+        if (epoch, op.revision) <= last {
             let message = format!(
                 "expected a position above epoch {}, revision {}",
-                floor.0, floor.1
+                last.0, last.1
             );
             return Err(reject(code::OUT_OF_SEQUENCE, "revision", message));
         }
@@ -142,9 +141,9 @@ pub(super) fn publish(draft: &mut Draft<'_>, op: &PublishView) -> Result<(), OpE
         signature: op.signature.clone(),
         key_id: op.key_id.clone(),
     };
-    draft.put_record("", &op.view_id, &record)?;
+    overlay.put_record("", &op.view_id, &record)?;
     let kind = ResourceKind::Manifest;
-    let mut event = draft.event(kind, &view.environment, &op.view_id, "", false);
+    let mut event = overlay.event(kind, &view.environment, &op.view_id, "", false);
     event.published = Some(PublishedView {
         view_id: record.view_id,
         epoch,
@@ -154,12 +153,12 @@ pub(super) fn publish(draft: &mut Draft<'_>, op: &PublishView) -> Result<(), OpE
         signature: record.signature,
         key_id: record.key_id,
     });
-    draft.events.push(event);
+    overlay.events.push(event);
     Ok(())
 }
 
-fn require(draft: &Draft<'_>, view_id: &str) -> Result<ViewRecord, OpError> {
-    match query::view(draft.state(), view_id)? {
+fn require(overlay: &TxnOverlay<'_>, view_id: &str) -> Result<ViewRecord, OpError> {
+    match query::view(overlay.state(), view_id)? {
         Some(view) => Ok(view.value),
         None => {
             let message = format!("view \"{view_id}\" does not exist");

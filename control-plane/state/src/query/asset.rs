@@ -1,4 +1,4 @@
-//! Reads of what APIs share, and of what was fetched.
+//! Queries for assets and fetched values.
 
 use super::{Page, Resource, page::page_of, resource};
 use crate::{
@@ -6,7 +6,8 @@ use crate::{
     key::{self, Index},
 };
 
-/// Ids of up to `limit` APIs that use a shared policy group: `uses` says whether in drafts or deployed.
+/// Returns the IDs of up to `limit` APIs that use a shared policy group; `uses` selects drafts or
+/// deployments.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -14,8 +14,8 @@ use crate::{
     key::{self, Index},
 };
 
-/// Entries read of one of two lists before some are read of the other.
-const TURN: usize = 64;
+/// Page size when two lists are scanned alternately.
+const ALTERNATING_PAGE: usize = 64;
 
 /// Reads an environment.
 ///
@@ -124,20 +124,20 @@ pub fn holder_of_claim(
     holder.map(|id| text(Table::Index, &id)).transpose()
 }
 
-/// Lists the listener claims that begin with `beginning`, with the id of the API that has each.
+/// Lists the listener claims that start with `claim_prefix`, each with the ID of its API.
 ///
 /// # Errors
 /// When the state cannot be read.
-pub fn claims_from(
+pub fn claims_with_prefix(
     reader: &dyn StateReader,
     environment: &str,
-    beginning: &str,
+    claim_prefix: &str,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<(String, String)>, ReadError> {
-    let prefix = key::index(Index::Claim, environment, beginning);
+    let prefix = key::index(Index::Claim, environment, claim_prefix);
     page_of(reader, Table::Index, &prefix, after, limit)?
-        .map(|rest, id| Ok((format!("{beginning}{rest}"), text(Table::Index, id)?)))
+        .map(|rest, id| Ok((format!("{claim_prefix}{rest}"), text(Table::Index, id)?)))
 }
 
 /// Reads a subscription.
@@ -260,7 +260,7 @@ pub fn subscriptions_between(
     loop {
         let (prefix, ids) = &mut shorter;
         let after = ids.last().map(String::as_str);
-        let page = page_of(reader, Table::Index, prefix, after, TURN)?;
+        let page = page_of(reader, Table::Index, prefix, after, ALTERNATING_PAGE)?;
         ids.extend(page.entries.into_iter().map(|(id, _)| id));
         if page.next.is_none() {
             break;

@@ -43,7 +43,8 @@ pub fn events(
         .collect()
 }
 
-/// Reads the revision up to which events are gone; a watcher can resume from it or later. 0 when all are there.
+/// Returns the revision up to which events were pruned, or 0 if none were. A watcher can resume
+/// from it or later.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -1,4 +1,4 @@
-//! Reads of who may connect, and of the keys that prove it.
+//! Queries for identities, CAs and signing keys.
 
 use super::{PAGE_MAX, Page, Resource, resource, resources};
 use crate::{AuthorityRecord, IdentityRecord, ReadError, SigningKeyRecord, StateReader};

@@ -13,10 +13,10 @@ mod record;
 pub use crate::idempotency::recall as recorded_reply;
 pub use asset::{feed, feeds, users_of_asset};
 pub use catalog::{
-    api, api_by_name, api_names, api_of_plan, apis, claims_from, claims_revision, environment,
-    environments, holder_of_claim, subscription, subscription_by_key_hash, subscription_by_key_id,
-    subscriptions, subscriptions_between, subscriptions_of_api, subscriptions_of_application,
-    subscriptions_of_key, token, token_by_secret_hash, tokens,
+    api, api_by_name, api_names, api_of_plan, apis, claims_revision, claims_with_prefix,
+    environment, environments, holder_of_claim, subscription, subscription_by_key_hash,
+    subscription_by_key_id, subscriptions, subscriptions_between, subscriptions_of_api,
+    subscriptions_of_application, subscriptions_of_key, token, token_by_secret_hash, tokens,
 };
 pub use event::{EventCursor, events, events_pruned_to};
 pub use identity::{authorities, identities, identity, signing_key};

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::{ReadError, StateReader, Table};
 
-/// Most entries of one page.
+/// Maximum entries per page.
 pub const PAGE_MAX: usize = 1000;
 
 /// One page of a list.

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::{PAGE_MAX, Page, Resource, page::page_of, read::decode_resource, resource, resources};
 use crate::{
     ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,
-    ReadError, StateReader, Table, ViewRecord, draft::stored_hash, key,
+    ReadError, StateReader, Table, ViewRecord, key, txn_overlay::stored_hash,
 };
 
 /// One object that views are made of.
@@ -17,7 +17,7 @@ pub struct LiveObject {
     pub id: String,
     /// Log index of the last change.
     pub revision: u64,
-    /// Hash, length and entitlement facts.
+    /// Hash, length and sharding tags.
     pub record: LiveRecord,
 }
 
@@ -199,7 +199,7 @@ pub fn keyset(reader: &dyn StateReader, version: u64) -> Result<Option<KeysetRec
     Ok(keyset.map(|keyset| keyset.value))
 }
 
-/// Reads what the cluster is; `None` before bootstrap.
+/// Reads the cluster record; `None` before bootstrap.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -1,4 +1,4 @@
-//! Reads of who owns the counters of quotas, and of what owners may have given away.
+//! Queries for quota owners and high-water marks.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -6,7 +6,7 @@ use prost::Message as _;
 use super::{PAGE_MAX, resource};
 use crate::{QuotaMark, QuotaOwnersRecord, ReadError, StateReader, Table, key};
 
-/// Reads who owns the counters; epoch 0 before anybody does.
+/// Reads the quota owners. The epoch is 0 before there are any.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -9,8 +9,8 @@ use super::{
 };
 use crate::{
     ReadError, StateReader, SubscriptionRecord, Table,
-    draft::decode_stored,
     key::{self, Index},
+    txn_overlay::decode_stored,
 };
 
 /// A record with its envelope.

@@ -72,7 +72,7 @@ impl Record for DeploymentRecord {
 impl Record for LiveRecord {
     const KIND: ResourceKind = ResourceKind::Live;
 }
-/// The claims of an environment have no content: only their revision says something.
+/// An environment's claims record is empty: only its revision matters.
 impl Record for () {
     const KIND: ResourceKind = ResourceKind::Claims;
 }

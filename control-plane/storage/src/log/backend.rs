@@ -1,10 +1,10 @@
-//! What the log is written to: the seam between the rules of the log and a database.
+//! Storage backend of the Raft log.
 
 use std::ops::{Range, RangeInclusive};
 
 use bytes::Bytes;
 
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// One change of the stored log.
 #[derive(Debug, Clone, Copy)]
@@ -23,14 +23,14 @@ pub enum LogChange<'a> {
     /// Removes every entry from this index on.
     Truncate(u64),
     /// Removes every entry up to and including this one.
-    Purge(&'a LogMark),
+    Purge(&'a LogPosition),
 }
 
 /// What a log holds when it is opened.
 #[derive(Debug, Clone, Default)]
 pub struct LogContent {
     /// What was purged last.
-    pub purged: Option<LogMark>,
+    pub purged: Option<LogPosition>,
     /// Indexes of the stored entries.
     pub entries: Option<RangeInclusive<u64>>,
     /// The vote.
@@ -44,10 +44,10 @@ pub type StoredEntries<'a> = Box<dyn Iterator<Item = Result<(u64, Bytes), Error>
 
 /// Holds the log of one node. Written by one thread, read by any.
 pub trait LogBackend: Send + Sync {
-    /// What is there after a start.
+    /// Reads the log's content at startup.
     ///
     /// # Errors
-    /// When it cannot be read or is damaged.
+    /// Fails if it is unreadable or corrupt.
     fn content(&self) -> Result<LogContent, Error>;
 
     /// The entries of `range`, as they are at the time of the call: later writes change nothing.
@@ -56,21 +56,22 @@ pub trait LogBackend: Send + Sync {
     /// When they cannot be read.
     fn entries(&self, range: Range<u64>) -> Result<StoredEntries<'_>, Error>;
 
-    /// Approximate size of the entries of `range` on disk, in bytes; the newest ones may be missing.
+    /// Approximate size of the entries of `range` on disk, in bytes; the newest ones may be
+    /// missing.
     ///
     /// # Errors
-    /// When the backend cannot tell.
+    /// When the backend cannot estimate the size.
     fn size(&self, range: Range<u64>) -> Result<u64, Error>;
 
-    /// Makes all changes or none. With `sync` they survive a power cut, and so does everything written before.
+    /// Applies all changes atomically. With `sync` they and all earlier writes are durable.
     ///
     /// # Errors
-    /// Any error leaves open what is stored: the process must end.
+    /// After any error the stored content is unknown, and the process must abort.
     fn write(&self, changes: &[LogChange<'_>], sync: bool) -> Result<(), Error>;
 
-    /// Gives the space of purged entries back at once instead of some time later.
+    /// Frees the space of purged entries now rather than eventually.
     ///
     /// # Errors
     /// An error changes nothing about the content.
-    fn reclaim(&self, purged: &LogMark) -> Result<(), Error>;
+    fn reclaim(&self, purged: &LogPosition) -> Result<(), Error>;
 }

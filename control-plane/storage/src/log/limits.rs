@@ -3,8 +3,8 @@
 /// Bounds of the log's memory.
 #[derive(Debug, Clone, Copy)]
 pub struct LogLimits {
-    /// Writes that may wait for the writer thread; further ones block the caller, who can avoid
-    /// that by counting those whose completion has not run.
+    /// Maximum writes queued for the writer thread. Further writes block the caller, which can
+    /// avoid that by counting pending completions.
     pub queue_len_max: usize,
     /// Bytes of written entries kept in memory for replication and apply.
     pub cache_bytes_max: usize,

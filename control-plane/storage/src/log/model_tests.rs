@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use tempfile::TempDir;
 
 use super::{Completion, LogLimits, LogStore};
-use crate::LogMark;
+use crate::LogPosition;
 
 #[derive(Debug, Clone)]
 enum Step {
@@ -73,7 +73,7 @@ proptest! {
                 }
                 Step::Purge(random) => {
                     let index = model.pick(random);
-                    log.purge(LogMark { index, id: Bytes::new() }, nothing()).unwrap();
+                    log.purge(LogPosition { index, id: Bytes::new() }, nothing()).unwrap();
                     let gone = usize::try_from(index + 1 - model.start).unwrap();
                     model.entries.drain(..gone.min(model.entries.len()));
                     model.start = index + 1;

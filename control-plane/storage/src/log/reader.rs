@@ -9,7 +9,7 @@ use std::{
 use bytes::Bytes;
 
 use super::{LogStats, store::Shared};
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// A handle that reads the log; clones read independently.
 #[derive(Clone)]
@@ -24,17 +24,16 @@ impl fmt::Debug for LogReader {
 }
 
 impl LogReader {
-    /// The entries of `range` that exist, oldest first, each with its index.
+    /// Returns the existing entries of `range` with their indexes, oldest first.
     ///
-    /// Stops early once `bytes_max` is reached, but never before the first entry. The result is
-    /// one moment of the log and has no holes; it is short only where the log itself starts or
-    /// ends.
+    /// Stops once `bytes_max` is reached, but always includes the first entry. The result is a
+    /// consistent view without gaps; otherwise it is short only where the log starts or ends.
     ///
     /// # Errors
-    /// Fails when the database cannot be read, or has a hole where entries must be.
+    /// Fails if the database cannot be read or has a gap.
     pub fn entries(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<(u64, Bytes)>, Error> {
-        // The iterator pins the disk's moment while the tail is locked, so that a truncation or
-        // purge cannot fall between the two halves of the answer.
+        // Create the iterator, which pins a snapshot, under the tail lock, so that no truncation or
+        // purge falls between the disk and cache parts of the result.
         let tail = self.shared.tail.read();
         let located = tail.locate(range);
         let stored = if located.on_disk.is_empty() {
@@ -45,7 +44,9 @@ impl LogReader {
         drop(tail);
 
         let mut found = Vec::new();
-        let mut budget = Budget { left: bytes_max };
+        let mut budget = Budget {
+            remaining: bytes_max,
+        };
         if let Some(stored) = stored {
             let mut expected = located.on_disk.start;
             for entry in stored {
@@ -78,10 +79,11 @@ impl LogReader {
         Ok(found)
     }
 
-    /// Approximate size of the entries of `range` on disk, in bytes; the newest ones may be missing.
+    /// Approximate size of the entries of `range` on disk, in bytes; the newest ones may be
+    /// missing.
     ///
     /// # Errors
-    /// Fails when the database cannot tell.
+    /// Fails when the database cannot estimate the size.
     pub fn size(&self, range: Range<u64>) -> Result<u64, Error> {
         self.shared.backend.size(range)
     }
@@ -109,7 +111,7 @@ impl LogReader {
 
     /// What was purged last.
     #[must_use]
-    pub fn purged(&self) -> Option<LogMark> {
+    pub fn purged(&self) -> Option<LogPosition> {
         self.shared.tail.read().purged().cloned()
     }
 
@@ -119,17 +121,17 @@ impl LogReader {
         self.shared.vote.read().clone()
     }
 
-    /// The committed log id that was saved last; it may lag behind the truth.
+    /// Returns the last saved committed log ID, which may be stale.
     #[must_use]
     pub fn committed(&self) -> Option<Bytes> {
         self.shared.committed.read().clone()
     }
 
-    /// The write that the disk has not finished yet; a new number for each, `None` if there is none.
+    /// Returns a unique number for the write in progress, or `None` if there is none.
     #[must_use]
-    pub fn unfinished(&self) -> Option<u64> {
-        let pulse = self.shared.pulse.load(Ordering::Relaxed);
-        (!pulse.is_multiple_of(2)).then_some(pulse)
+    pub fn pending_write(&self) -> Option<u64> {
+        let write_seq = self.shared.write_seq.load(Ordering::Relaxed);
+        (!write_seq.is_multiple_of(2)).then_some(write_seq)
     }
 
     /// Counters since the log was opened.
@@ -141,15 +143,15 @@ impl LogReader {
 
 /// Bytes one read may still take.
 struct Budget {
-    left: usize,
+    remaining: usize,
 }
 
 impl Budget {
     fn admits(&mut self, bytes: usize, is_first: bool) -> bool {
-        if bytes > self.left && !is_first {
+        if bytes > self.remaining && !is_first {
             return false;
         }
-        self.left = self.left.saturating_sub(bytes);
+        self.remaining = self.remaining.saturating_sub(bytes);
         true
     }
 }

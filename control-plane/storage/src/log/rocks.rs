@@ -9,15 +9,15 @@ use rocksdb::{
 };
 
 use super::backend::{LogBackend, LogChange, LogContent, StoredEntries};
-use crate::{Error, LogMark, durable};
+use crate::{Error, LogPosition, durable};
 
 const ENTRIES: &str = "entries";
 const META: &str = "meta";
 const VOTE: &[u8] = b"vote";
 const COMMITTED: &[u8] = b"committed";
 const PURGED: &[u8] = b"purged";
-/// Sorts behind every entry key.
-const BEHIND_ALL_ENTRIES: [u8; 9] = [0xff; 9];
+/// Sorts after every entry key.
+const AFTER_ALL_ENTRIES: [u8; 9] = [0xff; 9];
 
 pub(super) struct RocksLog {
     db: DB,
@@ -46,7 +46,7 @@ impl RocksLog {
 impl LogBackend for RocksLog {
     fn content(&self) -> Result<LogContent, Error> {
         let purged = match self.meta(PURGED)? {
-            Some(value) => Some(LogMark::decode(&value)?),
+            Some(value) => Some(LogPosition::decode(&value)?),
             None => None,
         };
         let entries = self.family(ENTRIES)?;
@@ -109,7 +109,7 @@ impl LogBackend for RocksLog {
                 LogChange::Truncate(from) => batch.delete_range_cf(
                     &entries_family,
                     from.to_be_bytes().as_slice(),
-                    BEHIND_ALL_ENTRIES.as_slice(),
+                    AFTER_ALL_ENTRIES.as_slice(),
                 ),
                 LogChange::Purge(purged) => {
                     batch.delete_range_cf(
@@ -126,7 +126,7 @@ impl LogBackend for RocksLog {
         Ok(self.db.write_opt(batch, &options)?)
     }
 
-    fn reclaim(&self, purged: &LogMark) -> Result<(), Error> {
+    fn reclaim(&self, purged: &LogPosition) -> Result<(), Error> {
         // Unlike that of `delete_range_cf`, this end is inclusive.
         let end = purged.index.to_be_bytes();
         let entries = self.family(ENTRIES)?;
@@ -140,8 +140,8 @@ fn database_options() -> Options {
     let mut options = Options::default();
     options.create_if_missing(true);
     options.create_missing_column_families(true);
-    // Only the last record may be torn. Point-in-time recovery, the default, would drop every
-    // acknowledged entry behind a flipped bit without a word.
+    // Only the last record may be torn. The default, point-in-time recovery, would silently drop
+    // every acknowledged entry after a flipped bit.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     options.set_max_total_wal_size(256 << 20);
     options.set_keep_log_file_num(4);
@@ -188,7 +188,7 @@ mod tests {
             append_file(&log, 1);
             append_file(&log, 11);
             let id = Bytes::from_static(b"id");
-            let purged = LogMark { index, id };
+            let purged = LogPosition { index, id };
             log.write(&[LogChange::Purge(&purged)], true).unwrap();
             log.reclaim(&purged).unwrap();
             let files = log.db.live_files().unwrap();

@@ -22,7 +22,7 @@ use super::{
     tail::Tail,
     writer::{Command, LogWriter},
 };
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// Runs on the writer thread after the write it belongs to is durable; it must not block.
 pub type Completion = Box<dyn FnOnce() + Send>;
@@ -35,8 +35,8 @@ pub(super) struct Shared {
     pub(super) committed: RwLock<Option<Bytes>>,
     pub(super) syncs: AtomicU64,
     pub(super) entries: AtomicU64,
-    /// Writes begun and ended: odd while one is under way.
-    pub(super) pulse: AtomicU64,
+    /// Incremented before and after each write, so it is odd while one is in progress.
+    pub(super) write_seq: AtomicU64,
 }
 
 impl Shared {
@@ -50,10 +50,10 @@ impl Shared {
 
 /// The writing side of the Raft log; there is exactly one per node.
 ///
-/// Dropping it writes what is queued and ends the writer thread.
+/// Dropping it flushes the queue and stops the writer thread.
 pub struct LogStore {
     pub(super) shared: Arc<Shared>,
-    /// What the next append takes along.
+    /// Committed log ID to write with the next append.
     committed: Option<Bytes>,
     queue: Option<SyncSender<Command>>,
     writer: Option<JoinHandle<()>>,
@@ -69,13 +69,13 @@ impl fmt::Debug for LogStore {
 }
 
 impl LogStore {
-    /// Opens the log in `directory`, creating an empty one when there is none.
+    /// Opens the log in `directory`, creating an empty one if there is none.
     ///
     /// # Errors
-    /// When the directory is in use by another process or cannot be written, and when anything but
-    /// a torn last record is damaged: dropping acknowledged entries would break the quorum.
+    /// Fails if the directory is in use or not writable, or if anything but a torn last record is
+    /// corrupt: dropping acknowledged entries would break the quorum.
     pub fn open(directory: &Path, limits: LogLimits) -> Result<Self, Error> {
-        let (mut log, writer) = Self::on(Box::new(RocksLog::open(directory)?), limits)?;
+        let (mut log, writer) = Self::with_backend(Box::new(RocksLog::open(directory)?), limits)?;
         log.writer = Some(writer.start()?);
         Ok(log)
     }
@@ -84,7 +84,10 @@ impl LogStore {
     ///
     /// # Errors
     /// When the content cannot be read.
-    pub fn on(backend: Box<dyn LogBackend>, limits: LogLimits) -> Result<(Self, LogWriter), Error> {
+    pub fn with_backend(
+        backend: Box<dyn LogBackend>,
+        limits: LogLimits,
+    ) -> Result<(Self, LogWriter), Error> {
         let content = backend.content()?;
         let tail = Tail::recovered(content.purged, content.entries, limits.cache_bytes_max);
         let shared = Arc::new(Shared {
@@ -94,7 +97,7 @@ impl LogStore {
             committed: RwLock::new(content.committed),
             syncs: AtomicU64::new(0),
             entries: AtomicU64::new(0),
-            pulse: AtomicU64::new(0),
+            write_seq: AtomicU64::new(0),
         });
         let (queue, commands) = mpsc::sync_channel(limits.queue_len_max);
         let writer = LogWriter::new(Arc::clone(&shared), commands);
@@ -146,8 +149,8 @@ impl LogStore {
         self.send(Command::Vote { vote, done })
     }
 
-    /// Remembers the newest committed log id, a hint for the next start. Readers see it at once;
-    /// it is written with the next entries, behind all that it covers.
+    /// Saves the newest committed log ID as a hint for the next start. Readers see it at once; it
+    /// is written with the next append, after all entries that it covers.
     pub fn save_committed(&mut self, committed: Bytes) {
         *self.shared.committed.write() = Some(committed.clone());
         self.committed = Some(committed);
@@ -166,14 +169,14 @@ impl LogStore {
         })
     }
 
-    /// Removes every entry up to and including the one `purged` names.
+    /// Removes every entry up to and including `purged`.
     ///
-    /// The log may end before that entry: after a Raft snapshot was installed it then continues
-    /// right behind it.
+    /// The log may end before that entry, as after a Raft snapshot was installed. It then continues
+    /// right after it.
     ///
     /// # Errors
     /// [`Error::WriterStopped`] at shutdown.
-    pub fn purge(&mut self, purged: LogMark, done: Completion) -> Result<(), Error> {
+    pub fn purge(&mut self, purged: LogPosition, done: Completion) -> Result<(), Error> {
         if !self.shared.tail.write().purge(&purged) {
             done();
             return Ok(());

@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// Where the log starts and ends, and its newest entries.
 ///
@@ -18,7 +18,7 @@ use crate::{Error, LogMark};
 /// ```
 #[derive(Debug)]
 pub(super) struct Tail {
-    purged: Option<LogMark>,
+    purged: Option<LogPosition>,
     /// Index of the oldest entry.
     start: u64,
     /// Index of the first entry in `entries`; everything before it is on disk.
@@ -27,8 +27,8 @@ pub(super) struct Tail {
     bytes: usize,
     /// Index of the first entry that may not be on disk yet.
     unwritten: u64,
-    /// Grows with every truncation, so that a late report about entries that were truncated
-    /// meanwhile cannot be mistaken for one about their replacements.
+    /// Incremented on every truncation, so that a late completion for truncated entries is not
+    /// mistaken for one for their replacements.
     generation: u64,
     cache_bytes_max: usize,
 }
@@ -45,17 +45,17 @@ pub(super) struct Located {
 
 impl Tail {
     pub(super) fn recovered(
-        purged: Option<LogMark>,
+        purged: Option<LogPosition>,
         on_disk: Option<RangeInclusive<u64>>,
         cache_bytes_max: usize,
     ) -> Self {
-        let behind_purged = purged.as_ref().map_or(0, |purged| purged.index + 1);
+        let after_purged = purged.as_ref().map_or(0, |purged| purged.index + 1);
         let (start, next) = match on_disk {
             Some(entries) => (
-                behind_purged.max(*entries.start()),
-                behind_purged.max(entries.end() + 1),
+                after_purged.max(*entries.start()),
+                after_purged.max(entries.end() + 1),
             ),
-            None => (behind_purged, behind_purged),
+            None => (after_purged, after_purged),
         };
         Self {
             purged,
@@ -69,7 +69,7 @@ impl Tail {
         }
     }
 
-    pub(super) fn purged(&self) -> Option<&LogMark> {
+    pub(super) fn purged(&self) -> Option<&LogPosition> {
         self.purged.as_ref()
     }
 
@@ -78,9 +78,9 @@ impl Tail {
         self.first + self.entries.len() as u64
     }
 
-    /// Adds entries and returns the generation to report them written with.
+    /// Appends entries and returns the generation with which to report them as written.
     ///
-    /// A log that is empty and was never purged starts wherever its first entry says.
+    /// A log that is empty and was never purged starts at the index of its first entry.
     pub(super) fn append(&mut self, first: u64, entries: &[Bytes]) -> Result<u64, Error> {
         if self.start == self.next() && self.purged.is_none() && !entries.is_empty() {
             (self.start, self.first, self.unwritten) = (first, first, first);
@@ -96,7 +96,7 @@ impl Tail {
         Ok(self.generation)
     }
 
-    /// Forgets every entry from `from` on and returns the new generation.
+    /// Drops every entry from `from` on and returns the new generation.
     pub(super) fn truncate(&mut self, from: u64) -> u64 {
         let from = from.max(self.start);
         while self.next() > from && !self.entries.is_empty() {
@@ -110,12 +110,12 @@ impl Tail {
         self.generation
     }
 
-    /// Forgets entries up to `purged`; false when they were purged before.
-    pub(super) fn purge(&mut self, purged: &LogMark) -> bool {
+    /// Drops entries up to `purged`. Returns false if they were already purged.
+    pub(super) fn purge(&mut self, purged: &LogPosition) -> bool {
         if self
             .purged
             .as_ref()
-            .is_some_and(|known| purged.index <= known.index)
+            .is_some_and(|previous| purged.index <= previous.index)
         {
             return false;
         }

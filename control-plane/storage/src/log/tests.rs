@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tempfile::TempDir;
 
 use super::{Completion, LogLimits, LogReader, LogStore};
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 fn open(directory: &Path) -> LogStore {
     LogStore::open(directory, LogLimits::default()).unwrap()
@@ -36,7 +36,7 @@ fn append(log: &mut LogStore, range: Range<u64>) {
 fn purge(log: &mut LogStore, index: u64) {
     durably(|done| {
         log.purge(
-            LogMark {
+            LogPosition {
                 index,
                 id: Bytes::from_static(b"id"),
             },
@@ -46,9 +46,9 @@ fn purge(log: &mut LogStore, index: u64) {
 }
 
 #[track_caller]
-fn check(reader: &LogReader, asked: Range<u64>, expected: Range<u64>) {
+fn check(reader: &LogReader, requested: Range<u64>, expected: Range<u64>) {
     let expected: Vec<_> = expected.map(|index| (index, entry(index))).collect();
-    assert_eq!(reader.entries(asked, usize::MAX).unwrap(), expected);
+    assert_eq!(reader.entries(requested, usize::MAX).unwrap(), expected);
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_committed_hint_is_seen_at_once_and_written_with_the_next_entries() {
 }
 
 #[test]
-fn the_log_tells_how_long_it_is_on_disk() {
+fn reports_size_on_disk() {
     let directory = TempDir::new().unwrap();
     let mut log = open(directory.path());
     // Nothing that a database could make smaller.
@@ -155,13 +155,13 @@ fn everything_is_there_after_a_restart() {
 }
 
 #[test]
-fn a_gap_is_refused() {
+fn rejects_gap() {
     let directory = TempDir::new().unwrap();
     let mut log = open(directory.path());
     append(&mut log, 0..2);
-    let refused = log.append(3, entries(3..4), ignored());
+    let rejected = log.append(3, entries(3..4), ignored());
     assert!(matches!(
-        refused,
+        rejected,
         Err(Error::Gap {
             expected: 2,
             found: 3
@@ -204,7 +204,7 @@ fn truncated_entries_never_come_back() {
 }
 
 #[test]
-fn a_purge_past_the_end_moves_the_log_behind_it() {
+fn purge_past_end_advances_log() {
     let directory = TempDir::new().unwrap();
     let mut log = open(directory.path());
     append(&mut log, 0..3);
@@ -232,7 +232,7 @@ fn a_read_stops_at_its_byte_limit_but_not_before_the_first_entry() {
 }
 
 #[test]
-fn a_full_cache_gives_the_oldest_entries_to_the_disk() {
+fn full_cache_evicts_oldest_entries() {
     let directory = TempDir::new().unwrap();
     let limits = LogLimits {
         cache_bytes_max: 3 * entry(0).len(),

@@ -14,7 +14,7 @@ use std::{
 use bytes::Bytes;
 
 use super::{Completion, backend::LogChange, store::Shared};
-use crate::{Error, LogMark, durable};
+use crate::{Error, LogPosition, durable};
 
 /// Commands one batch takes at most; the rest waits for the next fsync.
 const BATCH_LEN_MAX: usize = 1024;
@@ -40,7 +40,7 @@ pub(super) enum Command {
         done: Completion,
     },
     Purge {
-        purged: LogMark,
+        purged: LogPosition,
         done: Completion,
     },
 }
@@ -53,9 +53,9 @@ impl Command {
         }
     }
 
-    /// Whether someone relies on this write surviving a power cut.
+    /// Returns whether this write must be fsynced.
     ///
-    /// A purge needs it because files are deleted right after.
+    /// A purge must be, because files are deleted right after it.
     fn needs_sync(&self) -> bool {
         match self {
             Self::Append { entries, .. } => !entries.is_empty(),
@@ -115,7 +115,8 @@ impl LogWriter {
         }
     }
 
-    /// Writes what is queued as one batch and tells whoever waits for it; false when nothing is queued.
+    /// Writes the queued commands as one batch and runs their completions. Returns false if the
+    /// queue is empty.
     pub fn write_queued(&self) -> bool {
         let first = self.commands.try_recv().ok();
         first.map(|first| self.write_with(first)).is_some()
@@ -124,7 +125,7 @@ impl LogWriter {
     fn write_with(&self, first: Command) {
         let group = self.gather(first);
         if let Err(error) = self.write(&group) {
-            durable::end_process("writing the raft log", &error);
+            durable::abort_process("writing the raft log", &error);
         }
         for command in group {
             self.finish(command);
@@ -150,9 +151,9 @@ impl LogWriter {
     fn write(&self, group: &[Command]) -> Result<(), Error> {
         let changes: Vec<_> = group.iter().flat_map(Command::changes).collect();
         let sync = group.iter().any(Command::needs_sync);
-        self.shared.pulse.fetch_add(1, Ordering::Relaxed);
+        self.shared.write_seq.fetch_add(1, Ordering::Relaxed);
         self.shared.backend.write(&changes, sync)?;
-        self.shared.pulse.fetch_add(1, Ordering::Relaxed);
+        self.shared.write_seq.fetch_add(1, Ordering::Relaxed);
         let entries = changes.iter().map(|change| match change {
             LogChange::Append { entries, .. } => entries.len() as u64,
             LogChange::Vote(_)
@@ -169,7 +170,7 @@ impl LogWriter {
         Ok(())
     }
 
-    /// Makes a durable command visible and tells whoever waits for it.
+    /// Makes a durable command visible and runs its completion.
     fn finish(&self, command: Command) {
         match command {
             Command::Append {
@@ -199,7 +200,7 @@ impl LogWriter {
             }
             Command::Purge { purged, done } => {
                 if let Err(error) = self.shared.backend.reclaim(&purged) {
-                    tracing::warn!(%error, "space of the purged log not given back");
+                    tracing::warn!(%error, "cannot reclaim the space of purged log entries");
                 }
                 done();
             }

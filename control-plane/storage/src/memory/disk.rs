@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use super::{files::MemoryFiles, log::MemoryLog, tables::MemoryTables};
 use crate::{Error, LogBackend, LogLimits, LogStore, LogWriter, SnapshotStore, StateDb, Storage};
 
-/// How many of so many writes that no fsync covered survive a power cut.
+/// Given the number of unsynced writes, returns how many survive a power cut.
 pub type Survivors<'a> = &'a mut dyn FnMut(usize) -> usize;
 
 /// The disk of one node. Clones are the same disk.
@@ -82,16 +82,16 @@ impl MemoryDisk {
         self.open_with_log(self.log(), limits)
     }
 
-    /// As [`MemoryDisk::open`], with something between the log and the disk.
+    /// Like [`MemoryDisk::open`], with a custom log backend.
     ///
     /// # Errors
-    /// When `log` reports one.
+    /// Fails if `log` does.
     pub fn open_with_log(
         &self,
         log: Box<dyn LogBackend>,
         limits: LogLimits,
     ) -> Result<(Storage, LogWriter), Error> {
-        let (log, writer) = LogStore::on(log, limits)?;
+        let (log, writer) = LogStore::with_backend(log, limits)?;
         let tables = Arc::clone(&self.tables);
         let state = StateDb::on(tables);
         let files = Arc::clone(&self.files);
@@ -113,18 +113,18 @@ impl MemoryDisk {
         Box::new(Arc::clone(&self.log))
     }
 
-    /// Forgets what no fsync covered, but for a prefix that `survivors` chooses.
+    /// Drops unsynced writes, except for a prefix chosen by `survivors`.
     pub fn cut_power(&self, survivors: Survivors<'_>) {
         self.log.cut_power(survivors);
         self.tables.cut_power(survivors);
     }
 
-    /// From now on every write fails like this, or none does.
+    /// Makes every write fail with this error, or clears the fault.
     pub fn fail(&self, fault: Option<io::ErrorKind>) {
         *self.health.fault.lock() = fault;
     }
 
-    /// What the disk says about its free space.
+    /// Sets the reported free space.
     pub fn set_free_bytes(&self, bytes: u64) {
         self.health.free_bytes.store(bytes, Ordering::Relaxed);
     }

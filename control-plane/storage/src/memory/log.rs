@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use super::{Survivors, disk::Health};
 use crate::{
-    Error, LogMark,
+    Error, LogPosition,
     log::{LogBackend, LogChange, LogContent, StoredEntries},
 };
 
@@ -28,7 +28,7 @@ struct Images {
 #[derive(Debug, Clone, Default)]
 struct Image {
     entries: BTreeMap<u64, Bytes>,
-    purged: Option<LogMark>,
+    purged: Option<LogPosition>,
     vote: Option<Bytes>,
     committed: Option<Bytes>,
 }
@@ -39,7 +39,7 @@ enum OwnedChange {
     Vote(Bytes),
     Committed(Bytes),
     Truncate(u64),
-    Purge(LogMark),
+    Purge(LogPosition),
 }
 
 impl From<&LogChange<'_>> for OwnedChange {
@@ -55,7 +55,7 @@ impl From<&LogChange<'_>> for OwnedChange {
 }
 
 impl Image {
-    fn make(&mut self, change: &OwnedChange) {
+    fn apply(&mut self, change: &OwnedChange) {
         match change {
             OwnedChange::Append(first, entries) => {
                 self.entries.extend((*first..).zip(entries.iter().cloned()));
@@ -84,7 +84,7 @@ impl MemoryLog {
         let unsynced = std::mem::take(&mut images.unsynced);
         let kept = survivors(unsynced.len());
         for change in unsynced.iter().take(kept).flatten() {
-            images.durable.make(change);
+            images.durable.apply(change);
         }
         images.now = images.durable.clone();
     }
@@ -128,18 +128,18 @@ impl LogBackend for Arc<MemoryLog> {
         let changes: Vec<_> = changes.iter().map(OwnedChange::from).collect();
         let images = &mut *self.images.lock();
         for change in &changes {
-            images.now.make(change);
+            images.now.apply(change);
         }
         images.unsynced.push(changes);
         if sync {
             for change in images.unsynced.drain(..).flatten() {
-                images.durable.make(&change);
+                images.durable.apply(&change);
             }
         }
         Ok(())
     }
 
-    fn reclaim(&self, _purged: &LogMark) -> Result<(), Error> {
+    fn reclaim(&self, _purged: &LogPosition) -> Result<(), Error> {
         Ok(())
     }
 }

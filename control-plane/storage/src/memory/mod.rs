@@ -1,7 +1,8 @@
-//! A disk in memory that loses power, fills up and fails on request: for simulations and quick tests.
+//! An in-memory disk with injectable power cuts, write errors and free space, for simulations and
+//! fast tests.
 //!
-//! It holds the bytes of one node below the same rules as the real databases. What an fsync covered
-//! survives; of what came after, any prefix may.
+//! It sits below the same logic as the real databases. Synced writes survive a power cut; of later
+//! writes, any prefix may.
 
 mod disk;
 mod files;

@@ -8,7 +8,7 @@ use tidegate_state::{MemoryState, ReadError, StateReader, Table, Write};
 
 use super::{Survivors, disk::Health};
 use crate::{
-    Commit, Error, LogMark,
+    Commit, Error, LogPosition,
     state::{
         families,
         tables::{AppliedReader, Replacement, SealedReplacement, Tables, TablesView, Visit},
@@ -36,14 +36,14 @@ struct Images {
 #[derive(Debug, Clone, Default)]
 struct Image {
     tables: MemoryState,
-    applied: Option<LogMark>,
+    applied: Option<LogPosition>,
     membership: Option<Bytes>,
 }
 
 #[derive(Debug, Clone)]
 struct OwnedCommit {
     writes: Vec<Write>,
-    applied: LogMark,
+    applied: LogPosition,
     membership: Option<Bytes>,
 }
 
@@ -135,7 +135,7 @@ impl<'a> Replacement<'a> for MemoryReplacement<'a> {
 
     fn seal(
         mut self: Box<Self>,
-        applied: Option<&LogMark>,
+        applied: Option<&LogPosition>,
         membership: Option<&[u8]>,
     ) -> Result<Box<dyn SealedReplacement + 'a>, Error> {
         self.tables.health.check("state")?;
@@ -146,7 +146,7 @@ impl<'a> Replacement<'a> for MemoryReplacement<'a> {
 }
 
 impl SealedReplacement for MemoryReplacement<'_> {
-    fn take_over(self: Box<Self>) -> Result<(), Error> {
+    fn activate(self: Box<Self>) -> Result<(), Error> {
         let images = &mut *self.tables.images.lock();
         images.unsynced.clear();
         images.durable = self.image.clone();
@@ -156,7 +156,7 @@ impl SealedReplacement for MemoryReplacement<'_> {
 }
 
 impl AppliedReader for MemoryTables {
-    fn applied(&self) -> Result<Option<LogMark>, Error> {
+    fn applied(&self) -> Result<Option<LogPosition>, Error> {
         Ok(self.now().applied.clone())
     }
 
@@ -206,7 +206,7 @@ impl TablesView for View {
 }
 
 impl AppliedReader for View {
-    fn applied(&self) -> Result<Option<LogMark>, Error> {
+    fn applied(&self) -> Result<Option<LogPosition>, Error> {
         Ok(self.0.applied.clone())
     }
 

@@ -4,14 +4,14 @@ use bytes::Bytes;
 use tidegate_state::{StateReader as _, Table, Write};
 
 use super::MemoryDisk;
-use crate::{Commit, LogLimits, LogMark, LogWriter, Storage};
+use crate::{Commit, LogLimits, LogPosition, LogWriter, Storage};
 
 fn open(disk: &MemoryDisk) -> (Storage, LogWriter) {
     disk.open(LogLimits::default()).unwrap()
 }
 
 fn commit(storage: &Storage, index: u64) {
-    let applied = LogMark {
+    let applied = LogPosition {
         index,
         id: Bytes::new(),
     };
@@ -60,7 +60,7 @@ fn entries_are_readable_at_once_and_durable_when_written() {
 }
 
 #[test]
-fn a_prefix_of_what_no_fsync_covered_survives() {
+fn prefix_of_unsynced_writes_survives() {
     let disk = MemoryDisk::new();
     let (storage, _writer) = open(&disk);
     (1..=3).for_each(|index| commit(&storage, index));
@@ -68,12 +68,12 @@ fn a_prefix_of_what_no_fsync_covered_survives() {
     let view = storage.state.snapshot();
     (4..=9).for_each(|index| commit(&storage, index));
     assert_eq!(applied(&storage), 9);
-    let asked = Rc::new(Cell::new(0));
+    let call_count = Rc::new(Cell::new(0));
     disk.cut_power(&mut |unsynced| {
-        asked.set(asked.get() + unsynced);
+        call_count.set(call_count.get() + unsynced);
         unsynced / 2
     });
-    assert_eq!(asked.get(), 6);
+    assert_eq!(call_count.get(), 6);
 
     let (storage, _writer) = open(&disk);
     assert_eq!(applied(&storage), 6);
@@ -111,7 +111,7 @@ fn a_snapshot_moves_the_state_from_one_disk_to_another() {
 }
 
 #[test]
-fn a_full_disk_refuses_writes_until_there_is_room() {
+fn full_disk_fails_writes_until_cleared() {
     let disk = MemoryDisk::new();
     let (storage, _writer) = open(&disk);
     commit(&storage, 1);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use tidegate_state::Hash;
 
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// Bytes of one chunk at most.
 pub const SNAPSHOT_CHUNK_BYTES_MAX: usize = 1 << 20;
@@ -37,7 +37,7 @@ impl SnapshotChunk {
 /// What a snapshot covers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Header {
-    pub(super) applied: Option<LogMark>,
+    pub(super) applied: Option<LogPosition>,
     pub(super) membership: Option<Bytes>,
 }
 
@@ -54,24 +54,24 @@ struct TrailerContent {
     root: Hash,
 }
 
-/// What one chunk, in its place, means.
+/// The decoded content of a chunk.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Piece {
+pub(super) enum ChunkContent {
     Header(Header),
     Records(Bytes),
     End,
 }
 
-/// Makes the chunks of one snapshot, or checks those of another, one after the other.
+/// Produces or verifies the chunks of one snapshot, in order.
 #[derive(Debug, Default)]
-pub(super) struct Sequence {
+pub(super) struct ChunkSequence {
     chunks: u64,
     /// Hash over the hashes of all chunks so far.
     root: blake3::Hasher,
-    ended: bool,
+    is_finished: bool,
 }
 
-impl Sequence {
+impl ChunkSequence {
     pub(super) fn header(&mut self, header: &Header) -> Result<SnapshotChunk, Error> {
         let content = HeaderContent {
             format: FORMAT,
@@ -93,13 +93,13 @@ impl Sequence {
     }
 
     pub(super) fn trailer(&mut self) -> Result<SnapshotChunk, Error> {
-        self.ended = true;
+        self.is_finished = true;
         let content = self.commitment();
         Ok(SnapshotChunk::new(TRAILER, &encode(&content)?))
     }
 
     /// Checks that `chunk` is intact and may come next.
-    pub(super) fn accept(&mut self, chunk: &SnapshotChunk) -> Result<Piece, Error> {
+    pub(super) fn accept(&mut self, chunk: &SnapshotChunk) -> Result<ChunkContent, Error> {
         if chunk.data.len() > SNAPSHOT_CHUNK_BYTES_MAX {
             return Err(corrupt(format!("chunk of {} bytes", chunk.data.len())));
         }
@@ -113,18 +113,18 @@ impl Sequence {
             .data
             .split_first()
             .ok_or_else(|| corrupt("empty chunk"))?;
-        let piece = match (*kind, self.chunks, self.ended) {
-            (_, _, true) => return Err(corrupt("chunk behind the end")),
-            (HEADER, 0, false) => Piece::Header(decode_header(content)?),
-            (RECORDS, 1.., false) => Piece::Records(chunk.data.slice(1..)),
+        let parsed = match (*kind, self.chunks, self.is_finished) {
+            (_, _, true) => return Err(corrupt("chunk after the trailer")),
+            (HEADER, 0, false) => ChunkContent::Header(decode_header(content)?),
+            (RECORDS, 1.., false) => ChunkContent::Records(chunk.data.slice(1..)),
             (TRAILER, 1.., false) => {
                 let trailer: TrailerContent = decode(content)?;
                 let expected = self.commitment();
                 if trailer.chunks != expected.chunks || trailer.root != expected.root {
                     return Err(corrupt("chunks are missing or out of order"));
                 }
-                self.ended = true;
-                return Ok(Piece::End);
+                self.is_finished = true;
+                return Ok(ChunkContent::End);
             }
             (kind, position, false) => {
                 return Err(corrupt(format!(
@@ -134,12 +134,12 @@ impl Sequence {
         };
         self.chunks += 1;
         self.root.update(&chunk.hash);
-        Ok(piece)
+        Ok(parsed)
     }
 
     /// Whether the trailer was made or accepted.
     pub(super) fn is_complete(&self) -> bool {
-        self.ended
+        self.is_finished
     }
 
     fn count(&mut self, chunk: SnapshotChunk) -> SnapshotChunk {
@@ -169,7 +169,7 @@ fn decode_header(content: &[u8]) -> Result<Header, Error> {
         )));
     }
     Ok(Header {
-        applied: content.applied.map(|(index, id)| LogMark {
+        applied: content.applied.map(|(index, id)| LogPosition {
             index,
             id: id.into(),
         }),

@@ -11,9 +11,11 @@ use bytes::Bytes;
 
 use tidegate_state::Hash;
 
-use super::chunk::{Header, Piece, SNAPSHOT_CHUNK_BYTES_MAX, Sequence, SnapshotChunk, corrupt};
+use super::chunk::{
+    ChunkContent, ChunkSequence, Header, SNAPSHOT_CHUNK_BYTES_MAX, SnapshotChunk, corrupt,
+};
 use crate::{
-    Error, LogMark, durable,
+    Error, LogPosition, durable,
     files::{Files, NewFile, StoredFile},
 };
 
@@ -28,7 +30,7 @@ pub struct RaftSnapshot {
     path: PathBuf,
     file: Arc<dyn StoredFile>,
     header: Header,
-    /// Until it is published; who drops it before wants it no more.
+    /// Removes the file on drop unless it was published.
     _partial: Option<Arc<PartialFile>>,
 }
 
@@ -48,7 +50,7 @@ impl RaftSnapshot {
         let file = files.open(path)?;
         let mut chunks = SnapshotChunks::new(path.to_owned(), Arc::clone(&file))?;
         match chunks.read()? {
-            Some((_, Piece::Header(header))) => Ok(Self {
+            Some((_, ChunkContent::Header(header))) => Ok(Self {
                 path: path.to_owned(),
                 file,
                 header,
@@ -60,7 +62,7 @@ impl RaftSnapshot {
 
     /// The last log position the snapshot covers; none for an empty state.
     #[must_use]
-    pub fn applied(&self) -> Option<&LogMark> {
+    pub fn applied(&self) -> Option<&LogPosition> {
         self.header.applied.as_ref()
     }
 
@@ -70,10 +72,10 @@ impl RaftSnapshot {
         self.header.membership.as_ref()
     }
 
-    /// Its length in bytes.
+    /// Returns its length in bytes.
     ///
     /// # Errors
-    /// Fails when the file cannot be asked.
+    /// Fails if the file's metadata cannot be read.
     pub fn size(&self) -> Result<u64, Error> {
         let size = self.file.size();
         size.map_err(durable::file_error("inspect", &self.path))
@@ -95,8 +97,8 @@ impl RaftSnapshot {
         &self.path
     }
 
-    /// The same under the name it was published by.
-    pub(super) fn at(self, path: PathBuf) -> Self {
+    /// Returns the same snapshot under its published path.
+    pub(super) fn with_path(self, path: PathBuf) -> Self {
         Self {
             path,
             _partial: None,
@@ -110,7 +112,7 @@ pub struct SnapshotChunks {
     path: PathBuf,
     file: Arc<dyn StoredFile>,
     offset: u64,
-    sequence: Sequence,
+    sequence: ChunkSequence,
     failed: bool,
 }
 
@@ -137,13 +139,13 @@ impl SnapshotChunks {
             path,
             file,
             offset,
-            sequence: Sequence::default(),
+            sequence: ChunkSequence::default(),
             failed: false,
         })
     }
 
-    /// The next chunk with its meaning; none behind the trailer.
-    pub(super) fn read(&mut self) -> Result<Option<(SnapshotChunk, Piece)>, Error> {
+    /// Reads the next chunk and its content. Returns `None` after the trailer.
+    pub(super) fn read(&mut self) -> Result<Option<(SnapshotChunk, ChunkContent)>, Error> {
         if self.sequence.is_complete() {
             return Ok(None);
         }
@@ -161,8 +163,8 @@ impl SnapshotChunks {
             data: data.into(),
             hash,
         };
-        let piece = self.sequence.accept(&chunk)?;
-        Ok(Some((chunk, piece)))
+        let content = self.sequence.accept(&chunk)?;
+        Ok(Some((chunk, content)))
     }
 
     fn fill(&mut self, buffer: &mut [u8]) -> Result<(), Error> {
@@ -187,7 +189,7 @@ impl Iterator for SnapshotChunks {
     }
 }
 
-/// The name of a file until it is published, which is by another one. Removed when nobody needs it.
+/// The temporary path of an unpublished file, removed on drop.
 struct PartialFile {
     files: Arc<dyn Files>,
     path: PathBuf,
@@ -196,7 +198,7 @@ struct PartialFile {
 impl Drop for PartialFile {
     fn drop(&mut self) {
         if let Err(error) = self.files.remove(&self.path) {
-            tracing::warn!(%error, "unfinished raft snapshot not removed");
+            tracing::warn!(%error, "cannot remove an unfinished raft snapshot");
         }
     }
 }
@@ -205,16 +207,20 @@ impl Drop for PartialFile {
 pub(super) struct FileWriter {
     file: Box<dyn NewFile>,
     partial: PartialFile,
-    room: u64,
+    bytes_left: u64,
 }
 
 impl FileWriter {
-    /// The file takes `room` bytes at most.
-    pub(super) fn create(files: Arc<dyn Files>, path: PathBuf, room: u64) -> Result<Self, Error> {
+    /// Creates a file limited to `bytes_max` bytes.
+    pub(super) fn create(
+        files: Arc<dyn Files>,
+        path: PathBuf,
+        bytes_max: u64,
+    ) -> Result<Self, Error> {
         let mut writer = Self {
             file: files.create(&path)?,
             partial: PartialFile { files, path },
-            room,
+            bytes_left: bytes_max,
         };
         writer.write(MAGIC)?;
         Ok(writer)
@@ -241,12 +247,12 @@ impl FileWriter {
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        let left = self.room.checked_sub(bytes.len() as u64);
+        let left = self.bytes_left.checked_sub(bytes.len() as u64);
         let written = match left {
             Some(_) => self.file.write(bytes),
             None => Err(io::ErrorKind::StorageFull.into()),
         };
-        self.room = left.unwrap_or_default();
+        self.bytes_left = left.unwrap_or_default();
         written.map_err(durable::file_error("write", &self.partial.path))
     }
 }
@@ -257,7 +263,7 @@ impl FileWriter {
 /// installed.
 pub struct IncomingSnapshot {
     writer: FileWriter,
-    sequence: Sequence,
+    sequence: ChunkSequence,
     bytes_left: u64,
 }
 
@@ -278,16 +284,16 @@ impl IncomingSnapshot {
     ) -> Result<Self, Error> {
         Ok(Self {
             writer: FileWriter::create(files, path, u64::MAX)?,
-            sequence: Sequence::default(),
+            sequence: ChunkSequence::default(),
             bytes_left: bytes_max,
         })
     }
 
-    /// Takes the next chunk.
+    /// Adds the next chunk.
     ///
     /// # Errors
-    /// [`Error::Corrupt`] when it is damaged, out of order or over the size limit;
-    /// [`Error::File`] when it cannot be written.
+    /// [`Error::Corrupt`] if it is corrupt, out of order or over the size limit; [`Error::File`] if
+    /// it cannot be written.
     pub fn push(&mut self, chunk: &SnapshotChunk) -> Result<(), Error> {
         self.bytes_left = self
             .bytes_left
@@ -300,7 +306,7 @@ impl IncomingSnapshot {
     /// Makes the snapshot durable.
     ///
     /// # Errors
-    /// [`Error::Corrupt`] when chunks are missing, [`Error::File`] when the disk refuses.
+    /// [`Error::Corrupt`] if chunks are missing, [`Error::File`] on an I/O error.
     pub fn finish(self) -> Result<RaftSnapshot, Error> {
         if !self.sequence.is_complete() {
             return Err(corrupt("the last chunk is missing"));

@@ -64,11 +64,11 @@ impl Decoder {
         Ok(Some(Record { table, key, value }))
     }
 
-    /// Fails when a record was cut off.
+    /// Fails if a record is truncated.
     pub(super) fn finish(&self) -> Result<(), Error> {
         if self.buffer.is_empty() {
             return Ok(());
         }
-        Err(corrupt("the last record is cut off"))
+        Err(corrupt("the last record is truncated"))
     }
 }

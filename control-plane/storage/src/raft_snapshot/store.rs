@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 
 use super::{
     IncomingSnapshot, RaftSnapshot,
-    chunk::{Header, Piece, SNAPSHOT_CHUNK_BYTES_MAX, Sequence, corrupt},
+    chunk::{ChunkContent, ChunkSequence, Header, SNAPSHOT_CHUNK_BYTES_MAX, corrupt},
     file::FileWriter,
     record,
 };
@@ -41,10 +41,10 @@ struct Shared {
     partial_count: AtomicU64,
     /// Length of the newest complete snapshot.
     newest_bytes: AtomicU64,
-    /// Held while files get and lose their names.
-    naming: Mutex<()>,
-    /// Held while a damaged snapshot is replaced.
-    mending: Mutex<()>,
+    /// Held while files are renamed or removed.
+    rename_lock: Mutex<()>,
+    /// Held while a corrupt snapshot is rebuilt.
+    rebuild_lock: Mutex<()>,
 }
 
 impl SnapshotStore {
@@ -72,18 +72,18 @@ impl SnapshotStore {
                 state,
                 partial_count: AtomicU64::new(0),
                 newest_bytes: AtomicU64::new(0),
-                naming: Mutex::new(()),
-                mending: Mutex::new(()),
+                rename_lock: Mutex::new(()),
+                rebuild_lock: Mutex::new(()),
             }),
         })
     }
 
-    /// The newest complete snapshot.
+    /// Returns the newest complete snapshot.
     ///
     /// # Errors
-    /// Fails when the file cannot be read or its header is damaged.
+    /// Fails if the file cannot be read or its header is corrupt.
     pub fn current(&self) -> Result<Option<RaftSnapshot>, Error> {
-        let _naming = self.shared.naming.lock();
+        let _guard = self.shared.rename_lock.lock();
         let Shared {
             files, directory, ..
         } = &*self.shared;
@@ -104,17 +104,17 @@ impl SnapshotStore {
         self.shared.newest_bytes.load(Ordering::Relaxed)
     }
 
-    /// Writes the state as `view` shows it to a new snapshot of at most `room` bytes, which becomes the current one
-    /// unless a newer one came meanwhile.
+    /// Writes `view` to a new snapshot of at most `bytes_max` bytes. It becomes the current one
+    /// unless a newer one arrived meanwhile.
     ///
-    /// Takes as long as reading the whole state does; commits go on meanwhile.
+    /// Reads the whole state; commits continue meanwhile.
     ///
     /// # Errors
     /// Fails when the state cannot be read or the file not written; see [`Error::is_storage_full`].
-    pub fn build(&self, view: &StateView, room: u64) -> Result<RaftSnapshot, Error> {
+    pub fn build(&self, view: &StateView, bytes_max: u64) -> Result<RaftSnapshot, Error> {
         let files = Arc::clone(&self.shared.files);
-        let mut writer = FileWriter::create(files, self.partial_path(), room)?;
-        let mut sequence = Sequence::default();
+        let mut writer = FileWriter::create(files, self.partial_path(), bytes_max)?;
+        let mut sequence = ChunkSequence::default();
         let header = Header {
             applied: view.applied()?,
             membership: view.membership()?,
@@ -124,9 +124,9 @@ impl SnapshotStore {
         view.for_each(&mut |table, key, value| {
             record::encode(&mut records, table, key, value)?;
             let mut rest = records.as_slice();
-            while let Some((chunk, behind)) = rest.split_at_checked(RECORD_BYTES_MAX) {
+            while let Some((chunk, tail)) = rest.split_at_checked(RECORD_BYTES_MAX) {
                 writer.chunk(&sequence.records(chunk))?;
-                rest = behind;
+                rest = tail;
             }
             let written = records.len() - rest.len();
             records.drain(..written);
@@ -139,16 +139,17 @@ impl SnapshotStore {
         self.publish(writer.finish()?)
     }
 
-    /// Replaces a snapshot that turned out to be damaged by one of the present state, of at most `room` bytes. Does
-    /// nothing while another call does so.
+    /// Replaces a corrupt snapshot with one of the current state, of at most `bytes_max` bytes.
+    /// Does nothing if a rebuild is already running.
     ///
     /// # Errors
     /// As [`SnapshotStore::build`].
-    pub fn mend(&self, room: u64) -> Result<(), Error> {
-        let Some(_only) = self.shared.mending.try_lock() else {
+    pub fn rebuild(&self, bytes_max: u64) -> Result<(), Error> {
+        let Some(_only) = self.shared.rebuild_lock.try_lock() else {
             return Ok(());
         };
-        self.build(&self.shared.state.snapshot(), room).map(drop)
+        self.build(&self.shared.state.snapshot(), bytes_max)
+            .map(drop)
     }
 
     /// Starts to receive a snapshot of at most `bytes_max` bytes from another node.
@@ -160,21 +161,21 @@ impl SnapshotStore {
         IncomingSnapshot::create(files, self.partial_path(), bytes_max)
     }
 
-    /// Replaces the whole state by `snapshot`, which also becomes the current snapshot.
+    /// Replaces the whole state with `snapshot`, which also becomes the current snapshot.
     ///
     /// Every chunk is verified before anything changes. A crash at any point leaves the old state
-    /// or the new one: when it comes between the two renames, the next start finds a snapshot
-    /// newer than the state and has to install it. Not to be called while commits are made.
+    /// or the new one: after a crash between the two renames, the next start finds a snapshot newer
+    /// than the state and must install it. Must not run concurrently with commits.
     ///
     /// # Errors
-    /// [`Error::Corrupt`] when the snapshot is damaged: nothing has changed. Any other error may come after
-    /// the new state took over on disk, so the process should end and start again.
+    /// [`Error::Corrupt`] if the snapshot is corrupt, in which case nothing has changed. Any other
+    /// error may occur after the new state was activated on disk, so the process should restart.
     pub fn install(&self, snapshot: RaftSnapshot) -> Result<(), Error> {
         let mut replacement = self.shared.state.replace()?;
         let mut decoder = record::Decoder::default();
         let mut chunks = snapshot.chunks()?;
-        while let Some((_, piece)) = chunks.read()? {
-            let Piece::Records(bytes) = piece else {
+        while let Some((_, content)) = chunks.read()? {
+            let ChunkContent::Records(bytes) = content else {
                 continue;
             };
             decoder.feed(&bytes);
@@ -191,12 +192,12 @@ impl SnapshotStore {
         crash_point::reach("sealed");
         self.publish(snapshot)?;
         crash_point::reach("published");
-        sealed.take_over()
+        sealed.activate()
     }
 
-    /// Gives a complete file its name and removes older ones.
+    /// Renames a complete file to its final name and removes older ones.
     fn publish(&self, snapshot: RaftSnapshot) -> Result<RaftSnapshot, Error> {
-        let _naming = self.shared.naming.lock();
+        let _guard = self.shared.rename_lock.lock();
         let Shared {
             files, directory, ..
         } = &*self.shared;
@@ -210,14 +211,14 @@ impl SnapshotStore {
         for older in complete {
             files.remove(&older)?;
         }
-        // A snapshot built slowly may be older than one installed meanwhile; its open file stays
-        // readable although its name is gone.
+        // A slowly built snapshot may be older than one installed meanwhile. Its open file stays
+        // readable after it is unlinked.
         tracing::debug!(path = %newest.display(), "current raft snapshot");
         if newest == path {
             let bytes = snapshot.size()?;
             self.shared.newest_bytes.store(bytes, Ordering::Relaxed);
         }
-        Ok(snapshot.at(path))
+        Ok(snapshot.with_path(path))
     }
 
     fn partial_path(&self) -> PathBuf {

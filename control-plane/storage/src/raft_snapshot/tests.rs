@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use tidegate_state::{StateReader, Table, Write};
 
 use super::{RaftSnapshot, SNAPSHOT_CHUNK_BYTES_MAX, SnapshotChunk, SnapshotStore, record};
-use crate::{Commit, Error, LogMark, StateDb, crash_point};
+use crate::{Commit, Error, LogPosition, StateDb, crash_point};
 
 /// One node's state and snapshots.
 struct Node {
@@ -29,7 +29,7 @@ impl Node {
         }];
         let commit = Commit {
             writes: &writes,
-            applied: &mark(index),
+            applied: &position(index),
             membership: Some(b"members"),
         };
         self.state.commit(commit).unwrap();
@@ -49,8 +49,8 @@ impl Node {
     }
 }
 
-fn mark(index: u64) -> LogMark {
-    LogMark {
+fn position(index: u64) -> LogPosition {
+    LogPosition {
         index,
         id: Bytes::from(format!("id {index}")),
     }
@@ -86,14 +86,14 @@ fn an_installed_snapshot_equals_its_source_for_every_clone() {
     follower.snapshots.install(received).unwrap();
 
     assert_eq!(clone.digest().unwrap(), leader.state.digest().unwrap());
-    assert_eq!(clone.applied().unwrap(), Some(mark(9)));
+    assert_eq!(clone.applied().unwrap(), Some(position(9)));
     assert_eq!(
         clone.membership().unwrap(),
         Some(Bytes::from_static(b"members"))
     );
     assert!(old_view.get(Table::Object, b"stale").unwrap().is_some());
     let current = follower.snapshots.current().unwrap().unwrap();
-    assert_eq!(current.applied(), Some(&mark(9)));
+    assert_eq!(current.applied(), Some(&position(9)));
     assert_eq!(chunks(&current), chunks(&leader.build()));
 
     follower.commit(10, "later", b"x".to_vec());
@@ -143,22 +143,22 @@ fn only_the_newest_snapshot_is_kept_and_older_handles_stay_readable() {
     node.snapshots.build(&view, u64::MAX).unwrap();
     assert_eq!(
         node.snapshots.current().unwrap().unwrap().applied(),
-        Some(&mark(2))
+        Some(&position(2))
     );
 }
 
 #[test]
-fn damaged_chunks_are_refused() {
+fn rejects_corrupt_chunks() {
     let directory = TempDir::new().unwrap();
     let good = chunks(&leader(&directory.path().join("leader")).build());
     let follower = Node::open(&directory.path().join("follower"));
-    let check = |case: &str, damage: &dyn Fn(&mut Vec<SnapshotChunk>)| {
+    let check = |case: &str, corrupt: &dyn Fn(&mut Vec<SnapshotChunk>)| {
         let mut chunks = good.clone();
-        damage(&mut chunks);
-        let refused = follower.receive(&chunks);
+        corrupt(&mut chunks);
+        let rejected = follower.receive(&chunks);
         assert!(
-            matches!(refused, Err(Error::Corrupt { .. })),
-            "{case}: {refused:?}"
+            matches!(rejected, Err(Error::Corrupt { .. })),
+            "{case}: {rejected:?}"
         );
     };
     check("nothing", &|chunks| chunks.clear());
@@ -191,7 +191,7 @@ fn damaged_chunks_are_refused() {
 }
 
 #[test]
-fn a_snapshot_over_the_size_limit_is_refused() {
+fn rejects_oversized_snapshot() {
     let directory = TempDir::new().unwrap();
     let good = chunks(&leader(&directory.path().join("leader")).build());
     let follower = Node::open(&directory.path().join("follower"));
@@ -207,7 +207,7 @@ fn a_snapshot_over_the_size_limit_is_refused() {
 }
 
 #[test]
-fn a_snapshot_that_nobody_installs_leaves_nothing_behind() {
+fn uninstalled_snapshot_is_removed() {
     let directory = TempDir::new().unwrap();
     let good = chunks(&leader(&directory.path().join("leader")).build());
     let follower = Node::open(&directory.path().join("follower"));
@@ -226,7 +226,7 @@ fn a_snapshot_that_nobody_installs_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_snapshot_takes_no_more_room_than_it_is_given() {
+fn build_respects_size_limit() {
     let directory = TempDir::new().unwrap();
     let node = leader(directory.path());
     let first = node.build();
@@ -236,7 +236,7 @@ fn a_snapshot_takes_no_more_room_than_it_is_given() {
     let full = node.snapshots.build(&view, room).unwrap_err();
     assert!(full.is_storage_full(), "{full:?}");
     let current = node.snapshots.current().unwrap().unwrap();
-    assert_eq!(current.applied(), Some(&mark(9)));
+    assert_eq!(current.applied(), Some(&position(9)));
     let files = fs::read_dir(directory.path().join("snapshots")).unwrap();
     assert_eq!(files.count(), 1);
     node.snapshots.build(&view, 2 * room).unwrap();
@@ -289,7 +289,7 @@ fn a_crash_while_installing_leaves_the_old_state_or_the_new_one() {
         ("published", false, true),
         ("renamed", true, true),
     ];
-    for (place, is_new, is_kept) in cases {
+    for (dir, is_new, is_kept) in cases {
         let directory = TempDir::new().unwrap();
         let follower = directory.path().join("follower");
         Node::open(&follower).commit(1, "old", b"state".to_vec());
@@ -300,10 +300,10 @@ fn a_crash_while_installing_leaves_the_old_state_or_the_new_one() {
                 "raft_snapshot::tests::child_that_crashes_while_it_installs",
             ])
             .env(DIRECTORY, directory.path())
-            .env(crash_point::VARIABLE, place)
+            .env(crash_point::VARIABLE, dir)
             .output()
             .unwrap();
-        assert_eq!(child.status.signal(), Some(6), "{place}: {child:?}");
+        assert_eq!(child.status.signal(), Some(6), "{dir}: {child:?}");
 
         let node = Node::open(&follower);
         let new = Node::open(&directory.path().join("leader"))
@@ -311,15 +311,15 @@ fn a_crash_while_installing_leaves_the_old_state_or_the_new_one() {
             .digest()
             .unwrap();
         let expected = if is_new { new } else { old };
-        assert_eq!(node.state.digest().unwrap(), expected, "{place}");
+        assert_eq!(node.state.digest().unwrap(), expected, "{dir}");
         assert_eq!(
             node.snapshots.current().unwrap().is_some(),
             is_kept,
-            "{place}"
+            "{dir}"
         );
         if let Some(kept) = node.snapshots.current().unwrap() {
             node.snapshots.install(kept).unwrap();
-            assert_eq!(node.state.digest().unwrap(), new, "{place}");
+            assert_eq!(node.state.digest().unwrap(), new, "{dir}");
         }
     }
 }

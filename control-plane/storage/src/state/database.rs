@@ -10,7 +10,7 @@ use super::{
     tables::{Replacement, Tables},
     view::StateView,
 };
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// What applying a run of log entries changes, committed as one.
 #[derive(Debug, Clone, Copy)]
@@ -18,7 +18,7 @@ pub struct Commit<'a> {
     /// Changes of the tables, in order; a later one for the same key wins.
     pub writes: &'a [Write],
     /// The last entry that was applied.
-    pub applied: &'a LogMark,
+    pub applied: &'a LogPosition,
     /// The membership, when one of the entries changed it; opaque here.
     pub membership: Option<&'a [u8]>,
 }
@@ -41,13 +41,12 @@ impl fmt::Debug for StateDb {
 }
 
 impl StateDb {
-    /// Opens the tables below `directory`, creating empty ones when there are none.
+    /// Opens the tables under `directory`, creating empty ones if there are none.
     ///
-    /// Finishes or undoes an installation that a crash interrupted.
+    /// Completes or rolls back an installation that a crash interrupted.
     ///
     /// # Errors
-    /// When the directory is in use by another process or cannot be written, or the tables are
-    /// damaged.
+    /// Fails if the directory is in use or not writable, or the tables are corrupt.
     pub fn open(directory: &Path) -> Result<Self, Error> {
         Ok(Self::on(Arc::new(RocksTables::open(directory)?)))
     }
@@ -56,7 +55,7 @@ impl StateDb {
         Self { tables }
     }
 
-    /// A view of this moment that later commits and installations do not change.
+    /// Returns a point-in-time view, unaffected by later commits and installations.
     #[must_use]
     pub fn snapshot(&self) -> StateView {
         StateView {
@@ -64,28 +63,28 @@ impl StateDb {
         }
     }
 
-    /// Commits one batch without an fsync: after a power cut the log applies it again.
+    /// Commits one batch without an fsync; after a power cut it is replayed from the log.
     ///
     /// Only one caller may commit at a time, and not during an installation.
     ///
     /// # Errors
-    /// Any error leaves open whether the batch is on disk: the process must end.
+    /// After any error the batch may or may not be on disk, and the process must abort.
     pub fn commit(&self, commit: Commit<'_>) -> Result<(), Error> {
         self.tables.commit(commit)
     }
 
-    /// Makes every commit so far durable and returns the last position it covers.
+    /// Makes every commit so far durable and returns the last position covered.
     ///
     /// # Errors
-    /// Any error leaves open what is on disk: the process must end.
-    pub fn sync(&self) -> Result<Option<LogMark>, Error> {
+    /// After any error the disk state is unknown, and the process must abort.
+    pub fn sync(&self) -> Result<Option<LogPosition>, Error> {
         let applied = self.tables.applied()?;
         self.tables.sync()?;
         Ok(applied)
     }
 
-    /// Cancels reads of the whole state with [`Error::Interrupted`], now and later. A process that stops would otherwise wait for
-    /// a Raft snapshot that nobody needs any more.
+    /// Cancels current and future full-state scans with [`Error::Interrupted`], so that shutdown
+    /// does not wait for a Raft snapshot that is no longer needed.
     pub fn interrupt(&self) {
         self.tables.interrupt();
     }
@@ -94,7 +93,7 @@ impl StateDb {
     ///
     /// # Errors
     /// Fails when the database cannot be read.
-    pub fn applied(&self) -> Result<Option<LogMark>, Error> {
+    pub fn applied(&self) -> Result<Option<LogPosition>, Error> {
         self.tables.applied()
     }
 

@@ -35,10 +35,10 @@ pub(crate) fn number(table: Table) -> u8 {
 }
 
 /// The table with a number, none for a number of a newer release.
-pub(crate) fn table(wanted: u8) -> Option<Table> {
+pub(crate) fn table(table_number: u8) -> Option<Table> {
     Table::ALL
         .into_iter()
-        .find(|table| number(*table) == wanted)
+        .find(|table| number(*table) == table_number)
 }
 
 pub(super) fn database_options() -> Options {
@@ -75,7 +75,8 @@ fn family_options(name: &str, cache: &Cache) -> Options {
     let mut options = Options::default();
     options.set_block_based_table_factory(&blocks);
     options.set_compression_type(DBCompressionType::Lz4);
-    // History is long and seldom read. Elsewhere every look-up that misses the cache would wait for the tighter packing.
+    // History is large and seldom read. In other tables the stronger compression would slow every
+    // cache miss.
     if [Table::Deployment.name(), Table::Event.name()].contains(&name) {
         options.set_bottommost_compression_type(DBCompressionType::Zstd);
     }

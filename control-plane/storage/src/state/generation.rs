@@ -39,7 +39,7 @@ impl Drop for Directory {
             && let Err(error) = durable::remove_tree(&self.path)
         {
             // The next start tries again.
-            tracing::warn!(%error, "old state directory not removed");
+            tracing::warn!(%error, "cannot remove the old state directory");
         }
     }
 }
@@ -82,7 +82,7 @@ impl Generation {
         self.is_interrupted.load(Ordering::Relaxed)
     }
 
-    /// Lets the files go once nobody reads them any more.
+    /// Marks the directory for removal once its last reader is dropped.
     pub(super) fn retire(&self) {
         self.directory.obsolete.store(true, Ordering::Release);
     }

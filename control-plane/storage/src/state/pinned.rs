@@ -1,4 +1,4 @@
-//! A pinned moment of one generation.
+//! A RocksDB snapshot of one generation.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::{
     read,
     tables::{AppliedReader, TablesView, Visit},
 };
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 self_cell!(
     struct Pinned {
@@ -23,9 +23,9 @@ self_cell!(
     }
 );
 
-/// One generation as it was at one moment.
+/// One generation at a point in time.
 pub(super) struct PinnedGeneration {
-    /// Options of reads that see that moment.
+    /// Read options bound to the snapshot.
     reads: ReadOptions,
     pinned: Pinned,
 }
@@ -50,7 +50,7 @@ impl PinnedGeneration {
     }
 }
 
-/// New options of reads that see a pinned moment.
+/// Creates read options bound to a snapshot.
 fn options(pinned: &Pinned) -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_snapshot(pinned.borrow_dependent());
@@ -58,9 +58,9 @@ fn options(pinned: &Pinned) -> ReadOptions {
 }
 
 impl AppliedReader for PinnedGeneration {
-    fn applied(&self) -> Result<Option<LogMark>, Error> {
+    fn applied(&self) -> Result<Option<LogPosition>, Error> {
         let value = self.raft_value(families::APPLIED)?;
-        value.as_ref().map(LogMark::decode).transpose()
+        value.as_ref().map(LogPosition::decode).transpose()
     }
 
     fn membership(&self) -> Result<Option<Bytes>, Error> {

@@ -1,4 +1,4 @@
-//! Reads of one database, of its present or of a pinned moment.
+//! Reads from one database, either current or at a snapshot.
 
 use bytes::Bytes;
 use rocksdb::{DB, ReadOptions};
@@ -8,9 +8,9 @@ use super::{
     families,
     generation::{family, table_family},
 };
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
-/// One ordered read of keys that start with `prefix`, strictly behind `after`.
+/// An ordered scan of keys that start with `prefix`, strictly after `after`.
 pub(super) struct Scan<'a> {
     pub(super) table: Table,
     pub(super) prefix: &'a [u8],
@@ -18,7 +18,7 @@ pub(super) struct Scan<'a> {
     pub(super) limit: usize,
 }
 
-/// `options` are those of all single reads of one moment: to make them takes longer than some of the reads.
+/// `options` is shared between point reads, since creating it costs more than some reads.
 pub(super) fn get(
     db: &DB,
     options: &ReadOptions,
@@ -55,10 +55,10 @@ pub(super) fn scan(
     Ok(found)
 }
 
-pub(super) fn applied(db: &DB) -> Result<Option<LogMark>, Error> {
+pub(super) fn applied(db: &DB) -> Result<Option<LogPosition>, Error> {
     let value = db.get_cf(&family(db, families::RAFT)?, families::APPLIED)?;
     value
-        .map(|value| LogMark::decode(&value.into()))
+        .map(|value| LogPosition::decode(&value.into()))
         .transpose()
 }
 
@@ -68,7 +68,7 @@ pub(super) fn membership(db: &DB) -> Result<Option<Bytes>, Error> {
         .map(Bytes::from))
 }
 
-/// The smallest key that sorts behind every key starting with `prefix`; none if there is none.
+/// Returns the smallest key greater than every key with `prefix`, if there is one.
 fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|byte| *byte != u8::MAX)?;
     let mut end = prefix.get(..=last)?.to_vec();

@@ -1,9 +1,9 @@
-//! Filling all tables anew, from what is no Raft snapshot.
+//! Replacing all tables from a source other than a Raft snapshot, such as a backup.
 
 use std::fmt;
 
 use super::{StateDb, families, tables::Replacement};
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// Tables that are being filled and will replace the present ones.
 ///
@@ -31,10 +31,10 @@ impl StateDb {
 }
 
 impl Refill<'_> {
-    /// Adds one record; `number` is the table's number in digests.
+    /// Adds one record. `number` is the table's number in digests.
     ///
     /// # Errors
-    /// Fails when a newer release wrote the record, or the disk refuses.
+    /// Fails if a newer release wrote the record, or on an I/O error.
     pub fn put(&mut self, number: u8, key: &[u8], value: &[u8]) -> Result<(), Error> {
         let table = families::table(number).ok_or_else(|| {
             Error::corrupt(
@@ -45,13 +45,13 @@ impl Refill<'_> {
         self.tables.put(table, key, value)
     }
 
-    /// Makes the new tables the present ones, durably. Not to be called while commits are made.
+    /// Durably activates the new tables. Must not run concurrently with commits.
     ///
     /// # Errors
-    /// After an error the process should end and start again.
-    pub fn finish(self, applied: &LogMark, membership: &[u8]) -> Result<(), Error> {
+    /// After an error the process should restart.
+    pub fn finish(self, applied: &LogPosition, membership: &[u8]) -> Result<(), Error> {
         self.tables
             .seal(Some(applied), Some(membership))?
-            .take_over()
+            .activate()
     }
 }

@@ -20,7 +20,7 @@ use super::{
     rocks::RocksTables,
     tables::{Replacement, SealedReplacement},
 };
-use crate::{Error, LogMark, durable};
+use crate::{Error, LogPosition, durable};
 
 /// Bytes gathered before they are written.
 const BATCH_BYTES: usize = 4 << 20;
@@ -72,7 +72,7 @@ impl<'a> Replacement<'a> for RocksReplacement<'a> {
 
     fn seal(
         mut self: Box<Self>,
-        applied: Option<&LogMark>,
+        applied: Option<&LogPosition>,
         membership: Option<&[u8]>,
     ) -> Result<Box<dyn SealedReplacement + 'a>, Error> {
         if let Some(applied) = applied {
@@ -118,7 +118,7 @@ struct SealedGeneration<'a> {
 }
 
 impl SealedReplacement for SealedGeneration<'_> {
-    fn take_over(self: Box<Self>) -> Result<(), Error> {
+    fn activate(self: Box<Self>) -> Result<(), Error> {
         let tables = self.tables;
         let number = tables.current.read().number() + 1;
         durable::rename(

@@ -17,7 +17,7 @@ use super::{
     read,
     tables::{AppliedReader, Replacement, Tables, TablesView},
 };
-use crate::{Error, LogMark, durable};
+use crate::{Error, LogPosition, durable};
 
 pub(super) struct RocksTables {
     pub(super) directory: PathBuf,
@@ -68,7 +68,7 @@ impl Tables for RocksTables {
 }
 
 impl AppliedReader for RocksTables {
-    fn applied(&self) -> Result<Option<LogMark>, Error> {
+    fn applied(&self) -> Result<Option<LogPosition>, Error> {
         read::applied(self.current().db())
     }
 

@@ -1,15 +1,15 @@
-//! The seam between the replicated tables and the database that holds them.
+//! Storage backend of the replicated tables.
 
 use bytes::Bytes;
 use tidegate_state::{StateReader, Table};
 
 use super::Commit;
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// Reads the tables, and how far the log is applied to them.
 pub(crate) trait AppliedReader: StateReader + Send + Sync {
     /// The last applied position; none in an empty database.
-    fn applied(&self) -> Result<Option<LogMark>, Error>;
+    fn applied(&self) -> Result<Option<LogPosition>, Error>;
 
     /// The membership at that position; opaque here.
     fn membership(&self) -> Result<Option<Bytes>, Error>;
@@ -17,7 +17,7 @@ pub(crate) trait AppliedReader: StateReader + Send + Sync {
 
 /// Holds the tables of one node; reads see the newest commit.
 pub(crate) trait Tables: AppliedReader {
-    /// Pins this moment: later commits and replacements do not change what the view reads.
+    /// Returns a point-in-time view, unaffected by later commits and replacements.
     fn view(&self) -> Box<dyn TablesView>;
 
     /// Commits one batch, not necessarily durably.
@@ -50,13 +50,13 @@ pub(crate) trait Replacement<'a> {
     /// Makes the new tables durable; the old ones still serve, also after a crash.
     fn seal(
         self: Box<Self>,
-        applied: Option<&LogMark>,
+        applied: Option<&LogPosition>,
         membership: Option<&[u8]>,
     ) -> Result<Box<dyn SealedReplacement + 'a>, Error>;
 }
 
-/// Complete and durable tables that wait to take over.
+/// Complete, durable tables that are ready to be activated.
 pub(crate) trait SealedReplacement {
-    /// Makes the new tables the present ones, also for whoever holds the old handle.
-    fn take_over(self: Box<Self>) -> Result<(), Error>;
+    /// Activates the new tables, also for existing handles.
+    fn activate(self: Box<Self>) -> Result<(), Error>;
 }

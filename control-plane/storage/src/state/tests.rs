@@ -5,14 +5,14 @@ use tempfile::TempDir;
 use tidegate_state::{StateReader, Table, Write};
 
 use super::{Commit, StateDb};
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 fn open(directory: &Path) -> StateDb {
     StateDb::open(directory).unwrap()
 }
 
-fn mark(index: u64) -> LogMark {
-    LogMark {
+fn position(index: u64) -> LogPosition {
+    LogPosition {
         index,
         id: Bytes::from(format!("id {index}")),
     }
@@ -32,7 +32,7 @@ fn commit(state: &StateDb, index: u64, writes: &[Write]) {
     state
         .commit(Commit {
             writes,
-            applied: &mark(index),
+            applied: &position(index),
             membership,
         })
         .unwrap();
@@ -43,7 +43,7 @@ fn value(reader: &dyn StateReader, key: &str) -> Option<Bytes> {
 }
 
 #[test]
-fn reads_of_everything_end_when_the_process_is_to_stop() {
+fn interrupt_cancels_full_scans() {
     let directory = TempDir::new().unwrap();
     let state = open(directory.path());
     commit(&state, 7, &[put("a", "1")]);
@@ -66,16 +66,16 @@ fn data_position_and_membership_are_there_after_a_restart() {
 
     let state = open(directory.path());
     assert_eq!(value(&state, "a"), Some(Bytes::from_static(b"1")));
-    assert_eq!(state.applied().unwrap(), Some(mark(7)));
+    assert_eq!(state.applied().unwrap(), Some(position(7)));
     assert_eq!(
         state.membership().unwrap(),
         Some(Bytes::from_static(b"members"))
     );
-    assert_eq!(state.sync().unwrap(), Some(mark(7)));
+    assert_eq!(state.sync().unwrap(), Some(position(7)));
 }
 
 #[test]
-fn a_view_keeps_its_moment() {
+fn view_is_point_in_time() {
     let directory = TempDir::new().unwrap();
     let state = open(directory.path());
     commit(&state, 1, &[put("a", "old"), put("b", "old")]);
@@ -88,7 +88,7 @@ fn a_view_keeps_its_moment() {
 
     assert_eq!(value(&view, "a"), Some(Bytes::from_static(b"old")));
     assert_eq!(value(&view, "b"), Some(Bytes::from_static(b"old")));
-    assert_eq!(view.applied().unwrap(), Some(mark(1)));
+    assert_eq!(view.applied().unwrap(), Some(position(1)));
     assert_eq!(value(&state, "a"), Some(Bytes::from_static(b"new")));
     assert_eq!(value(&state, "b"), None);
 }

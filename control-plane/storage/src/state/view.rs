@@ -1,4 +1,4 @@
-//! A pinned moment of the tables.
+//! A point-in-time view of the tables.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use super::{
     families,
     tables::{TablesView, Visit},
 };
-use crate::{Error, LogMark};
+use crate::{Error, LogPosition};
 
 /// The tables as they were at one moment.
 ///
@@ -33,7 +33,7 @@ impl StateView {
     ///
     /// # Errors
     /// Fails when the database cannot be read.
-    pub fn applied(&self) -> Result<Option<LogMark>, Error> {
+    pub fn applied(&self) -> Result<Option<LogPosition>, Error> {
         self.tables.applied()
     }
 
@@ -53,7 +53,7 @@ impl StateView {
         let mut digest = Digest::default();
         self.for_each(&mut |number, key, value| {
             let table = families::table(number);
-            let table = table.ok_or_else(|| Error::corrupt("state", "a table without a name"))?;
+            let table = table.ok_or_else(|| Error::corrupt("state", "unknown table number"))?;
             digest.add(table, key, value);
             Ok(())
         })?;
@@ -72,7 +72,7 @@ impl StateView {
         let visited = self.for_each(&mut |table, key, value| {
             visit(table, key, value).map_err(|error| {
                 failure = Some(error);
-                Error::corrupt("state", "its visitor gave up")
+                Error::corrupt("state", "the visitor failed")
             })
         });
         match failure {

@@ -11,18 +11,18 @@ pub struct ExchangeLog {
     /// What the client sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entrypoint_request: Option<LoggedMessage>,
-    /// What the endpoint was sent.
+    /// The request sent to the endpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint_request: Option<LoggedMessage>,
-    /// What the endpoint answered.
+    /// The endpoint's response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint_response: Option<LoggedMessage>,
-    /// What the client was answered.
+    /// The response sent to the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entrypoint_response: Option<LoggedMessage>,
 }
 
-/// One logged message. Credentials in headers are hidden, masks of policies are applied.
+/// One logged message, with credential headers redacted and policy masks applied.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct LoggedMessage {
@@ -38,7 +38,7 @@ pub struct LoggedMessage {
     /// Headers by lower-case name, if they are logged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub headers: Option<BTreeMap<String, Vec<String>>>,
-    /// The beginning of the body, if it is logged and is text.
+    /// The start of the body, if it is logged and is text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
 }

@@ -1,12 +1,12 @@
-//! One JSON line per answered request, written by a thread of its own.
+//! Access log: one JSON line per completed request, written by a dedicated thread.
 //!
-//! A worker hands a finished [`AccessRecord`] over a bounded queue and goes on; when the writer is
+//! A worker pushes an [`AccessRecord`] to a bounded queue and continues; if the writer falls
 //! behind, records are dropped and counted. Records never hold keys, header values or bodies.
 
 mod messages;
 mod queue;
 mod record;
-mod share;
+mod sample_rate;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -15,5 +15,5 @@ pub use self::{
     messages::{ExchangeLog, LoggedMessage},
     queue::{AccessLog, AccessLogTarget, AccessLogWriter, Dropped},
     record::AccessRecord,
-    share::Share,
+    sample_rate::SampleRate,
 };

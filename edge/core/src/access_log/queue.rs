@@ -8,13 +8,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{record::AccessRecord, share::Share, writer};
+use super::{record::AccessRecord, sample_rate::SampleRate, writer};
 
-/// Records the queue holds: half a second of 100,000 requests a second would be more than a disk
-/// stall should cost in memory, a twentieth is a few megabytes.
+/// Queue capacity. At 100,000 requests a second this covers about a twentieth of a second, in a few
+/// megabytes; half a second would let a disk stall cost too much memory.
 const QUEUE_RECORDS_MAX: usize = 4096;
 
-/// How often a writer that has to end is looked at.
+/// Poll interval while waiting for the writer to exit.
 const JOIN_POLL: Duration = Duration::from_millis(10);
 
 /// Where records go.
@@ -27,20 +27,20 @@ pub enum AccessLogTarget {
     File(PathBuf),
 }
 
-/// The sending side, one clone per worker. The writer thread ends when the last clone is gone.
+/// The sending side, one clone per worker. The writer thread exits when the last clone is dropped.
 #[derive(Clone)]
 pub struct AccessLog {
     pub(super) records: SyncSender<Box<AccessRecord>>,
-    pub(super) share: Share,
+    pub(super) sample_rate: SampleRate,
 }
 
-/// The writer of an access log. Waits for the last records in [`AccessLogWriter::join`].
+/// Handle of the writer thread. [`AccessLogWriter::join`] waits for the last records.
 #[derive(Debug)]
 pub struct AccessLogWriter(thread::JoinHandle<()>);
 
-/// Why a record was not taken.
+/// The record was dropped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the access log is behind")]
+#[error("the access log queue is full or closed")]
 pub struct Dropped;
 
 impl AccessLog {
@@ -56,26 +56,29 @@ impl AccessLog {
             .spawn(move || writer::run(&queue, output))?;
         let log = AccessLog {
             records,
-            share: Share::ALL,
+            sample_rate: SampleRate::ALL,
         };
         Ok((log, AccessLogWriter(thread)))
     }
 
-    /// The same log with records of a share of the requests that were answered well. Errors always have one.
+    /// Sets the sample rate for successful requests. Errors are always logged.
     #[must_use]
-    pub fn with_share(self, share: Share) -> AccessLog {
-        AccessLog { share, ..self }
+    pub fn with_sample_rate(self, sample_rate: SampleRate) -> AccessLog {
+        AccessLog {
+            sample_rate,
+            ..self
+        }
     }
 
-    /// Which answered requests get a record.
-    pub fn share(&self) -> Share {
-        self.share
+    /// Returns the sample rate for successful requests.
+    pub fn sample_rate(&self) -> SampleRate {
+        self.sample_rate
     }
 
-    /// Hands a record to the writer; never blocks.
+    /// Queues a record for the writer; never blocks.
     ///
     /// # Errors
-    /// The queue is full or the writer is gone; the record is lost and should be counted.
+    /// The queue is full or the writer has exited; the record is lost and should be counted.
     pub fn record(&self, record: Box<AccessRecord>) -> Result<(), Dropped> {
         self.records.try_send(record).map_err(|error| match error {
             TrySendError::Full(_) | TrySendError::Disconnected(_) => Dropped,
@@ -84,19 +87,19 @@ impl AccessLog {
 }
 
 impl AccessLogWriter {
-    /// Waits until every record handed over is written. Call it when no [`AccessLog`] is left.
+    /// Waits until every queued record is written. Call it after dropping every [`AccessLog`].
     pub fn join(self) {
         if self.0.join().is_err() {
             tracing::error!("access log writer panicked");
         }
     }
 
-    /// The same, but no longer than `patience`: a thread that does not end keeps its [`AccessLog`].
-    pub fn join_within(self, patience: Duration) {
-        let deadline = Instant::now() + patience;
+    /// Like `join`, but waits at most `timeout`: a stuck thread never drops its [`AccessLog`].
+    pub fn join_timeout(self, timeout: Duration) {
+        let deadline = Instant::now() + timeout;
         while !self.0.is_finished() {
             if Instant::now() >= deadline {
-                return tracing::warn!("access log not closed: somebody still writes to it");
+                return tracing::warn!("access log not closed: it is still in use");
             }
             thread::sleep(JOIN_POLL);
         }

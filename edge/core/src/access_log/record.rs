@@ -1,4 +1,4 @@
-//! What is told about one request.
+//! The access-log record.
 
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
@@ -12,21 +12,21 @@ use super::messages::ExchangeLog;
 const TIMESTAMP: &[BorrowedFormatItem<'_>] =
     format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
 
-/// One answered request. Members that do not apply are left out of the line.
+/// One completed request. Fields that do not apply are omitted.
 ///
-/// The names follow the request metrics of Gravitee APIM 4.6, so that a pipeline
-/// made for them finds the same facts.
+/// The names follow the request metrics of Gravitee APIM 4.6, so that existing pipelines find the
+/// same fields.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct AccessRecord {
     /// When the request arrived, in milliseconds since 1970.
     #[serde(serialize_with = "write_timestamp")]
     pub timestamp: u64,
-    /// Id given by the edge.
+    /// ID assigned by the edge.
     pub request_id: String,
-    /// Id of the transaction: the client's, or the request id.
+    /// Transaction ID: the client's, or the request ID.
     pub transaction_id: String,
-    /// API id; `None` if no API answers the path.
+    /// API ID; `None` if no API matches the path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api_id: Option<Arc<str>>,
     /// API name.
@@ -50,10 +50,10 @@ pub struct AccessRecord {
     /// Kind of the plan's security (`API_KEY`, `KEY_LESS`); never the credential.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub security_type: Option<&'static str>,
-    /// Client id of the token that the client showed; never the token.
+    /// Client ID in the token that the client presented; never the token itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub security_token: Option<Arc<str>>,
-    /// Who the client acts for, as its token or a directory says.
+    /// The end user, according to the token or a directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<Arc<str>>,
     /// Request method.
@@ -69,7 +69,7 @@ pub struct AccessRecord {
     pub http_version: &'static str,
     /// `http` or `https`.
     pub scheme: &'static str,
-    /// Status sent to the client; 499 if it left before.
+    /// Status sent to the client; 499 if it disconnected first.
     pub status: u16,
     /// Client address, from `X-Forwarded-For` if present.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -85,19 +85,20 @@ pub struct AccessRecord {
     pub endpoint_response_time_ms: Option<f64>,
     /// Time from arrival to the response head.
     pub gateway_response_time_ms: f64,
-    /// The edge's own part of it.
+    /// Part of the response time spent in the edge.
     pub gateway_latency_ms: f64,
     /// Request body bytes announced by the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request_content_length: Option<u64>,
-    /// Response body bytes handed to the client.
+    /// Response body bytes sent to the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub response_content_length: Option<u64>,
-    /// Error key of a failure; `CLIENT_ABORTED_DURING_RESPONSE_ERROR` with the status that was sent
-    /// if the client left while it received the body.
+    /// Error key of a failure. If the client disconnected during the body, this is
+    /// `CLIENT_ABORTED_DURING_RESPONSE_ERROR` and the status is the one that was sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error_key: Option<String>,
-    /// What went wrong, for operators; without a key, what a policy found wrong and let pass.
+    /// Error details for operators. Without an error key, a problem that a policy detected but
+    /// allowed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error_message: Option<String>,
     /// Conditions that failed to evaluate and counted as false, each as `path: error`.
@@ -109,7 +110,7 @@ pub struct AccessRecord {
     /// Messages of the exchange, if the API logs them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<Box<ExchangeLog>>,
-    /// Id of the edge.
+    /// ID of the edge.
     pub gateway: Arc<str>,
 }
 

@@ -1,9 +1,9 @@
-//! What ends up in the file.
+//! Tests of the access-log file.
 
 use std::{fs, sync::Arc};
 
 use serde_json::Value;
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 
 use super::{AccessLog, AccessLogTarget, AccessRecord};
 
@@ -57,13 +57,13 @@ fn joining_waits_for_every_record() {
 }
 
 #[test]
-fn a_log_that_somebody_keeps_is_written_all_the_same() {
+fn writes_records_while_a_sender_is_held() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("access.log");
     let (log, writer) = AccessLog::start(AccessLogTarget::File(path.clone())).unwrap();
     log.record(record("/last")).unwrap();
-    writer.join_within(std::time::Duration::from_millis(100));
-    let deadline = std::time::Instant::now() + PATIENCE;
+    writer.join_timeout(std::time::Duration::from_millis(100));
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while lines(&path).is_empty() && std::time::Instant::now() < deadline {
         std::thread::yield_now();
     }
@@ -78,7 +78,7 @@ fn a_rotated_file_is_opened_again() {
     let (log, writer) = AccessLog::start(AccessLogTarget::File(path.clone())).unwrap();
     fs::rename(&path, &moved).unwrap();
     log.record(record("/before")).unwrap();
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while !path.exists() && std::time::Instant::now() < deadline {
         std::thread::yield_now();
     }
@@ -90,7 +90,7 @@ fn a_rotated_file_is_opened_again() {
 }
 
 #[test]
-fn a_missing_directory_is_an_error_at_the_start() {
+fn missing_directory_fails_start() {
     let path = std::path::PathBuf::from("/nonexistent/access.log");
     assert!(AccessLog::start(AccessLogTarget::File(path)).is_err());
 }
@@ -100,7 +100,7 @@ fn a_full_queue_drops_the_record_instead_of_waiting() {
     let (records, _queue) = std::sync::mpsc::sync_channel(1);
     let log = AccessLog {
         records,
-        share: super::Share::ALL,
+        sample_rate: super::SampleRate::ALL,
     };
     assert!(log.record(record("/1")).is_ok());
     assert!(log.record(record("/2")).is_err());

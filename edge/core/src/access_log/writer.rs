@@ -10,7 +10,7 @@ use std::{
 
 use super::{AccessLogTarget, AccessRecord};
 
-/// Bytes gathered before a write.
+/// Size of the write buffer.
 const BUFFER_BYTES: usize = 64 * 1024;
 
 /// Readable by the owner and its group: paths and addresses are personal data.
@@ -48,7 +48,7 @@ impl Output {
         writer.write_all(b"\n")
     }
 
-    /// Writes out what is gathered, then follows a file that was rotated away.
+    /// Flushes the buffer, then reopens the file if it was rotated.
     fn flush(&mut self) -> io::Result<()> {
         match self {
             Output::Stdout(writer) => writer.flush(),
@@ -76,20 +76,20 @@ fn open_file(path: &PathBuf) -> io::Result<BufWriter<File>> {
     Ok(BufWriter::with_capacity(BUFFER_BYTES, file))
 }
 
-/// Writes records until every sender is gone; flushes whenever the queue runs empty.
+/// Writes records until every sender is dropped; flushes whenever the queue is empty.
 pub(super) fn run(queue: &Receiver<Box<AccessRecord>>, mut output: Output) {
     let mut failing = false;
     while let Ok(first) = queue.recv() {
         let written = write_burst(queue, &first, &mut output);
-        // A full disk fails every burst: say so once, and once more when it is over.
+        // A full disk fails every burst: log once on failure and once on recovery.
         match written {
             Ok(()) if failing => {
                 failing = false;
-                tracing::info!("access log is written again");
+                tracing::info!("access log writes have resumed");
             }
             Err(error) if !failing => {
                 failing = true;
-                tracing::error!(%error, "access log cannot be written");
+                tracing::error!(%error, "cannot write the access log");
             }
             Ok(()) | Err(_) => {}
         }

@@ -11,11 +11,12 @@ use super::cycle::{Rotation, shuffled};
 pub enum Algorithm {
     /// One after the other, in definition order.
     RoundRobin,
-    /// Any, with equal chance.
+    /// Uniformly at random.
     Random,
-    /// Rounds over the endpoints that have weight left: 3:1 gives A B A A.
+    /// Cycles over the endpoints that have weight left: 3:1 yields A B A A.
     WeightedRoundRobin,
-    /// Any, without replacement: a cycle as long as the sum of weights holds each weight exactly.
+    /// At random without replacement: in a cycle as long as the sum of weights, each endpoint is
+    /// picked exactly its weight.
     WeightedRandom,
 }
 
@@ -23,7 +24,7 @@ pub enum Algorithm {
 #[derive(Debug)]
 pub struct Balancer {
     kind: Kind,
-    /// What each endpoint gets of the requests, compared with the others.
+    /// Effective weight of each endpoint.
     shares: Box<[u32]>,
     position: AtomicU64,
 }
@@ -106,7 +107,7 @@ impl Balancer {
     }
 
     /// The next endpoint that is usable; `None` if none is.
-    pub fn next_of(
+    pub fn next_usable(
         &self,
         random: &mut impl RngCore,
         is_usable: impl Fn(usize) -> bool,
@@ -117,12 +118,13 @@ impl Balancer {
                 return Some(next);
             }
         }
-        // Weights may lead to one that is down again and again. Its requests are for the others by their shares.
-        let (mut chosen, mut all) = (None, 0);
+        // The weights may keep selecting an endpoint that is down. Spread its requests over the
+        // others by weight.
+        let (mut chosen, mut total) = (None, 0);
         for (position, &share) in self.shares.iter().enumerate() {
             if is_usable(position) {
-                all += u64::from(share);
-                if scaled(random.next_u64(), all) < u64::from(share) {
+                total += u64::from(share);
+                if scaled(random.next_u64(), total) < u64::from(share) {
                     chosen = Some(position);
                 }
             }

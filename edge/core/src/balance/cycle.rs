@@ -1,16 +1,16 @@
 //! Closed forms of the weighted orders, so that a shared counter is all the state they need.
 
-/// The weighted round-robin order: in each round every endpoint with weight left gives one unit.
+/// Weighted round-robin order: each round picks once every endpoint that has weight left.
 #[derive(Debug)]
 pub(super) struct Rotation {
-    /// Stretches of rounds with the same members, in order.
-    stretches: Box<[Stretch]>,
+    /// Runs of rounds with the same members, in order.
+    segments: Box<[Segment]>,
     length: u64,
 }
 
 #[derive(Debug)]
-struct Stretch {
-    /// Position in the cycle behind the stretch.
+struct Segment {
+    /// Position in the cycle just past the segment.
     end: u64,
     /// Position in the cycle of its first pick.
     start: u64,
@@ -23,14 +23,14 @@ impl Rotation {
         let mut levels = weights.to_vec();
         levels.sort_unstable();
         levels.dedup();
-        let mut stretches = Vec::with_capacity(levels.len());
+        let mut segments = Vec::with_capacity(levels.len());
         let (mut floor, mut start) = (0, 0);
         for level in levels {
             let members: Box<[usize]> = (0..weights.len())
                 .filter(|&endpoint| weights[endpoint] >= level)
                 .collect();
             let end = start + (level - floor) * members.len() as u64;
-            stretches.push(Stretch {
+            segments.push(Segment {
                 end,
                 start,
                 members,
@@ -38,7 +38,7 @@ impl Rotation {
             (floor, start) = (level, end);
         }
         Self {
-            stretches: stretches.into(),
+            segments: segments.into(),
             length: start,
         }
     }
@@ -50,19 +50,19 @@ impl Rotation {
 
     /// The endpoint at a position below [`Rotation::length`].
     pub(super) fn at(&self, position: u64) -> usize {
-        let behind = self
-            .stretches
-            .partition_point(|stretch| stretch.end <= position);
-        self.stretches.get(behind).map_or(0, |stretch| {
-            let turn = (position - stretch.start) % stretch.members.len() as u64;
-            stretch.members[usize::try_from(turn).unwrap_or(0)]
+        let index = self
+            .segments
+            .partition_point(|segment| segment.end <= position);
+        self.segments.get(index).map_or(0, |segment| {
+            let turn = (position - segment.start) % segment.members.len() as u64;
+            segment.members[usize::try_from(turn).unwrap_or(0)]
         })
     }
 }
 
-/// Rounds of the shuffle. Six times the bits of the domain mix it well (Hoang, Morris, Rogaway,
-/// "An Enciphering Scheme Based on a Card Shuffle", 2012); 48 covers cycles of 256, and longer ones
-/// only lose evenness nobody could see.
+/// Rounds of the shuffle. Six times the bits of the domain mix it well (Hoang, Morris, Rogaway, "An
+/// Enciphering Scheme Based on a Card Shuffle", 2012); 48 covers cycles of 256, and longer ones
+/// lose only a negligible amount of uniformity.
 const SHUFFLE_ROUNDS: u64 = 48;
 
 /// Where `position` of `0..length` lands in a pseudo-random permutation chosen by `key`.

@@ -1,7 +1,7 @@
-//! Load balancing: which endpoint of a group is next.
+//! Load balancing: picks the next endpoint of a group.
 //!
-//! A balancer's position belongs to the whole edge, so all workers share it through one atomic; a
-//! list of one endpoint needs none. A new endpoint list is a new balancer that starts over.
+//! All workers of an edge share a balancer's position through one atomic; a single endpoint needs
+//! none. A new endpoint list gets a new balancer, which starts over.
 
 mod balancer;
 mod cycle;

@@ -48,7 +48,7 @@ fn round_robin_ignores_weights() {
 }
 
 #[test]
-fn weighted_round_robin_takes_one_unit_from_each_that_has_some_left() {
+fn weighted_round_robin_interleaves_by_weight() {
     for (weights, order) in [
         (&[3, 1][..], &[0, 1, 0, 0, 0, 1, 0, 0][..]),
         (&[1, 3], &[0, 1, 1, 1]),
@@ -95,7 +95,7 @@ fn random_reaches_every_endpoint_about_equally() {
 }
 
 #[test]
-fn what_was_for_an_endpoint_that_is_down_is_shared_by_weight() {
+fn down_endpoint_traffic_is_spread_by_weight() {
     let mut random = SmallRng::seed_from_u64(1);
     for (algorithm, expected) in [
         (Algorithm::RoundRobin, 2000),
@@ -105,7 +105,7 @@ fn what_was_for_an_endpoint_that_is_down_is_shared_by_weight() {
     ] {
         let balancer = Balancer::new(algorithm, &[100, 3, 1], 7);
         let picks: Vec<usize> = (0..4000)
-            .map_while(|_| balancer.next_of(&mut random, |position| position > 0))
+            .map_while(|_| balancer.next_usable(&mut random, |position| position > 0))
             .collect();
         let counts = counts(&picks, 3);
         assert_eq!((counts[0], counts[1] + counts[2]), (0, 4000));
@@ -113,7 +113,7 @@ fn what_was_for_an_endpoint_that_is_down_is_shared_by_weight() {
             counts[1].abs_diff(expected) < 200,
             "{algorithm:?}: {counts:?}"
         );
-        assert_eq!(balancer.next_of(&mut random, |_| false), None);
+        assert_eq!(balancer.next_usable(&mut random, |_| false), None);
     }
 }
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use tidegate_expression::{Scope, Text};
 use tidegate_model::{Api, ApiObject};
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 
 use super::{
-    NodeFacts, RefusedApi, Shared,
+    ApiRejection, NodeInfo, Shared,
     flows::{FlowContext, compile_flows},
-    metadata::{deploy_scope, facts_with_resources, stale_properties},
+    metadata::{deploy_scope, info_with_resources, stale_properties},
     plans::{compile_plans, is_served},
     scope::DeployScope,
     shared::ApiGroups,
@@ -25,7 +25,7 @@ use crate::{
 pub struct ApiContext<'a> {
     object: &'a ApiObject,
     api: &'a Api,
-    node: &'a NodeFacts,
+    node: &'a NodeInfo,
     groups: ApiGroups<'a>,
     trace: Option<&'a Arc<Recorder>>,
     scope: DeployScope,
@@ -37,7 +37,7 @@ impl<'a> ApiContext<'a> {
     pub fn new(
         object: &'a ApiObject,
         api: &'a Api,
-        node: &'a NodeFacts,
+        node: &'a NodeInfo,
         shared: &'a Shared,
         trace: Option<&'a Arc<Recorder>>,
     ) -> Self {
@@ -76,15 +76,15 @@ impl<'a> ApiContext<'a> {
     ///
     /// # Errors
     /// A resource is invalid.
-    pub fn metadata(&self) -> Result<Arc<ApiFacts>, RefusedApi> {
-        facts_with_resources(self.object, self.api, &self.scope)
+    pub fn metadata(&self) -> Result<Arc<ApiInfo>, ApiRejection> {
+        info_with_resources(self.object, self.api, &self.scope)
     }
 
     /// Compiles the plans that this edge serves, in the order of the definition.
     ///
     /// # Errors
     /// The security, the selection rule or a flow of a plan is invalid.
-    pub fn plans(&self, mode: FlowMode) -> Result<Vec<CompiledPlan>, RefusedApi> {
+    pub fn plans(&self, mode: FlowMode) -> Result<Vec<CompiledPlan>, ApiRejection> {
         compile_plans(&self.api.plans, mode, self.node, &self.flow_context())
     }
 
@@ -92,7 +92,7 @@ impl<'a> ApiContext<'a> {
     ///
     /// # Errors
     /// A selector or a step is invalid.
-    pub fn flows(&self, mode: FlowMode) -> Result<Flows, RefusedApi> {
+    pub fn flows(&self, mode: FlowMode) -> Result<Flows, ApiRejection> {
         compile_flows(&self.api.flows, "flows", mode, &self.flow_context())
     }
 

@@ -1,4 +1,4 @@
-//! Files of this node that configurations of policies name.
+//! Access to the local files that policy configurations refer to.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Flows of an API, a plan or the organisation, compiled.
+//! Compiles the flows of an API, a plan or the organisation.
 
 use std::sync::Arc;
 
@@ -11,23 +11,23 @@ use tidegate_policy::{Chain, CompileContext, Phase};
 
 use super::{
     files::NodeFiles,
-    rejection::{RefusedApi, refusal},
+    rejection::{ApiRejection, rejection},
 };
 use crate::{
     flow::{CompiledFlow, Coverage, FlowMode, Flows, HttpSelector, Methods, PathPattern},
     trace::{FlowRecorder, Recorder, StepRecorder},
 };
 
-/// What flows are compiled for.
+/// Context for compiling flows.
 #[derive(Clone, Copy)]
 pub(super) struct FlowContext<'a> {
     /// Environment of the view.
     pub(super) environment: &'a str,
-    /// Id of the API; empty for flows of all APIs.
+    /// ID of the API; empty for platform flows.
     pub(super) api: &'a str,
     /// The groups that steps may name.
     pub(super) groups: &'a dyn PolicyGroups,
-    /// Who hears what flows and steps do, and what stands in front of their places; nobody but for a traced request.
+    /// Trace recorder and path prefix; `None` unless the request is traced.
     pub(super) trace: Option<(&'a Arc<Recorder>, &'static str)>,
 }
 
@@ -36,9 +36,9 @@ pub(super) fn compile_flows(
     path: &str,
     mode: FlowMode,
     ctx: &FlowContext<'_>,
-) -> Result<Flows, RefusedApi> {
+) -> Result<Flows, ApiRejection> {
     let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
-    let compiled: Result<Vec<CompiledFlow>, RefusedApi> = enabled
+    let compiled: Result<Vec<CompiledFlow>, ApiRejection> = enabled
         .map(|(index, flow)| compile_flow(flow, &format!("{path}[{index}]"), ctx))
         .collect();
     let compiled = Flows::new(compiled?, mode);
@@ -46,9 +46,9 @@ pub(super) fn compile_flows(
         None => compiled,
         Some((recorder, prefix)) => {
             let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
-            let places = enabled
+            let labels = enabled
                 .map(|(index, flow)| (format!("{prefix}{path}[{index}]"), flow.name.clone()));
-            compiled.observed(FlowRecorder::new(recorder, places.collect()))
+            compiled.observed(FlowRecorder::new(recorder, labels.collect()))
         }
     })
 }
@@ -57,7 +57,7 @@ fn compile_flow(
     flow: &Flow,
     path: &str,
     ctx: &FlowContext<'_>,
-) -> Result<CompiledFlow, RefusedApi> {
+) -> Result<CompiledFlow, ApiRejection> {
     let mut compiled = CompiledFlow {
         http: None,
         condition: None,
@@ -66,7 +66,7 @@ fn compile_flow(
         response: steps(&flow.response, Phase::Response, path, ctx)?,
     };
     for (index, selector) in flow.selectors.iter().enumerate() {
-        let place = format!("{path}.selectors[{index}]");
+        let selector_path = format!("{path}.selectors[{index}]");
         match selector {
             Selector::Http {
                 path: pattern,
@@ -75,17 +75,18 @@ fn compile_flow(
             } => {
                 let coverage = match path_operator {
                     PathOperator::Equals => Coverage::Whole,
-                    PathOperator::StartsWith => Coverage::Beginning,
+                    PathOperator::StartsWith => Coverage::Prefix,
                 };
                 compiled.http = Some(HttpSelector {
                     path: PathPattern::compile(pattern, coverage)
-                        .map_err(|error| refusal(&format!("{place}.path"), &error))?,
+                        .map_err(|error| rejection(&format!("{selector_path}.path"), &error))?,
                     methods: Methods::parse(methods)
-                        .map_err(|error| refusal(&format!("{place}.methods"), &error))?,
+                        .map_err(|error| rejection(&format!("{selector_path}.methods"), &error))?,
                 });
             }
             Selector::Condition { condition: source } => {
-                compiled.condition = Some(condition(source, &format!("{place}.condition"))?);
+                compiled.condition =
+                    Some(condition(source, &format!("{selector_path}.condition"))?);
             }
             Selector::Channel { .. } | Selector::Other(_) => compiled.is_foreign = true,
         }
@@ -98,7 +99,7 @@ fn steps(
     phase: Phase,
     path: &str,
     ctx: &FlowContext<'_>,
-) -> Result<Chain, RefusedApi> {
+) -> Result<Chain, ApiRejection> {
     let policies = CompileContext {
         phase,
         environment: ctx.environment,
@@ -113,13 +114,13 @@ fn steps(
         prefix,
     });
     let wrapper = recorder.as_ref().map(|wrapper| wrapper as &dyn StepWrapper);
-    let path = format!("{path}.{}", phase.flow_member());
-    compile_wrapped_steps(steps, &path, &policies, ctx.groups, wrapper).map_err(RefusedApi::from)
+    let path = format!("{path}.{}", phase.flow_field());
+    compile_wrapped_steps(steps, &path, &policies, ctx.groups, wrapper).map_err(ApiRejection::from)
 }
 
-pub(super) fn condition(source: &str, path: &str) -> Result<Condition, RefusedApi> {
-    let condition = Condition::compile(source).map_err(|error| refusal(path, &error))?;
-    Ok(condition.located(path))
+pub(super) fn condition(source: &str, path: &str) -> Result<Condition, ApiRejection> {
+    let condition = Condition::compile(source).map_err(|error| rejection(path, &error))?;
+    Ok(condition.with_path(path))
 }
 
 /// Returns the flow mode that a definition names.

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tidegate_expression::{Text, Value, ValueMap};
 use tidegate_model::{ApiObject, api::Api};
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 
 use super::{
-    node::NodeFacts,
-    rejection::RefusedApi,
+    node::NodeInfo,
+    rejection::ApiRejection,
     scope::DeployScope,
     shared::{Shared, overlaid},
     targets::targets,
@@ -22,30 +22,30 @@ pub(super) fn deploy_scope(
     object: &ApiObject,
     api: &Api,
     stale: &[Text],
-    node: &NodeFacts,
+    node: &NodeInfo,
     shared: &Shared,
 ) -> DeployScope {
     DeployScope {
-        api: overlaid(&Arc::new(facts(object, api)), stale, shared),
+        api: overlaid(&Arc::new(base_info(object, api)), stale, shared),
         node: node.for_policies(),
         ambient: SystemAmbient,
     }
 }
 
-pub(super) fn facts_with_resources(
+pub(super) fn info_with_resources(
     object: &ApiObject,
     api: &Api,
     scope: &DeployScope,
-) -> Result<Arc<ApiFacts>, RefusedApi> {
+) -> Result<Arc<ApiInfo>, ApiRejection> {
     let resources = tidegate_edge_resources::build(object.id.as_str(), &api.resources, scope);
-    let resources = resources.map_err(|error| RefusedApi {
+    let resources = resources.map_err(|error| ApiRejection {
         path: error.path,
         message: error.reason,
     })?;
-    Ok(Arc::new(ApiFacts {
+    Ok(Arc::new(ApiInfo {
         resources: Arc::new(resources),
         targets: Arc::new(targets(api, scope)),
-        ..facts(object, api)
+        ..base_info(object, api)
     }))
 }
 
@@ -56,8 +56,9 @@ pub(super) fn stale_properties(api: &Api) -> Box<[Text]> {
         .collect()
 }
 
-/// The facts of an API; its resources and targets are added when they can see the rest.
-fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
+/// Builds the metadata of an API. Resources and targets are added later, since they depend on the
+/// rest.
+fn base_info(object: &ApiObject, api: &Api) -> ApiInfo {
     let mut properties = ValueMap::new();
     for property in &api.properties {
         properties.insert(
@@ -75,7 +76,7 @@ fn facts(object: &ApiObject, api: &Api) -> ApiFacts {
             );
         }
     }
-    ApiFacts {
+    ApiInfo {
         id: object.id.as_str().into(),
         name: api.name.as_str().into(),
         version: api.version.as_str().into(),

@@ -16,9 +16,9 @@ mod targets;
 pub use self::{
     context::ApiContext,
     flows::flow_mode,
-    node::{NodeFacts, SERVER_IDS, ServerIds},
-    plans::Terms,
-    rejection::{ObjectRefusal, RefusedApi, contained, refusal},
+    node::{NodeInfo, SERVER_IDS, ServerIds},
+    plans::AccessConfig,
+    rejection::{ApiRejection, ObjectRejection, catch_panic, rejection},
     scope::{DeployValues, are_same, has_same_values},
     shared::{Inputs, Overlay, Shared},
 };

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use tidegate_edge_transport::upstream::ProxyOptions;
 use tidegate_expression::Text;
 use tidegate_model::TagSelector;
-use tidegate_policy::NodeFacts as PolicyNode;
+use tidegate_policy::NodeInfo as PolicyNode;
 
-use crate::plan::KeyPlace;
+use crate::plan::ApiKeyLocation;
 
-/// What of the edge itself decides what it serves.
+/// Properties of this edge that determine what it serves.
 #[derive(Debug, Clone)]
-pub struct NodeFacts {
-    /// Id of the edge.
+pub struct NodeInfo {
+    /// ID of the edge.
     pub id: String,
     /// Sharding tags, exclusions included.
     pub tags: TagSelector,
@@ -22,16 +22,16 @@ pub struct NodeFacts {
     pub region: Option<String>,
     /// Version of the program.
     pub version: String,
-    /// The proxy of endpoints that ask for the system's.
+    /// Proxy for endpoints that are configured to use the system proxy.
     pub system_proxy: Option<ProxyOptions>,
-    /// What `servers` of HTTP listeners call its servers.
+    /// Server IDs that the `servers` field of HTTP listeners refers to.
     pub servers: ServerIds,
-    /// Where clients put API keys, unless a plan says otherwise.
-    pub keys: KeyPlace,
+    /// Default location of API keys; a plan may override it.
+    pub keys: ApiKeyLocation,
 }
 
-impl NodeFacts {
-    /// The same for expressions and policies.
+impl NodeInfo {
+    /// Returns the node as expressions and policies see it.
     #[must_use]
     pub fn for_policies(&self) -> Arc<PolicyNode> {
         let exclusions = self.tags.exclusions().iter().map(|tag| format!("!{tag}"));
@@ -46,12 +46,12 @@ impl NodeFacts {
     }
 }
 
-/// Ids of the servers of an edge.
+/// IDs of an edge's servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerIds {
-    /// The one in clear text.
+    /// The plaintext server.
     pub http: String,
-    /// The one with TLS.
+    /// The TLS server.
     pub https: String,
 }
 
@@ -63,9 +63,9 @@ impl Default for ServerIds {
 }
 
 impl ServerIds {
-    /// The id a connection has for the one a definition has. An id that is renamed is none any more; no server
-    /// has an empty one.
-    pub fn of_connections(&self, id: &str) -> &'static str {
+    /// Maps a server ID in a definition to the ID that connections carry. Unknown IDs, including
+    /// defaults that were renamed, map to the empty string, which matches no server.
+    pub fn connection_id(&self, id: &str) -> &'static str {
         let [http, https] = SERVER_IDS;
         if id == self.http {
             http

@@ -11,60 +11,61 @@ use tidegate_policies::access::{
     jwt::{JwtConfig, JwtVerifier},
     oauth2::{OAuth2Config, OAuth2Verifier},
 };
-use tidegate_policy::{ApiFacts, PlanFacts};
+use tidegate_policy::{ApiInfo, PlanInfo};
 
 use super::{
     ApiContext,
     flows::{FlowContext, compile_flows, condition},
-    node::NodeFacts,
-    rejection::{RefusedApi, refusal},
+    node::NodeInfo,
+    rejection::{ApiRejection, rejection},
     shared::{Shared, overlaid},
 };
 use crate::{
     flow::FlowMode,
-    plan::{CompiledPlan, KeyPlace, Security, SecurityChain},
+    plan::{ApiKeyLocation, CompiledPlan, Security, SecurityChain},
     traffic::Traffic,
 };
 
-/// What clients of an API meet whatever protocol it speaks.
+/// The protocol-independent part of a compiled API.
 #[derive(Debug)]
-pub struct Terms {
-    /// What expressions, policies and logs know of the API.
-    pub facts: Arc<ApiFacts>,
+pub struct AccessConfig {
+    /// API metadata for expressions, policies and logs.
+    pub info: Arc<ApiInfo>,
     /// Its plans.
     pub security: SecurityChain,
 }
 
-/// Compiles what an API of another protocol shares with HTTP ones; `None` without a plan for this edge.
-pub(super) fn compile_terms(
+/// Compiles the part that APIs of other protocols share with HTTP APIs; `None` without a plan for
+/// this edge.
+pub(super) fn compile_access_config(
     object: &ApiObject,
     api: &Api,
-    node: &NodeFacts,
+    node: &NodeInfo,
     shared: &Shared,
-) -> Result<Option<Terms>, RefusedApi> {
+) -> Result<Option<AccessConfig>, ApiRejection> {
     let ctx = ApiContext::new(object, api, node, shared, None);
     if !ctx.has_served_plan() {
         return Ok(None);
     }
-    let facts = ctx.metadata()?;
+    let info = ctx.metadata()?;
     let plans = ctx.plans(FlowMode::Default)?;
-    Ok(Some(Terms {
-        facts: overlaid(&facts, &ctx.dynamic_property_keys(), shared),
+    Ok(Some(AccessConfig {
+        info: overlaid(&info, &ctx.dynamic_property_keys(), shared),
         security: SecurityChain::new(plans),
     }))
 }
 
 /// Whether clients of this edge may use a plan.
-pub(super) fn is_served(plan: &Plan, node: &NodeFacts) -> bool {
+pub(super) fn is_served(plan: &Plan, node: &NodeInfo) -> bool {
     plan.status.is_served() && plan.mode == PlanMode::Standard && node.tags.accepts_plan(&plan.tags)
 }
 
 pub(super) fn compile_plans(
     plans: &[Plan],
     mode: FlowMode,
-    node: &NodeFacts,
+    node: &NodeInfo,
     ctx: &FlowContext<'_>,
-) -> Result<Vec<CompiledPlan>, RefusedApi> {
+) -> Result<Vec<CompiledPlan>, ApiRejection> {
     let served = plans.iter().enumerate();
     let served = served.filter(|(_, plan)| is_served(plan, node));
     let compiled = served.map(|(index, plan)| {
@@ -78,39 +79,43 @@ fn compile_plan(
     plan: &Plan,
     path: &str,
     mode: FlowMode,
-    keys: &KeyPlace,
+    keys: &ApiKeyLocation,
     ctx: &FlowContext<'_>,
-) -> Result<CompiledPlan, RefusedApi> {
-    let place = format!("{path}.security");
+) -> Result<CompiledPlan, ApiRejection> {
+    let location = format!("{path}.security");
     let security = match &plan.security {
         Some(security) => match security.kind {
             SecurityKind::KeyLess => Security::KeyLess,
             SecurityKind::ApiKey => {
                 let config = ApiKeyConfig::parse(&security.configuration)
-                    .map_err(|error| refusal(&place, &error))?;
-                let keys = keys.of_plan(&config);
-                Security::ApiKey(keys.map_err(|error| refusal(&place, &error))?)
+                    .map_err(|error| rejection(&location, &error))?;
+                let keys = keys.for_plan(&config);
+                Security::ApiKey(keys.map_err(|error| rejection(&location, &error))?)
             }
             SecurityKind::Jwt => {
                 let verifier = JwtConfig::parse(&security.configuration)
                     .and_then(|config| JwtVerifier::compile(&config));
-                Security::Jwt(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
+                Security::Jwt(Box::new(
+                    verifier.map_err(|error| rejection(&location, &error))?,
+                ))
             }
             SecurityKind::OAuth2 => {
                 let verifier = OAuth2Config::parse(&security.configuration)
                     .and_then(|config| OAuth2Verifier::compile(&config));
-                Security::OAuth2(Box::new(verifier.map_err(|error| refusal(&place, &error))?))
+                Security::OAuth2(Box::new(
+                    verifier.map_err(|error| rejection(&location, &error))?,
+                ))
             }
             SecurityKind::Mtls => Security::Mtls,
         },
-        None => return Err(refusal(&place, &"a standard plan needs security")),
+        None => return Err(rejection(&location, &"a standard plan needs security")),
     };
     let selection_rule = match plan.selection_rule.as_deref().map(str::trim) {
         None | Some("") => None,
         Some(rule) => Some(condition(rule, &format!("{path}.selectionRule"))?),
     };
     Ok(CompiledPlan {
-        facts: Arc::new(PlanFacts {
+        info: Arc::new(PlanInfo {
             id: plan.id.as_str().into(),
             name: plan.name.as_str().into(),
         }),

@@ -1,55 +1,55 @@
-//! Encrypted properties: opened here, when an API is compiled, and never shown by what is said of it.
+//! Decrypts encrypted properties when an API is compiled, and keeps their values out of error
+//! messages.
 
 use tidegate_model::api::Api;
-use tidegate_sealing::{Place, SealingKey};
+use tidegate_sealing::{PropertyRef, SealingKey};
 
-use super::rejection::RefusedApi;
+use super::rejection::ApiRejection;
 
-/// Stands for a secret in a message.
-const HIDDEN: &str = "(encrypted)";
+/// Replacement for a secret in a message.
+const REDACTED: &str = "(encrypted)";
 
-/// Calls `compile` with an API whose encrypted properties are in clear text; a refusal does not show them.
-pub(super) fn with_opened<T>(
+/// Calls `compile` with the API's properties decrypted, and redacts them from any rejection.
+pub(super) fn with_decrypted<T>(
     mut api: Api,
     key: Option<&SealingKey>,
-    compile: impl FnOnce(&Api) -> Result<T, RefusedApi>,
-) -> Result<T, RefusedApi> {
-    open(&mut api, key)?;
-    compile(&api).map_err(|refused| without_secrets(refused, &api))
+    compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
+) -> Result<T, ApiRejection> {
+    decrypt(&mut api, key)?;
+    compile(&api).map_err(|rejected| redact_secrets(rejected, &api))
 }
 
-/// Puts the clear text of its encrypted properties into an API.
-fn open(api: &mut Api, key: Option<&SealingKey>) -> Result<(), RefusedApi> {
+/// Decrypts an API's encrypted properties in place.
+fn decrypt(api: &mut Api, key: Option<&SealingKey>) -> Result<(), ApiRejection> {
     for (index, property) in api.properties.iter_mut().enumerate() {
         if !property.encrypted {
             continue;
         }
-        let place = Place {
+        let place = PropertyRef {
             api: api.id.as_str(),
             property: &property.key,
         };
-        let refused = |message: String| RefusedApi {
+        let rejected = |message: String| ApiRejection {
             path: format!("properties[{index}].value"),
             message,
         };
-        let key = key.ok_or_else(|| {
-            refused("this edge has no key of encrypted properties yet".to_owned())
-        })?;
+        let key =
+            key.ok_or_else(|| rejected("this edge has no property encryption key yet".to_owned()))?;
         property.value = key
             .open(place, &property.value)
-            .map_err(|error| refused(error.to_string()))?;
+            .map_err(|error| rejected(error.to_string()))?;
     }
     Ok(())
 }
 
-/// Takes the clear text of encrypted properties out of a refusal: it is stored and shown on the deployment, and may
-/// quote what an expression came to.
-fn without_secrets(mut refused: RefusedApi, api: &Api) -> RefusedApi {
+/// Redacts decrypted values from a rejection: it is stored and shown on the deployment, and may
+/// quote the result of an expression.
+fn redact_secrets(mut rejected: ApiRejection, api: &Api) -> ApiRejection {
     let secrets = api.properties.iter().filter(|property| property.encrypted);
     for secret in secrets.filter(|property| !property.value.is_empty()) {
-        refused.message = refused.message.replace(&secret.value, HIDDEN);
+        rejected.message = rejected.message.replace(&secret.value, REDACTED);
     }
-    refused
+    rejected
 }
 
 #[cfg(test)]
@@ -67,30 +67,30 @@ mod tests {
     }
 
     #[test]
-    fn expressions_see_clear_text_and_refusals_do_not() {
+    fn decrypts_for_expressions_and_redacts_rejections() {
         let key = SealingKey::new(&[7; 32]).unwrap();
-        let place = Place {
+        let place = PropertyRef {
             api: "a",
             property: "url",
         };
         let mut opened = api(&key.seal(place, "http://user:pw@host").unwrap());
-        open(&mut opened, Some(&key)).unwrap();
+        decrypt(&mut opened, Some(&key)).unwrap();
         assert_eq!(opened.properties[0].value, "http://user:pw@host");
         assert_eq!(opened.properties[1].value, "p");
-        let refused = RefusedApi {
+        let rejected = ApiRejection {
             path: "x".to_owned(),
             message: "http://user:pw@host is no target".to_owned(),
         };
-        let shown = without_secrets(refused, &opened);
+        let shown = redact_secrets(rejected, &opened);
         assert_eq!(shown.message, "(encrypted) is no target");
     }
 
     #[test]
-    fn a_property_that_does_not_open_refuses_the_api() {
+    fn undecryptable_property_rejects_api() {
         let key = SealingKey::new(&[7; 32]).unwrap();
         for key in [None, Some(&key)] {
-            let refused = open(&mut api("tidegate:v1:01234567:AAAA"), key).unwrap_err();
-            assert_eq!(refused.path, "properties[0].value");
+            let rejected = decrypt(&mut api("tidegate:v1:01234567:AAAA"), key).unwrap_err();
+            assert_eq!(rejected.path, "properties[0].value");
         }
     }
 }

@@ -4,32 +4,32 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use tidegate_model::{ObjectKind, Violation};
 
-/// An object that could not be used.
+/// A rejected object.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ObjectRefusal {
+pub struct ObjectRejection {
     /// Kind of the object.
     pub kind: ObjectKind,
-    /// Id of the object.
+    /// ID of the object.
     pub id: String,
     /// Stable code: `invalid-definition`, `invalid-subscription`, `path-conflict`, `compile-panic`.
     pub code: &'static str,
-    /// Place in the object; empty for the whole.
+    /// Path within the object; empty for the whole object.
     pub path: String,
-    /// What is wrong, for the person who deployed it.
+    /// Error message for the user who deployed it.
     pub message: String,
 }
 
 /// Why an API cannot be served.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {message}")]
-pub struct RefusedApi {
-    /// Place in the definition.
+pub struct ApiRejection {
+    /// Path in the definition.
     pub path: String,
     /// What is wrong.
     pub message: String,
 }
 
-impl From<Violation> for RefusedApi {
+impl From<Violation> for ApiRejection {
     fn from(violation: Violation) -> Self {
         let Violation {
             path,
@@ -44,28 +44,30 @@ impl From<Violation> for RefusedApi {
     }
 }
 
-impl From<Vec<Violation>> for RefusedApi {
+impl From<Vec<Violation>> for ApiRejection {
     fn from(violations: Vec<Violation>) -> Self {
         let more = violations.len().saturating_sub(1);
         let first = violations.into_iter().next().map(Self::from);
-        let mut refused = first.unwrap_or_else(|| Self {
+        let mut rejected = first.unwrap_or_else(|| Self {
             path: String::new(),
             message: "invalid definition".to_owned(),
         });
         if more > 0 {
-            refused.message.push_str(&format!(" (and {more} more)"));
+            rejected.message.push_str(&format!(" (and {more} more)"));
         }
-        refused
+        rejected
     }
 }
 
-/// Compiles one API with `compile`. One that a part of the compiler gives in to is refused, and does no other harm.
+/// Runs `compile` for one API, turning a panic into a rejection of that API.
 ///
 /// # Errors
-/// As `compile`, and if that panics.
-pub fn contained<T>(compile: impl FnOnce() -> Result<T, RefusedApi>) -> Result<T, RefusedApi> {
+/// `compile` fails or panics.
+pub fn catch_panic<T>(
+    compile: impl FnOnce() -> Result<T, ApiRejection>,
+) -> Result<T, ApiRejection> {
     catch_unwind(AssertUnwindSafe(compile)).unwrap_or_else(|_panic| {
-        Err(RefusedApi {
+        Err(ApiRejection {
             path: String::new(),
             message: "the compiler failed on this definition".to_owned(),
         })
@@ -73,8 +75,8 @@ pub fn contained<T>(compile: impl FnOnce() -> Result<T, RefusedApi>) -> Result<T
 }
 
 /// Rejects an API because of `error` at `path` in its definition.
-pub fn refusal(path: &str, error: &dyn std::fmt::Display) -> RefusedApi {
-    RefusedApi {
+pub fn rejection(path: &str, error: &dyn std::fmt::Display) -> ApiRejection {
+    ApiRejection {
         path: path.to_owned(),
         message: error.to_string(),
     }

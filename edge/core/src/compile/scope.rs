@@ -1,18 +1,18 @@
-//! What expressions see that are evaluated once, when an API is deployed.
+//! Scope of the expressions that are evaluated once, when an API is deployed.
 
 use std::sync::Arc;
 
 use tidegate_expression::{Ambient, Lookup, Scope, Segment, ValueMap};
 use tidegate_model::{Api, ApiObject, ConfigSnapshot, SharedObjects, api::Step};
 use tidegate_policies::compile_steps;
-use tidegate_policy::{ApiFacts, Chain, CompileContext, NodeFacts as PolicyNode, Phase};
+use tidegate_policy::{ApiInfo, Chain, CompileContext, NodeInfo as PolicyNode, Phase};
 
 use super::{
     files::NodeFiles,
     metadata::{deploy_scope, stale_properties},
-    node::NodeFacts,
-    plans::{Terms, compile_terms},
-    rejection::RefusedApi,
+    node::NodeInfo,
+    plans::{AccessConfig, compile_access_config},
+    rejection::ApiRejection,
     shared::{ApiGroups, Shared},
 };
 use crate::clock::SystemAmbient;
@@ -22,14 +22,14 @@ use crate::clock::SystemAmbient;
 pub struct DeployValues(Shared);
 
 impl DeployValues {
-    /// Those of a configuration.
+    /// Reads the values of a configuration.
     #[must_use]
     pub fn of(snapshot: &ConfigSnapshot) -> Self {
         Self(Shared::values_of(snapshot))
     }
 
-    /// The same, with the shared policy groups that steps may name. What is wrong with a group is said where HTTP APIs are
-    /// compiled, once.
+    /// Also reads the shared policy groups that steps may refer to. Invalid groups are reported
+    /// once, where HTTP APIs are compiled.
     #[must_use]
     pub fn with_groups(snapshot: &ConfigSnapshot) -> Self {
         Self(Shared::groups_and_values_of(snapshot))
@@ -45,7 +45,7 @@ impl DeployValues {
         steps: &[Step],
         path: &str,
         phase: Phase,
-    ) -> Result<Chain, RefusedApi> {
+    ) -> Result<Chain, ApiRejection> {
         let groups = ApiGroups {
             references: &object.groups,
             shared: &self.0,
@@ -56,55 +56,55 @@ impl DeployValues {
             api: object.id.as_str(),
             files: Some(&NodeFiles),
         };
-        let path = format!("{path}.{}", phase.flow_member());
-        compile_steps(steps, &path, &ctx, &groups).map_err(RefusedApi::from)
+        let path = format!("{path}.{}", phase.flow_field());
+        compile_steps(steps, &path, &ctx, &groups).map_err(ApiRejection::from)
     }
 
-    /// Calls `compile` with an API whose encrypted properties are in clear text; a refusal does not show them.
+    /// Calls `compile` with the API's properties decrypted, and redacts them from any rejection.
     ///
     /// # Errors
-    /// A property does not open, or `compile` fails.
-    pub fn with_opened<T>(
+    /// A property cannot be decrypted, or `compile` fails.
+    pub fn with_decrypted<T>(
         &self,
         api: Api,
-        compile: impl FnOnce(&Api) -> Result<T, RefusedApi>,
-    ) -> Result<T, RefusedApi> {
+        compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
+    ) -> Result<T, ApiRejection> {
         self.0.with_opened(api, compile)
     }
 
-    /// Calls `evaluate` with what expressions of an API see.
+    /// Calls `evaluate` with an API's deploy-time scope.
     pub fn with_scope<T>(
         &self,
         object: &ApiObject,
         api: &Api,
-        node: &NodeFacts,
+        node: &NodeInfo,
         evaluate: impl FnOnce(&dyn Scope) -> T,
     ) -> T {
         let stale = stale_properties(api);
         evaluate(&deploy_scope(object, api, &stale, node, &self.0))
     }
 
-    /// What clients of an API meet whatever protocol it speaks; `None` without a plan for this edge.
+    /// Compiles the protocol-independent part of an API; `None` without a plan for this edge.
     ///
     /// # Errors
     /// A plan or a resource cannot be used.
-    pub fn terms(
+    pub fn access_config(
         &self,
         object: &ApiObject,
         api: &Api,
-        node: &NodeFacts,
-    ) -> Result<Option<Terms>, RefusedApi> {
-        compile_terms(object, api, node, &self.0)
+        node: &NodeInfo,
+    ) -> Result<Option<AccessConfig>, ApiRejection> {
+        compile_access_config(object, api, node, &self.0)
     }
 }
 
-/// Whether expressions that are evaluated at deployment read the same in both.
+/// Whether deploy-time expressions see the same values in both.
 #[must_use]
 pub fn has_same_values(one: &SharedObjects, other: &SharedObjects) -> bool {
     are_same(&one.dictionaries, &other.dictionaries) && are_same(&one.properties, &other.properties)
 }
 
-/// Whether two lists hold the very same objects.
+/// Whether two lists hold the same objects, by pointer.
 #[must_use]
 pub fn are_same<T>(one: &[Arc<T>], other: &[Arc<T>]) -> bool {
     let mut pairs = one.iter().zip(other);
@@ -114,7 +114,7 @@ pub fn are_same<T>(one: &[Arc<T>], other: &[Arc<T>]) -> bool {
 /// `#api`, `#dictionaries` and `#node`; there is no request.
 #[derive(Debug)]
 pub(super) struct DeployScope {
-    pub(super) api: Arc<ApiFacts>,
+    pub(super) api: Arc<ApiInfo>,
     pub(super) node: Arc<PolicyNode>,
     pub(super) ambient: SystemAmbient,
 }

@@ -1,7 +1,9 @@
-//! What the APIs of a configuration share: groups, dictionaries, fetched properties and the organisation's flows.
+//! Objects shared by the APIs of a configuration: policy groups, dictionaries, fetched properties
+//! and the organisation's flows.
 //!
-//! Values reach requests through the facts of each API, which are made anew when a value changes; an API is compiled
-//! again only for a group it runs, or for values that its endpoints and resources read when they are made.
+//! Values reach requests through each API's metadata, which is rebuilt when a value changes. An API
+//! is recompiled only if a group that it runs changes, or a value that its endpoints or resources
+//! read at build time.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -21,31 +23,31 @@ use tidegate_policies::{
     compile_steps,
     routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
-use tidegate_policy::{ApiFacts, CompileContext, Phase};
+use tidegate_policy::{ApiInfo, CompileContext, Phase};
 use tidegate_sealing::SealingKey;
 
 use super::{
     files::NodeFiles,
     flows::{FlowContext, compile_flows, flow_mode},
-    node::NodeFacts,
+    node::NodeInfo,
     properties,
-    rejection::{ObjectRefusal, RefusedApi},
+    rejection::{ApiRejection, ObjectRejection},
 };
 use crate::{flow::Flows, trace::Recorder};
 
-/// What APIs share, ready for compiling.
+/// The shared objects, ready for compiling APIs.
 #[derive(Debug, Clone, Default)]
 pub struct Shared {
-    groups: HashMap<String, Arc<ReadGroup>, RandomState>,
+    groups: HashMap<String, Arc<ParsedGroup>, RandomState>,
     dictionaries: Dictionaries,
     properties: HashMap<String, Arc<PropertiesObject>, RandomState>,
     platform: Arc<Platform>,
-    /// Opens encrypted properties.
+    /// Decrypts encrypted properties.
     property_key: Option<Arc<SealingKey>>,
 }
 
 #[derive(Debug)]
-struct ReadGroup {
+struct ParsedGroup {
     object: Arc<SharedPolicyGroupObject>,
     group: SharedPolicyGroup,
 }
@@ -63,15 +65,15 @@ struct Platform {
     flows: Flows,
 }
 
-/// What of all that is shared made a compiled API what it is.
+/// The shared objects that a compiled API depends on.
 #[derive(Debug, Clone, Default)]
 pub struct Inputs {
-    groups: Vec<(String, Option<Arc<ReadGroup>>)>,
+    groups: Vec<(String, Option<Arc<ParsedGroup>>)>,
     dictionaries: Option<Arc<ValueMap>>,
     properties: Option<Option<Arc<PropertiesObject>>>,
 }
 
-/// What the facts of an API were made of.
+/// The shared values merged into an API's metadata.
 #[derive(Debug, Clone)]
 pub struct Overlay {
     dictionaries: Arc<ValueMap>,
@@ -79,24 +81,24 @@ pub struct Overlay {
 }
 
 impl Shared {
-    /// Reads what `snapshot` shares, taking over what did not change.
+    /// Reads the shared objects of `snapshot`, reusing unchanged ones.
     pub fn read(
         snapshot: &ConfigSnapshot,
         previous: Option<&Self>,
-        node: &NodeFacts,
-        refused: &mut Vec<ObjectRefusal>,
+        node: &NodeInfo,
+        rejected: &mut Vec<ObjectRejection>,
     ) -> Self {
         let mut groups = HashMap::default();
         for object in &snapshot.shared.groups {
-            let known = previous.and_then(|previous| previous.groups.get(&object.id));
-            if let Some(group) = read_group(object, known, &snapshot.environment, refused) {
+            let existing = previous.and_then(|previous| previous.groups.get(&object.id));
+            if let Some(group) = read_group(object, existing, &snapshot.environment, rejected) {
                 groups.insert(object.id.clone(), group);
             }
         }
         let dictionaries = previous.map(|previous| &previous.dictionaries);
         Self {
             groups,
-            platform: read_platform(snapshot, previous, node, refused),
+            platform: read_platform(snapshot, previous, node, rejected),
             ..Self::read_values(snapshot, dictionaries)
         }
     }
@@ -137,9 +139,9 @@ impl Shared {
     pub fn traced(
         &self,
         environment: &str,
-        node: &NodeFacts,
+        node: &NodeInfo,
         recorder: &Arc<Recorder>,
-    ) -> Result<Self, RefusedApi> {
+    ) -> Result<Self, ApiRejection> {
         let mut traced = self.clone();
         if let Some(object) = &self.platform.object {
             let flows = compile_platform(object, environment, node, Some(recorder))?;
@@ -158,9 +160,9 @@ impl Shared {
     pub fn with_opened<T>(
         &self,
         api: Api,
-        compile: impl FnOnce(&Api) -> Result<T, RefusedApi>,
-    ) -> Result<T, RefusedApi> {
-        properties::with_opened(api, self.property_key.as_deref(), compile)
+        compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
+    ) -> Result<T, ApiRejection> {
+        properties::with_decrypted(api, self.property_key.as_deref(), compile)
     }
 
     /// The organisation's flows for this edge.
@@ -168,12 +170,12 @@ impl Shared {
         &self.platform.flows
     }
 
-    /// What of it the compiled form of an API depends on.
+    /// Returns the shared objects that an API's compiled form depends on.
     pub fn inputs_of(&self, object: &ApiObject, definition: &Json) -> Inputs {
         let groups = object.groups.values();
-        let made_at_once = ["endpointGroups", "resources"];
+        let built_at_deploy = ["endpointGroups", "resources"];
         let reads = |word: &str| {
-            let parts = made_at_once.iter();
+            let parts = built_at_deploy.iter();
             parts
                 .filter_map(|part| definition.get(*part))
                 .any(|part| mentions(part, word))
@@ -197,11 +199,12 @@ impl Shared {
         let dictionaries = inputs.dictionaries.as_ref();
         let properties = inputs.properties.as_ref();
         groups
-            && dictionaries.is_none_or(|known| Arc::ptr_eq(known, &self.dictionaries.values))
-            && properties.is_none_or(|known| is_same(self.properties.get(api), known.as_ref()))
+            && dictionaries.is_none_or(|existing| Arc::ptr_eq(existing, &self.dictionaries.values))
+            && properties
+                .is_none_or(|existing| is_same(self.properties.get(api), existing.as_ref()))
     }
 
-    /// What the facts of an API are to be made of.
+    /// Returns the shared values for an API's metadata.
     pub fn overlay_of(&self, api: &str) -> Overlay {
         Overlay {
             dictionaries: Arc::clone(&self.dictionaries.values),
@@ -211,37 +214,37 @@ impl Shared {
 }
 
 impl Overlay {
-    /// True if facts made of this would be the same as those made of `other`.
+    /// Whether both overlays produce the same metadata.
     pub fn is_same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.dictionaries, &other.dictionaries)
             && is_same(self.properties.as_ref(), other.properties.as_ref())
     }
 
-    /// The facts of an API with the dictionaries and its fetched properties.
+    /// Merges the dictionaries and fetched properties into an API's metadata.
     ///
-    /// `stale` names properties of the definition that had been fetched when it was written.
-    pub fn over(&self, facts: &Arc<ApiFacts>, stale: &[Text]) -> Arc<ApiFacts> {
+    /// `stale` lists the dynamic properties stored in the definition.
+    pub fn apply(&self, info: &Arc<ApiInfo>, stale: &[Text]) -> Arc<ApiInfo> {
         if self.dictionaries.is_empty() && self.properties.is_none() {
-            return Arc::clone(facts);
+            return Arc::clone(info);
         }
-        let mut facts = ApiFacts::clone(facts);
-        facts.dictionaries = Arc::clone(&self.dictionaries);
+        let mut info = ApiInfo::clone(info);
+        info.dictionaries = Arc::clone(&self.dictionaries);
         if let Some(fetched) = &self.properties {
-            facts.properties = Arc::new(merged(&facts.properties, stale, &fetched.entries));
+            info.properties = Arc::new(merged(&info.properties, stale, &fetched.entries));
         }
-        Arc::new(facts)
+        Arc::new(info)
     }
 }
 
-/// The facts of an API as its endpoints read them when they are made.
-pub(super) fn overlaid(facts: &Arc<ApiFacts>, stale: &[Text], shared: &Shared) -> Arc<ApiFacts> {
-    shared.overlay_of(facts.id.as_str()).over(facts, stale)
+/// Returns an API's metadata as its endpoints see it at build time.
+pub(super) fn overlaid(info: &Arc<ApiInfo>, stale: &[Text], shared: &Shared) -> Arc<ApiInfo> {
+    shared.overlay_of(info.id.as_str()).apply(info, stale)
 }
 
-/// Values that were given stay; fetched ones stand beside them, in place of those that were fetched before.
-fn merged(given: &ValueMap, stale: &[Text], fetched: &BTreeMap<String, String>) -> ValueMap {
+/// Merges properties: static values win, and fetched values replace stale ones.
+fn merged(defined: &ValueMap, stale: &[Text], fetched: &BTreeMap<String, String>) -> ValueMap {
     let mut properties = ValueMap::new();
-    for (key, value) in given.iter() {
+    for (key, value) in defined.iter() {
         if !stale.contains(key) {
             properties.insert(key.clone(), value.clone());
         }
@@ -254,7 +257,7 @@ fn merged(given: &ValueMap, stale: &[Text], fetched: &BTreeMap<String, String>) 
     properties
 }
 
-/// The groups that one API may name.
+/// The groups that one API may refer to.
 #[derive(Debug)]
 pub(super) struct ApiGroups<'a> {
     pub(super) references: &'a BTreeMap<String, String>,
@@ -276,45 +279,46 @@ fn is_same<T>(left: Option<&Arc<T>>, right: Option<&Arc<T>>) -> bool {
     }
 }
 
-/// Reads a group, takes it over if it is unchanged, or falls back to its last good version.
+/// Reads a group, reuses it if it is unchanged, or falls back to its last good version.
 fn read_group(
     object: &Arc<SharedPolicyGroupObject>,
-    known: Option<&Arc<ReadGroup>>,
+    existing: Option<&Arc<ParsedGroup>>,
     environment: &str,
-    refused: &mut Vec<ObjectRefusal>,
-) -> Option<Arc<ReadGroup>> {
-    if let Some(known) = known
-        && (Arc::ptr_eq(&known.object, object) || known.object == *object)
+    rejected: &mut Vec<ObjectRejection>,
+) -> Option<Arc<ParsedGroup>> {
+    if let Some(existing) = existing
+        && (Arc::ptr_eq(&existing.object, object) || existing.object == *object)
     {
-        return Some(Arc::clone(known));
+        return Some(Arc::clone(existing));
     }
     let read = catch_unwind(AssertUnwindSafe(|| try_group(object, environment)));
     let kind = ObjectKind::SharedPolicyGroup;
-    match settled(read, kind, &object.id, refused) {
-        Some(group) => Some(Arc::new(ReadGroup {
+    match ok_or_reject(read, kind, &object.id, rejected) {
+        Some(group) => Some(Arc::new(ParsedGroup {
             object: Arc::clone(object),
             group,
         })),
-        None => known.cloned(),
+        None => existing.cloned(),
     }
 }
 
-/// Reads a group and tries its steps, so that what is wrong with them is said once and not by every API.
+/// Reads a group and test-compiles its steps, so that errors are reported once rather than by every
+/// API.
 fn try_group(
     object: &SharedPolicyGroupObject,
     environment: &str,
-) -> Result<SharedPolicyGroup, RefusedApi> {
+) -> Result<SharedPolicyGroup, ApiRejection> {
     let asset = Asset::from_canonical(AssetKind::SharedPolicyGroup, &object.definition)?;
     let Asset::SharedPolicyGroup(group) = asset else {
-        return Err(RefusedApi {
+        return Err(ApiRejection {
             path: String::new(),
-            message: "another kind of object".to_owned(),
+            message: "unexpected object kind".to_owned(),
         });
     };
     let phase = match group.phase {
         GroupPhase::Request => Phase::Request,
         GroupPhase::Response => Phase::Response,
-        // Of APIs that are not served over HTTP.
+        // These phases belong to APIs that are not served over HTTP.
         GroupPhase::Publish
         | GroupPhase::Subscribe
         | GroupPhase::Connect
@@ -334,49 +338,49 @@ fn try_group(
 fn read_platform(
     snapshot: &ConfigSnapshot,
     previous: Option<&Shared>,
-    node: &NodeFacts,
-    refused: &mut Vec<ObjectRefusal>,
+    node: &NodeInfo,
+    rejected: &mut Vec<ObjectRejection>,
 ) -> Arc<Platform> {
     let Some(object) = &snapshot.shared.organization else {
         return Arc::default();
     };
-    let known = previous.map(|previous| &previous.platform);
-    if let Some(known) = known
-        && known
+    let existing = previous.map(|previous| &previous.platform);
+    if let Some(existing) = existing
+        && existing
             .object
             .as_ref()
-            .is_some_and(|known| Arc::ptr_eq(known, object) || known == object)
+            .is_some_and(|existing| Arc::ptr_eq(existing, object) || existing == object)
     {
-        return Arc::clone(known);
+        return Arc::clone(existing);
     }
     let environment = snapshot.environment.as_str();
     let compiled = catch_unwind(AssertUnwindSafe(|| {
         compile_platform(object, environment, node, None)
     }));
-    match settled(compiled, ObjectKind::Organization, &object.id, refused) {
+    match ok_or_reject(compiled, ObjectKind::Organization, &object.id, rejected) {
         Some(flows) => Arc::new(Platform {
             object: Some(Arc::clone(object)),
             flows,
         }),
-        None => known.cloned().unwrap_or_default(),
+        None => existing.cloned().unwrap_or_default(),
     }
 }
 
 fn compile_platform(
     object: &OrganizationObject,
     environment: &str,
-    node: &NodeFacts,
+    node: &NodeInfo,
     trace: Option<&Arc<Recorder>>,
-) -> Result<Flows, RefusedApi> {
+) -> Result<Flows, ApiRejection> {
     let asset = Asset::from_canonical(AssetKind::Organization, &object.definition)?;
     let Asset::Organization(mut organization) = asset else {
-        return Err(RefusedApi {
+        return Err(ApiRejection {
             path: String::new(),
-            message: "another kind of object".to_owned(),
+            message: "unexpected object kind".to_owned(),
         });
     };
     for flow in &mut organization.flows {
-        // Kept but switched off, so that places in refusals stay right.
+        // Disabled rather than removed, so that indexes in rejection paths stay correct.
         flow.enabled &= node.tags.accepts_plan(&flow.tags);
     }
     let ctx = FlowContext {
@@ -393,25 +397,25 @@ fn compile_platform(
     )
 }
 
-/// What was read, or `None` after its refusal was noted.
-fn settled<T>(
-    read: std::thread::Result<Result<T, RefusedApi>>,
+/// Returns the value, or records the rejection and returns `None`.
+fn ok_or_reject<T>(
+    read: std::thread::Result<Result<T, ApiRejection>>,
     kind: ObjectKind,
     id: &str,
-    refused: &mut Vec<ObjectRefusal>,
+    rejected: &mut Vec<ObjectRejection>,
 ) -> Option<T> {
-    let (code, RefusedApi { path, message }) = match read {
+    let (code, ApiRejection { path, message }) = match read {
         Ok(Ok(read)) => return Some(read),
-        Ok(Err(refusal)) => ("invalid-definition", refusal),
+        Ok(Err(rejection)) => ("invalid-definition", rejection),
         Err(_panic) => {
-            let refusal = RefusedApi {
+            let rejection = ApiRejection {
                 path: String::new(),
                 message: "the compiler failed on this definition".to_owned(),
             };
-            ("compile-panic", refusal)
+            ("compile-panic", rejection)
         }
     };
-    refused.push(ObjectRefusal {
+    rejected.push(ObjectRejection {
         kind,
         id: id.to_owned(),
         code,
@@ -423,27 +427,27 @@ fn settled<T>(
 
 impl Dictionaries {
     fn read(objects: &[Arc<DictionaryObject>], previous: Option<&Self>) -> Self {
-        let known = previous.map_or(&[][..], |previous| &previous.objects);
-        let is_unchanged = known.len() == objects.len()
-            && known
+        let existing = previous.map_or(&[][..], |previous| &previous.objects);
+        let is_unchanged = existing.len() == objects.len()
+            && existing
                 .iter()
                 .zip(objects)
-                .all(|((known, _), object)| Arc::ptr_eq(known, object));
+                .all(|((existing, _), object)| Arc::ptr_eq(existing, object));
         if let Some(previous) = previous.filter(|_| is_unchanged) {
             return Self {
                 objects: previous.objects.clone(),
                 values: Arc::clone(&previous.values),
             };
         }
-        let by_id: HashMap<&str, &(Arc<DictionaryObject>, Value), RandomState> = known
+        let by_id: HashMap<&str, &(Arc<DictionaryObject>, Value), RandomState> = existing
             .iter()
-            .map(|known| (known.0.id.as_str(), known))
+            .map(|existing| (existing.0.id.as_str(), existing))
             .collect();
         let mut values = ValueMap::new();
         let mut read = Vec::with_capacity(objects.len());
         for object in objects {
             let entries = match by_id.get(object.id.as_str()) {
-                Some((known, entries)) if Arc::ptr_eq(known, object) => entries.clone(),
+                Some((existing, entries)) if Arc::ptr_eq(existing, object) => entries.clone(),
                 Some(_) | None => entries_of(object),
             };
             values.insert(object.key.as_str(), entries.clone());
@@ -464,12 +468,13 @@ fn entries_of(dictionary: &DictionaryObject) -> Value {
     Value::from(entries)
 }
 
-/// True if a text inside of a document says a word, as an expression that reads a variable must.
+/// Whether any string in a document contains `word`, as an expression that reads that variable
+/// must.
 fn mentions(document: &Json, word: &str) -> bool {
     match document {
         Json::String(text) => text.contains(word),
         Json::Array(items) => items.iter().any(|item| mentions(item, word)),
-        Json::Object(members) => members.values().any(|member| mentions(member, word)),
+        Json::Object(fields) => fields.values().any(|field| mentions(field, word)),
         Json::Null | Json::Bool(_) | Json::Number(_) => false,
     }
 }

@@ -1,4 +1,4 @@
-//! The URLs that policies find by the name of an endpoint or a group.
+//! Endpoint URLs that policies look up by endpoint or group name.
 
 use std::collections::BTreeMap;
 

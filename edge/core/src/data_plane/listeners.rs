@@ -5,7 +5,7 @@ use std::{error::Error, fmt::Debug, net::SocketAddr};
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 
 use crate::{
-    access_log::AccessLog, compile::NodeFacts, outbound::ServiceSettings, tls::ListenerTls,
+    access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings, tls::ListenerTls,
 };
 
 /// The running listeners of one data plane, with their connections.
@@ -24,7 +24,7 @@ pub trait Listeners: Debug {
 #[derive(Debug)]
 pub struct StartContext<'a> {
     /// The edge.
-    pub node: &'a NodeFacts,
+    pub node: &'a NodeInfo,
     /// The services of policies. Rate limits hold across data planes, because all get the same limiter.
     pub services: &'a ServiceSettings,
     /// The access log, if it is on.

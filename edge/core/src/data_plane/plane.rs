@@ -7,8 +7,8 @@ use tidegate_model::ConfigSnapshot;
 
 use super::{Listeners, StartContext, StartError};
 use crate::{
-    compile::{NodeFacts, ObjectRefusal},
-    watch::Watched,
+    compile::{NodeInfo, ObjectRejection},
+    watch::WatchSource,
 };
 
 /// Serves the APIs of one protocol. It owns its active configuration and its metrics.
@@ -36,7 +36,7 @@ pub trait DataPlane: Debug + Send + Sync {
     fn register_metrics(&self, registry: &mut Registry);
 
     /// Returns its endpoints, if they need health checks or discovery.
-    fn watched(&self) -> Option<Arc<dyn Watched>> {
+    fn watched(&self) -> Option<Arc<dyn WatchSource>> {
         None
     }
 
@@ -57,7 +57,7 @@ pub trait StagedConfig: Send {
     ///
     /// An invalid object is rejected alone, and its previous version stays. The gateway calls this again with fallback
     /// versions in place of rejected objects; each call replaces the result of the one before.
-    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeFacts) -> Vec<ObjectRefusal>;
+    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection>;
 
     /// Whether a version of the API `id` is known to be in the compiled configuration.
     ///

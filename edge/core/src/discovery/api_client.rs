@@ -11,31 +11,31 @@ use tidegate_edge_transport::{
 
 use super::provider::DiscoveryError;
 
-/// Time for a connection.
+/// Connect timeout.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Connections to one source: each group holds one while it waits for a change.
+/// Maximum connections to one source: each group holds one while it waits for a change.
 const CONNECTIONS_MAX: usize = 65_536;
 
-/// Where an API is, ready to be called.
+/// Client for the HTTP API of a source.
 #[derive(Debug, Clone)]
-pub(crate) struct ApiPlace {
+pub(crate) struct ApiClient {
     pub(super) target: Arc<UpstreamTarget>,
-    /// Path in front of all calls, without a slash at its end.
+    /// Path prefix of all requests, without a trailing slash.
     pub(super) base: Box<str>,
 }
 
-/// What of a URL cannot be used.
+/// The URL is invalid.
 #[derive(Debug, thiserror::Error)]
 #[error("a URL such as https://host:port")]
 pub(crate) struct InvalidUrl;
 
-impl ApiPlace {
-    /// `tls` is used if the URL asks for it. An answer may take `answer_timeout`, and be silent as long.
+impl ApiClient {
+    /// `tls` is used for `https` URLs. `response_timeout` is both the read and the idle timeout.
     pub(super) fn new(
         url: &str,
         tls: TlsOptions,
-        answer_timeout: Duration,
+        response_timeout: Duration,
     ) -> Result<Self, InvalidUrl> {
         let uri: Uri = url.parse().map_err(|_invalid| InvalidUrl)?;
         let is_tls = match uri.scheme_str() {
@@ -50,8 +50,8 @@ impl ApiPlace {
         let mut options = TargetOptions::new(host, port);
         options.tls = is_tls.then_some(tls);
         options.connect_timeout = CONNECT_TIMEOUT;
-        options.read_timeout = answer_timeout;
-        options.idle_timeout = answer_timeout;
+        options.read_timeout = response_timeout;
+        options.idle_timeout = response_timeout;
         options.connections_max = CONNECTIONS_MAX;
         Ok(Self {
             target: UpstreamTarget::intern(options).map_err(|_unusable| InvalidUrl)?,
@@ -59,7 +59,7 @@ impl ApiPlace {
         })
     }
 
-    /// Asks for `path` (with its query) and returns the answer whatever its status.
+    /// Requests `path` (with its query) and returns the response, whatever its status.
     pub(super) async fn get(
         &self,
         pools: &UpstreamPools,
@@ -69,7 +69,7 @@ impl ApiPlace {
         let text = format!("{}{path}", self.base);
         let path: PathAndQuery = text
             .parse()
-            .map_err(|_invalid| DiscoveryError::Unusable("no usable path"))?;
+            .map_err(|_invalid| DiscoveryError::InvalidResponse("invalid request path"))?;
         let mut request = Request::new(Body::Empty);
         *request.uri_mut() = Uri::from(path);
         *request.headers_mut() = headers;
@@ -77,7 +77,7 @@ impl ApiPlace {
         Ok(http::Response::from(*reply.response))
     }
 
-    /// Asks for `path` and reads an answer of status 200 whole.
+    /// Requests `path`, requires status 200, and reads the whole body.
     pub(super) async fn read(
         &self,
         pools: &UpstreamPools,
@@ -93,7 +93,7 @@ impl ApiPlace {
     }
 }
 
-/// A part of a path or a query.
+/// Percent-encodes a path or query component.
 pub(super) fn encoded(text: &str) -> impl std::fmt::Display + '_ {
     tidegate_policies::encode_url_component(text)
 }

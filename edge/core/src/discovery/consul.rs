@@ -1,5 +1,5 @@
-//! Consul: the health API with blocking queries. An index tells Consul what is known; it answers when there
-//! is something else, or when the wait is over.
+//! Consul discovery, using blocking queries on the health API: Consul responds when its index
+//! passes ours, or when the wait expires.
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -11,18 +11,18 @@ use tidegate_edge_transport::upstream::UpstreamPools;
 
 use super::{
     Instance,
-    api_client::{ApiPlace, encoded},
+    api_client::{ApiClient, encoded},
     provider::{DiscoveryError, Provider},
 };
 
-/// How long Consul may hold a query back. It adds up to a sixteenth of it.
+/// How long Consul may block a query. It adds up to a sixteenth of this as jitter.
 const WAIT_SECONDS: u32 = 55;
 
-/// Time for an answer: the wait, what Consul adds, and as much as a slow network takes.
-pub(super) const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(75);
+/// Response timeout: the wait, Consul's jitter, and a margin for a slow network.
+pub(super) const RESPONSE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(75);
 
-/// Largest answer: ten times the instances that are kept, with their checks.
-const ANSWER_BYTES_MAX: u64 = 32 * 1024 * 1024;
+/// Maximum response size: ten times the instance limit, with their checks.
+const RESPONSE_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
 const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
@@ -30,19 +30,19 @@ const TOKEN: HeaderName = HeaderName::from_static("x-consul-token");
 /// A service in a catalog.
 #[derive(Debug, Clone)]
 pub(crate) struct ConsulSource {
-    pub(super) place: ApiPlace,
+    pub(super) client: ApiClient,
     pub(super) service: Box<str>,
     pub(super) datacenter: Option<Box<str>>,
     pub(super) token: Option<HeaderValue>,
     pub(super) tags: Box<[String]>,
 }
 
-/// Follows a service.
+/// Watches a service.
 #[derive(Debug)]
 pub(super) struct Consul {
     source: ConsulSource,
     pools: UpstreamPools,
-    /// What is known; 0 asks for an answer at once.
+    /// Last seen index; 0 requests an immediate response.
     index: u64,
 }
 
@@ -64,7 +64,7 @@ impl Consul {
         } = &self.source;
         let mut path = format!("/v1/health/service/{}?passing=true", encoded(service));
         if let Some(datacenter) = datacenter {
-            // Writing to a text cannot fail.
+            // Writing to a `String` cannot fail.
             let _ = write!(path, "&dc={}", encoded(datacenter));
         }
         for tag in tags {
@@ -76,36 +76,37 @@ impl Consul {
         path
     }
 
-    async fn ask(&mut self) -> Result<Vec<Instance>, DiscoveryError> {
+    async fn query(&mut self) -> Result<Vec<Instance>, DiscoveryError> {
         let mut headers = HeaderMap::new();
         if let Some(token) = &self.source.token {
             headers.insert(TOKEN, token.clone());
         }
         let path = self.path();
-        // A query that fails is asked again without an index: its answer comes at once.
-        let known = std::mem::take(&mut self.index);
-        let place = &self.source.place;
-        let answer = place.read(&self.pools, &path, headers, ANSWER_BYTES_MAX);
-        let (headers, content) = answer.await?;
+        // A failed query is retried without an index, so that it returns immediately.
+        let last_index = std::mem::take(&mut self.index);
+        let client = &self.source.client;
+        let reply = client.read(&self.pools, &path, headers, RESPONSE_BYTES_MAX);
+        let (headers, content) = reply.await?;
         let instances = instances(&content)?;
-        self.index = next_index(known, &headers)?;
+        self.index = next_index(last_index, &headers)?;
         Ok(instances)
     }
 }
 
 impl Provider for Consul {
     fn next(&mut self) -> LocalBoxFuture<'_, Result<Vec<Instance>, DiscoveryError>> {
-        Box::pin(self.ask())
+        Box::pin(self.query())
     }
 }
 
-/// The index of the next query. One that went backwards, as after a restored snapshot, begins anew.
-fn next_index(known: u64, headers: &HeaderMap) -> Result<u64, DiscoveryError> {
+/// Returns the index for the next query. It resets if it went backwards, as after a snapshot
+/// restore.
+fn next_index(last_index: u64, headers: &HeaderMap) -> Result<u64, DiscoveryError> {
     let text = headers.get(INDEX).and_then(|value| value.to_str().ok());
     let index: Option<u64> = text.and_then(|text| text.parse().ok());
     match index {
-        None => Err(DiscoveryError::Unusable("no X-Consul-Index")),
-        Some(index) if index < known => Ok(0),
+        None => Err(DiscoveryError::InvalidResponse("no X-Consul-Index")),
+        Some(index) if index < last_index => Ok(0),
         Some(index) => Ok(index.max(1)),
     }
 }
@@ -150,7 +151,7 @@ struct Weights {
     passing: i64,
 }
 
-/// Instances without an address or a port cannot be called and are left out.
+/// Parses the instances, omitting those without an address or a port.
 fn instances(content: &Bytes) -> Result<Vec<Instance>, DiscoveryError> {
     let mut entries: Vec<Entry> = serde_json::from_slice(content)?;
     // A service ID is unique on its node only, and defaults to the name of the service.
@@ -168,22 +169,22 @@ fn instances(content: &Bytes) -> Result<Vec<Instance>, DiscoveryError> {
 
 fn instance(entry: Entry) -> Option<Instance> {
     let service = entry.service;
-    let filled = |text: Option<String>| text.filter(|text| !text.is_empty());
-    let host = filled(service.address).or_else(|| filled(entry.node.address))?;
+    let non_empty = |text: Option<String>| text.filter(|text| !text.is_empty());
+    let host = non_empty(service.address).or_else(|| non_empty(entry.node.address))?;
     let port = u16::try_from(service.port).ok().filter(|port| *port > 0)?;
     let meta = service.meta.unwrap_or_default();
-    let told = |name: &str| {
+    let meta_value = |name: &str| {
         let text = meta.get(name).map(|text| text.trim());
         text.filter(|text| !text.is_empty())
     };
-    let weight = told("gravitee_weight").and_then(|text| text.parse().ok());
+    let weight = meta_value("gravitee_weight").and_then(|text| text.parse().ok());
     let passing = service.weights.map(|weights| weights.passing);
     let passing = passing.and_then(|weight| u32::try_from(weight).ok());
     Some(Instance {
         weight: weight.or(passing).unwrap_or(1),
-        secured: told("gravitee_ssl").map(|text| text.eq_ignore_ascii_case("true")),
-        path: told("gravitee_path").map(|path| format!("/{}", path.trim_matches('/')).into()),
-        tenant: told("gravitee_tenant").map(Into::into),
+        secured: meta_value("gravitee_ssl").map(|text| text.eq_ignore_ascii_case("true")),
+        path: meta_value("gravitee_path").map(|path| format!("/{}", path.trim_matches('/')).into()),
+        tenant: meta_value("gravitee_tenant").map(Into::into),
         tags: service
             .tags
             .unwrap_or_default()
@@ -201,8 +202,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_consul_says_of_an_instance_is_kept() {
-        let answer = json!([
+    fn parses_instance_metadata() {
+        let reply = json!([
             {"Node": {"Address": "10.0.0.9"},
              "Service": {"ID": "web-1", "Address": "10.0.0.1", "Port": 8080, "Tags": ["blue"],
                          "Weights": {"Passing": 7, "Warning": 1},
@@ -212,7 +213,7 @@ mod tests {
                          "Weights": {"Passing": 7}, "Meta": {"gravitee_weight": "3"}}},
             {"Node": {"Address": "10.0.0.9"}, "Service": {"ID": "web-3", "Port": 0}},
         ]);
-        let found = instances(&Bytes::from(answer.to_string())).unwrap();
+        let found = instances(&Bytes::from(reply.to_string())).unwrap();
         let expected = [
             Instance {
                 secured: Some(true),
@@ -231,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn instances_with_one_id_are_told_apart_by_their_nodes() {
+    fn duplicate_ids_are_qualified_by_node() {
         let entry = |node: &str, address: &str, id: &str| json!({"Node": {"Node": node, "Address": address}, "Service": {"ID": id, "Port": 80}});
         let response = json!([
             entry("a", "10.0.0.1", "web"),
@@ -244,15 +245,15 @@ mod tests {
     }
 
     #[test]
-    fn answers_of_another_form_are_refused() {
+    fn rejects_malformed_response() {
         for text in ["", "{}", "[{}]", "[{\"Node\": 1, \"Service\": 2}]", "null"] {
             assert!(instances(&Bytes::from(text)).is_err(), "{text}");
         }
     }
 
     #[test]
-    fn an_index_that_goes_backwards_begins_anew() {
-        for (known, header, expected) in [
+    fn index_resets_when_it_goes_backwards() {
+        for (last_index, header, expected) in [
             (0, Some("17"), Some(17)),
             (17, Some("17"), Some(17)),
             (17, Some("5"), Some(0)),
@@ -264,7 +265,11 @@ mod tests {
             if let Some(text) = header {
                 headers.insert(INDEX, HeaderValue::from_static(text));
             }
-            assert_eq!(next_index(known, &headers).ok(), expected, "{header:?}");
+            assert_eq!(
+                next_index(last_index, &headers).ok(),
+                expected,
+                "{header:?}"
+            );
         }
     }
 }

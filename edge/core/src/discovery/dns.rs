@@ -1,4 +1,4 @@
-//! DNS: records are asked for again when their time to live is over.
+//! DNS discovery: records are queried again when their TTL expires.
 
 use std::{
     net::{IpAddr, SocketAddr},
@@ -23,22 +23,23 @@ use super::{
     provider::{DiscoveryError, Provider},
 };
 
-/// Time for one question, all attempts included.
-const QUESTION_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout of one query, including all attempts.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Time for one attempt at one name server; the next one is asked then.
+/// Timeout of one attempt at one name server, before the next is tried.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Shortest time between two questions: a time to live of 0 must not flood a name server.
-const FRESH_MIN: Duration = Duration::from_secs(1);
+/// Minimum interval between queries: a TTL of 0 must not flood a name server.
+const TTL_MIN: Duration = Duration::from_secs(1);
 
-/// Longest time: a server that was given a long time to live by mistake can be corrected within an hour.
-const FRESH_MAX: Duration = Duration::from_secs(3600);
+/// Maximum interval between queries, so that an accidentally long TTL can be corrected within an
+/// hour.
+const TTL_MAX: Duration = Duration::from_secs(3600);
 
-/// How long a name without records is taken to have none.
-const FRESH_NOTHING: Duration = Duration::from_secs(5);
+/// TTL of an empty result.
+const NEGATIVE_TTL: Duration = Duration::from_secs(5);
 
-/// Names of SRV records whose addresses are asked for; further ones are left out.
+/// Maximum SRV targets to resolve; the rest are omitted.
 const NAMES_MAX: usize = 256;
 
 /// Records of a name.
@@ -48,23 +49,23 @@ pub(crate) struct DnsSource {
     pub(super) name: Box<str>,
     pub(super) records: DnsRecords,
     pub(super) port: Option<u16>,
-    /// Empty takes the system's.
+    /// Name servers; empty uses the system's.
     pub(super) servers: Box<[SocketAddr]>,
 }
 
-/// Follows a name.
+/// Watches a name.
 pub(super) struct Dns {
     source: DnsSource,
     resolver: Option<TokioResolver>,
-    /// When the answer before is over.
+    /// When the previous result expires.
     expires: Option<Instant>,
 }
 
-/// Records of one question, and how long they hold.
+/// The records of one query, and their TTL.
 #[derive(Debug, Default)]
-struct Answer {
+struct RecordSet {
     records: Vec<RData>,
-    fresh: Option<Duration>,
+    ttl: Option<Duration>,
 }
 
 impl Dns {
@@ -76,7 +77,7 @@ impl Dns {
         }
     }
 
-    async fn ask(&mut self) -> Result<Vec<Instance>, DiscoveryError> {
+    async fn refresh(&mut self) -> Result<Vec<Instance>, DiscoveryError> {
         if let Some(expires) = self.expires {
             tokio::time::sleep_until(expires.into()).await;
         }
@@ -89,16 +90,17 @@ impl Dns {
         if found.is_ok() {
             self.resolver = Some(resolver);
         }
-        // After a failure the system's settings are read again: they change when a machine moves.
-        let (instances, fresh) = found?;
-        self.expires = Some(Instant::now() + fresh.clamp(FRESH_MIN, FRESH_MAX));
+        // After a failure the system's resolver settings are read again: they change when a machine
+        // changes networks.
+        let (instances, ttl) = found?;
+        self.expires = Some(Instant::now() + ttl.clamp(TTL_MIN, TTL_MAX));
         Ok(instances)
     }
 }
 
 impl Provider for Dns {
     fn next(&mut self) -> LocalBoxFuture<'_, Result<Vec<Instance>, DiscoveryError>> {
-        Box::pin(self.ask())
+        Box::pin(self.refresh())
     }
 }
 
@@ -118,7 +120,8 @@ fn resolver(servers: &[SocketAddr]) -> Result<TokioResolver, NetError> {
         TokioResolver::builder_with_config(config, TokioRuntimeProvider::default())
     };
     let options = builder.options_mut();
-    // We ask when an answer is over; another cache would only hand out what is left of it.
+    // Queries are made when the TTL expires; a second cache would only return the remainder of the
+    // old result.
     options.cache_size = 0;
     options.timeout = ATTEMPT_TIMEOUT;
     options.use_hosts_file = ResolveHosts::Never;
@@ -132,34 +135,34 @@ async fn find(
     if source.records == DnsRecords::Srv {
         return find_services(resolver, &source.name).await;
     }
-    let answer = addresses(resolver, &source.name, source.records).await?;
+    let record_set = addresses(resolver, &source.name, source.records).await?;
     let port = source.port.unwrap_or_default();
     let name = source.name.trim_end_matches('.');
-    let found = answer.records.iter().filter_map(|record| {
+    let found = record_set.records.iter().filter_map(|record| {
         let address = address(record)?;
         Some(Instance {
             name: Some(name.into()),
             ..Instance::new(&format!("{address}-{port}"), &address.to_string(), port)
         })
     });
-    Ok((found.collect(), answer.fresh.unwrap_or(FRESH_NOTHING)))
+    Ok((found.collect(), record_set.ttl.unwrap_or(NEGATIVE_TTL)))
 }
 
 async fn addresses(
     resolver: &TokioResolver,
     name: &str,
     records: DnsRecords,
-) -> Result<Answer, DiscoveryError> {
+) -> Result<RecordSet, DiscoveryError> {
     let kinds: &[RecordType] = match records {
         DnsRecords::A => &[RecordType::A],
         DnsRecords::Aaaa => &[RecordType::AAAA],
         DnsRecords::Addresses | DnsRecords::Srv => &[RecordType::A, RecordType::AAAA],
     };
-    let mut all = Answer::default();
+    let mut all = RecordSet::default();
     for kind in kinds {
-        let Answer { records, fresh } = question(resolver, name, *kind).await?;
+        let RecordSet { records, ttl } = query(resolver, name, *kind).await?;
         all.records.extend(records);
-        all.fresh = match (all.fresh, fresh) {
+        all.ttl = match (all.ttl, ttl) {
             (Some(one), Some(other)) => Some(one.min(other)),
             (one, other) => one.or(other),
         };
@@ -172,13 +175,13 @@ async fn find_services(
     resolver: &TokioResolver,
     name: &str,
 ) -> Result<(Vec<Instance>, Duration), DiscoveryError> {
-    let answer = question(resolver, name, RecordType::SRV).await?;
-    let mut fresh = answer.fresh.unwrap_or(FRESH_NOTHING);
-    let services: Vec<_> = answer
+    let record_set = query(resolver, name, RecordType::SRV).await?;
+    let mut ttl = record_set.ttl.unwrap_or(NEGATIVE_TTL);
+    let services: Vec<_> = record_set
         .records
         .iter()
         .filter_map(|record| match record {
-            // A single dot says that the service is decidedly not there (RFC 2782).
+            // A target of "." means that the service is not available (RFC 2782).
             RData::SRV(service) if !service.target.is_root() => Some(service),
             _ => None,
         })
@@ -189,7 +192,7 @@ async fn find_services(
     for service in services {
         let target = service.target.to_ascii();
         let addresses = addresses(resolver, &target, DnsRecords::Addresses).await?;
-        fresh = fresh.min(addresses.fresh.unwrap_or(FRESH_NOTHING));
+        ttl = ttl.min(addresses.ttl.unwrap_or(NEGATIVE_TTL));
         let (name, port) = (target.trim_end_matches('.'), service.port);
         for address in addresses.records.iter().filter_map(address) {
             let id = format!("{name}-{port}-{address}");
@@ -204,7 +207,7 @@ async fn find_services(
             break;
         }
     }
-    Ok((found, fresh))
+    Ok((found, ttl))
 }
 
 fn address(record: &RData) -> Option<IpAddr> {
@@ -215,22 +218,21 @@ fn address(record: &RData) -> Option<IpAddr> {
     }
 }
 
-/// Asks once. A name that does not exist, or has no such records, has an empty answer: that is how name
-/// servers say that nothing is there.
-async fn question(
+/// Runs one query. NXDOMAIN and NODATA are empty results, not errors.
+async fn query(
     resolver: &TokioResolver,
     name: &str,
     kind: RecordType,
-) -> Result<Answer, DiscoveryError> {
-    let asked = tokio::time::timeout(QUESTION_TIMEOUT, resolver.lookup(name, kind));
-    let lookup = match asked.await {
+) -> Result<RecordSet, DiscoveryError> {
+    let pending = tokio::time::timeout(QUERY_TIMEOUT, resolver.lookup(name, kind));
+    let lookup = match pending.await {
         Err(_elapsed) => return Err(DiscoveryError::Timeout),
         Ok(Ok(lookup)) => lookup,
-        Ok(Err(error)) if says_nothing(&error) => return Ok(Answer::default()),
+        Ok(Err(error)) if is_empty_result(&error) => return Ok(RecordSet::default()),
         Ok(Err(error)) => return Err(error.into()),
     };
-    Ok(Answer {
-        fresh: Some(time_left(&lookup)),
+    Ok(RecordSet {
+        ttl: Some(remaining_ttl(&lookup)),
         records: lookup
             .answers()
             .iter()
@@ -239,7 +241,7 @@ async fn question(
     })
 }
 
-fn says_nothing(error: &NetError) -> bool {
+fn is_empty_result(error: &NetError) -> bool {
     let NetError::Dns(DnsError::NoRecordsFound(nothing)) = error else {
         return false;
     };
@@ -249,7 +251,7 @@ fn says_nothing(error: &NetError) -> bool {
     )
 }
 
-fn time_left(lookup: &Lookup) -> Duration {
+fn remaining_ttl(lookup: &Lookup) -> Duration {
     lookup
         .valid_until()
         .saturating_duration_since(Instant::now())

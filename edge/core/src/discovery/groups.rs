@@ -1,23 +1,23 @@
-//! A discovered group, whatever protocol its endpoints speak.
+//! Protocol-independent handle of a group that uses discovery.
 
 use std::{cell::Cell, fmt::Debug, rc::Rc, sync::Arc};
 
 use tidegate_edge_transport::upstream::UpstreamPools;
 
-use super::{Blueprint, DiscoveryReport, Followed, run};
+use super::{DiscoveryHandle, DiscoveryReport, EndpointFactory, run};
 use crate::endpoint::CompiledGroup;
 
-/// A group whose endpoints are found.
+/// A group whose endpoints are discovered.
 pub struct DiscoveredGroup {
     pub(crate) api: String,
     pub(crate) group: String,
-    pub(crate) discovery: Arc<dyn Followed>,
+    pub(crate) discovery: Arc<dyn DiscoveryHandle>,
 }
 
 impl DiscoveredGroup {
-    /// The group of an API, if its endpoints are found.
+    /// Returns the handle of an API's group, if it uses discovery.
     #[must_use]
-    pub fn of<B: Blueprint>(api: &str, group: &CompiledGroup<B>) -> Option<Self> {
+    pub fn of<B: EndpointFactory>(api: &str, group: &CompiledGroup<B>) -> Option<Self> {
         let discovery = Arc::clone(group.discovery()?);
         Some(Self {
             api: api.to_owned(),
@@ -28,7 +28,7 @@ impl DiscoveredGroup {
 
     /// Polls the source of the group on the current local runtime until that shuts down, over connections of its own.
     pub fn spawn_discovery(&self) {
-        let (pools, changed) = (UpstreamPools::apart(), Rc::new(Cell::new(false)));
+        let (pools, changed) = (UpstreamPools::isolated(), Rc::new(Cell::new(false)));
         let (api, name) = (self.api.clone(), self.group.clone());
         let found = Arc::clone(&self.discovery);
         tokio::task::spawn_local(run(found, api, name, pools, changed));

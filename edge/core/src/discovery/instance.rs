@@ -2,37 +2,37 @@
 
 use super::report::InstanceReport;
 
-/// Most endpoints of one group that are found; further ones are left out, and a warning says so. A definition
-/// may hold as many.
+/// Maximum discovered endpoints per group; the rest are omitted with a warning. A definition has
+/// the same limit.
 pub const INSTANCES_MAX: usize = 1000;
 
-/// One endpoint that was found.
+/// A discovered endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Instance {
-    /// How its source calls it; unique there.
+    /// Its ID, unique within the source.
     pub id: Box<str>,
     /// Its address or name.
     pub host: Box<str>,
     /// Its port.
     pub port: u16,
-    /// What it is called in `Host` and in its certificate, if that is not its host.
+    /// Name to use in `Host` and for certificate verification, if it differs from the host.
     pub name: Option<Box<str>>,
-    /// Whether it speaks TLS, if its source knows.
+    /// Whether it uses TLS, if the source reports that.
     pub secured: Option<bool>,
-    /// Its base path, if its source knows one.
+    /// Its base path, if the source reports one.
     pub path: Option<Box<str>>,
     /// Its share of requests; 0 counts as 1.
     pub weight: u32,
     /// Used only while no endpoint of a lower number is left; 0 is a primary one.
     pub priority: u16,
-    /// The tenant whose edges use it; all do without.
+    /// The tenant whose edges use it; `None` for all edges.
     pub tenant: Option<Box<str>>,
-    /// What its source says about it, for people.
+    /// Informational tags from the source.
     pub tags: Box<[Box<str>]>,
 }
 
 impl Instance {
-    /// An endpoint of which nothing else is known.
+    /// Creates an instance with default metadata.
     #[must_use]
     pub fn new(id: &str, host: &str, port: u16) -> Self {
         Self {
@@ -49,7 +49,7 @@ impl Instance {
         }
     }
 
-    /// What people see of it, when it is called `name`.
+    /// Returns the operator-facing report of this instance under `name`.
     pub(super) fn report(&self, name: &str) -> InstanceReport {
         let host = &self.host;
         InstanceReport {
@@ -66,7 +66,7 @@ impl Instance {
         }
     }
 
-    /// Whether calls to `other` are calls to the same endpoint: connections and health go on.
+    /// Whether `other` is the same endpoint, so that connections and health state carry over.
     pub(super) fn is_same_endpoint(&self, other: &Self) -> bool {
         (&self.id, &self.host, self.port) == (&other.id, &other.host, other.port)
             && self.name == other.name

@@ -1,5 +1,4 @@
-//! Finds the endpoints of groups whose definition asks for it: in a Consul catalog, behind a Kubernetes
-//! service, by DNS records. Source: Gravitee APIM 4.6.
+//! Service discovery for endpoint groups: Consul, Kubernetes or DNS. Source: Gravitee APIM 4.6.
 //!
 //! ```text
 //!             Provider::next            publish              next
@@ -8,13 +7,13 @@
 //!                           backs off on failure)
 //! ```
 //!
-//! What was found last stays in use while its source cannot be reached. The task of a group belongs to
-//! the thread that watches endpoints ([`crate::watch`]) and ends when the group is undeployed.
+//! The last discovered endpoints stay in use while the source is unreachable. A group's task runs
+//! on the endpoint watcher thread ([`crate::watch`]) and exits when the group is undeployed.
 
 mod api_client;
-mod blueprint;
 mod consul;
 mod dns;
+mod factory;
 mod groups;
 mod instance;
 mod kubernetes;
@@ -27,10 +26,10 @@ mod state;
 mod tests;
 
 pub use self::{
-    blueprint::Blueprint,
+    factory::EndpointFactory,
     groups::DiscoveredGroup,
     instance::{INSTANCES_MAX, Instance},
     report::{DiscoveryMetrics, DiscoveryReport, InstanceReport, report},
-    state::{Active, Change, Discovery, DiscoveryStatus, GroupPlan},
+    state::{ActiveEndpoints, Change, Discovery, DiscoveryStatus, GroupSpec},
 };
-pub(crate) use self::{run::run, source::Source, state::Followed};
+pub(crate) use self::{run::run, source::Source, state::DiscoveryHandle};

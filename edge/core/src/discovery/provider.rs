@@ -5,47 +5,48 @@ use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
 
 use super::instance::Instance;
 
-/// Why a source gave no answer that can be used.
+/// Error querying a discovery source.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DiscoveryError {
-    /// It was not reached.
-    #[error("the source was not reached")]
+    /// The source is unreachable.
+    #[error("cannot reach the source")]
     Call(#[from] UpstreamError),
-    /// Its answer broke off.
-    #[error("the answer broke off")]
+    /// The response body is incomplete.
+    #[error("the response is incomplete")]
     Body(#[from] BodyError),
-    /// It refused.
-    #[error("the source answered with status {0}")]
+    /// The source returned an error status.
+    #[error("the source responded with status {0}")]
     Status(u16),
-    /// Its answer is no JSON of the expected form.
-    #[error("the answer is malformed")]
+    /// The response is not JSON of the expected shape.
+    #[error("the response is malformed")]
     Malformed(#[from] serde_json::Error),
-    /// Its answer misses something or is too large.
-    #[error("the answer has {0}")]
-    Unusable(&'static str),
+    /// The response lacks something or is too large.
+    #[error("invalid response: {0}")]
+    InvalidResponse(&'static str),
     /// The service has several ports, and the definition selects none.
     #[error("the service has several ports; set `port` to one of {0}")]
     AmbiguousPort(String),
     /// A file with a token cannot be read.
-    #[error("{file} cannot be read")]
+    #[error("cannot read {file}")]
     File {
         /// The file.
         file: Box<str>,
-        /// Why.
+        /// The I/O error.
         #[source]
         source: std::io::Error,
     },
-    /// The name servers gave no answer.
-    #[error("the name servers gave no answer")]
+    /// The DNS lookup failed.
+    #[error("DNS lookup failed")]
     Dns(#[from] hickory_resolver::net::NetError),
-    /// Nothing came in time.
-    #[error("no answer in time")]
+    /// The query timed out.
+    #[error("the query timed out")]
     Timeout,
 }
 
-/// Asks one source about one group. It keeps its place between answers: an index, a version, an expiry.
+/// Queries one source for one group, keeping a cursor between responses: an index, a version or an
+/// expiry.
 pub(crate) trait Provider {
-    /// Waits until the endpoints may have changed, at the first time and after a failure not at all,
-    /// and returns all of them. Dropping the future loses nothing but time.
+    /// Waits until the endpoints may have changed and returns all of them. Does not wait on the
+    /// first call or after a failure. Cancel safe.
     fn next(&mut self) -> LocalBoxFuture<'_, Result<Vec<Instance>, DiscoveryError>>;
 }

@@ -1,4 +1,4 @@
-//! What operators see of discovery.
+//! Discovery status and metrics for operators.
 
 use std::{fmt::Error, sync::Arc};
 
@@ -10,30 +10,30 @@ use prometheus_client::{
 use tidegate_telemetry::names;
 
 use super::{DiscoveredGroup, DiscoveryStatus};
-use crate::watch::Watched;
+use crate::watch::WatchSource;
 
 /// One discovered group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiscoveryReport {
-    /// Id of its API.
+    /// ID of its API.
     pub api: String,
     /// Its name.
     pub group: String,
     /// Kind of its source: `consul`, `kubernetes` or `dns`.
     pub source: &'static str,
-    /// How well it is known.
+    /// Status of its source.
     pub status: DiscoveryStatus,
-    /// Why the source failed last time; empty if it did not.
+    /// Error of the last query; empty if it succeeded.
     pub cause: String,
-    /// Answers of the source so far.
-    pub answers: u64,
-    /// Its failures so far.
+    /// Number of successful queries.
+    pub responses: u64,
+    /// Number of failed queries.
     pub failures: u64,
-    /// What was found.
+    /// The discovered endpoints.
     pub instances: Vec<InstanceReport>,
 }
 
-/// One endpoint that was found.
+/// A discovered endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstanceReport {
     /// Its name among the endpoints of the group.
@@ -46,53 +46,53 @@ pub struct InstanceReport {
     pub priority: u16,
     /// Its tenant, if it has one.
     pub tenant: Option<String>,
-    /// What its source says about it.
+    /// Tags from the source.
     pub tags: Vec<String>,
 }
 
-/// What is known of the discovered groups of the active configuration.
+/// Returns a report for each discovered group of the active configuration.
 #[must_use]
-pub fn report(side: &dyn Watched) -> Vec<DiscoveryReport> {
-    let groups = side.discovered();
+pub fn report(plane: &dyn WatchSource) -> Vec<DiscoveryReport> {
+    let groups = plane.discovered();
     groups.iter().map(DiscoveredGroup::report).collect()
 }
 
 /// Discovery as metrics.
 #[derive(Debug)]
 pub struct DiscoveryMetrics {
-    sides: Vec<Arc<dyn Watched>>,
+    planes: Vec<Arc<dyn WatchSource>>,
 }
 
 impl DiscoveryMetrics {
     /// Reads the active configurations at every scrape.
     #[must_use]
-    pub fn new(sides: Vec<Arc<dyn Watched>>) -> Self {
-        Self { sides }
+    pub fn new(planes: Vec<Arc<dyn WatchSource>>) -> Self {
+        Self { planes }
     }
 }
 
 impl Collector for DiscoveryMetrics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), Error> {
-        let sides = self.sides.iter();
-        let reports: Vec<DiscoveryReport> = sides.flat_map(|side| report(&**side)).collect();
+        let planes = self.planes.iter();
+        let reports: Vec<DiscoveryReport> = planes.flat_map(|plane| report(&**plane)).collect();
         if reports.is_empty() {
             return Ok(());
         }
         gauge(
             &mut encoder,
             names::EDGE_DISCOVERY_ENDPOINTS,
-            "Endpoints found for a group",
+            "Endpoints discovered for a group",
             &reports,
             |report| i64::try_from(report.instances.len()).unwrap_or(i64::MAX),
         )?;
         gauge(
             &mut encoder,
             names::EDGE_DISCOVERY_CURRENT,
-            "1 while the source of a group's endpoints answers",
+            "1 while the discovery source of a group is responding",
             &reports,
             |report| i64::from(report.status == DiscoveryStatus::Current),
         )?;
-        let help = "Failures of the sources of endpoints, by group";
+        let help = "Failed discovery queries, by group";
         let name = names::EDGE_DISCOVERY_FAILURES;
         let mut family = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
         for report in &reports {

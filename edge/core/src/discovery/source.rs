@@ -1,4 +1,4 @@
-//! From the definition's discovery service to a source that can be asked.
+//! Compiles a definition's discovery service into a source that can be queried.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -12,7 +12,7 @@ use tidegate_model::{
 };
 
 use super::{
-    api_client::{ApiPlace, InvalidUrl},
+    api_client::{ApiClient, InvalidUrl},
     consul::{self, Consul, ConsulSource},
     dns::{Dns, DnsSource},
     kubernetes::{self, Kubernetes, KubernetesSource},
@@ -23,7 +23,7 @@ use crate::endpoint::{BuildError, deploy_text, invalid};
 /// Where name servers listen.
 const DNS_PORT: u16 = 53;
 
-/// A source, ready to be asked.
+/// A compiled discovery source.
 #[derive(Debug, Clone)]
 pub(crate) enum Source {
     /// A Consul catalog.
@@ -35,7 +35,7 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    /// Its kind, for people.
+    /// Returns its kind, for reports and logs.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Source::Consul(_) => "consul",
@@ -44,7 +44,7 @@ impl Source {
         }
     }
 
-    /// Begins to follow it.
+    /// Creates a provider that watches it.
     pub(super) fn provider(&self, pools: &UpstreamPools) -> Box<dyn Provider> {
         match self {
             Source::Consul(source) => Box::new(Consul::new(source.clone(), pools.clone())),
@@ -54,24 +54,29 @@ impl Source {
     }
 }
 
-/// Evaluates what may hold expressions. Equal results ask the same source about the same endpoints.
+/// Evaluates the fields that may hold expressions. Equal results query the same source for the same
+/// endpoints.
 ///
 /// # Errors
-/// What of the configuration is wrong.
+/// The configuration is invalid.
 pub(super) fn evaluate(
     service: &Service,
-    place: &str,
+    service_path: &str,
     scope: &dyn Scope,
 ) -> Result<DiscoveryConfiguration, BuildError> {
     let mut configuration = service.discovery().map_err(|violations| {
         let first = violations.into_iter().next();
         first.map_or_else(
-            || invalid(place.to_owned(), "", "a configuration"),
-            |violation| BuildError::Invalid(violation.under(place)),
+            || invalid(service_path.to_owned(), "", "a configuration"),
+            |violation| BuildError::Invalid(violation.under(service_path)),
         )
     })?;
-    let text = |text: &mut String, member: &str| -> Result<(), BuildError> {
-        *text = deploy_text(text, &format!("{place}.configuration.{member}"), scope)?;
+    let text = |text: &mut String, field: &str| -> Result<(), BuildError> {
+        *text = deploy_text(
+            text,
+            &format!("{service_path}.configuration.{field}"),
+            scope,
+        )?;
         Ok(())
     };
     match &mut configuration.source {
@@ -97,29 +102,29 @@ pub(super) fn evaluate(
     Ok(configuration)
 }
 
-/// Compiles an evaluated source, files included.
+/// Compiles an evaluated source and reads its files.
 ///
 /// # Errors
-/// What of it cannot be used on this edge.
-pub(super) fn compile(source: &DiscoverySource, place: &str) -> Result<Source, BuildError> {
-    let member = |name: &str| format!("{place}.configuration.{name}");
+/// The source cannot be used on this edge.
+pub(super) fn compile(source: &DiscoverySource, service_path: &str) -> Result<Source, BuildError> {
+    let field = |name: &str| format!("{service_path}.configuration.{name}");
     let unusable = |url: &str| {
-        let (path, url) = (member("url"), url.to_owned());
+        let (path, url) = (field("url"), url.to_owned());
         move |error: InvalidUrl| invalid(path, &url, &error.to_string())
     };
     match source {
         DiscoverySource::Consul(consul) => {
-            let tls = tls_options(&consul.ssl, &format!("{place}.configuration"))?;
+            let tls = tls_options(&consul.ssl, &format!("{service_path}.configuration"))?;
             let token = consul.token.as_ref().map(|token| {
                 let value = HeaderValue::from_str(token.expose());
                 let mut value = value.map_err(|_invalid| {
-                    invalid(member("acl"), "(not shown)", "a token without line breaks")
+                    invalid(field("acl"), "(not shown)", "a token without line breaks")
                 })?;
                 value.set_sensitive(true);
                 Ok::<_, BuildError>(value)
             });
             Ok(Source::Consul(ConsulSource {
-                place: ApiPlace::new(&consul.url, tls, consul::ANSWER_TIMEOUT)
+                client: ApiClient::new(&consul.url, tls, consul::RESPONSE_TIMEOUT)
                     .map_err(unusable(&consul.url))?,
                 service: consul.service.as_str().into(),
                 datacenter: consul.datacenter.as_deref().map(Into::into),
@@ -128,14 +133,14 @@ pub(super) fn compile(source: &DiscoverySource, place: &str) -> Result<Source, B
             }))
         }
         DiscoverySource::Kubernetes(kubernetes) => {
-            let mut tls = tls_options(&kubernetes.ssl, &format!("{place}.configuration"))?;
+            let mut tls = tls_options(&kubernetes.ssl, &format!("{service_path}.configuration"))?;
             if let Some(file) = &kubernetes.ca_file {
-                tls.roots = Some(authorities(file, &member("caFile"))?);
-                // They know nothing of this one.
+                tls.roots = Some(read_ca_file(file, &field("caFile"))?);
+                // The store files do not cover this CA file.
                 tls.files = None;
             }
             Ok(Source::Kubernetes(KubernetesSource {
-                place: ApiPlace::new(&kubernetes.url, tls, kubernetes::ANSWER_TIMEOUT)
+                client: ApiClient::new(&kubernetes.url, tls, kubernetes::RESPONSE_TIMEOUT)
                     .map_err(unusable(&kubernetes.url))?,
                 namespace: kubernetes.namespace.as_str().into(),
                 service: kubernetes.service.as_str().into(),
@@ -143,17 +148,17 @@ pub(super) fn compile(source: &DiscoverySource, place: &str) -> Result<Source, B
                 token_file: kubernetes.token_file.as_deref().map(Into::into),
             }))
         }
-        DiscoverySource::Dns(dns) => Ok(Source::Dns(dns_source(dns, &member)?)),
+        DiscoverySource::Dns(dns) => Ok(Source::Dns(dns_source(dns, &field)?)),
     }
 }
 
 fn dns_source(
     dns: &DnsDiscovery,
-    member: &impl Fn(&str) -> String,
+    field: &impl Fn(&str) -> String,
 ) -> Result<DnsSource, BuildError> {
     let name = format!("{}.", dns.name.trim_end_matches('.'));
     if hickory_resolver::proto::rr::Name::from_ascii(&name).is_err() || name == "." {
-        return Err(invalid(member("name"), &dns.name, "a name of the DNS"));
+        return Err(invalid(field("name"), &dns.name, "a DNS name"));
     }
     let servers = dns.servers.iter().enumerate().map(|(index, server)| {
         let parsed = match server.parse::<IpAddr>() {
@@ -162,7 +167,7 @@ fn dns_source(
         };
         parsed.map_err(|_invalid| {
             let expected = "an address such as 10.0.0.2 or 10.0.0.2:53";
-            invalid(member(&format!("servers[{index}]")), server, expected)
+            invalid(field(&format!("servers[{index}]")), server, expected)
         })
     });
     Ok(DnsSource {
@@ -173,9 +178,12 @@ fn dns_source(
     })
 }
 
-fn authorities(file: &str, place: &str) -> Result<Vec<CertificateDer<'static>>, BuildError> {
+fn read_ca_file(
+    file: &str,
+    service_path: &str,
+) -> Result<Vec<CertificateDer<'static>>, BuildError> {
     let failed = |source| TlsStoreError::File {
-        path: place.to_owned(),
+        path: service_path.to_owned(),
         file: file.to_owned(),
         source,
     };
@@ -184,7 +192,7 @@ fn authorities(file: &str, place: &str) -> Result<Vec<CertificateDer<'static>>, 
     match found {
         Ok(found) if !found.is_empty() => Ok(found),
         Ok(_) | Err(_) => Err(invalid(
-            place.to_owned(),
+            service_path.to_owned(),
             file,
             "a file with certificates in PEM",
         )),

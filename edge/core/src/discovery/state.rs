@@ -1,4 +1,4 @@
-//! The endpoints of one discovered group, swapped whole when others are found.
+//! Endpoints of one discovered group, swapped atomically on each change.
 
 use std::{
     collections::HashSet,
@@ -15,30 +15,30 @@ use tidegate_expression::Scope;
 use tidegate_model::api::{DiscoveryConfiguration, Service};
 
 use super::{
-    Blueprint, INSTANCES_MAX, Instance, Source, provider::DiscoveryError, report::DiscoveryReport,
-    source,
+    EndpointFactory, INSTANCES_MAX, Instance, Source, provider::DiscoveryError,
+    report::DiscoveryReport, source,
 };
 use crate::{
     balance::Algorithm,
-    endpoint::{Balanced, BuildError, Member, Tiers},
+    endpoint::{BalancedEndpoint, BuildError, Member, Tiers},
 };
 
 /// Longest name of an endpoint in bytes: names become labels of metrics.
 const NAME_BYTES_MAX: usize = 256;
 
-/// How well a group is known.
+/// Status of a group's discovery source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiscoveryStatus {
-    /// Its source has not answered yet.
+    /// The source has not responded yet.
     Waiting,
-    /// Its source answered last time.
+    /// The last query succeeded.
     Current,
-    /// Its source failed last time; what was known before stays.
+    /// The last query failed; the previous endpoints stay in use.
     Stale,
 }
 
 impl DiscoveryStatus {
-    /// As people read it.
+    /// Returns the name shown to operators.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -49,9 +49,9 @@ impl DiscoveryStatus {
     }
 }
 
-/// The endpoints of a group that are in its definition, and how those that are found join them.
+/// The static endpoints of a group, and the settings for adding discovered ones.
 #[derive(Debug)]
-pub struct GroupPlan<E> {
+pub struct GroupSpec<E> {
     /// How they are balanced.
     pub algorithm: Algorithm,
     /// Makes random cycles differ between edges.
@@ -60,45 +60,45 @@ pub struct GroupPlan<E> {
     pub tenant: Option<String>,
     /// Endpoints of the definition.
     pub primaries: Vec<Member<E>>,
-    /// Those that answer while no primary one does.
+    /// Endpoints used while no primary is available.
     pub secondaries: Vec<Member<E>>,
 }
 
-/// A group whose endpoints are found. One task publishes, all workers read.
+/// A group whose endpoints are discovered. One task publishes, all workers read.
 #[derive(Debug)]
-pub struct Discovery<B: Blueprint> {
+pub struct Discovery<B: EndpointFactory> {
     configuration: DiscoveryConfiguration,
     source: Source,
-    blueprint: B,
-    plan: GroupPlan<B::Endpoint>,
-    active: ArcSwap<Active<B::Endpoint>>,
-    progress: Mutex<Progress>,
-    answers: AtomicU64,
+    factory: B,
+    spec: GroupSpec<B::Endpoint>,
+    active: ArcSwap<ActiveEndpoints<B::Endpoint>>,
+    progress: Mutex<SourceHealth>,
+    responses: AtomicU64,
     failures: AtomicU64,
 }
 
-/// What requests see.
+/// The current endpoints, as requests see them.
 #[derive(Debug)]
-pub struct Active<E> {
+pub struct ActiveEndpoints<E> {
     /// All endpoints of the group.
     pub tiers: Tiers<E>,
-    found: Box<[Found<E>]>,
+    found: Box<[DiscoveredEndpoint<E>]>,
 }
 
 #[derive(Debug)]
-struct Found<E> {
+struct DiscoveredEndpoint<E> {
     instance: Instance,
     endpoint: Arc<E>,
 }
 
 #[derive(Debug, Clone)]
-struct Progress {
+struct SourceHealth {
     status: DiscoveryStatus,
-    /// Why the source failed last; empty while it does not.
+    /// Error of the last query; empty if it succeeded.
     cause: String,
 }
 
-/// What an answer changed.
+/// What an update changed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Change {
     /// Endpoints that are new.
@@ -107,27 +107,27 @@ pub struct Change {
     pub removed: usize,
     /// Whether anything else is different, such as a weight.
     pub is_changed: bool,
-    /// Instances that cannot be called or are too many.
-    pub left_out: usize,
+    /// Instances that are invalid or over the limit.
+    pub omitted: usize,
 }
 
-impl<B: Blueprint> Discovery<B> {
-    /// Compiles the discovery `service` at `place`. What `previous` knew of the same source is known from
-    /// the start, so that a new definition does not wait for an answer.
+impl<B: EndpointFactory> Discovery<B> {
+    /// Compiles the discovery `service` at `service_path`. If `previous` has the same source, its
+    /// endpoints are carried over, so that a new definition need not wait for the first query.
     ///
     /// # Errors
-    /// What of the configuration cannot be used on this edge.
+    /// The configuration cannot be used on this edge.
     pub fn compile(
         service: &Service,
-        place: &str,
+        service_path: &str,
         scope: &dyn Scope,
-        blueprint: impl FnOnce(&DiscoveryConfiguration) -> Result<B, BuildError>,
-        plan: GroupPlan<B::Endpoint>,
+        factory: impl FnOnce(&DiscoveryConfiguration) -> Result<B, BuildError>,
+        spec: GroupSpec<B::Endpoint>,
         previous: Option<&Self>,
     ) -> Result<Self, BuildError> {
-        let configuration = source::evaluate(service, place, scope)?;
-        let source = source::compile(&configuration.source, place)?;
-        let blueprint = blueprint(&configuration)?;
+        let configuration = source::evaluate(service, service_path, scope)?;
+        let source = source::compile(&configuration.source, service_path)?;
+        let factory = factory(&configuration)?;
         let previous =
             previous.filter(|previous| previous.configuration.source == configuration.source);
         let count = |counter: fn(&Self) -> &AtomicU64| {
@@ -135,89 +135,90 @@ impl<B: Blueprint> Discovery<B> {
             AtomicU64::new(count.unwrap_or(0))
         };
         let discovery = Self {
-            active: ArcSwap::from_pointee(Active {
-                tiers: plan.tiers(&[]),
+            active: ArcSwap::from_pointee(ActiveEndpoints {
+                tiers: spec.tiers(&[]),
                 found: Box::default(),
             }),
-            progress: Mutex::new(Progress {
+            progress: Mutex::new(SourceHealth {
                 status: DiscoveryStatus::Waiting,
                 cause: String::new(),
             }),
-            answers: count(|discovery| &discovery.answers),
+            responses: count(|discovery| &discovery.responses),
             failures: count(|discovery| &discovery.failures),
             configuration,
             source,
-            blueprint,
-            plan,
+            factory,
+            spec,
         };
         if let Some(previous) = previous {
-            let known = previous.active.load();
-            let instances = known.found.iter().map(|found| found.instance.clone());
+            let existing = previous.active.load();
+            let instances = existing.found.iter().map(|found| found.instance.clone());
             discovery.replace(instances.collect());
-            for Found { instance, endpoint } in &discovery.active.load().found {
-                let mut known = known.found.iter();
-                if let Some(before) = known.find(|known| known.instance.is_same_endpoint(instance))
+            for DiscoveredEndpoint { instance, endpoint } in &discovery.active.load().found {
+                let mut existing = existing.found.iter();
+                if let Some(before) =
+                    existing.find(|existing| existing.instance.is_same_endpoint(instance))
                 {
-                    endpoint.recall(&before.endpoint);
+                    endpoint.inherit_health(&before.endpoint);
                 }
             }
         }
         Ok(discovery)
     }
 
-    /// What requests see now.
-    pub fn active(&self) -> arc_swap::Guard<Arc<Active<B::Endpoint>>> {
+    /// Returns the current endpoints.
+    pub fn active(&self) -> arc_swap::Guard<Arc<ActiveEndpoints<B::Endpoint>>> {
         self.active.load()
     }
 
     fn replace(&self, mut instances: Vec<Instance>) -> Change {
-        let plan = &self.plan;
-        instances.retain(|instance| plan.serves(instance.tenant.as_deref()));
+        let spec = &self.spec;
+        instances.retain(|instance| spec.serves(instance.tenant.as_deref()));
         instances.sort();
         instances.dedup_by(|one, other| one.id == other.id);
         let before = self.active.load();
         let mut change = Change {
-            left_out: instances.len().saturating_sub(INSTANCES_MAX),
+            omitted: instances.len().saturating_sub(INSTANCES_MAX),
             ..Change::default()
         };
         instances.truncate(INSTANCES_MAX);
-        let written = plan.primaries.iter().chain(&plan.secondaries);
-        let written = written.map(|(endpoint, _)| endpoint.name().into());
-        let mut names: HashSet<Box<str>, RandomState> = written.collect();
+        let defined = spec.primaries.iter().chain(&spec.secondaries);
+        let defined = defined.map(|(endpoint, _)| endpoint.name().into());
+        let mut names: HashSet<Box<str>, RandomState> = defined.collect();
         let mut found = Vec::with_capacity(instances.len());
         for instance in instances {
-            let known = before.found.iter();
-            let known = known
+            let existing = before.found.iter();
+            let existing = existing
                 .clone()
-                .find(|known| known.instance.is_same_endpoint(&instance));
-            let endpoint = match known {
-                Some(known) if !names.contains(known.endpoint.name()) => {
-                    Arc::clone(&known.endpoint)
+                .find(|existing| existing.instance.is_same_endpoint(&instance));
+            let endpoint = match existing {
+                Some(existing) if !names.contains(existing.endpoint.name()) => {
+                    Arc::clone(&existing.endpoint)
                 }
                 Some(_) | None => {
-                    let name = free_name(&instance, &names);
-                    match self.blueprint.endpoint(&instance, name) {
+                    let name = unique_name(&instance, &names);
+                    match self.factory.endpoint(&instance, name) {
                         Ok(endpoint) => {
                             change.added += 1;
                             Arc::new(endpoint)
                         }
                         Err(_unusable) => {
-                            change.left_out += 1;
+                            change.omitted += 1;
                             continue;
                         }
                     }
                 }
             };
             names.insert(endpoint.name().into());
-            found.push(Found { instance, endpoint });
+            found.push(DiscoveredEndpoint { instance, endpoint });
         }
         let kept = found.len() - change.added;
         change.removed = before.found.len() - kept;
         let instances = before.found.iter().map(|found| &found.instance);
         change.is_changed = !instances.eq(found.iter().map(|found| &found.instance));
         if change.is_changed {
-            self.active.store(Arc::new(Active {
-                tiers: plan.tiers(&found),
+            self.active.store(Arc::new(ActiveEndpoints {
+                tiers: spec.tiers(&found),
                 found: found.into(),
             }));
         }
@@ -227,8 +228,8 @@ impl<B: Blueprint> Discovery<B> {
     /// Replaces the discovered endpoints and marks the group as current. Only one task may call this.
     pub fn publish(&self, instances: Vec<Instance>) -> Change {
         let change = self.replace(instances);
-        self.answers.fetch_add(1, Ordering::Relaxed);
-        *self.progress.lock() = Progress {
+        self.responses.fetch_add(1, Ordering::Relaxed);
+        *self.progress.lock() = SourceHealth {
             status: DiscoveryStatus::Current,
             cause: String::new(),
         };
@@ -236,30 +237,30 @@ impl<B: Blueprint> Discovery<B> {
     }
 }
 
-impl<E: Balanced> Active<E> {
-    /// The found endpoint called `name`.
+impl<E: BalancedEndpoint> ActiveEndpoints<E> {
+    /// Returns the discovered endpoint called `name`.
     pub fn find(&self, name: &str) -> Option<&Arc<E>> {
         let mut endpoints = self.found.iter().map(|found| &found.endpoint);
         endpoints.find(|endpoint| endpoint.name() == name)
     }
 }
 
-/// A group that one task follows and people look at, whatever its protocol is.
-pub(crate) trait Followed: Send + Sync {
-    /// Where to ask.
+/// Protocol-independent interface of a discovered group, for its task and for reports.
+pub(crate) trait DiscoveryHandle: Send + Sync {
+    /// Returns the source to query.
     fn source(&self) -> &Source;
 
-    /// Puts the endpoints that were found in the place of those before. Call it from one task only.
+    /// Replaces the discovered endpoints. Call it from one task only.
     fn publish(&self, instances: Vec<Instance>) -> Change;
 
-    /// Notes that the source failed; the endpoints stay.
-    fn failed(&self, cause: String);
+    /// Records a failed query; the endpoints stay.
+    fn record_failure(&self, cause: String);
 
-    /// What is known of the group called `group`.
+    /// Returns the report for the group called `group`.
     fn report(&self, api: String, group: String) -> DiscoveryReport;
 }
 
-impl<B: Blueprint> Followed for Discovery<B> {
+impl<B: EndpointFactory> DiscoveryHandle for Discovery<B> {
     fn source(&self) -> &Source {
         &self.source
     }
@@ -268,7 +269,7 @@ impl<B: Blueprint> Followed for Discovery<B> {
         Self::publish(self, instances)
     }
 
-    fn failed(&self, cause: String) {
+    fn record_failure(&self, cause: String) {
         self.failures.fetch_add(1, Ordering::Relaxed);
         let mut progress = self.progress.lock();
         if progress.status == DiscoveryStatus::Current {
@@ -278,7 +279,7 @@ impl<B: Blueprint> Followed for Discovery<B> {
     }
 
     fn report(&self, api: String, group: String) -> DiscoveryReport {
-        let Progress { status, cause } = self.progress.lock().clone();
+        let SourceHealth { status, cause } = self.progress.lock().clone();
         let active = self.active();
         let found = active.found.iter();
         let instances = found.map(|found| found.instance.report(found.endpoint.name()));
@@ -288,14 +289,14 @@ impl<B: Blueprint> Followed for Discovery<B> {
             source: self.source.kind(),
             status,
             cause,
-            answers: self.answers.load(Ordering::Relaxed),
+            responses: self.responses.load(Ordering::Relaxed),
             failures: self.failures.load(Ordering::Relaxed),
             instances: instances.collect(),
         }
     }
 }
 
-impl<E> GroupPlan<E> {
+impl<E> GroupSpec<E> {
     fn serves(&self, tenant: Option<&str>) -> bool {
         match (&self.tenant, tenant) {
             (Some(own), Some(tenant)) => own == tenant,
@@ -303,7 +304,7 @@ impl<E> GroupPlan<E> {
         }
     }
 
-    fn tiers(&self, found: &[Found<E>]) -> Tiers<E> {
+    fn tiers(&self, found: &[DiscoveredEndpoint<E>]) -> Tiers<E> {
         let copy = |members: &[Member<E>]| -> Vec<Member<E>> {
             let members = members.iter();
             members
@@ -311,7 +312,7 @@ impl<E> GroupPlan<E> {
                 .collect()
         };
         let (mut primaries, mut secondaries) = (copy(&self.primaries), copy(&self.secondaries));
-        for Found { instance, endpoint } in found {
+        for DiscoveredEndpoint { instance, endpoint } in found {
             let list = if instance.priority == 0 {
                 &mut primaries
             } else {
@@ -323,11 +324,12 @@ impl<E> GroupPlan<E> {
     }
 }
 
-/// The instance's id as a name: without colons, which end names, and like no other.
-fn free_name(instance: &Instance, taken: &HashSet<Box<str>, RandomState>) -> Box<str> {
-    let fits = |c: char| !c.is_control() && c != ':' && c != '/';
+/// Derives a unique endpoint name from the instance's ID. Colons are replaced, since they terminate
+/// names in routes.
+fn unique_name(instance: &Instance, taken: &HashSet<Box<str>, RandomState>) -> Box<str> {
+    let is_allowed = |c: char| !c.is_control() && c != ':' && c != '/';
     let id = instance.id.chars();
-    let mut name: String = id.map(|c| if fits(c) { c } else { '-' }).collect();
+    let mut name: String = id.map(|c| if is_allowed(c) { c } else { '-' }).collect();
     let mut end = name.len().min(NAME_BYTES_MAX);
     while !name.is_char_boundary(end) {
         end -= 1;
@@ -346,8 +348,8 @@ fn free_name(instance: &Instance, taken: &HashSet<Box<str>, RandomState>) -> Box
     }
 }
 
-/// An error with what caused it.
-pub(super) fn described(error: &DiscoveryError) -> String {
+/// Formats an error with its chain of causes.
+pub(super) fn error_chain(error: &DiscoveryError) -> String {
     let mut text = error.to_string();
     let mut cause = std::error::Error::source(error);
     while let Some(inner) = cause {

@@ -1,4 +1,4 @@
-//! What a group makes of what was found.
+//! Tests of how a group applies discovered instances.
 
 use std::sync::Arc;
 
@@ -6,12 +6,14 @@ use serde_json::json;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::api::Service;
 
-use super::{Blueprint, Change, Discovery, DiscoveryStatus, Followed as _, GroupPlan, Instance};
+use super::{
+    Change, Discovery, DiscoveryHandle as _, DiscoveryStatus, EndpointFactory, GroupSpec, Instance,
+};
 use crate::{
     balance::Algorithm,
     clock::SystemAmbient,
-    endpoint::{Balanced, BuildError, CompiledGroup},
-    health::CheckedHealth,
+    endpoint::{BalancedEndpoint, BuildError, CompiledGroup},
+    health::EndpointHealth,
 };
 
 struct NoVariables(SystemAmbient);
@@ -29,12 +31,12 @@ impl Scope for NoVariables {
 #[derive(Debug)]
 struct NamedEndpoint(Box<str>);
 
-impl Balanced for NamedEndpoint {
+impl BalancedEndpoint for NamedEndpoint {
     fn name(&self) -> &str {
         &self.0
     }
 
-    fn health(&self) -> Option<&Arc<CheckedHealth>> {
+    fn health(&self) -> Option<&Arc<EndpointHealth>> {
         None
     }
 }
@@ -42,7 +44,7 @@ impl Balanced for NamedEndpoint {
 #[derive(Debug)]
 struct NameOnly;
 
-impl Blueprint for NameOnly {
+impl EndpointFactory for NameOnly {
     type Endpoint = NamedEndpoint;
 
     fn endpoint(&self, _instance: &Instance, name: Box<str>) -> Result<NamedEndpoint, BuildError> {
@@ -58,7 +60,7 @@ fn group(name: &str) -> CompiledGroup<NameOnly> {
         override_configuration: false,
         configuration: json!({"name": name, "port": 8080}),
     };
-    let plan = GroupPlan {
+    let plan = GroupSpec {
         algorithm: Algorithm::RoundRobin,
         seed: 1,
         tenant: Some("eu".to_owned()),
@@ -86,7 +88,7 @@ fn instance(id: &str) -> Instance {
 }
 
 #[test]
-fn an_endpoint_that_stays_is_the_same_one_whatever_its_weight() {
+fn weight_change_keeps_endpoint_identity() {
     let endpoints = group("web.test");
     discovery(&endpoints).publish(vec![instance("a"), instance("b")]);
     let before = endpoints.endpoints();
@@ -99,7 +101,7 @@ fn an_endpoint_that_stays_is_the_same_one_whatever_its_weight() {
         added: 0,
         removed: 1,
         is_changed: true,
-        left_out: 0,
+        omitted: 0,
     };
     assert_eq!(change, expected);
     assert!(Arc::ptr_eq(&before[0], &endpoints.endpoints()[0]));
@@ -128,18 +130,18 @@ fn tenants_priorities_and_names_are_respected() {
 }
 
 #[test]
-fn a_failure_keeps_what_is_known() {
+fn failure_keeps_endpoints() {
     let endpoints = group("web.test");
     let discovery = discovery(&endpoints);
-    discovery.failed("no route".to_owned());
+    discovery.record_failure("no route".to_owned());
     let report = || discovery.report("a".to_owned(), "g".to_owned());
     assert_eq!(report().status, DiscoveryStatus::Waiting);
     discovery.publish(vec![instance("a")]);
     assert_eq!(report().status, DiscoveryStatus::Current);
-    discovery.failed("no route".to_owned());
+    discovery.record_failure("no route".to_owned());
     let progress = report();
     assert_eq!(progress.status, DiscoveryStatus::Stale);
     assert_eq!(progress.cause, "no route");
-    assert_eq!((progress.answers, progress.failures), (1, 2));
+    assert_eq!((progress.responses, progress.failures), (1, 2));
     assert_eq!(names(&endpoints), ["a", "fixed"]);
 }

@@ -6,13 +6,13 @@ use tidegate_model::Violation;
 /// An endpoint that cannot be built.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// The configuration does not fit the connector.
+    /// The configuration is invalid for the connector.
     #[error("{0}")]
     Invalid(Violation),
     /// The target cannot be used.
     #[error("unusable target")]
     Target {
-        /// Place in the definition.
+        /// Path in the definition.
         path: String,
         /// What is wrong.
         #[source]
@@ -24,7 +24,7 @@ pub enum BuildError {
 }
 
 impl BuildError {
-    /// Place in the definition.
+    /// Returns the path in the definition.
     #[must_use]
     pub fn path(&self) -> &str {
         match self {
@@ -35,10 +35,10 @@ impl BuildError {
     }
 }
 
-/// What was read of the part of a definition at `path`.
+/// Converts the result of parsing the part of a definition at `path`.
 ///
 /// # Errors
-/// The first thing that is wrong.
+/// The first violation.
 pub fn first_violation<T>(read: Result<T, Vec<Violation>>, path: &str) -> Result<T, BuildError> {
     read.map_err(|violations| {
         let first = violations.into_iter().next();

@@ -5,37 +5,37 @@ use std::{borrow::Cow, fmt::Debug, sync::Arc};
 use rand::RngCore;
 
 use super::tiers::Tiers;
-use crate::discovery::{Blueprint, Discovery, GroupPlan};
+use crate::discovery::{Discovery, EndpointFactory, GroupSpec};
 
 /// Where the endpoints of a group come from.
 #[derive(Debug)]
-enum Membership<B: Blueprint> {
+enum Membership<B: EndpointFactory> {
     /// The definition alone.
     Fixed(Tiers<B::Endpoint>),
-    /// The definition and a source that is asked while the API is deployed.
+    /// The definition and a source that is queried while the API is deployed.
     Discovered(Arc<Discovery<B>>),
 }
 
 /// The endpoints of a group.
 #[derive(Debug)]
-pub struct CompiledGroup<B: Blueprint> {
+pub struct CompiledGroup<B: EndpointFactory> {
     name: Box<str>,
     members: Membership<B>,
 }
 
-impl<B: Blueprint> CompiledGroup<B> {
-    /// The group called `name`, all of whose endpoints are in the definition.
+impl<B: EndpointFactory> CompiledGroup<B> {
+    /// Creates a group with static endpoints only.
     #[must_use]
-    pub fn fixed(name: &str, plan: &GroupPlan<B::Endpoint>) -> Self {
-        let (primaries, secondaries) = (&plan.primaries, &plan.secondaries);
-        let tiers = Tiers::new(plan.algorithm, primaries, secondaries, plan.seed);
+    pub fn fixed(name: &str, spec: &GroupSpec<B::Endpoint>) -> Self {
+        let (primaries, secondaries) = (&spec.primaries, &spec.secondaries);
+        let tiers = Tiers::new(spec.algorithm, primaries, secondaries, spec.seed);
         Self {
             name: name.into(),
             members: Membership::Fixed(tiers),
         }
     }
 
-    /// The group called `name` with a source that knows endpoints.
+    /// Creates a group that uses discovery.
     #[must_use]
     pub fn discovered(name: &str, discovery: Discovery<B>) -> Self {
         Self {
@@ -55,12 +55,12 @@ impl<B: Blueprint> CompiledGroup<B> {
         }
     }
 
-    /// The endpoints that are available in the order in which to try them: primary ones from the one whose turn it is,
-    /// then secondary ones.
-    pub fn in_turn(&self, random: &mut impl RngCore) -> Vec<Arc<B::Endpoint>> {
+    /// Returns the available endpoints in the order to try them: primaries, starting with the
+    /// balancer's pick, then secondaries.
+    pub fn candidates(&self, random: &mut impl RngCore) -> Vec<Arc<B::Endpoint>> {
         match &self.members {
-            Membership::Fixed(tiers) => tiers.in_turn(random),
-            Membership::Discovered(discovery) => discovery.active().tiers.in_turn(random),
+            Membership::Fixed(tiers) => tiers.candidates(random),
+            Membership::Discovered(discovery) => discovery.active().tiers.candidates(random),
         }
     }
 
@@ -81,7 +81,7 @@ impl<B: Blueprint> CompiledGroup<B> {
         }
     }
 
-    /// How its endpoints are found, if they are.
+    /// Its discovery state, if it uses discovery.
     #[must_use]
     pub fn discovery(&self) -> Option<&Arc<Discovery<B>>> {
         match &self.members {

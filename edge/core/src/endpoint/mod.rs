@@ -10,5 +10,5 @@ pub use self::{
     error::{BuildError, first_violation, invalid},
     group::CompiledGroup,
     options::{algorithm, deploy_text, proxy_options, time_limit},
-    tiers::{Balanced, Member},
+    tiers::{BalancedEndpoint, Member},
 };

@@ -7,9 +7,10 @@ use tidegate_expression::{Scope, Template};
 use tidegate_model::api::{HttpProxy, LoadBalancer, ProxyKind};
 
 use super::error::{BuildError, invalid};
-use crate::{balance::Algorithm, compile::NodeFacts};
+use crate::{balance::Algorithm, compile::NodeInfo};
 
-/// Longer than anybody waits for an endpoint, yet an end for connections that are idle and forgotten.
+/// Stands in for "no timeout": longer than any client waits, yet it eventually closes forgotten
+/// idle connections.
 const UNLIMITED: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Returns the algorithm that a definition names.
@@ -23,13 +24,13 @@ pub fn algorithm(load_balancer: LoadBalancer) -> Algorithm {
     }
 }
 
-/// The proxy in front of an endpoint whose definition is at `path`.
+/// Returns the outbound proxy of the endpoint defined at `path`.
 ///
 /// # Errors
-/// The definition asks for the system's proxy and this edge has none.
+/// The definition requires the system proxy and this edge has none.
 pub fn proxy_options(
     proxy: &HttpProxy,
-    node: &NodeFacts,
+    node: &NodeInfo,
     path: &str,
 ) -> Result<Option<ProxyOptions>, BuildError> {
     match proxy {
@@ -68,7 +69,7 @@ pub fn proxy_options(
     }
 }
 
-/// A time limit in a definition, where 0 stands for none.
+/// Converts a timeout from a definition, where 0 means none.
 #[must_use]
 pub fn time_limit(millis: u32) -> Duration {
     match millis {
@@ -77,7 +78,7 @@ pub fn time_limit(millis: u32) -> Duration {
     }
 }
 
-/// Evaluates text that may hold expressions, once, with what is known at deployment.
+/// Evaluates text that may hold expressions, once, in the deploy-time scope.
 ///
 /// # Errors
 /// The text at `path` cannot be evaluated.

@@ -6,27 +6,27 @@ use rand::RngCore;
 
 use crate::{
     balance::{Algorithm, Balancer},
-    health::CheckedHealth,
+    health::EndpointHealth,
 };
 
-/// What load balancing, discovery and health checks know of an endpoint, whatever protocol it speaks.
-pub trait Balanced: Debug + Send + Sync + 'static {
-    /// Its name in the definition, or the one it was found by.
+/// Protocol-independent view of an endpoint for load balancing, discovery and health checks.
+pub trait BalancedEndpoint: Debug + Send + Sync + 'static {
+    /// Its name in the definition, or its discovered name.
     fn name(&self) -> &str;
 
-    /// What is known of its health, if it is checked.
-    fn health(&self) -> Option<&Arc<CheckedHealth>>;
+    /// Its health state, if it is checked.
+    fn health(&self) -> Option<&Arc<EndpointHealth>>;
 
     /// Whether clients may be sent there.
     fn is_available(&self) -> bool {
         self.health().is_none_or(|health| health.is_usable())
     }
 
-    /// Takes over what is known of the health of the endpoint of this name in the configuration before, if its check
-    /// asks the same.
-    fn recall(&self, before: &Self) {
+    /// Inherits the health state of the endpoint with this name in the previous configuration, if
+    /// the check is the same.
+    fn inherit_health(&self, before: &Self) {
         if let (Some(health), Some(before)) = (self.health(), before.health()) {
-            health.recall(before);
+            health.inherit(before);
         }
     }
 }
@@ -38,24 +38,24 @@ struct Tier<E> {
     balancer: Balancer,
 }
 
-impl<E: Balanced> Tier<E> {
+impl<E: BalancedEndpoint> Tier<E> {
     /// The position of the next endpoint that is available.
-    fn turn(&self, random: &mut impl RngCore) -> Option<usize> {
+    fn next_index(&self, random: &mut impl RngCore) -> Option<usize> {
         let is_available = |position: usize| {
             let endpoint = self.endpoints.get(position);
             endpoint.is_some_and(|endpoint| endpoint.is_available())
         };
-        self.balancer.next_of(random, is_available)
+        self.balancer.next_usable(random, is_available)
     }
 
     /// The next endpoint that is available.
     fn next(&self, random: &mut impl RngCore) -> Option<&Arc<E>> {
-        self.endpoints.get(self.turn(random)?)
+        self.endpoints.get(self.next_index(random)?)
     }
 
-    /// All endpoints that are available, from the one whose turn it is.
-    fn in_turn(&self, random: &mut impl RngCore) -> impl Iterator<Item = Arc<E>> {
-        let first = self.turn(random).unwrap_or(0);
+    /// Returns all available endpoints, starting with the balancer's pick.
+    fn candidates(&self, random: &mut impl RngCore) -> impl Iterator<Item = Arc<E>> {
+        let first = self.next_index(random).unwrap_or(0);
         let (before, from) = self.endpoints.split_at(first.min(self.endpoints.len()));
         let all = from.iter().chain(before);
         all.filter(|endpoint| endpoint.is_available()).cloned()
@@ -65,7 +65,7 @@ impl<E: Balanced> Tier<E> {
 /// An endpoint of a tier with its weight.
 pub type Member<E> = (Arc<E>, u32);
 
-/// Endpoints of which the secondary ones answer while no primary one is available.
+/// Primary endpoints, and secondary ones that are used while no primary is available.
 #[derive(Debug)]
 pub struct Tiers<E> {
     primaries: Tier<E>,
@@ -101,15 +101,15 @@ impl<E> Tiers<E> {
     }
 }
 
-impl<E: Balanced> Tiers<E> {
+impl<E: BalancedEndpoint> Tiers<E> {
     pub(super) fn next(&self, random: &mut impl RngCore) -> Option<&Arc<E>> {
         let primary = self.primaries.next(random);
         primary.or_else(|| self.secondaries.next(random))
     }
 
-    pub(super) fn in_turn(&self, random: &mut impl RngCore) -> Vec<Arc<E>> {
-        let mut all: Vec<_> = self.primaries.in_turn(random).collect();
-        all.extend(self.secondaries.in_turn(random));
+    pub(super) fn candidates(&self, random: &mut impl RngCore) -> Vec<Arc<E>> {
+        let mut all: Vec<_> = self.primaries.candidates(random).collect();
+        all.extend(self.secondaries.candidates(random));
         all
     }
 }

@@ -8,7 +8,7 @@ use super::{methods::Methods, path_pattern::PathPattern};
 /// The http selector of a flow.
 #[derive(Debug)]
 pub struct HttpSelector {
-    /// Path behind the context path.
+    /// Path relative to the context path.
     pub path: PathPattern,
     /// Accepted methods.
     pub methods: Methods,
@@ -25,20 +25,21 @@ pub struct CompiledFlow {
     pub is_foreign: bool,
     /// Steps before the endpoint is called.
     pub request: Chain,
-    /// Steps after the endpoint answered.
+    /// Steps after the endpoint has responded.
     pub response: Chain,
 }
 
 impl CompiledFlow {
-    /// Why the flow is not for this exchange; `None` if it is for something that endpoints may take the path for.
+    /// Returns why the flow does not match this exchange; `None` if it matches any interpretation
+    /// of the path.
     pub(super) fn mismatch(&self, exchange: &Exchange) -> Option<&'static str> {
         self.mismatch_if(exchange, |path| {
-            let mut readings = exchange.request.path.readings();
+            let mut readings = exchange.request.path.interpretations();
             readings.any(|path_info| path.matches(path_info))
         })
     }
 
-    /// The same, if `fits` says which patterns the path fits.
+    /// Like `mismatch`, with `fits` deciding whether a pattern matches the path.
     pub(super) fn mismatch_if(
         &self,
         exchange: &Exchange,

@@ -22,10 +22,10 @@ pub enum FlowMode {
     BestMatch,
 }
 
-/// Hears about the choice of flows while a request is traced.
+/// Observes flow selection while a request is traced.
 pub(crate) trait FlowObserver: std::fmt::Debug + Send + Sync {
-    /// The flow at this position runs, or does not for a reason.
-    fn looked_at(&self, position: usize, reason: Option<&'static str>);
+    /// Reports that the flow at this position runs (`None`), or why it does not.
+    fn on_evaluated(&self, position: usize, reason: Option<&'static str>);
 }
 
 /// The enabled flows of one chain. A clone shares them.
@@ -58,7 +58,7 @@ impl Flows {
         }
     }
 
-    /// Tells `observer` about every choice.
+    /// Reports every selection decision to `observer`.
     pub(crate) fn observed(self, observer: impl FlowObserver + 'static) -> Self {
         Self {
             observer: Some(Arc::new(observer)),
@@ -84,7 +84,7 @@ impl Flows {
         self.mode
     }
 
-    /// Bodies that choosing flows reads.
+    /// Returns which bodies flow selection reads.
     #[must_use]
     pub fn selector_needs(&self) -> Needs {
         self.selector_needs
@@ -100,12 +100,12 @@ impl Flows {
         let mut found: Vec<PathParameter> = Vec::new();
         let mut add = |name: &Arc<str>, raw: &str| {
             let value = &*parameter::decoded(raw);
-            let is_known = request
+            let is_duplicate = request
                 .path_parameters
                 .iter()
                 .chain(&found)
-                .any(|known| *known.name == **name && known.value.as_str() == value);
-            if !is_known {
+                .any(|existing| *existing.name == **name && existing.value.as_str() == value);
+            if !is_duplicate {
                 found.push(PathParameter {
                     name: Arc::clone(name),
                     value: value.into(),
@@ -114,7 +114,7 @@ impl Flows {
         };
         let selectors = self.flows.iter().filter_map(|flow| flow.http.as_ref());
         for http in selectors.filter(|http| http.methods.accept(&request.method)) {
-            for path_info in request.path.readings() {
+            for path_info in request.path.interpretations() {
                 if http.path.parameters(path_info, &mut add) {
                     break;
                 }
@@ -123,13 +123,13 @@ impl Flows {
         exchange.request.path_parameters.append(&mut found);
     }
 
-    /// The first flow at `position` or behind it that is for this exchange, whatever the mode.
+    /// Returns the first matching flow at or after `position`, regardless of the mode.
     #[must_use]
     pub fn find(&self, position: usize, exchange: &Exchange) -> Option<usize> {
         let mut flows = self.flows.iter().enumerate().skip(position);
         let found = flows.find(|(index, flow)| {
             let reason = flow.mismatch(exchange);
-            self.tell(*index, reason);
+            self.notify(*index, reason);
             reason.is_none()
         });
         found.map(|(index, _)| index)
@@ -147,31 +147,36 @@ impl Flows {
         }
     }
 
-    /// Chooses the flow whose path fits best; one for each way to read the path, as endpoints may take it for any of these.
+    /// Chooses the flow whose path matches best, once for each interpretation of the path, since
+    /// endpoints may use any of them.
     fn choose_best(&self, exchange: &Exchange) -> Selection {
-        let best = exchange.request.path.readings().filter_map(|path_info| {
-            let fits = |path: &PathPattern| path.matches(path_info);
-            let flows = self.flows.iter().enumerate();
-            let matching = flows.filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none());
-            let scored =
-                matching.filter_map(|(index, flow)| Some((index, &flow.http.as_ref()?.path)));
-            selection::best(scored, path_info)
-        });
+        let best = exchange
+            .request
+            .path
+            .interpretations()
+            .filter_map(|path_info| {
+                let fits = |path: &PathPattern| path.matches(path_info);
+                let flows = self.flows.iter().enumerate();
+                let matching = flows.filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none());
+                let scored =
+                    matching.filter_map(|(index, flow)| Some((index, &flow.http.as_ref()?.path)));
+                selection::best(scored, path_info)
+            });
         let chosen: Selection = best.collect();
         if self.observer.is_some() {
             for (index, flow) in self.flows.iter().enumerate() {
                 let is_chosen = chosen.iter().any(|chosen| chosen == index);
                 let reason = flow.mismatch(exchange);
                 let reason = reason.unwrap_or("another flow fits better");
-                self.tell(index, (!is_chosen).then_some(reason));
+                self.notify(index, (!is_chosen).then_some(reason));
             }
         }
         chosen
     }
 
-    fn tell(&self, position: usize, reason: Option<&'static str>) {
+    fn notify(&self, position: usize, reason: Option<&'static str>) {
         if let Some(observer) = &self.observer {
-            observer.looked_at(position, reason);
+            observer.on_evaluated(position, reason);
         }
     }
 
@@ -191,7 +196,7 @@ impl Flows {
         })
     }
 
-    /// Runs a flow's steps of a phase until one ends the chain.
+    /// Runs a flow's steps for a phase until one interrupts the chain.
     pub async fn run(
         &self,
         position: usize,

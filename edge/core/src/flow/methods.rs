@@ -1,8 +1,8 @@
-//! The methods that an http selector is for.
+//! The methods that an HTTP selector matches.
 
 use http::{Method, method::InvalidMethod};
 
-/// What definitions call all methods that have no name of their own there, such as `PROPFIND`.
+/// The name that definitions use for all non-standard methods, such as `PROPFIND`.
 const OTHER: &str = "OTHER";
 
 /// The methods that a selector accepts.
@@ -14,16 +14,16 @@ pub enum Methods {
     Listed {
         /// Those that are listed by their names.
         named: Box<[Method]>,
-        /// Whether all without a name of their own are meant as well.
+        /// Whether all non-standard methods match too.
         has_other: bool,
     },
 }
 
 impl Methods {
-    /// Reads names in upper case; an empty list stands for all methods.
+    /// Parses upper-case names; an empty list means all methods.
     ///
     /// # Errors
-    /// No method can have one of the names.
+    /// A name is not a valid method.
     pub fn parse(names: &[String]) -> Result<Self, InvalidMethod> {
         if names.is_empty() {
             return Ok(Self::All);

@@ -1,4 +1,4 @@
-//! Flows of one chain (a plan's or the API's): which run for a request, and running them.
+//! Flows of one chain (a plan's or the API's): selects those that match a request, and runs them.
 //! Source: Gravitee APIM 4.6.
 
 mod compiled;

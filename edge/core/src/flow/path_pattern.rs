@@ -1,4 +1,4 @@
-//! The path of an http selector, compiled: `/orders/:id` and its regular-expression cousins.
+//! Compiled path of an HTTP selector: `/orders/:id`, optionally with regular-expression syntax.
 //! Source: Gravitee APIM 4.6.
 
 use std::sync::Arc;
@@ -8,16 +8,17 @@ use tidegate_pattern::{Pattern, PatternError};
 /// What a `:name` segment matches, as a character class.
 const PARAMETER_CLASS: &str = r"[a-zA-Z0-9\-._~%!$&'()* +,;=:@|]+";
 
-/// How names of our groups begin; the position of the segment follows. No literal segment is likely to define one.
+/// Prefix of generated capture-group names; the segment index follows. A literal segment is
+/// unlikely to define one.
 const GROUP: &str = "tidegate_";
 
 /// How much of the path a selector must cover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Coverage {
-    /// The whole path, with or without a last slash.
+    /// The whole path, with or without a trailing slash.
     Whole,
-    /// A beginning, which need not end at a segment.
-    Beginning,
+    /// A prefix, which need not end at a segment boundary.
+    Prefix,
 }
 
 /// A compiled selector path.
@@ -38,11 +39,11 @@ enum Segment {
 impl PathPattern {
     /// Compiles a selector path.
     ///
-    /// Segments are inserted into the expression unescaped, as upstream does; a path without any
-    /// expression syntax (nearly all) is matched by hand, with the same result and no program.
+    /// Segments are inserted into the regex unescaped, as in Gravitee. A path without regex syntax
+    /// (nearly all) is matched directly, with the same result.
     ///
     /// # Errors
-    /// The path is not a regular expression, or one that needs too much memory.
+    /// The path is not a valid regular expression, or needs too much memory.
     pub fn compile(path: &str, coverage: Coverage) -> Result<Self, PatternError> {
         let segments: Box<[Segment]> = path
             .split('/')
@@ -59,7 +60,7 @@ impl PathPattern {
         let regex = if plain {
             None
         } else {
-            Some(Box::new(program(&segments, coverage)?))
+            Some(Box::new(compile_regex(&segments, coverage)?))
         };
         Ok(Self {
             segments,
@@ -68,11 +69,11 @@ impl PathPattern {
         })
     }
 
-    /// Whether the pattern accepts the path behind the context path.
+    /// Whether the pattern matches the path relative to the context path.
     #[must_use]
     pub fn matches(&self, path_info: &str) -> bool {
         match &self.regex {
-            // A path that takes too much work must be no way around the steps of a flow.
+            // Fail closed: a path that exceeds the work limit must not bypass a flow's steps.
             Some(regex) => regex.is_match(path_info).unwrap_or(true),
             None => self.walk(path_info, |_, _| {}),
         }
@@ -122,12 +123,12 @@ impl PathPattern {
     ///
     /// Compare scores with `>`: grades from the left, then the longer pattern.
     pub fn score<'s>(&'s self, path_info: &'s str) -> impl Iterator<Item = Grade> + 's {
-        let mut wanted = path_info.split('/').filter(|segment| !segment.is_empty());
+        let mut actual = path_info.split('/').filter(|segment| !segment.is_empty());
         self.segments
             .iter()
-            .map(move |segment| match (segment, wanted.next()) {
+            .map(move |segment| match (segment, actual.next()) {
                 (_, None) => Grade::Equal,
-                (Segment::Literal(text), Some(wanted)) if **text == *wanted => Grade::Equal,
+                (Segment::Literal(text), Some(actual)) if **text == *actual => Grade::Equal,
                 (Segment::Parameter(_), Some(_)) => Grade::Parameter,
                 (Segment::Literal(_), Some(_)) => Grade::Other,
             })
@@ -140,17 +141,17 @@ impl PathPattern {
     ) -> bool {
         let mut rest = path_info;
         for segment in &self.segments {
-            let Some(behind) = rest.strip_prefix('/') else {
+            let Some(tail) = rest.strip_prefix('/') else {
                 return false;
             };
             rest = match segment {
-                Segment::Literal(text) => match behind.strip_prefix(&**text) {
+                Segment::Literal(text) => match tail.strip_prefix(&**text) {
                     Some(rest) => rest,
                     None => return false,
                 },
                 Segment::Parameter(name) => {
-                    let end = behind.bytes().position(|byte| !is_parameter_byte(byte));
-                    let (value, rest) = behind.split_at(end.unwrap_or(behind.len()));
+                    let end = tail.bytes().position(|byte| !is_parameter_byte(byte));
+                    let (value, rest) = tail.split_at(end.unwrap_or(tail.len()));
                     if value.is_empty() {
                         return false;
                     }
@@ -160,7 +161,7 @@ impl PathPattern {
             };
         }
         match self.coverage {
-            Coverage::Beginning => true,
+            Coverage::Prefix => true,
             Coverage::Whole => rest.is_empty() || rest == "/",
         }
     }
@@ -177,7 +178,7 @@ pub enum Grade {
     Equal,
 }
 
-fn program(segments: &[Segment], coverage: Coverage) -> Result<Pattern, PatternError> {
+fn compile_regex(segments: &[Segment], coverage: Coverage) -> Result<Pattern, PatternError> {
     let mut text = String::new();
     for (index, segment) in segments.iter().enumerate() {
         text.push('/');
@@ -190,8 +191,8 @@ fn program(segments: &[Segment], coverage: Coverage) -> Result<Pattern, PatternE
     }
     text.push_str("/?");
     match coverage {
-        Coverage::Whole => Pattern::whole(&text),
-        Coverage::Beginning => Pattern::beginning(&text),
+        Coverage::Whole => Pattern::compile_whole(&text),
+        Coverage::Prefix => Pattern::compile_prefix(&text),
     }
 }
 
@@ -246,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_beginning_is_not_bound_to_a_segment() {
+    fn prefix_need_not_end_at_segment() {
         for (path, path_info, matches) in [
             ("/", "", true),
             ("/", "/anything", true),
@@ -261,7 +262,7 @@ mod tests {
             ("/(?!admin)", "/orders", true),
             ("/(?!admin)", "/admin", false),
         ] {
-            check(path, Coverage::Beginning, path_info, matches);
+            check(path, Coverage::Prefix, path_info, matches);
         }
     }
 
@@ -279,7 +280,7 @@ mod tests {
             ("/(?!b)(a|c)/:x/:y", "/c/1/2", &[("x", "1"), ("y", "2")]),
             ("/a/:x", "/b/1", &[]),
         ] {
-            let pattern = PathPattern::compile(path, Coverage::Beginning).unwrap();
+            let pattern = PathPattern::compile(path, Coverage::Prefix).unwrap();
             let mut found = Vec::new();
             let is_accepted =
                 pattern.parameters(path_info, |name, value| found.push((&**name, value)));
@@ -295,9 +296,9 @@ mod tests {
             path_info in "(/(a|ab|b-c|abc|%20)?){0,4}",
             whole: bool,
         ) {
-            let coverage = if whole { Coverage::Whole } else { Coverage::Beginning };
+            let coverage = if whole { Coverage::Whole } else { Coverage::Prefix };
             let pattern = PathPattern::compile(&path, coverage).unwrap();
-            let regex = program(&pattern.segments, coverage).unwrap();
+            let regex = compile_regex(&pattern.segments, coverage).unwrap();
             prop_assert_eq!(pattern.matches(&path_info), regex.is_match(&path_info).unwrap());
         }
     }

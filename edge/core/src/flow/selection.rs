@@ -6,7 +6,8 @@ use smallvec::SmallVec;
 
 use super::PathPattern;
 
-/// Positions of the flows that run, on the request and later on the response, ascending. Few allocate nothing.
+/// Ascending positions of the flows that run, on the request and later on the response. Short lists
+/// do not allocate.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Selection(SmallVec<[usize; 2]>);
 
@@ -17,7 +18,7 @@ impl Selection {
         self.0.is_empty()
     }
 
-    /// Adds the position of a flow behind those that are known.
+    /// Appends a position, which must be greater than the existing ones.
     pub fn push(&mut self, position: usize) {
         self.0.push(position);
     }
@@ -29,7 +30,7 @@ impl Selection {
 }
 
 impl FromIterator<usize> for Selection {
-    /// Takes positions in any order, also several times.
+    /// Accepts positions in any order, with duplicates.
     fn from_iter<I: IntoIterator<Item = usize>>(positions: I) -> Self {
         let mut positions: SmallVec<[usize; 2]> = positions.into_iter().collect();
         positions.sort_unstable();
@@ -38,13 +39,13 @@ impl FromIterator<usize> for Selection {
     }
 }
 
-/// The position of the pattern that fits best; the first of equals.
+/// Returns the position of the best-matching pattern; the first one wins a tie.
 pub(super) fn best<'p>(
     candidates: impl Iterator<Item = (usize, &'p PathPattern)>,
     path_info: &str,
 ) -> Option<usize> {
     let best = candidates.reduce(|best, next| {
-        // `Iterator::cmp` puts a longer score behind its own prefix, which is the tie rule.
+        // `Iterator::cmp` orders a longer score after its own prefix, which is the tie rule.
         match next.1.score(path_info).cmp(best.1.score(path_info)) {
             Ordering::Greater => next,
             Ordering::Less | Ordering::Equal => best,

@@ -5,7 +5,7 @@ use super::{Coverage, PathPattern, selection::best};
 fn check(patterns: &[&str], path_info: &str, expected: Option<usize>) {
     let compiled: Vec<PathPattern> = patterns
         .iter()
-        .map(|pattern| PathPattern::compile(pattern, Coverage::Beginning).unwrap())
+        .map(|pattern| PathPattern::compile(pattern, Coverage::Prefix).unwrap())
         .collect();
     let matching = compiled
         .iter()

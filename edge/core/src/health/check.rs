@@ -1,4 +1,4 @@
-//! The check that asks over HTTP: compiled at deployment, run on schedule.
+//! HTTP health check: compiled at deployment, run on a schedule.
 
 use std::{any::Any, sync::Arc, time::Duration};
 
@@ -11,13 +11,14 @@ use tidegate_edge_transport::{
 use tidegate_expression::{Condition, EvalError, Scope};
 use tidegate_model::api::{HealthCheckRule, Service};
 
-use super::{Asking, CheckedHealth, HealthCheck, scope::CheckScope};
+use super::{EndpointHealth, HealthCheck, ProbeFuture, scope::CheckScope};
 use crate::endpoint::{BuildError, deploy_text, first_violation, invalid};
 
-/// Longest body an assertion can look at: health pages are small, and a check must not fill the memory.
+/// Maximum body size that an assertion can inspect: health pages are small, and a check must not
+/// exhaust memory.
 const CONTENT_BYTES_MAX: u64 = 1024 * 1024;
 
-/// How an endpoint is asked whether it is alive.
+/// HTTP health check of one endpoint.
 #[derive(Debug)]
 struct HttpCheck {
     target: Arc<UpstreamTarget>,
@@ -27,7 +28,7 @@ struct HttpCheck {
     body: Bytes,
     assertion: Arc<Condition>,
     /// The text of the assertion.
-    asserted: Arc<str>,
+    assertion_source: Arc<str>,
 }
 
 /// Why a check failed.
@@ -35,14 +36,14 @@ struct HttpCheck {
 enum CheckFailure {
     /// No response.
     #[error(transparent)]
-    Unanswered(#[from] UpstreamError),
-    /// The response broke off or was too long.
+    Upstream(#[from] UpstreamError),
+    /// The response body was incomplete or too large.
     #[error("the response cannot be read")]
     Content(#[from] BodyError),
-    /// Neither came in time.
+    /// The check timed out.
     #[error("no complete response in time")]
     Timeout,
-    /// The response is not that of an endpoint that is alive.
+    /// The response fails the assertion.
     #[error("the assertion does not hold for a response with status {0}")]
     Assertion(u16),
     /// The assertion cannot be evaluated for this response.
@@ -50,27 +51,27 @@ enum CheckFailure {
     Evaluation(#[from] EvalError),
 }
 
-/// A check that is compiled and only lacks the endpoint that is asked.
+/// A compiled check that is not yet bound to an endpoint.
 #[derive(Debug)]
 pub struct CheckTemplate {
     rule: HealthCheckRule,
-    /// A path or an absolute URL, with its place for errors.
+    /// A path or an absolute URL; its definition path follows, for errors.
     text: String,
-    place: String,
+    definition_path: String,
     overrides_path: bool,
     method: Method,
     headers: HeaderMap,
     body: Bytes,
     assertion: Arc<Condition>,
     /// The text of the assertion.
-    asserted: Arc<str>,
+    assertion_source: Arc<str>,
 }
 
 impl CheckTemplate {
-    /// Compiles the check of endpoints whose requests have the fields `own`.
+    /// Compiles the check for endpoints whose requests have the headers `own`.
     ///
     /// # Errors
-    /// The first member of the configuration that cannot be used.
+    /// The first invalid field of the configuration.
     pub fn compile(
         service: &Service,
         own: &[(HeaderName, HeaderValue)],
@@ -78,39 +79,38 @@ impl CheckTemplate {
         scope: &dyn Scope,
     ) -> Result<Self, BuildError> {
         let configuration = first_violation(service.http_health_check(), path)?;
-        let member = |name: &str| format!("{path}.configuration.{name}");
-        let place = member("target");
-        let text = deploy_text(&configuration.target, &place, scope)?;
+        let field = |name: &str| format!("{path}.configuration.{name}");
+        let definition_path = field("target");
+        let text = deploy_text(&configuration.target, &definition_path, scope)?;
         let mut headers: HeaderMap = own.iter().cloned().collect();
         for (index, header) in configuration.headers.iter().enumerate() {
-            let place = member(&format!("headers[{index}]"));
-            let name: HeaderName = header
-                .name
-                .parse()
-                .map_err(|_invalid| invalid(place.clone(), &header.name, "a header name"))?;
-            let value = deploy_text(&header.value, &place, scope)?;
+            let definition_path = field(&format!("headers[{index}]"));
+            let name: HeaderName = header.name.parse().map_err(|_invalid| {
+                invalid(definition_path.clone(), &header.name, "a header name")
+            })?;
+            let value = deploy_text(&header.value, &definition_path, scope)?;
             let value = HeaderValue::from_str(&value)
-                .map_err(|_invalid| invalid(place, "(not shown)", "a header value"))?;
+                .map_err(|_invalid| invalid(definition_path, "(not shown)", "a header value"))?;
             headers.insert(name, value);
         }
         let method = &configuration.method;
         let assertion = Condition::compile(&configuration.assertion)
-            .map_err(|error| invalid(member("assertion"), &error.to_string(), "an expression"))?;
+            .map_err(|error| invalid(field("assertion"), &error.to_string(), "an expression"))?;
         Ok(Self {
             rule: configuration.rule,
             overrides_path: configuration.override_endpoint_path,
             method: Method::from_bytes(method.to_ascii_uppercase().as_bytes())
-                .map_err(|_invalid| invalid(member("method"), method, "an HTTP method"))?,
+                .map_err(|_invalid| invalid(field("method"), method, "an HTTP method"))?,
             assertion: Arc::new(assertion),
-            asserted: configuration.assertion.as_str().into(),
+            assertion_source: configuration.assertion.as_str().into(),
             body: configuration.body.into(),
             text,
-            place,
+            definition_path,
             headers,
         })
     }
 
-    /// The health of the endpoint that is reached over `target`, below `base`.
+    /// Creates the health state of the endpoint at `target` and `base`.
     ///
     /// # Errors
     /// The target of the check is neither a path nor an absolute URL.
@@ -118,10 +118,10 @@ impl CheckTemplate {
         &self,
         target: &Arc<UpstreamTarget>,
         base: &TargetPath,
-    ) -> Result<CheckedHealth, BuildError> {
+    ) -> Result<EndpointHealth, BuildError> {
         let text = self.text.as_str();
         let (target, uri) = if text.contains("://") {
-            elsewhere(target, text)
+            absolute_target(target, text)
         } else {
             let root = TargetPath::default();
             let base = if self.overrides_path { &root } else { base };
@@ -131,7 +131,13 @@ impl CheckTemplate {
             };
             upstream_uri(base, path, query).map(|uri| (Arc::clone(target), uri))
         }
-        .ok_or_else(|| invalid(self.place.clone(), text, "a path or an absolute URL"))?;
+        .ok_or_else(|| {
+            invalid(
+                self.definition_path.clone(),
+                text,
+                "a path or an absolute URL",
+            )
+        })?;
         let check = HttpCheck {
             target,
             method: self.method.clone(),
@@ -139,14 +145,14 @@ impl CheckTemplate {
             headers: self.headers.clone(),
             body: self.body.clone(),
             assertion: Arc::clone(&self.assertion),
-            asserted: Arc::clone(&self.asserted),
+            assertion_source: Arc::clone(&self.assertion_source),
         };
-        Ok(CheckedHealth::new(self.rule.clone(), check))
+        Ok(EndpointHealth::new(self.rule.clone(), check))
     }
 }
 
 impl HealthCheck for HttpCheck {
-    fn asks_like(&self, other: &dyn HealthCheck) -> bool {
+    fn is_equivalent(&self, other: &dyn HealthCheck) -> bool {
         let other: &dyn Any = other;
         other.downcast_ref::<Self>().is_some_and(|other| {
             Arc::ptr_eq(&self.target, &other.target)
@@ -154,21 +160,22 @@ impl HealthCheck for HttpCheck {
                 && self.uri == other.uri
                 && self.headers == other.headers
                 && self.body == other.body
-                && self.asserted == other.asserted
+                && self.assertion_source == other.assertion_source
         })
     }
 
-    fn ask<'a>(&'a self, pools: &'a UpstreamPools) -> Asking<'a> {
+    fn probe<'a>(&'a self, pools: &'a UpstreamPools) -> ProbeFuture<'a> {
         Box::pin(async move {
-            let answered = tokio::time::timeout(self.time_max(), self.exchange(pools)).await;
-            Ok(answered.unwrap_or(Err(CheckFailure::Timeout))?)
+            let result = tokio::time::timeout(self.timeout(), self.exchange(pools)).await;
+            Ok(result.unwrap_or(Err(CheckFailure::Timeout))?)
         })
     }
 }
 
 impl HttpCheck {
-    /// A connection, a response head, and as long again for the body.
-    fn time_max(&self) -> Duration {
+    /// Returns the timeout of a check: the connect timeout, plus one read timeout each for the head
+    /// and the body.
+    fn timeout(&self) -> Duration {
         let options = self.target.options();
         options.connect_timeout + options.read_timeout * 2
     }
@@ -194,10 +201,10 @@ impl HttpCheck {
     }
 }
 
-/// An absolute URL is asked with the settings of the endpoint's own connector.
-fn elsewhere(like: &UpstreamTarget, text: &str) -> Option<(Arc<UpstreamTarget>, Uri)> {
+/// Resolves an absolute URL with the endpoint's own connector settings.
+fn absolute_target(template: &UpstreamTarget, text: &str) -> Option<(Arc<UpstreamTarget>, Uri)> {
     let uri: Uri = text.parse().ok()?;
-    let target = retarget(like, &uri, like.options().addresses)?;
+    let target = retarget(template, &uri, template.options().addresses)?;
     let path = TargetPath::new(uri.path(), uri.query());
     Some((target, upstream_uri(&path, "", None)?))
 }

@@ -1,5 +1,4 @@
-//! Health of endpoints: what checks found, shared by all workers, whatever protocol endpoints speak.
-//! Source: Gravitee APIM 4.6.
+//! Endpoint health state for all protocols, shared by all workers. Source: Gravitee APIM 4.6.
 
 mod check;
 mod probe;
@@ -11,7 +10,7 @@ mod tests;
 
 pub use self::{
     check::CheckTemplate,
-    probe::{Asking, HealthCheck},
+    probe::{HealthCheck, ProbeFuture},
     report::{CheckedEndpoint, EndpointReport, HealthMetrics, report},
-    status::{CheckedHealth, HealthStatus},
+    status::{EndpointHealth, HealthStatus},
 };

@@ -5,15 +5,16 @@ use std::{any::Any, error::Error, fmt::Debug};
 use futures::future::LocalBoxFuture;
 use tidegate_edge_transport::upstream::UpstreamPools;
 
-/// Finds out whether one endpoint is alive.
+/// Active health check of one endpoint.
 pub trait HealthCheck: Any + Debug + Send + Sync {
-    /// Whether `other` asks the same of the same endpoint, so that its results hold for this one.
-    fn asks_like(&self, other: &dyn HealthCheck) -> bool;
+    /// Whether `other` is the same check of the same endpoint, so that its results apply to this
+    /// one.
+    fn is_equivalent(&self, other: &dyn HealthCheck) -> bool;
 
-    /// Asks once, over connections of its own or those of `pools`; an error says why the endpoint does not count as
-    /// alive. Dropping the future ends the question.
-    fn ask<'a>(&'a self, pools: &'a UpstreamPools) -> Asking<'a>;
+    /// Runs one probe, over its own connections or those of `pools`; an error says why the endpoint
+    /// is unhealthy. Dropping the future cancels the probe.
+    fn probe<'a>(&'a self, pools: &'a UpstreamPools) -> ProbeFuture<'a>;
 }
 
-/// A question that an endpoint has not answered yet.
-pub type Asking<'a> = LocalBoxFuture<'a, Result<(), Box<dyn Error>>>;
+/// A probe in flight.
+pub type ProbeFuture<'a> = LocalBoxFuture<'a, Result<(), Box<dyn Error>>>;

@@ -1,4 +1,4 @@
-//! What operators see of the health of endpoints.
+//! Endpoint health reports and metrics for operators.
 
 use std::{
     fmt::Error,
@@ -12,11 +12,11 @@ use prometheus_client::{
 };
 use tidegate_telemetry::names;
 
-use super::{CheckedHealth, HealthStatus};
+use super::{EndpointHealth, HealthStatus};
 use crate::{
-    discovery::Blueprint,
-    endpoint::{Balanced as _, CompiledGroup},
-    watch::Watched,
+    discovery::EndpointFactory,
+    endpoint::{BalancedEndpoint as _, CompiledGroup},
+    watch::WatchSource,
 };
 
 /// An endpoint that is checked, whatever protocol it speaks.
@@ -25,13 +25,13 @@ pub struct CheckedEndpoint {
     pub(crate) api: String,
     pub(crate) group: String,
     pub(crate) endpoint: String,
-    pub(crate) health: Arc<CheckedHealth>,
+    pub(crate) health: Arc<EndpointHealth>,
 }
 
 impl CheckedEndpoint {
-    /// Those of a group of an API.
+    /// Returns the checked endpoints of an API's group.
     #[must_use]
-    pub fn of<B: Blueprint>(api: &str, group: &CompiledGroup<B>) -> Vec<Self> {
+    pub fn of<B: EndpointFactory>(api: &str, group: &CompiledGroup<B>) -> Vec<Self> {
         let endpoints = group.endpoints();
         let checked = endpoints.iter().filter_map(|endpoint| {
             let health = Arc::clone(endpoint.health()?);
@@ -67,43 +67,43 @@ pub struct EndpointReport {
     pub group: String,
     /// Its name.
     pub endpoint: String,
-    /// What checks found.
+    /// Its health status.
     pub status: HealthStatus,
     /// When it came to this status, Unix milliseconds; 0 before the first check.
     pub since_ms: u64,
-    /// Why the last check that failed did so; empty if none has.
+    /// Error message of the last failed check; empty if none has failed.
     pub last_error: String,
 }
 
 /// The health of all checked endpoints of the active configuration.
 #[must_use]
-pub fn report(side: &dyn Watched) -> Vec<EndpointReport> {
-    let endpoints = side.checked().into_iter();
+pub fn report(plane: &dyn WatchSource) -> Vec<EndpointReport> {
+    let endpoints = plane.checked().into_iter();
     endpoints.map(CheckedEndpoint::report).collect()
 }
 
 /// Health as metrics: 1 for an endpoint that gets requests, 0 for one that is down.
 #[derive(Debug)]
 pub struct HealthMetrics {
-    sides: Vec<Arc<dyn Watched>>,
+    planes: Vec<Arc<dyn WatchSource>>,
 }
 
 impl HealthMetrics {
     /// Reads the active configurations at every scrape.
     #[must_use]
-    pub fn new(sides: Vec<Arc<dyn Watched>>) -> Self {
-        Self { sides }
+    pub fn new(planes: Vec<Arc<dyn WatchSource>>) -> Self {
+        Self { planes }
     }
 }
 
 impl Collector for HealthMetrics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), Error> {
-        let sides = self.sides.iter();
-        let reports: Vec<EndpointReport> = sides.flat_map(|side| report(&**side)).collect();
+        let planes = self.planes.iter();
+        let reports: Vec<EndpointReport> = planes.flat_map(|plane| report(&**plane)).collect();
         if reports.is_empty() {
             return Ok(());
         }
-        let help = "1 while health checks let requests through to an endpoint";
+        let help = "1 while an endpoint is not marked down by health checks";
         let mut family =
             encoder.encode_descriptor(names::EDGE_ENDPOINT_UP, help, None, MetricType::Gauge)?;
         for report in &reports {

@@ -39,7 +39,7 @@ impl Scope for CheckScope<'_> {
     }
 }
 
-/// Content that cannot be read as data has no members, as in exchanges.
+/// Unparsable content has no fields, as in exchanges.
 fn data(content: Option<Value>) -> Lookup {
     Lookup::found(content.unwrap_or_else(|| ValueMap::new().into()), 1)
 }

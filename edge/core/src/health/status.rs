@@ -10,22 +10,22 @@ use tidegate_model::api::HealthCheckRule;
 
 use super::probe::HealthCheck;
 
-/// What is known of an endpoint. Only [`HealthStatus::Down`] keeps requests away.
+/// Health status of an endpoint. Only [`HealthStatus::Down`] removes it from load balancing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum HealthStatus {
-    /// Alive; every endpoint begins so.
+    /// Healthy; the initial status.
     Up,
-    /// The last checks failed, too few to give it up.
+    /// Recent checks failed, but fewer than the failure threshold.
     TransitionallyDown,
-    /// Given up.
+    /// Unhealthy.
     Down,
-    /// Given up, and the last checks succeeded, too few to trust it.
+    /// Was down; recent checks succeeded, but fewer than the success threshold.
     TransitionallyUp,
 }
 
 impl HealthStatus {
-    /// As people and metrics read it.
+    /// Returns the name used in reports and metrics.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -36,7 +36,7 @@ impl HealthStatus {
         }
     }
 
-    fn of(number: u8) -> Self {
+    fn from_u8(number: u8) -> Self {
         match number {
             1 => Self::TransitionallyDown,
             2 => Self::Down,
@@ -46,23 +46,23 @@ impl HealthStatus {
     }
 }
 
-/// The health of one endpoint, with the check that finds it out. One task writes, all workers read.
+/// The health state of one endpoint, and its check. One task writes, all workers read.
 #[derive(Debug)]
-pub struct CheckedHealth {
-    /// When it is found out, and how many results change it.
+pub struct EndpointHealth {
+    /// Schedule and thresholds.
     pub(crate) rule: HealthCheckRule,
-    /// How it is found out.
+    /// The probe.
     pub(crate) check: Box<dyn HealthCheck>,
     status: AtomicU8,
     /// Equal results in a row since the status changed.
     streak: AtomicU32,
     /// When the status became what it is, Unix milliseconds; 0 before the first check.
     pub(super) since_ms: AtomicU64,
-    /// Why the last check that failed did so, for people.
+    /// Error message of the last failed check.
     pub(super) last_error: Mutex<String>,
 }
 
-impl CheckedHealth {
+impl EndpointHealth {
     /// An endpoint that was not checked yet counts as alive.
     #[must_use]
     pub fn new(rule: HealthCheckRule, check: impl HealthCheck) -> Self {
@@ -76,10 +76,11 @@ impl CheckedHealth {
         }
     }
 
-    /// Takes over what was found out about the same endpoint, so that a deployment does not revive one that is down.
-    pub(crate) fn recall(&self, before: &Self) {
-        // What another question found out says nothing about this one.
-        if !self.check.asks_like(&*before.check) {
+    /// Inherits the state of the same endpoint from the previous configuration, so that a
+    /// deployment does not revive one that is down.
+    pub(crate) fn inherit(&self, before: &Self) {
+        // Results of a different check do not apply.
+        if !self.check.is_equivalent(&*before.check) {
             return;
         }
         let status = before.status.load(Ordering::Relaxed);
@@ -91,20 +92,20 @@ impl CheckedHealth {
         self.last_error.lock().clone_from(&before.last_error.lock());
     }
 
-    /// What the last checks found.
+    /// Returns the current status.
     #[must_use]
     pub fn status(&self) -> HealthStatus {
-        HealthStatus::of(self.status.load(Ordering::Relaxed))
+        HealthStatus::from_u8(self.status.load(Ordering::Relaxed))
     }
 
-    /// Whether requests may go there. A fallen endpoint whose first check succeeds is tried again, as in
-    /// the reference, where only `DOWN` removes it.
+    /// Whether the endpoint may receive requests. A down endpoint is used again after its first
+    /// successful check, as in Gravitee, where only `DOWN` removes it.
     pub(crate) fn is_usable(&self) -> bool {
         self.status() != HealthStatus::Down
     }
 
-    /// Takes a result of `now_ms`, or why there is none; returns the status before and after it. Call it from one
-    /// task only.
+    /// Records the result of a check at `now_ms`; returns the status before and after. Call it from
+    /// one task only.
     pub(crate) fn record(
         &self,
         result: Result<(), String>,

@@ -6,9 +6,9 @@ use tidegate_edge_transport::upstream::{TargetOptions, TargetPath, UpstreamTarge
 use tidegate_expression::Condition;
 use tidegate_model::api::{HTTP_HEALTH_CHECK, Service};
 
-use super::{CheckTemplate, CheckedHealth, HealthStatus, scope::CheckScope};
+use super::{CheckTemplate, EndpointHealth, HealthStatus, scope::CheckScope};
 
-fn health(success_threshold: u32, failure_threshold: u32) -> CheckedHealth {
+fn health(success_threshold: u32, failure_threshold: u32) -> EndpointHealth {
     let service = Service {
         kind: HTTP_HEALTH_CHECK.to_owned(),
         enabled: true,
@@ -39,7 +39,7 @@ fn scope(status: u16, headers: &HeaderMap) -> CheckScope<'_> {
 }
 
 #[test]
-fn an_endpoint_falls_and_comes_back_by_thresholds() {
+fn status_follows_thresholds() {
     use HealthStatus::{Down, TransitionallyDown, TransitionallyUp, Up};
     for (thresholds, results) in [
         (
@@ -79,18 +79,18 @@ fn an_endpoint_falls_and_comes_back_by_thresholds() {
 }
 
 #[test]
-fn a_status_knows_since_when_it_holds_and_why_the_last_check_failed() {
+fn records_status_time_and_last_error() {
     let health = health(1, 1);
     let known = || {
         let since_ms = health.since_ms.load(Ordering::Relaxed);
         (since_ms, health.last_error.lock().clone())
     };
-    let refused = || Err("refused".to_owned());
+    let rejected = || Err("refused".to_owned());
     for (result, now_ms, expected) in [
         (Ok(()), 10, (10, "")),
         (Ok(()), 20, (10, "")),
-        (refused(), 30, (30, "refused")),
-        (refused(), 40, (30, "refused")),
+        (rejected(), 30, (30, "refused")),
+        (rejected(), 40, (30, "refused")),
         (Ok(()), 50, (50, "refused")),
     ] {
         health.record(result, now_ms);

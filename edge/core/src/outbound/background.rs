@@ -1,23 +1,23 @@
-//! Waiting, and bounded work beside the exchanges of a worker.
+//! Timers and bounded background tasks of a worker.
 
 use std::{cell::Cell, rc::Rc, time::Duration};
 
 use tidegate_policy::{BoxFuture, Overloaded, Tasks};
 
-/// Tasks of one worker at a time: what shadowed traffic or callouts without an answer may pile up to
-/// when their receiver is slow.
+/// Maximum concurrent tasks per worker. Bounds how far shadowed traffic and fire-and-forget
+/// callouts pile up when their receiver is slow.
 pub(super) const TASKS_MAX: usize = 1024;
 
-/// Runs tasks on the worker's runtime; they end with it at the latest.
+/// Runs tasks on the worker's runtime; they are cancelled when it shuts down.
 #[derive(Debug, Default)]
 pub(super) struct BackgroundTasks {
-    under_way: Rc<Cell<usize>>,
+    running: Rc<Cell<usize>>,
 }
 
-/// Counts a task as long as it lives, however it ends.
-struct UnderWay(Rc<Cell<usize>>);
+/// Counts a task as running until dropped.
+struct RunningGuard(Rc<Cell<usize>>);
 
-impl Drop for UnderWay {
+impl Drop for RunningGuard {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
     }
@@ -29,11 +29,11 @@ impl Tasks for BackgroundTasks {
     }
 
     fn spawn(&self, task: BoxFuture<'static, ()>) -> Result<(), Overloaded> {
-        if self.under_way.get() >= TASKS_MAX {
+        if self.running.get() >= TASKS_MAX {
             return Err(Overloaded);
         }
-        self.under_way.set(self.under_way.get() + 1);
-        let counted = UnderWay(Rc::clone(&self.under_way));
+        self.running.set(self.running.get() + 1);
+        let counted = RunningGuard(Rc::clone(&self.running));
         tokio::task::spawn_local(async move {
             task.await;
             drop(counted);

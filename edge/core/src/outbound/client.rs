@@ -1,4 +1,4 @@
-//! Calls over the connections of the worker's pools.
+//! HTTP client for policies, on the worker's connection pools.
 
 use std::{
     cell::{Cell, RefCell},
@@ -25,21 +25,21 @@ use tidegate_policy::{BoxFuture, CallError, CallOptions, HttpClient, OutboundCal
 
 use super::{OutboundSettings, redirect};
 
-/// Targets kept ready. A URL may hold expressions, so that requests choose hosts.
+/// Maximum cached targets. A URL may hold expressions, so requests can choose hosts.
 const TARGETS_MAX: usize = 256;
 
-/// Calls other systems; calls with equal options to one place share connections.
+/// Calls other systems. Calls to one origin with equal options share connections.
 #[derive(Debug)]
 pub(super) struct PooledClient {
     pools: UpstreamPools,
     settings: OutboundSettings,
-    targets: RefCell<HashMap<Place, Known, ahash::RandomState>>,
-    /// Counts calls, to tell which target was used last.
+    targets: RefCell<HashMap<TargetKey, CachedTarget, ahash::RandomState>>,
+    /// Logical clock for LRU eviction.
     clock: Cell<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Place {
+struct TargetKey {
     is_tls: bool,
     host: Box<str>,
     port: u16,
@@ -47,9 +47,9 @@ struct Place {
 }
 
 #[derive(Debug)]
-struct Known {
+struct CachedTarget {
     target: Arc<UpstreamTarget>,
-    used: u64,
+    last_used: u64,
 }
 
 impl PooledClient {
@@ -72,7 +72,7 @@ impl PooledClient {
             let copy = (redirects_left > 0).then(|| request.clone());
             let response = self.exchange(request, options).await?;
             let (status, headers) = (response.status(), response.headers());
-            match copy.and_then(|sent| redirect::following(sent, status, headers)) {
+            match copy.and_then(|sent| redirect::next_request(sent, status, headers)) {
                 None => return Ok(response),
                 Some(following) => request = following,
             }
@@ -85,8 +85,8 @@ impl PooledClient {
         request: Request<Bytes>,
         options: &Arc<CallOptions>,
     ) -> Result<Response<Bytes>, CallError> {
-        let place = Place::of(request.uri(), options)?;
-        let target = self.target(place)?;
+        let key = TargetKey::of(request.uri(), options)?;
+        let target = self.target(key)?;
         let (mut parts, content) = request.into_parts();
         let path = parts.uri.path_and_query().cloned();
         parts.uri = Uri::from(path.unwrap_or(PathAndQuery::from_static("/")));
@@ -96,55 +96,55 @@ impl PooledClient {
         }
         let request = Request::from_parts(parts, Body::full(content));
         let sent = self.pools.send(&target, request).await;
-        let reply = sent.map_err(|error| unsent(&error, &target))?;
+        let reply = sent.map_err(|error| from_upstream_error(&error, &target))?;
         let (parts, body) = Response::from(*reply.response).into_parts();
         let bytes_max = options.response_bytes_max;
         let content = body.collect(bytes_max).await.map_err(|error| match error {
             BodyError::TooLarge { bytes_max } => CallError::TooLarge { bytes_max },
             BodyError::Timeout => CallError::Timeout,
-            other => CallError::Broken(described(&other)),
+            other => CallError::Broken(error_chain(&other)),
         })?;
         Ok(Response::from_parts(parts, content))
     }
 
-    /// The target of a place, made on the first call to it.
-    fn target(&self, place: Place) -> Result<Arc<UpstreamTarget>, CallError> {
+    /// Returns the cached target for a key, creating it on first use.
+    fn target(&self, key: TargetKey) -> Result<Arc<UpstreamTarget>, CallError> {
         let now = self.clock.get() + 1;
         self.clock.set(now);
         let mut targets = self.targets.borrow_mut();
-        if let Some(known) = targets.get_mut(&place) {
-            known.used = now;
-            return Ok(Arc::clone(&known.target));
+        if let Some(cached) = targets.get_mut(&key) {
+            cached.last_used = now;
+            return Ok(Arc::clone(&cached.target));
         }
-        let target = UpstreamTarget::intern(self.target_options(&place)?)
-            .map_err(|error| unusable(&error, &place.host))?;
+        let target = UpstreamTarget::intern(self.target_options(&key)?)
+            .map_err(|error| from_target_error(&error, &key.host))?;
         if targets.len() >= TARGETS_MAX {
-            let oldest = targets.iter().min_by_key(|(_, known)| known.used);
-            if let Some(oldest) = oldest.map(|(place, _)| place.clone()) {
+            let oldest = targets.iter().min_by_key(|(_, cached)| cached.last_used);
+            if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
                 targets.remove(&oldest);
             }
         }
-        let known = Known {
+        let cached = CachedTarget {
             target: Arc::clone(&target),
-            used: now,
+            last_used: now,
         };
-        targets.insert(place, known);
+        targets.insert(key, cached);
         Ok(target)
     }
 
-    fn target_options(&self, place: &Place) -> Result<TargetOptions, CallError> {
-        let call = &place.options;
+    fn target_options(&self, key: &TargetKey) -> Result<TargetOptions, CallError> {
+        let call = &key.options;
         let pem = call.trusted_certificates.as_ref();
         let roots = pem
             .map(|pem| pem_certificates(pem.as_bytes()))
             .transpose()
-            .map_err(|error| CallError::Connect(described(&error)))?;
-        let mut options = TargetOptions::new(&*place.host, place.port);
+            .map_err(|error| CallError::Connect(error_chain(&error)))?;
+        let mut options = TargetOptions::new(&*key.host, key.port);
         options.connect_timeout = call.connect_timeout;
         options.read_timeout = call.timeout;
         options.idle_timeout = call.timeout;
         options.addresses = self.settings.addresses;
-        options.tls = place.is_tls.then(|| TlsOptions {
+        options.tls = key.is_tls.then(|| TlsOptions {
             verification: if call.verify_peer {
                 Verification::Full
             } else {
@@ -173,7 +173,7 @@ impl HttpClient for PooledClient {
     }
 }
 
-impl Place {
+impl TargetKey {
     fn of(uri: &Uri, options: &Arc<CallOptions>) -> Result<Self, CallError> {
         let invalid = |what: &str| CallError::InvalidUrl(what.to_owned());
         let is_tls = match uri.scheme_str() {
@@ -194,33 +194,33 @@ impl Place {
     }
 }
 
-fn unusable(error: &TargetError, host: &str) -> CallError {
+fn from_target_error(error: &TargetError, host: &str) -> CallError {
     match error {
         TargetError::Host => CallError::InvalidUrl(host.to_owned()),
-        TargetError::Tls(error) => CallError::Connect(described(error)),
+        TargetError::Tls(error) => CallError::Connect(error_chain(error)),
     }
 }
 
-fn unsent(error: &UpstreamError, target: &UpstreamTarget) -> CallError {
+fn from_upstream_error(error: &UpstreamError, target: &UpstreamTarget) -> CallError {
     match error {
         UpstreamError::Resolve(_) => CallError::UnknownHost(target.options().host.clone()),
         UpstreamError::Forbidden(_) => CallError::Refused(error.to_string()),
         UpstreamError::Connect(_)
         | UpstreamError::Proxy(_)
         | UpstreamError::Tls(_)
-        | UpstreamError::PoolExhausted { .. } => CallError::Connect(described(error)),
+        | UpstreamError::PoolExhausted { .. } => CallError::Connect(error_chain(error)),
         UpstreamError::Timeout(_) => CallError::Timeout,
         UpstreamError::Io(_)
         | UpstreamError::Closed
         | UpstreamError::Protocol(_)
         | UpstreamError::Http2(_)
         | UpstreamError::Request(_)
-        | UpstreamError::RequestBody(_) => CallError::Broken(described(error)),
+        | UpstreamError::RequestBody(_) => CallError::Broken(error_chain(error)),
     }
 }
 
-/// An error with what caused it.
-fn described(error: &dyn Error) -> String {
+/// Formats an error with its chain of causes.
+fn error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(inner) = cause {

@@ -1,4 +1,5 @@
-//! Threads for work that would hold up a worker: all workers share them, and they start with the first job.
+//! Thread pool for CPU-heavy work that would block a worker. All workers share it; it starts with
+//! the first job.
 
 use std::{
     fmt, io,
@@ -14,14 +15,15 @@ use std::{
 use parking_lot::Mutex;
 use tidegate_policy::{Compute, Job, Overloaded};
 
-/// Jobs that wait at a time. Short ones come in bursts: the workers may have a request of each of hundreds of clients at the
-/// same moment. Of long ones more would only time out.
-const WAITING_MAX: usize = 1024;
+/// Maximum queued jobs. Short jobs come in bursts, since the workers may hold a request from each
+/// of hundreds of clients at once. With long jobs, a deeper queue would only cause timeouts.
+const QUEUED_MAX: usize = 1024;
 
-/// Shortest time between two warnings about refused jobs: there may be thousands of them a second.
-const WARN_EVERY: Duration = Duration::from_secs(10);
+/// Minimum interval between warnings about rejected jobs: there may be thousands a second.
+const WARN_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Does long work beside the workers. The threads end with the last job after it is dropped.
+/// Runs CPU-heavy jobs off the workers. After it is dropped, the threads exit once the last job
+/// finishes.
 #[derive(Default)]
 pub struct ComputeThreads {
     jobs: OnceLock<Option<SyncSender<Job>>>,
@@ -29,10 +31,10 @@ pub struct ComputeThreads {
 }
 
 impl ComputeThreads {
-    /// Whether a refused job is to be logged.
-    fn warns(&self, now: Instant) -> bool {
+    /// Whether a rejected job should be logged now.
+    fn should_warn(&self, now: Instant) -> bool {
         let mut warned = self.warned.lock();
-        let is_due = warned.is_none_or(|warned| now.duration_since(warned) >= WARN_EVERY);
+        let is_due = warned.is_none_or(|warned| now.duration_since(warned) >= WARN_INTERVAL);
         if is_due {
             *warned = Some(now);
         }
@@ -51,14 +53,14 @@ impl Compute for ComputeThreads {
         let jobs = self.jobs.get_or_init(|| match start() {
             Ok(jobs) => Some(jobs),
             Err(error) => {
-                tracing::error!(%error, "threads for long work cannot be started");
+                tracing::error!(%error, "cannot start the compute threads");
                 None
             }
         });
         let jobs = jobs.as_ref().ok_or(Overloaded)?;
         jobs.try_send(job).map_err(|_full| {
-            if self.warns(Instant::now()) {
-                tracing::warn!("requests fail because too much long work is waiting");
+            if self.should_warn(Instant::now()) {
+                tracing::warn!("rejecting requests: the compute queue is full");
             }
             Overloaded
         })
@@ -67,7 +69,7 @@ impl Compute for ComputeThreads {
 
 /// Starts a thread for each core.
 fn start() -> io::Result<SyncSender<Job>> {
-    let (sender, jobs) = sync_channel(WAITING_MAX);
+    let (sender, jobs) = sync_channel(QUEUED_MAX);
     let jobs = Arc::new(Mutex::new(jobs));
     for number in 0..thread::available_parallelism()?.get() {
         let jobs = Arc::clone(&jobs);
@@ -82,9 +84,9 @@ fn work(jobs: &Mutex<Receiver<Job>>) {
     loop {
         let next = jobs.lock().recv();
         let Ok(job) = next else { return };
-        // Whoever waits for it is told by what the job drops.
+        // The waiter is notified when the job's state is dropped.
         if catch_unwind(AssertUnwindSafe(job)).is_err() {
-            tracing::error!("long work panicked");
+            tracing::error!("compute job panicked");
         }
     }
 }
@@ -96,15 +98,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn operators_hear_of_refused_jobs_now_and_then() {
+    fn rejection_warnings_are_rate_limited() {
         let (threads, now) = (ComputeThreads::default(), Instant::now());
         let moments = [0, 1, 9, 10, 11, 20].map(|second| now + Duration::from_secs(second));
-        let warns = moments.map(|moment| threads.warns(moment));
+        let warns = moments.map(|moment| threads.should_warn(moment));
         assert_eq!(warns, [true, false, false, true, false, true]);
     }
 
     #[test]
-    fn work_goes_on_after_a_panic_and_is_refused_when_too_much_waits() {
+    fn survives_panic_and_rejects_when_full() {
         let threads = ComputeThreads::default();
         let count = thread::available_parallelism().unwrap().get();
         for _ in 0..count {
@@ -112,11 +114,11 @@ mod tests {
         }
         let (hold, held) = channel::<()>();
         let held = Arc::new(Mutex::new(held));
-        let (begun, begins) = channel();
+        let (started, begins) = channel();
         for _ in 0..count {
-            let (begun, held) = (begun.clone(), Arc::clone(&held));
+            let (started, held) = (started.clone(), Arc::clone(&held));
             let job = move || {
-                begun.send(()).unwrap();
+                started.send(()).unwrap();
                 let _ = held.lock().recv();
             };
             threads.run(Box::new(job)).unwrap();
@@ -125,15 +127,15 @@ mod tests {
             begins.recv().unwrap();
         }
         let (done, results) = channel();
-        for number in 0..WAITING_MAX {
+        for number in 0..QUEUED_MAX {
             let done = done.clone();
             let job = move || done.send(number).unwrap();
             threads.run(Box::new(job)).unwrap();
         }
         assert_eq!(threads.run(Box::new(|| {})), Err(Overloaded));
         drop(hold);
-        let done: usize = results.iter().take(WAITING_MAX).sum();
-        let all: usize = (0..WAITING_MAX).sum();
+        let done: usize = results.iter().take(QUEUED_MAX).sum();
+        let all: usize = (0..QUEUED_MAX).sum();
         assert_eq!(done, all);
     }
 }

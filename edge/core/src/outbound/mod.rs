@@ -1,5 +1,5 @@
-//! What policies and resources of one worker reach beyond their exchange: other systems over HTTP,
-//! addresses of names, and work that goes on beside the requests.
+//! Outbound services for the policies and resources of one worker: HTTP calls, DNS lookups and
+//! background tasks.
 
 mod background;
 mod client;

@@ -1,18 +1,18 @@
-//! Addresses of names that policies ask for.
+//! DNS lookups for policies.
 
 use std::{net::IpAddr, rc::Rc, time::Duration};
 
 use tidegate_edge_transport::upstream::Resolver;
 use tidegate_policy::{BoxFuture, CallError, NameResolver};
 
-/// Time for one lookup: the system's resolver would try for half a minute.
+/// Timeout of one lookup: the system's resolver would try for half a minute.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Looks names up as the endpoints' connections do.
+/// Resolves names with the same resolver as endpoint connections.
 #[derive(Debug)]
-pub(super) struct Names(pub(super) Rc<Resolver>);
+pub(super) struct SharedResolver(pub(super) Rc<Resolver>);
 
-impl NameResolver for Names {
+impl NameResolver for SharedResolver {
     fn resolve<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Vec<IpAddr>, CallError>> {
         Box::pin(async move {
             let lookup = tokio::time::timeout(LOOKUP_TIMEOUT, self.0.addresses(host, 0));

@@ -10,8 +10,9 @@ use http::{
 };
 use url::Url;
 
-/// The request that follows a response to `sent`; `None` if the response is no redirect that can be followed.
-pub fn following(
+/// Returns the request to send after a response to `sent`; `None` if the response is not a redirect
+/// that can be followed.
+pub fn next_request(
     mut sent: Request<Bytes>,
     status: StatusCode,
     headers: &HeaderMap,
@@ -32,7 +33,7 @@ pub fn following(
     }
     let uri: Uri = url.as_str().parse().ok()?;
     if base.origin() != url.origin() {
-        forget_credentials(sent.headers_mut());
+        remove_credentials(sent.headers_mut());
     }
     *sent.uri_mut() = uri;
     if becomes_get {
@@ -52,8 +53,8 @@ pub fn following(
     Some(sent)
 }
 
-/// What was meant for one origin is not shown to another.
-fn forget_credentials(headers: &mut HeaderMap) {
+/// Removes credentials, which must not leak to another origin.
+fn remove_credentials(headers: &mut HeaderMap) {
     for name in [AUTHORIZATION, COOKIE, PROXY_AUTHORIZATION, HOST] {
         headers.remove(name);
     }

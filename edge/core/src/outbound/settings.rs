@@ -7,7 +7,9 @@ use tidegate_expression::Ambient;
 use tidegate_model::Secret;
 use tidegate_policy::{Compute, Limiter, LocalLimiter, Services};
 
-use super::{ComputeThreads, background::BackgroundTasks, client::PooledClient, names::Names};
+use super::{
+    ComputeThreads, background::BackgroundTasks, client::PooledClient, names::SharedResolver,
+};
 use crate::clock::SystemAmbient;
 
 /// What the services of policies are made from. Clones share the limiter and the compute threads.
@@ -17,11 +19,11 @@ pub struct ServiceSettings {
     pub outbound: OutboundSettings,
     /// Settings that policies read by name, such as keys of token issuers.
     pub policy_settings: Secret<Arc<BTreeMap<String, String>>>,
-    /// Counts what clients may do. Give all workers the same one: a limit holds for the edge as a whole.
+    /// Rate limiter. Share one across all workers: a limit applies to the whole edge.
     pub limiter: Arc<dyn Limiter>,
-    /// Does what would hold up a worker, such as transformations. Give all workers the same one.
+    /// Runs CPU-heavy work, such as transformations, off the worker. Share one across all workers.
     pub compute: Arc<dyn Compute>,
-    /// Runs scripts. Give all workers the same one.
+    /// Runs scripts. Share one across all workers.
     pub scripts: Arc<dyn Compute>,
 }
 
@@ -38,7 +40,8 @@ impl Default for ServiceSettings {
 }
 
 impl ServiceSettings {
-    /// What policies may use on a worker whose connections to other systems `pools` keeps. Call it on its thread.
+    /// Builds the policy services of a worker, using `pools` for outbound connections. Call it on
+    /// the worker's thread.
     #[must_use]
     pub fn services(&self, pools: &UpstreamPools) -> Services {
         Services {
@@ -54,10 +57,10 @@ impl ServiceSettings {
 /// What calls made by policies may reach.
 #[derive(Clone, Debug)]
 pub struct OutboundSettings {
-    /// Addresses that may be called. Policies send requests to places that requests can influence: by
-    /// default they do not reach the credentials that clouds serve on link-local addresses.
+    /// Addresses that may be called. Requests can influence where policies call, so by default
+    /// link-local addresses, where clouds serve credentials, are blocked.
     pub addresses: AddressRule,
-    /// The proxy of calls that ask for the system's.
+    /// Proxy for calls that are configured to use the system proxy.
     pub system_proxy: Option<ProxyOptions>,
 }
 
@@ -70,7 +73,7 @@ impl Default for OutboundSettings {
     }
 }
 
-/// The services of one worker, whose connections its endpoints' pools keep.
+/// Builds the services of one worker, sharing its endpoints' connection pools.
 pub(crate) fn services(
     ambient: Arc<dyn Ambient>,
     pools: &UpstreamPools,
@@ -78,7 +81,7 @@ pub(crate) fn services(
 ) -> Services {
     Services {
         http: Rc::new(PooledClient::new(pools.clone(), settings.clone())),
-        names: Rc::new(Names(Rc::clone(pools.resolver()))),
+        names: Rc::new(SharedResolver(Rc::clone(pools.resolver()))),
         tasks: Rc::new(BackgroundTasks::default()),
         ..Services::isolated(ambient)
     }

@@ -1,5 +1,5 @@
-//! The slow lane of a worker: a second thread with services of its own, for steps that wait and also evaluate expressions for
-//! long. It starts with the first such step and ends with the worker.
+//! The slow lane of a worker: a second thread with its own services, for asynchronous steps that
+//! also evaluate slow expressions. It starts with the first such step and exits with the worker.
 
 use std::{cell::OnceCell, fmt, io, rc::Rc, sync::Arc, thread};
 
@@ -9,7 +9,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::ServiceSettings;
 
-/// Most steps that run at a time. Nearly all of them wait for another system, as requests do on the worker.
+/// Maximum concurrent steps. Nearly all of them wait for another system, as requests do on the
+/// worker.
 const TASKS_MAX: usize = 1024;
 
 /// A task that counts against [`TASKS_MAX`] until the permit is dropped.
@@ -48,7 +49,7 @@ impl SlowLane for WorkerLane {
         let tasks = self.tasks.get_or_init(|| {
             let started = start(self.settings.clone(), self.workers);
             started
-                .inspect_err(|error| tracing::error!(%error, "the slow lane cannot be started"))
+                .inspect_err(|error| tracing::error!(%error, "cannot start the slow lane"))
                 .ok()
         });
         let tasks = tasks.as_ref().ok_or(Overloaded)?;
@@ -65,12 +66,12 @@ fn start(
         .name("slow-lane".to_owned())
         .spawn(move || match runtime() {
             Ok(runtime) => runtime.block_on(serve(&settings, workers, tasks)),
-            Err(error) => tracing::error!(%error, "the slow lane has no runtime"),
+            Err(error) => tracing::error!(%error, "cannot create the slow lane's runtime"),
         })?;
     Ok(sender)
 }
 
-/// Runs tasks concurrently until the worker has ended.
+/// Runs tasks concurrently until the worker exits.
 async fn serve(
     settings: &ServiceSettings,
     workers: usize,
@@ -93,28 +94,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tasks_run_beside_each_other_until_there_are_too_many() {
+    fn runs_tasks_concurrently_up_to_limit() {
         let lane = WorkerLane::new(ServiceSettings::default(), 1);
-        let (begun, begins) = channel();
+        let (started, begins) = channel();
         for _ in 0..TASKS_MAX {
-            let begun = begun.clone();
+            let started = started.clone();
             let task: LaneTask = Box::new(move |services| {
                 Box::pin(async move {
                     // A lane has no lane of its own.
                     let name = thread::current().name().map(str::to_owned);
-                    begun.send((name, services.slow_lane.is_some())).unwrap();
+                    started.send((name, services.slow_lane.is_some())).unwrap();
                     std::future::pending().await
                 })
             });
             lane.run(task).unwrap();
         }
-        for begun in begins.iter().take(TASKS_MAX) {
-            assert_eq!(begun, (Some("slow-lane".to_owned()), false));
+        for started in begins.iter().take(TASKS_MAX) {
+            assert_eq!(started, (Some("slow-lane".to_owned()), false));
         }
         let one_more: LaneTask = Box::new(|_services| Box::pin(std::future::ready(())));
         assert_eq!(lane.run(one_more), Err(Overloaded));
-        drop((lane, begun));
-        // All tasks end with the worker.
+        drop((lane, started));
+        // All tasks are cancelled with the worker.
         assert!(begins.recv().is_err());
     }
 }

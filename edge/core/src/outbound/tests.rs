@@ -12,7 +12,7 @@ use http::{Request, Response, header::LOCATION};
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_policy::{CallError, CallOptions, OutboundCall, Services};
 
-use super::{OutboundSettings, background::TASKS_MAX, redirect::following, settings::services};
+use super::{OutboundSettings, background::TASKS_MAX, redirect::next_request, settings::services};
 use crate::clock::SystemAmbient;
 
 fn run(work: impl AsyncFnOnce(Services)) {
@@ -27,20 +27,22 @@ fn run(work: impl AsyncFnOnce(Services)) {
     });
 }
 
-/// Answers one connection after the other with the given bytes, and gives back what was asked.
-fn server(answers: &'static [&'static str]) -> (SocketAddr, std::thread::JoinHandle<Vec<String>>) {
+/// Serves one connection per given response, and returns the requests it received.
+fn server(
+    responses: &'static [&'static str],
+) -> (SocketAddr, std::thread::JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let serving = std::thread::spawn(move || {
-        let mut asked = Vec::new();
-        for answer in answers {
+        let mut requests = Vec::new();
+        for response in responses {
             let (mut stream, _) = listener.accept().unwrap();
             let mut head = vec![0; 4096];
             let read = stream.read(&mut head).unwrap();
-            asked.push(String::from_utf8_lossy(&head[..read]).into_owned());
-            stream.write_all(answer.as_bytes()).unwrap();
+            requests.push(String::from_utf8_lossy(&head[..read]).into_owned());
+            stream.write_all(response.as_bytes()).unwrap();
         }
-        asked
+        requests
     });
     (address, serving)
 }
@@ -62,10 +64,16 @@ fn a_call_brings_the_whole_response_and_sends_an_origin_form() {
         assert_eq!(response.status(), 404);
         assert_eq!(response.body().as_ref(), b"no");
     });
-    let asked = serving.join().unwrap();
-    assert!(asked[0].starts_with("GET /a?b=c HTTP/1.1\r\n"), "{asked:?}");
+    let requests = serving.join().unwrap();
+    assert!(
+        requests[0].starts_with("GET /a?b=c HTTP/1.1\r\n"),
+        "{requests:?}"
+    );
     let host = format!("host: {address}\r\n");
-    assert!(asked[0].to_ascii_lowercase().contains(&host), "{asked:?}");
+    assert!(
+        requests[0].to_ascii_lowercase().contains(&host),
+        "{requests:?}"
+    );
 }
 
 #[test]
@@ -82,12 +90,12 @@ fn redirects_are_followed_as_often_as_allowed() {
         let response = services.http.send(call).await.unwrap();
         assert_eq!(response.status(), 302);
     });
-    let asked = serving.join().unwrap();
-    assert!(asked[1].starts_with("GET /next "), "{asked:?}");
+    let requests = serving.join().unwrap();
+    assert!(requests[1].starts_with("GET /next "), "{requests:?}");
 }
 
 #[test]
-fn a_call_that_cannot_bring_a_response_says_why() {
+fn failed_call_reports_cause() {
     run(async |services| {
         let options = CallOptions::default;
         let small = CallOptions {
@@ -141,7 +149,7 @@ fn a_redirect_to_another_origin_carries_no_credentials_and_never_leaves_tls() {
             .status(status)
             .header(LOCATION, location);
         let response = response.body(()).unwrap();
-        following(sent(), response.status(), response.headers())
+        next_request(sent(), response.status(), response.headers())
     };
     let same = redirect(307, "../w").unwrap();
     assert_eq!(same.uri(), "https://a.test/w");
@@ -157,7 +165,7 @@ fn a_redirect_to_another_origin_carries_no_credentials_and_never_leaves_tls() {
 }
 
 #[test]
-fn background_work_is_bounded_and_frees_its_place_when_it_ends() {
+fn background_tasks_are_bounded() {
     run(async |services| {
         let ended = Rc::new(Cell::new(0));
         for _ in 0..TASKS_MAX {

@@ -1,4 +1,4 @@
-//! API keys are known to an edge only by their hash.
+//! API key hashing. An edge knows keys only by their hash.
 
 use std::{
     cell::RefCell,
@@ -16,58 +16,58 @@ pub const API_KEY_BYTES_MAX: usize = 256;
 
 /// Hashes keys with the environment's pepper.
 ///
-/// Keys are found by their hash in a map: comparing takes the same time whatever part of a guessed
-/// key is right, and whoever cannot compute the HMAC cannot steer which hashes are compared.
-/// Each thread remembers the hashes of keys that came lately, but not the keys; see `Recent`.
+/// Keys are looked up by hash, so comparison time does not depend on how much of a guessed key is
+/// right, and an attacker who cannot compute the HMAC cannot choose which hashes are compared. Each
+/// thread caches the hashes of recent keys, but not the keys; see `HashCache`.
 pub struct ApiKeyHasher {
     pepper: hmac::Key,
-    /// Tells hashers apart, so that no thread gives a hash under another pepper.
-    number: u64,
+    /// Identifies the hasher, so that no thread returns a hash cached under another pepper.
+    id: u64,
 }
 
-/// Keys whose hashes a thread remembers; a power of two.
-const RECENT_KEYS: usize = 256;
+/// Size of each thread's hash cache; a power of two.
+const CACHE_SLOTS: usize = 256;
 
 thread_local! {
-    static RECENT: RefCell<Recent> = RefCell::new(Recent::new());
+    static HASH_CACHE: RefCell<HashCache> = RefCell::new(HashCache::new());
 }
 
-/// Hashes of keys that came lately. Without SHA instructions an HMAC costs a request as much as everything else its
-/// plan does.
+/// Cache of recent key hashes. Without SHA instructions, an HMAC costs as much as everything else
+/// that a plan does.
 ///
-/// A key is found by its tag, a SipHash-2-4 of 128 bits under a secret of the thread: nobody without the secret can make
-/// another key with the same tag, and no key is kept in memory.
-struct Recent {
+/// Entries are looked up by tag, a 128-bit SipHash-2-4 under a per-thread secret: without the
+/// secret a colliding key cannot be constructed, and no key is kept in memory.
+struct HashCache {
     tagger: SipHasher24,
-    /// Whose hashes they are.
+    /// ID of the hasher that the entries belong to.
     hasher: u64,
-    places: Box<[Option<(u128, KeyHash)>]>,
+    slots: Box<[Option<(u128, KeyHash)>]>,
 }
 
-impl Recent {
+impl HashCache {
     fn new() -> Self {
         Self {
             tagger: SipHasher24::new_with_keys(rand::random(), rand::random()),
             hasher: 0,
-            places: vec![None; RECENT_KEYS].into(),
+            slots: vec![None; CACHE_SLOTS].into(),
         }
     }
 
     fn hash(&mut self, hasher: &ApiKeyHasher, key: &[u8]) -> Option<KeyHash> {
-        if self.hasher != hasher.number {
-            self.places.fill(None);
-            self.hasher = hasher.number;
+        if self.hasher != hasher.id {
+            self.slots.fill(None);
+            self.hasher = hasher.id;
         }
         let tag = self.tagger.hash(key).as_u128();
-        let place = usize::try_from(tag % RECENT_KEYS as u128).ok()?;
-        let place = self.places.get_mut(place)?;
-        if let Some((known, hash)) = place
-            && *known == tag
+        let slot = usize::try_from(tag % CACHE_SLOTS as u128).ok()?;
+        let slot = self.slots.get_mut(slot)?;
+        if let Some((cached_tag, hash)) = slot
+            && *cached_tag == tag
         {
             return Some(*hash);
         }
         let hash = hmac::sign(&hasher.pepper, key).as_ref().try_into().ok()?;
-        *place = Some((tag, hash));
+        *slot = Some((tag, hash));
         Some(hash)
     }
 }
@@ -76,10 +76,10 @@ impl ApiKeyHasher {
     /// Prepares the keyed state.
     #[must_use]
     pub fn new(pepper: &[u8]) -> Self {
-        static NUMBERS: AtomicU64 = AtomicU64::new(1);
+        static NEXT_ID: AtomicU64 = AtomicU64::new(1);
         Self {
             pepper: hmac::Key::new(hmac::HMAC_SHA256, pepper),
-            number: NUMBERS.fetch_add(1, Ordering::Relaxed),
+            id: NEXT_ID.fetch_add(1, Ordering::Relaxed),
         }
     }
 
@@ -89,7 +89,7 @@ impl ApiKeyHasher {
         if key.is_empty() || key.len() > API_KEY_BYTES_MAX {
             return None;
         }
-        RECENT.with_borrow_mut(|recent| recent.hash(self, key))
+        HASH_CACHE.with_borrow_mut(|recent| recent.hash(self, key))
     }
 }
 
@@ -130,14 +130,14 @@ mod tests {
     }
 
     #[test]
-    fn a_remembered_hash_is_the_one_of_its_key_and_pepper() {
+    fn cached_hash_matches_key_and_pepper() {
         let hashers = [ApiKeyHasher::new(b"one"), ApiKeyHasher::new(b"two")];
-        let keys = 0..4 * RECENT_KEYS;
+        let keys = 0..4 * CACHE_SLOTS;
         let keys: Vec<String> = keys.map(|key| format!("key-{key}")).collect();
         for _ in 0..2 {
             for (hasher, pepper) in hashers.iter().zip(["one", "two"]) {
                 let pepper = hmac::Key::new(hmac::HMAC_SHA256, pepper.as_bytes());
-                // Twice each, and more keys than there are places.
+                // Twice each, and more keys than there are slots.
                 for key in keys.iter().flat_map(|key| [key, key]) {
                     let expected = hmac::sign(&pepper, key.as_bytes());
                     let hash = hasher.hash(key.as_bytes()).unwrap();
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_a_key_has_no_hash() {
+    fn empty_or_oversized_key_has_no_hash() {
         let hasher = ApiKeyHasher::new(b"pepper");
         assert_eq!(hasher.hash(b""), None);
         assert_eq!(hasher.hash(&[b'k'; API_KEY_BYTES_MAX + 1]), None);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_malformed_hash_is_refused() {
+    fn rejects_malformed_hash() {
         for text in ["", "00", &"g".repeat(64), &"0".repeat(63), &"0".repeat(65)] {
             assert_eq!(parse_key_hash(text), None, "{text}");
         }

@@ -1,4 +1,4 @@
-//! Trying the plans of an API, one after the other.
+//! Tries the plans of an API in order.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -12,23 +12,23 @@ use tidegate_policies::{
     bearer_token,
 };
 use tidegate_policy::{
-    Exchange, Failure, Introspection, ResourceError, Services, SubscriptionFacts, Unfinished,
+    Exchange, Failure, Introspection, OffloadError, ResourceError, Services, SubscriptionInfo,
 };
 
 use crate::trace::Recorder;
 
 use super::{
-    API_KEY_INVALID, ApiKeyHasher, ApiSubscriptions, CompiledPlan, KeyHash, KeyPlace,
+    API_KEY_INVALID, ApiKeyHasher, ApiKeyLocation, ApiSubscriptions, CompiledPlan, KeyHash,
     PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE, Security,
 };
 
 /// Application of clients that did not identify themselves.
 const ANONYMOUS_APPLICATION: &str = "1";
 
-/// Setting of the node: whether plans of tokens need a subscription of the token's client. Default true.
+/// Node setting: whether token plans require a subscription for the token's client. Default true.
 const VALIDATE_SUBSCRIPTION: &str = "api.validateSubscription";
 
-/// Why plans are passed over.
+/// Reasons for skipping a plan.
 const OTHER_CREDENTIAL: &str = "the request has a credential for another plan";
 const ONLY_MTLS: &str = "the client's certificate is trusted for mTLS plans only";
 const RULE: &str = "its selection rule does not hold";
@@ -38,7 +38,7 @@ const NOT_ACCEPTED: &str = "the issuer does not accept the token";
 const NO_CLIENT: &str = "the token names no client";
 const NOT_SUBSCRIBED: &str = "the client of the token has no subscription to it";
 
-/// Attribute with a token that has not been checked, for selection rules.
+/// Attribute that exposes the unverified token to selection rules.
 const UNVERIFIED_TOKEN: &str = "jwt";
 
 /// The plans of one API in the order in which they are tried.
@@ -46,43 +46,43 @@ const UNVERIFIED_TOKEN: &str = "jwt";
 pub struct SecurityChain {
     plans: Box<[CompiledPlan]>,
     needs: Needs,
-    /// Hears why plans are passed over; nobody does but for a traced request.
+    /// Records why plans are skipped; `None` unless the request is traced.
     recorder: Option<Arc<Recorder>>,
 }
 
-/// What one plan says of a request.
+/// The result of trying one plan.
 enum Decision {
-    /// The plan is not for this request, for a reason.
-    Passes(&'static str),
-    /// There is a credential for the plan, but it fits nothing.
-    Refuses(&'static str),
-    /// Whether the plan takes the request cannot be told now.
+    /// The plan does not apply to this request, with the reason.
+    Skip(&'static str),
+    /// The request has a credential for the plan, but it matches nothing.
+    Reject(&'static str),
+    /// The plan cannot be evaluated now.
     Undecided(String),
-    /// The plan is chosen; what its own check says is final.
+    /// The plan is selected; the result of its own check is final.
     Chosen(Result<(), Box<Failure>>),
 }
 
-/// What the decision about a plan is made with.
+/// Inputs for trying the plans.
 struct Attempt<'a> {
     exchange: &'a mut Exchange,
     subscriptions: &'a ApiSubscriptions,
-    keys: Keys<'a>,
+    keys: KeySource<'a>,
     services: &'a Services,
     introspected: Option<Introspected>,
 }
 
-/// How the client's API key is known.
-enum Keys<'a> {
+/// Source of the client's API key.
+enum KeySource<'a> {
     /// It is in the request, if there is one.
-    Shown(&'a ApiKeyHasher),
-    /// The client has proven that it has the key of this hash.
-    Proven(&'a KeyHash),
+    InRequest(&'a ApiKeyHasher),
+    /// The client has already proved possession of the key with this hash.
+    Verified(&'a KeyHash),
 }
 
-/// What an authorisation server says of the request's token: several plans ask it once.
+/// Cached introspection result of the request's token, shared by several plans.
 struct Introspected {
     resource: String,
-    answer: Arc<Result<Introspection, ResourceError>>,
+    result: Arc<Result<Introspection, ResourceError>>,
 }
 
 impl SecurityChain {
@@ -101,14 +101,14 @@ impl SecurityChain {
         }
     }
 
-    /// Tells `recorder` why plans are passed over.
-    pub fn recorded(self, recorder: Option<Arc<Recorder>>) -> Self {
+    /// Reports skipped plans to `recorder`.
+    pub fn with_recorder(self, recorder: Option<Arc<Recorder>>) -> Self {
         Self { recorder, ..self }
     }
 
-    fn passed(&self, plan: &CompiledPlan, reason: &str) {
+    fn record_skip(&self, plan: &CompiledPlan, reason: &str) {
         if let Some(recorder) = &self.recorder {
-            recorder.plan_passed(&plan.facts.id, reason.to_owned());
+            recorder.plan_skipped(&plan.info.id, reason.to_owned());
         }
     }
 
@@ -124,15 +124,14 @@ impl SecurityChain {
         &self.plans
     }
 
-    /// Chooses the plan of a request and notes plan and subscription in the exchange.
+    /// Selects the plan of a request and stores the plan and subscription in the exchange.
     ///
-    /// The first plan whose credential, rule and subscription fit is the plan, and what its own
-    /// check says is final. Key-less plans take only requests without a credential of the plans
-    /// before them: a wrong key is never anonymous. Waits for others only where a plan has to ask
-    /// an issuer.
+    /// The first plan whose credential, rule and subscription match is selected, and its own check
+    /// is final. Keyless plans accept only requests that have no credential for an earlier plan: a
+    /// wrong key is never anonymous. Waits on other systems only if a plan must query an issuer.
     ///
     /// # Errors
-    /// The failure for the client: no plan fits, or the chosen one refuses.
+    /// No plan matches, or the selected one rejects the request.
     pub async fn authenticate(
         &self,
         exchange: &mut Exchange,
@@ -143,18 +142,19 @@ impl SecurityChain {
         self.decide(Attempt {
             exchange,
             subscriptions,
-            keys: Keys::Shown(hasher),
+            keys: KeySource::InRequest(hasher),
             services,
             introspected: None,
         })
         .await
     }
 
-    /// The same for a client that has proven to have the API key of a hash, as other protocols than HTTP let it.
+    /// Like `authenticate`, for a client that has proved possession of the API key with this hash,
+    /// as protocols other than HTTP allow.
     ///
     /// # Errors
     /// See [`SecurityChain::authenticate`].
-    pub async fn authenticate_holder(
+    pub async fn authenticate_key_hash(
         &self,
         key: &KeyHash,
         exchange: &mut Exchange,
@@ -164,7 +164,7 @@ impl SecurityChain {
         self.decide(Attempt {
             exchange,
             subscriptions,
-            keys: Keys::Proven(key),
+            keys: KeySource::Verified(key),
             services,
             introspected: None,
         })
@@ -178,22 +178,22 @@ impl SecurityChain {
         for plan in &self.plans {
             let decision = match &plan.security {
                 Security::Mtls => attempt.certificate(plan).await,
-                _ if is_restricted => Decision::Passes(ONLY_MTLS),
-                Security::KeyLess if saw_credential => Decision::Passes(OTHER_CREDENTIAL),
+                _ if is_restricted => Decision::Skip(ONLY_MTLS),
+                Security::KeyLess if saw_credential => Decision::Skip(OTHER_CREDENTIAL),
                 Security::KeyLess => attempt.anonymous(plan).await,
-                Security::ApiKey(place) => attempt.key(plan, place).await,
+                Security::ApiKey(location) => attempt.key(plan, location).await,
                 Security::Jwt(verifier) => attempt.jwt(plan, verifier).await,
-                // Boxed so that requests to other plans do not carry its room.
+                // Boxed to keep the future small for other plans.
                 Security::OAuth2(verifier) => Box::pin(attempt.oauth2(plan, verifier)).await,
             };
             match decision {
-                Decision::Passes(reason) => self.passed(plan, reason),
-                Decision::Refuses(reason) => {
+                Decision::Skip(reason) => self.record_skip(plan, reason),
+                Decision::Reject(reason) => {
                     saw_credential = true;
-                    self.passed(plan, reason);
+                    self.record_skip(plan, reason);
                 }
                 Decision::Undecided(cause) => {
-                    self.passed(plan, &cause);
+                    self.record_skip(plan, &cause);
                     (saw_credential, undecided) = (true, Some(cause));
                 }
                 Decision::Chosen(checked) => return checked.map(|()| plan),
@@ -208,16 +208,18 @@ impl SecurityChain {
 
 impl Attempt<'_> {
     /// Evaluates the selection rule of a plan. The error is the decision about a plan whose rule does not hold.
-    async fn ask_rule(&mut self, plan: &CompiledPlan) -> Result<(), Decision> {
+    async fn check_rule(&mut self, plan: &CompiledPlan) -> Result<(), Decision> {
         match &plan.selection_rule {
-            Some(rule) => decided(self.exchange.meets(rule, self.services).await),
+            Some(rule) => {
+                rule_decision(self.exchange.evaluate_condition(rule, self.services).await)
+            }
             None => Ok(()),
         }
     }
 
-    /// The same for a request with a bearer token, which rules can read before it has been checked. Nothing else can, not even
-    /// what tells the client that the rule took too long.
-    async fn ask_rule_about(
+    /// Like `check_rule`, with the unverified bearer token visible to the rule. Nothing else can
+    /// read it, not even the error response for a rule that took too long.
+    async fn check_rule_with_token(
         &mut self,
         plan: &CompiledPlan,
         token: impl FnOnce() -> Value,
@@ -226,29 +228,29 @@ impl Attempt<'_> {
             return Ok(());
         };
         let (effort, token) = (self.exchange.effort(rule.needs()), token());
-        let asking = self
-            .exchange
-            .work(self.services, effort, rule, move |rule, exchange| {
-                exchange.attributes.set_platform(UNVERIFIED_TOKEN, token);
-                let holds = exchange.holds(rule);
-                exchange
-                    .attributes
-                    .set_platform(UNVERIFIED_TOKEN, Value::Null);
-                holds
-            });
-        decided(asking.await)
+        let evaluating =
+            self.exchange
+                .run_or_offload(self.services, effort, rule, move |rule, exchange| {
+                    exchange.attributes.set_platform(UNVERIFIED_TOKEN, token);
+                    let holds = exchange.holds(rule);
+                    exchange
+                        .attributes
+                        .set_platform(UNVERIFIED_TOKEN, Value::Null);
+                    holds
+                });
+        rule_decision(evaluating.await)
     }
 
-    fn choose(&mut self, plan: &CompiledPlan, subscription: Arc<SubscriptionFacts>) {
-        self.exchange.plan = Some(Arc::clone(&plan.facts));
+    fn choose(&mut self, plan: &CompiledPlan, subscription: Arc<SubscriptionInfo>) {
+        self.exchange.plan = Some(Arc::clone(&plan.info));
         self.exchange.subscription = Some(subscription);
     }
 
-    /// Chooses the plan for the client of a token; tells whether it is for it.
+    /// Selects the plan for a token's client; returns whether the client may use it.
     fn choose_for_client(&mut self, plan: &CompiledPlan, client: &str) -> bool {
         let subscription = self.subscription_of(client, plan).or_else(|| {
-            let is_taken = self.takes_unsubscribed();
-            is_taken.then(|| Arc::new(unsubscribed(client)))
+            let is_allowed = self.allows_unsubscribed();
+            is_allowed.then(|| Arc::new(unsubscribed(client)))
         });
         match subscription {
             Some(subscription) => {
@@ -259,18 +261,19 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether this node takes tokens whose clients have no subscription: their issuer knows who may call.
-    fn takes_unsubscribed(&self) -> bool {
+    /// Whether this node accepts tokens whose clients have no subscription, leaving authorisation
+    /// to the issuer.
+    fn allows_unsubscribed(&self) -> bool {
         let setting = self.services.settings.get(VALIDATE_SUBSCRIPTION);
         setting.is_some_and(|text| text.trim().eq_ignore_ascii_case("false"))
     }
 
     async fn anonymous(&mut self, plan: &CompiledPlan) -> Decision {
-        if let Err(decision) = self.ask_rule(plan).await {
+        if let Err(decision) = self.check_rule(plan).await {
             return decision;
         }
-        let known = self.exchange.anonymous.take();
-        let subscription = known.unwrap_or_else(|| {
+        let cached = self.exchange.anonymous.take();
+        let subscription = cached.unwrap_or_else(|| {
             let address = self.exchange.request.remote_address.to_string();
             Arc::new(anonymous_subscription(&address))
         });
@@ -278,41 +281,41 @@ impl Attempt<'_> {
         Decision::Chosen(Ok(()))
     }
 
-    async fn key(&mut self, plan: &CompiledPlan, place: &KeyPlace) -> Decision {
+    async fn key(&mut self, plan: &CompiledPlan, location: &ApiKeyLocation) -> Decision {
         let hasher = match self.keys {
-            Keys::Shown(hasher) => hasher,
-            Keys::Proven(hash) => {
-                return match self.ask_rule(plan).await {
-                    Ok(()) => self.holder(plan, Some(hash)),
+            KeySource::InRequest(hasher) => hasher,
+            KeySource::Verified(hash) => {
+                return match self.check_rule(plan).await {
+                    Ok(()) => self.key_holder(plan, Some(hash)),
                     Err(decision) => decision,
                 };
             }
         };
-        let Some(key) = place.find(&self.exchange.request) else {
-            return Decision::Passes("the request has no API key");
+        let Some(key) = location.find(&self.exchange.request) else {
+            return Decision::Skip("the request has no API key");
         };
-        // A key that no rule lets through is forgotten, one that is refused is not.
-        if let Err(decision) = self.ask_rule(plan).await {
+        // A key that fails the selection rule does not count as a credential; a rejected one does.
+        if let Err(decision) = self.check_rule(plan).await {
             return decision;
         }
-        let decision = self.holder(plan, hasher.hash(key.as_bytes()).as_ref());
+        let decision = self.key_holder(plan, hasher.hash(key.as_bytes()).as_ref());
         if matches!(decision, Decision::Chosen(Ok(()))) {
             let attributes = &mut self.exchange.attributes;
             attributes.set_platform("api-key", Value::from(key));
-            place.clear(&mut self.exchange.request);
+            location.clear(&mut self.exchange.request);
         }
         decision
     }
 
-    /// Chooses the plan for whoever has the key of a hash.
-    fn holder(&mut self, plan: &CompiledPlan, hash: Option<&KeyHash>) -> Decision {
+    /// Selects the plan for the holder of the key with this hash.
+    fn key_holder(&mut self, plan: &CompiledPlan, hash: Option<&KeyHash>) -> Decision {
         let now_ms = self.exchange.request.timestamp_ms;
         let subscriptions = self.subscriptions;
-        let found = hash.and_then(|hash| subscriptions.of_key(hash, &plan.facts.id, now_ms));
+        let found = hash.and_then(|hash| subscriptions.find_by_key(hash, &plan.info.id, now_ms));
         let Some(entry) = found else {
-            return Decision::Refuses("the API key belongs to no subscription to it");
+            return Decision::Reject("the API key belongs to no subscription to it");
         };
-        self.choose(plan, Arc::clone(&entry.facts));
+        self.choose(plan, Arc::clone(&entry.info));
         let is_expired = entry.expires_ms.is_some_and(|expires| expires <= now_ms);
         Decision::Chosen(if is_expired {
             Err(unauthorized(API_KEY_INVALID))
@@ -323,9 +326,9 @@ impl Attempt<'_> {
 
     async fn certificate(&mut self, plan: &CompiledPlan) -> Decision {
         let Some(certificate) = self.client_certificate() else {
-            return Decision::Passes("the client shows no certificate");
+            return Decision::Skip("the client presented no certificate");
         };
-        if let Err(decision) = self.ask_rule(plan).await {
+        if let Err(decision) = self.check_rule(plan).await {
             return decision;
         }
         let (fingerprint, now_ms) = (
@@ -334,9 +337,9 @@ impl Attempt<'_> {
         );
         let found = self
             .subscriptions
-            .of_certificate(&fingerprint, &plan.facts.id, now_ms);
-        let Some(subscription) = found.map(|entry| Arc::clone(&entry.facts)) else {
-            return Decision::Refuses("the certificate belongs to no subscription to it");
+            .find_by_certificate(&fingerprint, &plan.info.id, now_ms);
+        let Some(subscription) = found.map(|entry| Arc::clone(&entry.info)) else {
+            return Decision::Reject("the certificate belongs to no subscription to it");
         };
         let request = &mut self.exchange.request;
         let tls = request.tls.as_ref();
@@ -345,12 +348,12 @@ impl Attempt<'_> {
         Decision::Chosen(Ok(()))
     }
 
-    /// The certificate of the connection, else the one that a proxy in front passed on.
+    /// Returns the connection's client certificate, or else the one that a proxy forwarded.
     fn client_certificate(&self) -> Option<Bytes> {
         let request = &self.exchange.request;
-        let shown = request.tls.as_ref().and_then(|tls| tls.plan_certificate());
-        if let Some(shown) = shown {
-            return Some(shown.clone());
+        let presented = request.tls.as_ref().and_then(|tls| tls.plan_certificate());
+        if let Some(presented) = presented {
+            return Some(presented.clone());
         }
         let header = self.services.settings.get(mtls::HEADER_SETTING)?;
         let header = HeaderName::from_bytes(header.as_bytes()).ok()?;
@@ -359,20 +362,22 @@ impl Attempt<'_> {
 
     async fn jwt(&mut self, plan: &CompiledPlan, verifier: &JwtVerifier) -> Decision {
         let Some(text) = bearer_token(&self.exchange.request) else {
-            return Decision::Passes(NO_TOKEN);
+            return Decision::Skip(NO_TOKEN);
         };
         let Some(token) = Token::parse(text) else {
-            return Decision::Refuses(UNREADABLE);
+            return Decision::Reject(UNREADABLE);
         };
         let Some(client) = verifier.client_id(&token) else {
-            return Decision::Refuses(NO_CLIENT);
+            return Decision::Reject(NO_CLIENT);
         };
-        let asked = self.ask_rule_about(plan, || token.unverified()).await;
-        if let Err(decision) = asked {
+        let pending = self
+            .check_rule_with_token(plan, || token.unverified())
+            .await;
+        if let Err(decision) = pending {
             return decision;
         }
         if !self.choose_for_client(plan, &client) {
-            return Decision::Refuses(NOT_SUBSCRIBED);
+            return Decision::Reject(NOT_SUBSCRIBED);
         }
         let verification = verifier.verify(token, self.exchange, self.services);
         Decision::Chosen(match verification {
@@ -383,28 +388,28 @@ impl Attempt<'_> {
 
     async fn oauth2(&mut self, plan: &CompiledPlan, verifier: &OAuth2Verifier) -> Decision {
         let token = match bearer_token(&self.exchange.request) {
-            None => return Decision::Passes(NO_TOKEN),
-            Some(blank) if blank.is_empty() => return Decision::Refuses(UNREADABLE),
+            None => return Decision::Skip(NO_TOKEN),
+            Some(empty) if empty.is_empty() => return Decision::Reject(UNREADABLE),
             Some(token) => token,
         };
-        let answer = self.introspect(verifier, &token).await;
-        let answer = match &*answer {
-            Ok(answer) if answer.is_active => answer,
-            Ok(_) => return Decision::Refuses(NOT_ACCEPTED),
-            // No answer, or one that means nothing, is no verdict on the token.
+        let result = self.introspect(verifier, &token).await;
+        let result = match &*result {
+            Ok(result) if result.is_active => result,
+            Ok(_) => return Decision::Reject(NOT_ACCEPTED),
+            // A missing or malformed response says nothing about the token.
             Err(error) => return Decision::Undecided(error.to_string()),
         };
-        let Some(client) = verifier.client_id(answer) else {
-            return Decision::Refuses(NO_CLIENT);
+        let Some(client) = verifier.client_id(result) else {
+            return Decision::Reject(NO_CLIENT);
         };
-        let asked = self.ask_rule_about(plan, || Token::unverified_of(&token));
-        if let Err(decision) = asked.await {
+        let pending = self.check_rule_with_token(plan, || Token::unverified_of(&token));
+        if let Err(decision) = pending.await {
             return decision;
         }
         if !self.choose_for_client(plan, &client) {
-            return Decision::Refuses(NOT_SUBSCRIBED);
+            return Decision::Reject(NOT_SUBSCRIBED);
         }
-        Decision::Chosen(verifier.accept(token, answer, self.exchange))
+        Decision::Chosen(verifier.accept(token, result, self.exchange))
     }
 
     async fn introspect(
@@ -413,41 +418,41 @@ impl Attempt<'_> {
         token: &str,
     ) -> Arc<Result<Introspection, ResourceError>> {
         let resource = verifier.resource(self.exchange);
-        if let Some(known) = &self.introspected
-            && known.resource == resource
+        if let Some(cached) = &self.introspected
+            && cached.resource == resource
         {
-            return Arc::clone(&known.answer);
+            return Arc::clone(&cached.result);
         }
-        let asked = verifier.introspect(token, self.exchange, self.services);
-        let answer = Arc::new(asked.await);
+        let pending = verifier.introspect(token, self.exchange, self.services);
+        let result = Arc::new(pending.await);
         self.introspected = Some(Introspected {
             resource,
-            answer: Arc::clone(&answer),
+            result: Arc::clone(&result),
         });
-        answer
+        result
     }
 
-    fn subscription_of(&self, client: &str, plan: &CompiledPlan) -> Option<Arc<SubscriptionFacts>> {
+    fn subscription_of(&self, client: &str, plan: &CompiledPlan) -> Option<Arc<SubscriptionInfo>> {
         let now_ms = self.exchange.request.timestamp_ms;
         let found = self
             .subscriptions
-            .of_client(client, &plan.facts.id, now_ms)?;
-        Some(Arc::clone(&found.facts))
+            .find_by_client(client, &plan.info.id, now_ms)?;
+        Some(Arc::clone(&found.info))
     }
 }
 
-/// What a selection rule decides that holds or does not.
-fn decided(holds: Result<bool, Unfinished>) -> Result<(), Decision> {
+/// Converts the result of a selection rule into a decision.
+fn rule_decision(holds: Result<bool, OffloadError>) -> Result<(), Decision> {
     match holds {
         Ok(true) => Ok(()),
-        Ok(false) => Err(Decision::Passes(RULE)),
+        Ok(false) => Err(Decision::Skip(RULE)),
         Err(unfinished) => Err(Decision::Undecided(unfinished.to_string())),
     }
 }
 
-/// What a client that does not identify itself is taken for: one subscription per address.
-pub fn anonymous_subscription(address: &str) -> SubscriptionFacts {
-    SubscriptionFacts {
+/// Returns the synthetic subscription of an anonymous client: one per address.
+pub fn anonymous_subscription(address: &str) -> SubscriptionInfo {
+    SubscriptionInfo {
         id: address.into(),
         application: Text::constant(ANONYMOUS_APPLICATION),
         client_id: None,
@@ -455,10 +460,10 @@ pub fn anonymous_subscription(address: &str) -> SubscriptionFacts {
     }
 }
 
-/// What the client of a token is taken for on a node that asks for no subscription: counters and caches still tell
-/// clients apart.
-fn unsubscribed(client: &str) -> SubscriptionFacts {
-    SubscriptionFacts {
+/// Returns the synthetic subscription of a token's client on a node that requires none, so that
+/// counters and caches still distinguish clients.
+fn unsubscribed(client: &str) -> SubscriptionInfo {
+    SubscriptionInfo {
         id: client.into(),
         application: client.into(),
         client_id: Some(client.into()),

@@ -4,43 +4,43 @@ use std::sync::Arc;
 
 use tidegate_expression::{Condition, Needs};
 use tidegate_policies::access::{jwt::JwtVerifier, oauth2::OAuth2Verifier};
-use tidegate_policy::PlanFacts;
+use tidegate_policy::PlanInfo;
 
-use super::key_place::KeyPlace;
+use super::key_location::ApiKeyLocation;
 use crate::{flow::Flows, traffic::Traffic};
 
 /// A published or deprecated plan of an API, compiled.
 #[derive(Debug)]
 pub struct CompiledPlan {
-    /// What expressions, policies and logs know of the plan.
-    pub facts: Arc<PlanFacts>,
+    /// Plan metadata for expressions, policies and logs.
+    pub info: Arc<PlanInfo>,
     /// How clients identify themselves.
     pub security: Security,
     /// Must hold for the plan to be chosen.
     pub selection_rule: Option<Condition>,
     /// The plan's flows.
     pub flows: Flows,
-    /// How its requests were answered.
+    /// Its traffic statistics.
     pub traffic: Traffic,
 }
 
 /// How the clients of a plan identify themselves.
 #[derive(Debug)]
 pub enum Security {
-    /// They do not.
+    /// No authentication.
     KeyLess,
     /// By an API key.
-    ApiKey(KeyPlace),
+    ApiKey(ApiKeyLocation),
     /// By a signed token.
     Jwt(Box<JwtVerifier>),
-    /// By a token that its issuer is asked about.
+    /// By a token that is introspected at its issuer.
     OAuth2(Box<OAuth2Verifier>),
     /// By a client certificate.
     Mtls,
 }
 
 impl Security {
-    /// Place in the chain: lower first, definition order among equals.
+    /// Returns the position in the chain: lower first, with ties in definition order.
     #[must_use]
     pub fn order(&self) -> i32 {
         match self {

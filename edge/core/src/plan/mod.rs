@@ -1,11 +1,10 @@
-//! The security chain: which plan a request falls under, and under which subscription.
-//! Source: Gravitee APIM 4.6.
+//! The security chain: selects the plan and subscription of a request. Source: Gravitee APIM 4.6.
 
 mod api_key;
 mod chain;
 mod compiled;
 mod error_keys;
-mod key_place;
+mod key_location;
 mod subscriptions;
 #[cfg(test)]
 mod tests;
@@ -15,9 +14,9 @@ pub use self::{
     chain::{SecurityChain, anonymous_subscription},
     compiled::{CompiledPlan, Security},
     error_keys::{API_KEY_INVALID, PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE},
-    key_place::KeyPlace,
+    key_location::ApiKeyLocation,
     subscriptions::{
-        ApiSubscriptions, BySubscribedApi, SubscriptionEntry, SubscriptionRefusal, by_api,
+        ApiSubscriptions, SubscriptionEntry, SubscriptionRejection, SubscriptionsByApi, by_api,
         pinned_certificates,
     },
 };

@@ -1,4 +1,4 @@
-//! The subscriptions of one API, found by what clients show: a key, a client id or a certificate.
+//! The subscriptions of one API, indexed by credential: API key, client ID or certificate.
 
 use std::{collections::HashMap, hash::Hash, ops::Range, sync::Arc};
 
@@ -6,19 +6,19 @@ use ahash::RandomState;
 use tidegate_expression::Text;
 use tidegate_model::config_snapshot::SubscriptionObject;
 use tidegate_policies::access::mtls;
-use tidegate_policy::{SubscriptionFacts, TlsFacts};
+use tidegate_policy::{SubscriptionInfo, TlsInfo};
 
 use super::{KeyHash, parse_key_hash};
 
 /// SHA-256 of a certificate.
 type Fingerprint = [u8; 32];
 
-/// Everything the security chain needs of the accepted subscriptions of one API.
+/// Index of the accepted subscriptions of one API, for the security chain.
 ///
-/// Keys are spread by their hash, which nobody without the pepper can choose.
+/// Keys are indexed by their hash, which cannot be chosen without the pepper.
 #[derive(Debug, Default)]
 pub struct ApiSubscriptions {
-    /// What it was made from, to see whether it may be kept.
+    /// The source objects, for detecting whether the index can be reused.
     sources: Box<[Arc<SubscriptionObject>]>,
     by_key: HashMap<KeyHash, SubscriptionEntry, RandomState>,
     by_client: ByPlan<Text>,
@@ -30,65 +30,65 @@ type ByPlan<K> = HashMap<Text, HashMap<K, SubscriptionEntry, RandomState>, Rando
 /// A subscription, or a key with its subscription.
 #[derive(Debug, Clone)]
 pub struct SubscriptionEntry {
-    /// What expressions and logs know of the subscription.
-    pub facts: Arc<SubscriptionFacts>,
-    /// End of the key's life, milliseconds since 1970.
+    /// Subscription metadata for expressions and logs.
+    pub info: Arc<SubscriptionInfo>,
+    /// Expiry of the key, in Unix milliseconds.
     pub expires_ms: Option<u64>,
     plan: Text,
     /// When the subscription is valid, milliseconds since 1970.
-    running_ms: Range<u64>,
-    /// Place among the sources.
+    valid_ms: Range<u64>,
+    /// Index into the sources.
     source: usize,
 }
 
 impl SubscriptionEntry {
-    fn new(place: usize, source: &SubscriptionObject) -> Self {
-        let facts = SubscriptionFacts {
+    fn new(source_index: usize, source: &SubscriptionObject) -> Self {
+        let info = SubscriptionInfo {
             id: source.id.to_shared().into(),
             application: source.application.to_shared().into(),
             client_id: source.client_id.as_deref().map(Text::from),
             metadata: source.metadata.clone(),
         };
         Self {
-            facts: Arc::new(facts),
+            info: Arc::new(info),
             expires_ms: None,
             plan: source.plan.to_shared().into(),
-            running_ms: source.starting_ms.unwrap_or(0)..source.ending_ms.unwrap_or(u64::MAX),
-            source: place,
+            valid_ms: source.starting_ms.unwrap_or(0)..source.ending_ms.unwrap_or(u64::MAX),
+            source: source_index,
         }
     }
 
-    fn is_running(&self, now_ms: u64) -> bool {
-        self.running_ms.contains(&now_ms)
+    fn is_active(&self, now_ms: u64) -> bool {
+        self.valid_ms.contains(&now_ms)
     }
 }
 
-/// A subscription that could not be used.
+/// A rejected subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SubscriptionRefusal {
+pub struct SubscriptionRejection {
     /// Id of the subscription.
     pub subscription: String,
-    /// Place in the object.
+    /// Path within the object.
     pub path: String,
 }
 
 impl ApiSubscriptions {
     /// Indexes subscriptions; unusable keys and fingerprints are left out and reported.
     #[must_use]
-    pub fn new(sources: Vec<Arc<SubscriptionObject>>) -> (Self, Vec<SubscriptionRefusal>) {
-        let mut refused = Vec::new();
+    pub fn new(sources: Vec<Arc<SubscriptionObject>>) -> (Self, Vec<SubscriptionRejection>) {
+        let mut rejected = Vec::new();
         let mut index = Self::default();
-        for (place, source) in sources.iter().enumerate() {
-            let entry = SubscriptionEntry::new(place, source);
-            let mut refuse = |path: String| {
-                refused.push(SubscriptionRefusal {
+        for (source_index, source) in sources.iter().enumerate() {
+            let entry = SubscriptionEntry::new(source_index, source);
+            let mut reject = |path: String| {
+                rejected.push(SubscriptionRejection {
                     subscription: source.id.as_str().to_owned(),
                     path,
                 });
             };
             for (position, key) in source.keys.iter().enumerate() {
                 let Some(hash) = parse_key_hash(&key.hash) else {
-                    refuse(format!("keys[{position}].hash"));
+                    reject(format!("keys[{position}].hash"));
                     continue;
                 };
                 let entry = SubscriptionEntry {
@@ -103,15 +103,15 @@ impl ApiSubscriptions {
             if let Some(certificate) = &source.client_certificate {
                 match parse_key_hash(certificate) {
                     Some(fingerprint) => insert(&mut index.by_certificate, fingerprint, &entry),
-                    None => refuse("client_certificate".to_owned()),
+                    None => reject("client_certificate".to_owned()),
                 }
             }
         }
         index.sources = sources.into();
-        (index, refused)
+        (index, rejected)
     }
 
-    /// What it was made from.
+    /// Returns the source objects.
     #[must_use]
     pub fn sources(&self) -> &[Arc<SubscriptionObject>] {
         &self.sources
@@ -119,23 +119,28 @@ impl ApiSubscriptions {
 
     /// True if it was made from exactly these objects.
     #[must_use]
-    pub fn is_made_from(&self, sources: &[Arc<SubscriptionObject>]) -> bool {
+    pub fn is_built_from(&self, sources: &[Arc<SubscriptionObject>]) -> bool {
         self.sources.len() == sources.len()
             && self
                 .sources
                 .iter()
                 .zip(sources)
-                .all(|(known, new)| Arc::ptr_eq(known, new) || known == new)
+                .all(|(existing, new)| Arc::ptr_eq(existing, new) || existing == new)
     }
 
     /// The subscription of a key under a plan, if `now_ms` lies between its dates.
     #[must_use]
-    pub fn of_key(&self, hash: &KeyHash, plan: &Text, now_ms: u64) -> Option<&SubscriptionEntry> {
+    pub fn find_by_key(
+        &self,
+        hash: &KeyHash,
+        plan: &Text,
+        now_ms: u64,
+    ) -> Option<&SubscriptionEntry> {
         let found = self.by_key.get(hash);
-        found.filter(|entry| entry.plan == *plan && entry.is_running(now_ms))
+        found.filter(|entry| entry.plan == *plan && entry.is_active(now_ms))
     }
 
-    /// The id of a key, which is no secret.
+    /// Returns the ID of a key, which is not secret.
     #[must_use]
     pub fn key_id(&self, hash: &KeyHash) -> Option<&str> {
         let source = self.sources.get(self.by_key.get(hash)?.source)?;
@@ -146,14 +151,20 @@ impl ApiSubscriptions {
 
     /// The subscription of a client id under a plan, if `now_ms` lies between its dates.
     #[must_use]
-    pub fn of_client(&self, client: &str, plan: &Text, now_ms: u64) -> Option<&SubscriptionEntry> {
+    pub fn find_by_client(
+        &self,
+        client: &str,
+        plan: &Text,
+        now_ms: u64,
+    ) -> Option<&SubscriptionEntry> {
         let found = self.by_client.get(plan)?.get(client);
-        found.filter(|entry| entry.is_running(now_ms))
+        found.filter(|entry| entry.is_active(now_ms))
     }
 
-    /// Whether a client is [restricted](TlsFacts::is_restricted) to its subscriptions and has none to this API.
+    /// Whether a client is restricted to its subscriptions (`is_restricted`) and has none to this
+    /// API.
     #[must_use]
-    pub fn excludes(&self, tls: &TlsFacts) -> bool {
+    pub fn excludes(&self, tls: &TlsInfo) -> bool {
         let Some(certificate) = tls.plan_certificate().filter(|_| tls.is_restricted) else {
             return false;
         };
@@ -164,14 +175,14 @@ impl ApiSubscriptions {
 
     /// The subscription of a certificate under a plan, if `now_ms` lies between its dates.
     #[must_use]
-    pub fn of_certificate(
+    pub fn find_by_certificate(
         &self,
         fingerprint: &Fingerprint,
         plan: &Text,
         now_ms: u64,
     ) -> Option<&SubscriptionEntry> {
         let found = self.by_certificate.get(plan)?.get(fingerprint);
-        found.filter(|entry| entry.is_running(now_ms))
+        found.filter(|entry| entry.is_active(now_ms))
     }
 }
 
@@ -183,22 +194,22 @@ pub fn pinned_certificates(
     all.filter_map(|subscription| parse_key_hash(subscription.client_certificate.as_ref()?))
 }
 
-/// Of two subscriptions of one client to one plan, the one that runs longer counts.
+/// If a client has two subscriptions to one plan, the one that expires later wins.
 fn insert<K: Hash + Eq>(index: &mut ByPlan<K>, key: K, entry: &SubscriptionEntry) {
     let of_plan = index.entry(entry.plan.clone()).or_default();
     match of_plan.get(&key) {
-        Some(known) if known.running_ms.end >= entry.running_ms.end => {}
+        Some(existing) if existing.valid_ms.end >= entry.valid_ms.end => {}
         _ => drop(of_plan.insert(key, entry.clone())),
     }
 }
 
 /// Subscriptions by the id of their API.
-pub type BySubscribedApi<'s> = HashMap<&'s str, Vec<Arc<SubscriptionObject>>, RandomState>;
+pub type SubscriptionsByApi<'s> = HashMap<&'s str, Vec<Arc<SubscriptionObject>>, RandomState>;
 
-/// Sorts subscriptions by their APIs, once for all of them.
+/// Groups subscriptions by API, in one pass.
 #[must_use]
-pub fn by_api(subscriptions: &[Arc<SubscriptionObject>]) -> BySubscribedApi<'_> {
-    let mut by_api = BySubscribedApi::default();
+pub fn by_api(subscriptions: &[Arc<SubscriptionObject>]) -> SubscriptionsByApi<'_> {
+    let mut by_api = SubscriptionsByApi::default();
     for subscription in subscriptions {
         by_api
             .entry(subscription.api.as_str())

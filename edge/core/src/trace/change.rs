@@ -1,4 +1,4 @@
-//! What of an exchange is different after a step.
+//! Computes what a step changed in an exchange.
 
 use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode};
@@ -7,15 +7,16 @@ use tidegate_policy::{Exchange, Invoker, Reporting};
 
 use super::entries::Change;
 
-/// Attributes that decide how the endpoint is called, by what they stand for.
-const DECISIVE: [(&str, &str); 2] = [
+/// Attributes that control the endpoint call, with the name under which each is reported.
+const ROUTING_ATTRIBUTES: [(&str, &str); 2] = [
     ("gravitee.attribute.request.method", "request.method"),
     ("gravitee.attribute.request.endpoint", "endpoint"),
 ];
 
-/// What policies can change of an exchange, at one moment. Texts and bodies are shared with it.
+/// Snapshot of the parts of an exchange that policies can change. Strings and bodies are shared
+/// with it.
 #[derive(Debug)]
-pub(super) struct Picture {
+pub(super) struct ExchangeSnapshot {
     method: Method,
     query: Option<Text>,
     request_headers: HeaderMap,
@@ -25,20 +26,20 @@ pub(super) struct Picture {
     response_body: Option<Bytes>,
     attributes: Vec<(Text, Value)>,
     record: Reporting,
-    /// Whether something else than the endpoint answers.
+    /// Whether something other than the endpoint responds.
     is_mocked: bool,
-    /// How many stand around the call of the endpoint.
+    /// Number of interceptors around the endpoint call.
     interceptors: usize,
 }
 
-impl Picture {
+impl ExchangeSnapshot {
     pub(super) fn of(exchange: &Exchange) -> Self {
         let (request, response) = (&exchange.request, &exchange.response);
         let attributes = exchange.attributes.iter();
         Self {
             method: request.method.clone(),
             query: request.query.to_text(),
-            // Copied before it is read: reading makes a map of the original's lines.
+            // Clone first: reading would convert the original's lines into a map.
             request_headers: request.headers.clone().into_map(),
             request_body: request.content.bytes().cloned(),
             status: response.status,
@@ -53,7 +54,7 @@ impl Picture {
         }
     }
 
-    /// What is different in `after`.
+    /// Returns the differences in `after`.
     pub(super) fn changes(&self, after: &Self) -> Vec<Change> {
         let mut changes = Changes(Vec::new());
         changes.value(
@@ -86,7 +87,7 @@ impl Picture {
         changes.values("attribute", &self.attributes, &after.attributes);
         changes.record(&self.record, &after.record);
         if after.is_mocked && !self.is_mocked {
-            changes.text("endpoint", None, Some("a fixed answer"));
+            changes.text("endpoint", None, Some("a fixed response"));
         }
         if after.interceptors > self.interceptors {
             changes.text("endpoint", None, Some("called through this policy"));
@@ -124,26 +125,30 @@ impl Changes {
             let texts = values.map(|value| String::from_utf8_lossy(value.as_bytes()));
             Some(texts.collect::<Vec<_>>().join(", "))
         };
-        let gone = before.keys().filter(|name| !after.contains_key(*name));
-        for name in after.keys().chain(gone) {
+        let removed = before.keys().filter(|name| !after.contains_key(*name));
+        for name in after.keys().chain(removed) {
             let (before, after) = (values(before, name), values(after, name));
             self.push(part, name.as_str(), before.as_deref(), after.as_deref());
         }
     }
 
     fn body(&mut self, part: &'static str, before: &Option<Bytes>, after: &Option<Bytes>) {
-        // A body that was streaming is none yet: taking it into memory changes nothing.
+        // A streaming body is `None` here: buffering it is not a change.
         if before != after {
-            let before = before.as_ref().map(described);
-            let after = after.as_ref().map(described);
+            let before = before.as_ref().map(display_body);
+            let after = after.as_ref().map(display_body);
             self.text(part, before.as_deref(), after.as_deref());
         }
     }
 
-    /// What the request's record will say, or hide.
+    /// Adds changes to the access-log record.
     fn record(&mut self, before: &Reporting, after: &Reporting) {
         self.values("record.metric", &before.metrics, &after.metrics);
-        for fault in after.faults.iter().skip(before.faults.len()) {
+        for fault in after
+            .tolerated_errors
+            .iter()
+            .skip(before.tolerated_errors.len())
+        {
             self.text("record.fault", None, Some(fault));
         }
         for (is_new, what) in [
@@ -165,15 +170,15 @@ impl Changes {
             let found = attributes.iter().find(|(known, _)| known == name)?;
             Some(found.1.to_text().unwrap_or(Text::constant("null")))
         };
-        let gone = before
+        let removed = before
             .iter()
             .filter(|(name, _)| find(after, name).is_none());
-        for (name, _) in after.iter().chain(gone) {
+        for (name, _) in after.iter().chain(removed) {
             let (before, after) = (find(before, name), find(after, name));
-            let decisive = DECISIVE
+            let routing = ROUTING_ATTRIBUTES
                 .iter()
                 .find(|(attribute, _)| *attribute == name.as_str());
-            match decisive {
+            match routing {
                 Some((_, part)) => self.text(part, before.as_deref(), after.as_deref()),
                 None => self.push(part, name, before.as_deref(), after.as_deref()),
             }
@@ -181,10 +186,10 @@ impl Changes {
     }
 }
 
-/// A body as people read it.
-pub(super) fn described(body: &Bytes) -> String {
+/// Renders a body for display.
+pub(super) fn display_body(body: &Bytes) -> String {
     match std::str::from_utf8(body) {
         Ok(text) => text.to_owned(),
-        Err(_binary) => format!("{} bytes that are no text", body.len()),
+        Err(_binary) => format!("{} bytes of binary data", body.len()),
     }
 }

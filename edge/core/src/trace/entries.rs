@@ -7,8 +7,8 @@ use http::StatusCode;
 /// Whether one flow ran.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FlowTrace {
-    /// Its place in the definition; `organization.` stands in front of the organisation's.
-    pub place: String,
+    /// Its path in the definition; the organisation's flows have the prefix `organization.`.
+    pub path: String,
     /// Its name.
     pub name: String,
     /// Why it did not run; `None` if it did.
@@ -20,15 +20,16 @@ pub struct FlowTrace {
 pub struct StepTrace {
     /// Whether it ran on the request or on the response.
     pub phase: &'static str,
-    /// Place of its flow.
+    /// Path of its flow.
     pub flow: String,
-    /// Its own place; steps of a shared policy group have that of the step that names the group in front.
-    pub place: String,
+    /// Its own path; a shared policy group's steps are prefixed with the path of the step that
+    /// refers to the group.
+    pub path: String,
     /// Its policy.
     pub policy: String,
     /// Its name, else the policy's.
     pub name: String,
-    /// What its condition said, or why that cannot be told; `None` without one.
+    /// Result of its condition, or the evaluation error; `None` without one.
     pub condition: Option<Result<bool, String>>,
     /// How it ended.
     pub outcome: StepOutcome,
@@ -41,19 +42,19 @@ pub struct StepTrace {
 /// How a step ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StepOutcome {
-    /// It had not ended when the request did.
+    /// It was still running when the request finished.
     Unfinished,
     /// The next step ran.
     Continued,
     /// Its condition did not hold.
     Skipped,
-    /// It gave the response itself.
-    Answered,
+    /// It produced the response itself.
+    Responded,
     /// It ended the request with an error.
     Failed(FailureTrace),
 }
 
-/// Something that is different after a step.
+/// A change that a step made.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     /// What kind of thing, such as `request.header`.
@@ -73,9 +74,9 @@ pub struct FailureTrace {
     pub status: StatusCode,
     /// Its key for response templates.
     pub key: Option<String>,
-    /// What the client is told.
+    /// Message for the client.
     pub message: Option<String>,
-    /// What only operators are told.
+    /// Details for operators only.
     pub cause: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Collects what the parts of a traced API tell, while its request runs.
+//! Collects the events of a traced request.
 
 use std::{sync::Arc, time::Duration};
 
@@ -7,10 +7,10 @@ use parking_lot::Mutex;
 use super::entries::{Change, FlowTrace, StepOutcome, StepTrace};
 use crate::flow::FlowObserver;
 
-/// Steps that are recorded: more than any definition that people read has.
+/// Maximum recorded steps: more than any readable definition has.
 const STEPS_MAX: usize = 500;
 
-/// What was told so far. Shared by the parts of one traced API; no lock is held while a step runs.
+/// The events so far. Shared by the parts of one traced API; no lock is held while a step runs.
 #[derive(Debug, Default)]
 pub struct Recorder {
     record: Mutex<Record>,
@@ -19,35 +19,35 @@ pub struct Recorder {
 /// Everything that was recorded of one request.
 #[derive(Debug, Default)]
 pub struct Record {
-    /// Plans that were passed over, by id, with the reason.
-    pub passed_plans: Vec<(String, String)>,
+    /// Skipped plans, by ID, with the reason.
+    pub skipped_plans: Vec<(String, String)>,
     /// The flows that were considered, in order.
     pub flows: Vec<FlowTrace>,
     /// The steps that were reached, in order.
     pub steps: Vec<StepTrace>,
     /// The number of steps beyond the limit.
-    pub steps_left_out: usize,
+    pub steps_omitted: usize,
 }
 
 impl Recorder {
-    /// A plan is not the one of this request.
-    pub(crate) fn plan_passed(&self, id: &str, reason: String) {
-        let passed = (id.to_owned(), reason);
-        self.record.lock().passed_plans.push(passed);
+    /// Records that a plan was skipped.
+    pub(crate) fn plan_skipped(&self, id: &str, reason: String) {
+        let skipped = (id.to_owned(), reason);
+        self.record.lock().skipped_plans.push(skipped);
     }
 
-    /// A step begins; gives its number, or `None` if there is no room for it.
+    /// Records the start of a step; returns its index, or `None` at the step limit.
     pub(super) fn begin(&self, step: StepTrace) -> Option<usize> {
         let mut record = self.record.lock();
         if record.steps.len() >= STEPS_MAX {
-            record.steps_left_out += 1;
+            record.steps_omitted += 1;
             return None;
         }
         record.steps.push(step);
         Some(record.steps.len() - 1)
     }
 
-    /// The step of that number has ended.
+    /// Records the result of a step.
     pub(super) fn end(
         &self,
         step: usize,
@@ -68,11 +68,11 @@ impl Recorder {
     }
 }
 
-/// Tells the recorder about the choice of flows in one chain.
+/// Reports the flow selection of one chain to the recorder.
 #[derive(Debug)]
 pub(crate) struct FlowRecorder {
     recorder: Arc<Recorder>,
-    /// Places and names by position in the chain.
+    /// Paths and names, by position in the chain.
     flows: Vec<(String, String)>,
 }
 
@@ -86,15 +86,11 @@ impl FlowRecorder {
 }
 
 impl FlowObserver for FlowRecorder {
-    fn looked_at(&self, position: usize, reason: Option<&'static str>) {
-        let Some((place, name)) = self.flows.get(position).cloned() else {
+    fn on_evaluated(&self, position: usize, reason: Option<&'static str>) {
+        let Some((path, name)) = self.flows.get(position).cloned() else {
             return;
         };
-        let flow = FlowTrace {
-            place,
-            name,
-            reason,
-        };
+        let flow = FlowTrace { path, name, reason };
         self.recorder.record.lock().flows.push(flow);
     }
 }

@@ -1,35 +1,35 @@
-//! Steps that tell what they do.
+//! Instruments steps for tracing.
 
 use std::{sync::Arc, time::Instant};
 
 use tidegate_expression::Condition;
-use tidegate_policies::{StepPlace, StepWrapper};
+use tidegate_policies::{StepLocation, StepWrapper};
 use tidegate_policy::{
     AsyncPolicy, CompiledPolicy, CompiledStep, Exchange, Outcome, Phase, Progress, Services,
 };
 
 use super::{
-    change::Picture,
+    change::ExchangeSnapshot,
     entries::{StepOutcome, StepTrace},
     recorder::Recorder,
 };
 
-/// Puts a record around the steps of one flow.
+/// Wraps the steps of one flow so that they are recorded.
 #[derive(Debug)]
 pub(crate) struct StepRecorder<'a> {
     pub(crate) recorder: &'a Arc<Recorder>,
-    /// Place of the flow, and what stands in front of the places of its steps.
+    /// Path of the flow, and the prefix of its steps' paths.
     pub(crate) flow: &'a str,
     pub(crate) prefix: &'a str,
 }
 
 impl StepWrapper for StepRecorder<'_> {
-    fn wrap(&self, place: &StepPlace<'_>, step: CompiledStep) -> CompiledStep {
+    fn wrap(&self, location: &StepLocation<'_>, step: CompiledStep) -> CompiledStep {
         let traced = TracedStep {
             recorder: Arc::clone(self.recorder),
             flow: self.flow.to_owned(),
-            place: format!("{}{}", self.prefix, place.path),
-            policy_name: place.policy.to_owned(),
+            path: format!("{}{}", self.prefix, location.path),
+            policy_name: location.policy.to_owned(),
             name: Arc::clone(&step.name),
             policy: step.policy,
             condition: step.condition,
@@ -37,7 +37,7 @@ impl StepWrapper for StepRecorder<'_> {
         CompiledStep {
             name: step.name,
             policy: CompiledPolicy::Async(Arc::new(traced)),
-            // It is asked inside, where the answer is recorded.
+            // The condition is evaluated inside, where its result is recorded.
             condition: None,
             needs: step.needs,
         }
@@ -48,7 +48,7 @@ impl StepWrapper for StepRecorder<'_> {
 struct TracedStep {
     recorder: Arc<Recorder>,
     flow: String,
-    place: String,
+    path: String,
     policy_name: String,
     name: Arc<str>,
     policy: CompiledPolicy,
@@ -58,8 +58,8 @@ struct TracedStep {
 impl TracedStep {
     async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         let condition = self.condition.as_ref().map(|condition| {
-            let said = condition.evaluate(exchange);
-            said.map_err(|error| error.to_string())
+            let result = condition.evaluate(exchange);
+            result.map_err(|error| error.to_string())
         });
         let is_skipped = matches!(condition, Some(Ok(false) | Err(_)));
         let step = self.recorder.begin(StepTrace {
@@ -69,7 +69,7 @@ impl TracedStep {
                 "REQUEST"
             },
             flow: self.flow.clone(),
-            place: self.place.clone(),
+            path: self.path.clone(),
             policy: self.policy_name.clone(),
             name: self.name.to_string(),
             condition,
@@ -84,18 +84,18 @@ impl TracedStep {
         if is_skipped {
             return Outcome::Continue;
         }
-        let before = Picture::of(exchange);
-        let begun = Instant::now();
+        let before = ExchangeSnapshot::of(exchange);
+        let started = Instant::now();
         let outcome = self.run_policy(phase, exchange, services).await;
-        let duration = begun.elapsed();
+        let duration = started.elapsed();
         if let Some(step) = step {
-            let ended = match &outcome {
+            let step_outcome = match &outcome {
                 Outcome::Continue => StepOutcome::Continued,
-                Outcome::Respond(_) => StepOutcome::Answered,
+                Outcome::Respond(_) => StepOutcome::Responded,
                 Outcome::Fail(failure) => StepOutcome::Failed((&**failure).into()),
             };
-            let changes = before.changes(&Picture::of(exchange));
-            self.recorder.end(step, ended, duration, changes);
+            let changes = before.changes(&ExchangeSnapshot::of(exchange));
+            self.recorder.end(step, step_outcome, duration, changes);
         }
         outcome
     }

@@ -1,10 +1,10 @@
-//! Work that goes on beside the requests once per edge, whatever the number of workers: health checks and
-//! discovery of endpoints.
+//! Background work that runs once per edge, regardless of the number of workers: health checks and
+//! endpoint discovery.
 //!
-//! One thread with a runtime of its own follows the active configuration: what appears in it gets a
-//! task, and the task of what disappears ends.
+//! One thread with its own runtime reconciles tasks with the active configuration, starting them
+//! for new endpoints and groups and cancelling them for removed ones.
 
 mod thread;
 mod watched;
 
-pub use self::{thread::Watch, watched::Watched};
+pub use self::{thread::EndpointWatcher, watched::WatchSource};

@@ -16,35 +16,36 @@ use tidegate_edge_transport::{runtime::BLOCKING_THREADS_MAX, upstream::UpstreamP
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::watched::Watched;
+use super::watched::WatchSource;
 use crate::{
     clock::now_ms,
-    discovery::{self, DiscoveredGroup, Followed},
-    health::{CheckedEndpoint, CheckedHealth},
+    discovery::{self, DiscoveredGroup, DiscoveryHandle},
+    health::{CheckedEndpoint, EndpointHealth},
 };
 
-/// How often the active configuration is looked at.
-const FOLLOW_EVERY: Duration = Duration::from_millis(250);
+/// Poll interval for configuration changes.
+const RECONCILE_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Longest sleep until a check: the clock may be set meanwhile.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
 
-/// Longest time of one check, however patient clients of the endpoint are: one that is silent has to be found out.
-const CHECK_MAX: Duration = Duration::from_secs(60);
+/// Maximum duration of one check, however long the endpoint's own timeouts are: an unresponsive
+/// endpoint must be detected.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The thread that watches endpoints. Dropping it ends the work.
+/// The endpoint watcher thread. Dropping it stops the work.
 #[derive(Debug)]
-pub struct Watch {
+pub struct EndpointWatcher {
     stop: CancellationToken,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Watch {
+impl EndpointWatcher {
     /// Starts to watch the endpoints of the active configuration of each of `watched`.
     ///
     /// # Errors
     /// Fails if the thread or its runtime cannot be made.
-    pub fn start(watched: Vec<Arc<dyn Watched>>) -> io::Result<Self> {
+    pub fn start(watched: Vec<Arc<dyn WatchSource>>) -> io::Result<Self> {
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         let thread = std::thread::Builder::new()
@@ -56,9 +57,9 @@ impl Watch {
                     .build_local(tokio::runtime::LocalOptions::default());
                 match runtime {
                     Ok(runtime) => {
-                        runtime.block_on(stopped.run_until_cancelled(follow(&watched)));
+                        runtime.block_on(stopped.run_until_cancelled(reconcile_loop(&watched)));
                     }
-                    Err(error) => tracing::error!(%error, "endpoints are not watched"),
+                    Err(error) => tracing::error!(%error, "cannot start the endpoint watcher"),
                 }
             })?;
         Ok(Self {
@@ -68,21 +69,22 @@ impl Watch {
     }
 }
 
-impl Drop for Watch {
+impl Drop for EndpointWatcher {
     fn drop(&mut self) {
         self.stop.cancel();
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::error!("the watch of endpoints panicked");
+            tracing::error!("the endpoint watcher panicked");
         }
     }
 }
 
-/// A running task. Holding what it is about keeps the address of that from being used for another one.
+/// A running task. Holding its subject prevents the subject's address, which is the map key, from
+/// being reused.
 #[derive(Debug)]
 struct Running<T: ?Sized> {
-    _about: Arc<T>,
+    _subject: Arc<T>,
     task: AbortHandle,
 }
 
@@ -97,8 +99,8 @@ type RunningTasks<T> = HashMap<usize, Running<T>, RandomState>;
 /// Everything that runs for the active configuration.
 #[derive(Default)]
 struct Tasks {
-    checks: RunningTasks<CheckedHealth>,
-    discoveries: RunningTasks<dyn Followed>,
+    checks: RunningTasks<EndpointHealth>,
+    discoveries: RunningTasks<dyn DiscoveryHandle>,
 }
 
 /// The tasks of one data plane, and the configuration that they were started for.
@@ -117,42 +119,42 @@ impl WatchState {
 
 /// What tasks share.
 struct Shared {
-    /// Apart from those of requests, which may be busy.
+    /// Separate from the pools of requests, which may be busy.
     pools: UpstreamPools,
-    /// Set when discovered endpoints came or went, whose checks then begin or end.
+    /// Set when discovered endpoints change, so that their checks are started or stopped.
     changed: Rc<Cell<bool>>,
 }
 
-async fn follow(watched: &[Arc<dyn Watched>]) {
+async fn reconcile_loop(watched: &[Arc<dyn WatchSource>]) {
     let shared = Shared {
-        pools: UpstreamPools::apart(),
+        pools: UpstreamPools::isolated(),
         changed: Rc::default(),
     };
     let mut states: Vec<WatchState> = watched.iter().map(|_| WatchState::default()).collect();
-    let mut interval = tokio::time::interval(FOLLOW_EVERY);
+    let mut interval = tokio::time::interval(RECONCILE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
         let is_changed = shared.changed.take();
-        for (side, state) in watched.iter().zip(&mut states) {
-            let active = side.active_config();
+        for (plane, state) in watched.iter().zip(&mut states) {
+            let active = plane.active_config();
             if is_changed || !state.is_for(active.as_ref()) {
                 state.config = active;
-                reconcile(&**side, &mut state.tasks, &shared);
+                reconcile(&**plane, &mut state.tasks, &shared);
             }
         }
     }
 }
 
-/// Starts the tasks that are new and ends those whose endpoint or group is gone.
-fn reconcile(side: &dyn Watched, running: &mut Tasks, shared: &Shared) {
+/// Starts tasks for new endpoints and groups, and cancels those of removed ones.
+fn reconcile(plane: &dyn WatchSource, running: &mut Tasks, shared: &Shared) {
     let mut before = std::mem::take(running);
-    for found in side.discovered() {
-        let about = Arc::clone(&found.discovery);
-        keep(
+    for found in plane.discovered() {
+        let subject = Arc::clone(&found.discovery);
+        keep_or_start(
             &mut before.discoveries,
             &mut running.discoveries,
-            &about,
+            &subject,
             || {
                 let (pools, changed) = (shared.pools.clone(), Rc::clone(&shared.changed));
                 let DiscoveredGroup {
@@ -165,25 +167,25 @@ fn reconcile(side: &dyn Watched, running: &mut Tasks, shared: &Shared) {
             },
         );
     }
-    for endpoint in side.checked() {
-        let about = Arc::clone(&endpoint.health);
-        keep(&mut before.checks, &mut running.checks, &about, || {
+    for endpoint in plane.checked() {
+        let subject = Arc::clone(&endpoint.health);
+        keep_or_start(&mut before.checks, &mut running.checks, &subject, || {
             let task = watch_health(endpoint, shared.pools.clone());
             tokio::task::spawn_local(task).abort_handle()
         });
     }
 }
 
-/// Takes the task about something over, or starts one.
-fn keep<T: ?Sized>(
+/// Keeps the existing task for `subject`, or starts one.
+fn keep_or_start<T: ?Sized>(
     before: &mut RunningTasks<T>,
     running: &mut RunningTasks<T>,
-    about: &Arc<T>,
+    subject: &Arc<T>,
     start: impl FnOnce() -> AbortHandle,
 ) {
-    let key = Arc::as_ptr(about).cast::<()>() as usize;
+    let key = Arc::as_ptr(subject).cast::<()>() as usize;
     let kept = before.remove(&key).unwrap_or_else(|| Running {
-        _about: Arc::clone(about),
+        _subject: Arc::clone(subject),
         task: start(),
     });
     running.insert(key, kept);
@@ -199,13 +201,13 @@ async fn watch_health(checked: CheckedEndpoint, pools: UpstreamPools) {
     } = checked;
     while let Some(due_ms) = health.rule.schedule.next_after(now_ms()) {
         sleep_until(due_ms).await;
-        let begun = Instant::now();
-        let result = match tokio::time::timeout(CHECK_MAX, health.check.ask(&pools)).await {
-            Ok(answered) => answered.map_err(|error| described(&*error)),
-            Err(_elapsed) => Err("no answer in time".to_owned()),
+        let started = Instant::now();
+        let result = match tokio::time::timeout(CHECK_TIMEOUT, health.check.probe(&pools)).await {
+            Ok(outcome) => outcome.map_err(|error| error_chain(&*error)),
+            Err(_elapsed) => Err("the health check timed out".to_owned()),
         };
         let (before, after) = health.record(result.clone(), now_ms());
-        let duration_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let duration_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let cause = result.err().unwrap_or_default();
         if before == after {
             tracing::debug!(api, group, endpoint, duration_ms, cause, "endpoint checked");
@@ -219,24 +221,24 @@ async fn watch_health(checked: CheckedEndpoint, pools: UpstreamPools) {
                 after,
                 duration_ms,
                 cause,
-                "health of an endpoint changed"
+                "endpoint health changed"
             );
         }
     }
-    tracing::warn!(api, endpoint, "the schedule of a health check is over");
+    tracing::warn!(api, endpoint, "health check schedule has no further runs");
 }
 
 async fn sleep_until(due_ms: u64) {
     loop {
-        let left = Duration::from_millis(due_ms.saturating_sub(now_ms()));
-        if left.is_zero() {
+        let remaining = Duration::from_millis(due_ms.saturating_sub(now_ms()));
+        if remaining.is_zero() {
             return;
         }
-        tokio::time::sleep(left.min(SLEEP_MAX)).await;
+        tokio::time::sleep(remaining.min(SLEEP_MAX)).await;
     }
 }
 
-fn described(error: &dyn std::error::Error) -> String {
+fn error_chain(error: &dyn std::error::Error) -> String {
     match error.source() {
         Some(source) => format!("{error}: {source}"),
         None => error.to_string(),

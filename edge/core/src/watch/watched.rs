@@ -1,18 +1,18 @@
-//! What is watched, whatever protocol endpoints speak.
+//! Protocol-independent source of the endpoints to watch.
 
 use std::{any::Any, fmt::Debug, sync::Arc};
 
 use crate::{discovery::DiscoveredGroup, health::CheckedEndpoint};
 
-/// A configuration that changes, with endpoints that are found or checked.
-pub trait Watched: Debug + Send + Sync {
+/// A live configuration with endpoints that are discovered or health-checked.
+pub trait WatchSource: Debug + Send + Sync {
     /// Returns the active configuration, if there is one. The watch compares it by address, and walks the endpoints only
     /// after a change.
     fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>>;
 
-    /// The groups whose endpoints are found, in the active one.
+    /// Returns the active configuration's groups that use discovery.
     fn discovered(&self) -> Vec<DiscoveredGroup>;
 
-    /// The endpoints that are checked, in the active one.
+    /// Returns the active configuration's health-checked endpoints.
     fn checked(&self) -> Vec<CheckedEndpoint>;
 }

@@ -3,79 +3,80 @@
 use std::{fs, sync::Arc};
 
 use tidegate_model::Secret;
-use tidegate_sync::edge::{Alarm, AlarmCode, Floors};
+use tidegate_sync::edge::{Alarm, AlarmCode, MinRevisions};
 use tidegate_view::{RootPin, SignedKeyset, SignedManifest, TrustedKeyset, VerifiedView};
 
 use super::{
-    Withheld, Withholding,
-    layout::{FLOOR, POINTER, PROBATION, SECRETS, SLOTS, SPARES},
-    probation::Spares,
-    sealed_file::{SealedFileError, StoredFloors, StoredKeyset, read_sealed},
-    slot::{LoadedSlot, alarm_of, load_slot},
+    Quarantine, Quarantined,
+    layout::{FLOOR, LAST_KNOWN_GOOD, POINTER, PROBATION, SECRETS, SLOTS},
+    probation::LastKnownGood,
+    sealed_file::{SealedFileError, StoredKeyset, StoredMinRevisions, read_sealed},
+    slot::{LoadedSlot, alarm_for, load_slot},
     store::{Cache, CurrentSlot},
 };
 
-/// What a boot finds.
+/// State recovered from the cache at startup.
 #[derive(Debug)]
 pub(crate) struct Boot {
-    /// Keysets that lead from the pin, with the trust they give.
+    /// The trusted keyset, and its chain from the root pin.
     pub(crate) trust: Option<(TrustedKeyset, Vec<SignedKeyset>)>,
-    /// Key of API-key hashes.
+    /// Pepper of API-key hashes.
     pub(crate) pepper: Secret<Vec<u8>>,
     /// Key of encrypted properties.
     pub(crate) property_key: Secret<Vec<u8>>,
     /// The newest view that verifies.
-    pub(crate) held: Option<Arc<VerifiedView>>,
-    /// The manifest of `held` as it was signed, for edges that follow through this one.
+    pub(crate) view: Option<Arc<VerifiedView>>,
+    /// The signed manifest of `view`, for relaying to downstream edges.
     pub(crate) signed: Option<SignedManifest>,
-    /// True if `held` may be served: it is not older than what was active.
+    /// True if `view` may be served: it is not older than the last active revision.
     pub(crate) is_servable: bool,
-    /// What of `held` ended the process before, and is left out.
-    pub(crate) withholding: Withholding,
-    /// What ran in the place of objects of `held` that were refused.
-    pub(crate) spares: Vec<Withheld>,
-    /// What was active.
-    pub(crate) floors: Floors,
-    /// What was found wrong.
+    /// The parts of `view` that are quarantined because they crashed the process.
+    pub(crate) quarantine: Quarantine,
+    /// Last known good versions that replaced rejected objects of `view`.
+    pub(crate) last_known_good: Vec<Quarantined>,
+    /// Last active revisions, for anti-rollback.
+    pub(crate) min_revisions: MinRevisions,
+    /// Problems found while reading the cache.
     pub(crate) alarms: Vec<Alarm>,
 }
 
 impl Cache {
     pub(super) fn boot(&mut self, pin: &RootPin) -> Boot {
         let mut alarms = Vec::new();
-        let floors = self.read_floors(&mut alarms);
-        let trust = self.read_secrets(pin, &floors, &mut alarms);
+        let min_revisions = self.read_min_revisions(&mut alarms);
+        let trust = self.read_secrets(pin, &min_revisions, &mut alarms);
         let mut boot = Boot {
             trust: None,
             pepper: Secret::new(self.secrets.pepper.clone()),
             property_key: Secret::new(self.secrets.property_key.clone()),
-            held: None,
+            view: None,
             signed: None,
             is_servable: false,
-            withholding: Withholding::default(),
-            spares: Vec::new(),
-            floors: floors.clone().unwrap_or_default(),
+            quarantine: Quarantine::default(),
+            last_known_good: Vec::new(),
+            min_revisions: min_revisions.clone().unwrap_or_default(),
             alarms,
         };
-        // A damaged or missing one says nothing: the next minute will.
+        // A corrupt or missing probation file is ignored; it is rebuilt after the next probation
+        // period.
         self.probation = read_sealed(&self.sealer, &self.path(PROBATION)).unwrap_or_default();
         if let Some((keyset, _)) = &trust {
             let slots = self.read_slots(keyset, &mut boot.alarms);
-            self.choose(slots, &floors, &mut boot);
+            self.select_slot(slots, &min_revisions, &mut boot);
         }
         boot.trust = trust;
         boot
     }
 
-    fn read_floors(&self, alarms: &mut Vec<Alarm>) -> Option<Floors> {
-        let stored = read_sealed::<StoredFloors>(&self.sealer, &self.path(FLOOR));
-        match stored.and_then(StoredFloors::restore) {
-            Ok(floors) => Some(floors),
+    fn read_min_revisions(&self, alarms: &mut Vec<Alarm>) -> Option<MinRevisions> {
+        let stored = read_sealed::<StoredMinRevisions>(&self.sealer, &self.path(FLOOR));
+        match stored.and_then(StoredMinRevisions::restore) {
+            Ok(min_revisions) => Some(min_revisions),
             Err(SealedFileError::Missing) if !self.path(POINTER).exists() => None,
-            // Between the first store and the first activation there is no floor yet; telling
-            // that from a removed one is impossible, so both are reported.
+            // There is no floor between the first store and the first activation. That cannot be
+            // distinguished from a deleted floor, so both are reported.
             Err(error) => {
-                let detail = format!("the floor of the cache is gone: {error}");
+                let detail = format!("cannot read the anti-rollback floor of the cache: {error}");
                 alarms.push(Alarm::new(AlarmCode::Floor, detail));
                 None
             }
@@ -85,14 +86,14 @@ impl Cache {
     fn read_secrets(
         &mut self,
         pin: &RootPin,
-        floors: &Option<Floors>,
+        min_revisions: &Option<MinRevisions>,
         alarms: &mut Vec<Alarm>,
     ) -> Option<(TrustedKeyset, Vec<SignedKeyset>)> {
         self.secrets = match read_sealed(&self.sealer, &self.path(SECRETS)) {
             Ok(secrets) => secrets,
             Err(SealedFileError::Missing) => return None,
             Err(error) => {
-                let detail = format!("the keysets of the cache are unreadable: {error}");
+                let detail = format!("cannot read the cached keysets: {error}");
                 alarms.push(Alarm::new(AlarmCode::Cache, detail));
                 return None;
             }
@@ -106,11 +107,14 @@ impl Cache {
         if chain.is_empty() {
             return None;
         }
-        let floor = floors.as_ref().map(Floors::keyset).unwrap_or_default();
+        let floor = min_revisions
+            .as_ref()
+            .map(MinRevisions::keyset)
+            .unwrap_or_default();
         match TrustedKeyset::establish(pin, &chain) {
             Ok(keyset) if keyset.keyset().position() >= floor => Some((keyset, chain)),
             Ok(_) => {
-                let detail = "the keysets of the cache are older than those trusted before";
+                let detail = "the cached keysets are older than the last trusted keyset";
                 alarms.push(Alarm::new(AlarmCode::Keyset, detail));
                 None
             }
@@ -121,50 +125,53 @@ impl Cache {
         }
     }
 
-    /// Slots that verify, the pointed-to one first.
+    /// Returns the slots that verify, starting with the one that the pointer names.
     fn read_slots(
         &self,
         trust: &TrustedKeyset,
         alarms: &mut Vec<Alarm>,
     ) -> Vec<(usize, LoadedSlot)> {
-        let pointed = fs::read_to_string(self.path(POINTER)).unwrap_or_default();
-        let first = usize::from(pointed.trim() == SLOTS[1]);
+        let pointer = fs::read_to_string(self.path(POINTER)).unwrap_or_default();
+        let first = usize::from(pointer.trim() == SLOTS[1]);
         let mut slots = Vec::new();
         for index in [first, 1 - first] {
             let name = SLOTS[index];
             match load_slot(&self.path(name), &self.sealer, trust, &self.probation) {
                 Ok(None) => {}
                 Ok(Some(slot)) => {
-                    alarms.extend(slot.tail.as_ref().and_then(|error| alarm_of(error, name)));
+                    alarms.extend(slot.tail.as_ref().and_then(|error| alarm_for(error, name)));
                     slots.push((index, slot));
                 }
                 // The slot not pointed to may be half-written after a crash.
-                Err(error) => alarms.extend(alarm_of(&error, name)),
+                Err(error) => alarms.extend(alarm_for(&error, name)),
             }
         }
         slots
     }
 
-    /// Takes the newest slot of the view that was active last; it is served only if the floor admits it.
-    fn choose(
+    /// Selects the newest slot of the last active view; it is served only if it is not below the
+    /// floor.
+    fn select_slot(
         &mut self,
         slots: Vec<(usize, LoadedSlot)>,
-        floors: &Option<Floors>,
+        min_revisions: &Option<MinRevisions>,
         boot: &mut Boot,
     ) {
         let servable = |slot: &LoadedSlot| {
             let manifest = slot.view.manifest();
-            let floors = floors.as_ref();
-            floors.is_none_or(|floors| floors.admits(&manifest.view_id, &manifest.position()))
+            let min_revisions = min_revisions.as_ref();
+            min_revisions.is_none_or(|min_revisions| {
+                min_revisions.admits(&manifest.view_id, &manifest.position())
+            })
         };
-        let bases = slots.iter().filter_map(|(_, slot)| slot.proven.clone());
+        let bases = slots.iter().filter_map(|(_, slot)| slot.stable.clone());
         let base = bases.max_by_key(|base| {
             let position = base.manifest().position();
             (position.epoch, position.revision)
         });
-        // Revisions of different views say nothing of each other: which one was active last does.
+        // Revisions of different views are not comparable, so the most recently active view wins.
         let last_active = |slot: &LoadedSlot| {
-            let mut views = floors.iter().flat_map(Floors::views);
+            let mut views = min_revisions.iter().flat_map(MinRevisions::views);
             views.position(|(view_id, _)| view_id == slot.view.manifest().view_id)
         };
         let best = slots
@@ -180,19 +187,19 @@ impl Cache {
                 key(a, *rank_a).cmp(&key(b, *rank_b))
             });
         let Some((_, (index, slot))) = best else {
-            if floors
+            if min_revisions
                 .as_ref()
-                .is_some_and(|floors| floors.views().next().is_some())
+                .is_some_and(|min_revisions| min_revisions.views().next().is_some())
             {
-                // A cut-off slot alone is no alarm; that nothing else is left of what was active is one.
-                let detail = "nothing intact is left of what was active; waiting for a node";
+                // A torn slot alone raises no alarm, but losing every copy of the active view does.
+                let detail = "no intact copy of the last active view is cached; waiting for a node";
                 boot.alarms.push(Alarm::new(AlarmCode::Cache, detail));
             }
             return;
         };
         boot.is_servable = servable(&slot);
         if !boot.is_servable {
-            let detail = "every intact slot is older than what was active; waiting for a node";
+            let detail = "every intact slot is older than the last active view; waiting for a node";
             boot.alarms.push(Alarm::new(AlarmCode::Cache, detail));
         }
         let manifest = slot.view.manifest();
@@ -208,14 +215,16 @@ impl Cache {
             is_appendable: slot.tail.is_none(),
         });
         if boot.is_servable {
-            let (withholding, alarm) = self.probation.judge(&slot.view, base.as_ref());
-            boot.withholding = withholding;
+            let (quarantine, alarm) = self.probation.check_crash_loop(&slot.view, base.as_ref());
+            boot.quarantine = quarantine;
             boot.alarms.extend(alarm);
-            // Without them those objects are missing, which was told before.
-            let spares = read_sealed::<Spares>(&self.sealer, &self.path(SPARES));
-            boot.spares = spares.unwrap_or_default().of(&slot.view);
+            // If the file is unreadable those objects stay missing; their rejection was already
+            // reported.
+            let last_known_good =
+                read_sealed::<LastKnownGood>(&self.sealer, &self.path(LAST_KNOWN_GOOD));
+            boot.last_known_good = last_known_good.unwrap_or_default().for_view(&slot.view);
         }
-        boot.held = Some(Arc::new(slot.view));
+        boot.view = Some(Arc::new(slot.view));
         boot.signed = Some(slot.signed);
     }
 }

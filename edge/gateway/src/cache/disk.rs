@@ -18,7 +18,7 @@ pub(crate) trait Disk: Send + Sync + std::fmt::Debug {
     fn create(&self, path: &Path) -> io::Result<Box<dyn DiskFile>>;
     /// Opens a file to append to it.
     fn append(&self, path: &Path) -> io::Result<Box<dyn DiskFile>>;
-    /// Cuts a file off after so many bytes, durably.
+    /// Durably truncates a file to `bytes` bytes.
     fn truncate(&self, path: &Path, bytes: u64) -> io::Result<()>;
     /// Replaces `to` by `from` atomically.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
@@ -63,7 +63,7 @@ impl Disk for FileSystem {
     }
 }
 
-/// Replaces a small file as a whole: the old content or the new one survives a crash, nothing else.
+/// Atomically replaces a small file: after a crash it has either the old or the new content.
 pub(crate) fn replace(disk: &dyn Disk, path: &Path, content: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     let mut file = disk.create(&temporary)?;

@@ -6,14 +6,14 @@ use super::{
     key_store::KeyStoreError, record::RecordError, seal::SealError, sealed_file::SealedFileError,
 };
 
-/// Why the cache cannot be used at all.
+/// Error opening the cache.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OpenError {
-    /// There is no key.
+    /// The cache key is unavailable.
     #[error(transparent)]
     Key(#[from] KeyStoreError),
-    /// The directory cannot be made.
-    #[error("the cache directory {path} cannot be made")]
+    /// The directory cannot be created.
+    #[error("cannot create the cache directory {path}")]
     Directory {
         path: PathBuf,
         #[source]
@@ -21,7 +21,7 @@ pub(crate) enum OpenError {
     },
 }
 
-/// Why something was not stored.
+/// Error writing to the cache.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StoreError {
     /// A slot was not written.
@@ -33,7 +33,7 @@ pub(crate) enum StoreError {
     /// A file was not opened or renamed.
     #[error("the cache cannot be written")]
     Io(#[from] io::Error),
-    /// The system gives no randomness.
+    /// The system random number generator failed.
     #[error(transparent)]
     Seal(#[from] SealError),
 }

@@ -1,4 +1,4 @@
-//! Where the key of the cache comes from. A file today; a TPM or KMS fits behind the same trait.
+//! Source of the cache key. Currently a file; a TPM or KMS could implement the same trait.
 
 use std::{
     fs, io,
@@ -15,7 +15,7 @@ pub(crate) const KEY_BYTES: usize = 32;
 /// The key of the cache; wiped when dropped.
 pub(crate) type CacheKey = Zeroizing<[u8; KEY_BYTES]>;
 
-/// Why there is no key.
+/// Error loading or creating the cache key.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyStoreError {
     /// The key cannot be read or written.
@@ -28,17 +28,17 @@ pub(crate) enum KeyStoreError {
     /// The file is not a key.
     #[error("the cache key {path} must be {KEY_BYTES} bytes long, found {found}")]
     WrongLength { path: PathBuf, found: usize },
-    /// Every user may access the key.
+    /// The key file is accessible to all users.
     #[error("the cache key {path} must not be accessible to other users: chmod 600 {path}")]
     TooOpen { path: PathBuf },
-    /// The system gives no randomness.
-    #[error("no randomness for a new cache key")]
+    /// The system random number generator failed.
+    #[error("cannot generate a cache key: the random number generator failed")]
     NoRandomness,
 }
 
-/// Gives the key under which everything in the cache directory is sealed.
+/// Provides the key that seals everything in the cache directory.
 pub(crate) trait KeyStore {
-    /// The key, made on first use.
+    /// Returns the key, creating it on first use.
     fn cache_key(&self) -> Result<CacheKey, KeyStoreError>;
 }
 
@@ -51,13 +51,13 @@ pub(crate) struct KeyFile<'a> {
 
 impl KeyStore for KeyFile<'_> {
     fn cache_key(&self) -> Result<CacheKey, KeyStoreError> {
-        let failed = |source| KeyStoreError::Io {
+        let io_error = |source| KeyStoreError::Io {
             path: self.path.clone(),
             source,
         };
         match fs::read(&self.path) {
             Ok(bytes) => {
-                refuse_open_file(&self.path)?;
+                check_permissions(&self.path)?;
                 let bytes = Zeroizing::new(bytes);
                 let key = <[u8; KEY_BYTES]>::try_from(bytes.as_slice()).map_err(|_wrong| {
                     KeyStoreError::WrongLength {
@@ -72,16 +72,16 @@ impl KeyStore for KeyFile<'_> {
                 SystemRandom::new()
                     .fill(key.as_mut_slice())
                     .map_err(|_unspecified| KeyStoreError::NoRandomness)?;
-                replace(self.disk, &self.path, key.as_slice()).map_err(failed)?;
+                replace(self.disk, &self.path, key.as_slice()).map_err(io_error)?;
                 Ok(key)
             }
-            Err(error) => Err(failed(error)),
+            Err(error) => Err(io_error(error)),
         }
     }
 }
 
 #[cfg(unix)]
-fn refuse_open_file(path: &Path) -> Result<(), KeyStoreError> {
+fn check_permissions(path: &Path) -> Result<(), KeyStoreError> {
     use std::os::unix::fs::PermissionsExt as _;
     let metadata = fs::metadata(path).map_err(|source| KeyStoreError::Io {
         path: path.to_owned(),
@@ -102,6 +102,6 @@ fn refuse_open_file(path: &Path) -> Result<(), KeyStoreError> {
 }
 
 #[cfg(not(unix))]
-fn refuse_open_file(_path: &Path) -> Result<(), KeyStoreError> {
+fn check_permissions(_path: &Path) -> Result<(), KeyStoreError> {
     Ok(())
 }

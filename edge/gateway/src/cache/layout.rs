@@ -5,4 +5,4 @@ pub(super) const POINTER: &str = "current";
 pub(super) const FLOOR: &str = "floor";
 pub(super) const SECRETS: &str = "secrets";
 pub(super) const PROBATION: &str = "probation";
-pub(super) const SPARES: &str = "spares";
+pub(super) const LAST_KNOWN_GOOD: &str = "spares";

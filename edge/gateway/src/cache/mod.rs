@@ -1,10 +1,9 @@
-//! The local cache: an edge restarts from it when no control plane answers.
+//! Local cache, from which an edge restarts when the control plane is unreachable.
 //!
-//! Two slots, each one full view and the deltas after it; a pointer names the newer slot. Small
-//! changes append to the slot in use; a new full copy goes to the other one. Nothing here is
-//! trusted because it was written by this edge: at boot every record passes the verification a
-//! stream would. The floor, sealed apart, says what was active, so that older content is never
-//! run again.
+//! There are two slots, each with one full view and the deltas after it; a pointer file names the
+//! newer slot. Small changes are appended to the current slot; a new full copy goes to the other
+//! one. Cached data is not trusted: at boot every record passes the same verification as on the
+//! stream. The floor, sealed separately, records the last active revisions to prevent rollback.
 //!
 //! Write order: blocks, fsync, manifest, fsync, pointer rename, fsync of the directory; the floor
 //! only when the view becomes active.
@@ -27,7 +26,7 @@ mod writer;
 pub(crate) use self::{
     boot::Boot,
     error::StoreError,
-    probation::{Withheld, Withholding},
+    probation::{Quarantine, Quarantined},
     store::Cache,
     writer::{CacheWriter, Part},
 };

@@ -1,9 +1,10 @@
-//! Versions on probation: one that ends the process soon after it became active, again and again, must not keep the
-//! edge down.
+//! Crash-loop protection: a version that repeatedly crashes the process soon after activation must
+//! not keep the edge down.
 //!
-//! A version that was active long enough is *proven*. When the process dies too often without one, the objects that
-//! changed since the proven version are *withheld*: the edge runs what it had of them, refuses them by name, and
-//! follows everything else. An object is taken again as soon as its content changes.
+//! A version that was active long enough is *stable*. When the process crashes too often on an
+//! unstable version, the objects that changed since the stable version are *quarantined*: the edge
+//! runs their last known good versions, reports them as rejected, and applies all other changes. An
+//! object leaves quarantine as soon as its content changes.
 
 use bytes::Bytes;
 use prost::Message;
@@ -11,56 +12,57 @@ use tidegate_model::ObjectKind;
 use tidegate_sync::edge::{Alarm, AlarmCode, Position};
 use tidegate_view::{Hash, Leaf, TreeChange, VerifiedView, diff};
 
-/// Deaths in a row on the same configuration that are no accident. A machine may kill processes too, but hardly so soon
-/// and so often without anything new in between.
-const DEATHS_MAX: u32 = 3;
-/// Bytes of older objects kept for the next start; beyond it an object is withheld without a replacement.
-const KEPT_BYTES_MAX: usize = 3 * 1024 * 1024;
-/// Objects named in an alarm.
-const NAMED_MAX: usize = 5;
+/// Consecutive crashes on the same configuration that count as a crash loop. The host may kill
+/// processes too, but rarely so soon and so often with no change in between.
+const CRASHES_MAX: u32 = 3;
+/// Maximum total size of the last known good objects stored for the next start; beyond it an object
+/// is quarantined without a replacement.
+const LAST_KNOWN_GOOD_BYTES_MAX: usize = 3 * 1024 * 1024;
+/// Maximum number of objects listed in an alarm.
+const ALARM_OBJECTS_MAX: usize = 5;
 
-/// An object that is not used, and what is used instead.
+/// A quarantined object and its replacement.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct Withheld {
+pub(crate) struct Quarantined {
     #[prost(string, tag = "1")]
     pub(crate) kind: String,
     #[prost(string, tag = "2")]
     pub(crate) id: String,
-    /// Hash of the content that is not used.
+    /// Hash of the quarantined content.
     #[prost(bytes = "vec", tag = "3")]
     pub(crate) object_hash: Vec<u8>,
-    /// The content that was proven; none for an object that is new.
+    /// The last known good content; `None` for a new object.
     #[prost(bytes = "bytes", optional, tag = "4")]
-    pub(crate) proven: Option<Bytes>,
+    pub(crate) last_known_good: Option<Bytes>,
 }
 
-impl Withheld {
-    /// True for the content that is not used.
-    pub(crate) fn is(&self, leaf: &Leaf) -> bool {
+impl Quarantined {
+    /// Returns true if `leaf` is the quarantined content.
+    pub(crate) fn matches(&self, leaf: &Leaf) -> bool {
         *self.kind == *leaf.kind && *self.id == *leaf.id && self.object_hash == leaf.object_hash
     }
 
-    /// True if `view` has the content that is not used.
+    /// Returns true if `view` contains the quarantined content.
     fn is_in(&self, view: &VerifiedView) -> bool {
         let leaf = view.tree().get(&self.kind, &self.id);
         leaf.is_some_and(|leaf| leaf.object_hash.as_slice() == self.object_hash)
     }
 }
 
-/// What runs in the place of objects that this edge refuses, as stored.
+/// Stored last known good versions of the objects that this edge rejects.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(super) struct Spares {
+pub(super) struct LastKnownGood {
     #[prost(message, repeated, tag = "1")]
-    objects: Vec<Withheld>,
+    objects: Vec<Quarantined>,
 }
 
-impl Spares {
-    /// As many as there is room for.
-    pub(super) fn new(objects: Vec<Withheld>) -> Self {
-        let mut room = KEPT_BYTES_MAX;
+impl LastKnownGood {
+    /// Keeps as many objects as fit in the size limit.
+    pub(super) fn new(objects: Vec<Quarantined>) -> Self {
+        let mut remaining = LAST_KNOWN_GOOD_BYTES_MAX;
         let fits = objects.into_iter().filter(|one| {
-            let rest = room.checked_sub(one.proven.as_ref().map_or(0, Bytes::len));
-            room = rest.unwrap_or(room);
+            let rest = remaining.checked_sub(one.last_known_good.as_ref().map_or(0, Bytes::len));
+            remaining = rest.unwrap_or(remaining);
             rest.is_some()
         });
         Self {
@@ -68,14 +70,14 @@ impl Spares {
         }
     }
 
-    /// Those for `held`.
-    pub(super) fn of(mut self, held: &VerifiedView) -> Vec<Withheld> {
-        self.objects.retain(|one| one.is_in(held));
+    /// Returns the entries that apply to the given view.
+    pub(super) fn for_view(mut self, cached: &VerifiedView) -> Vec<Quarantined> {
+        self.objects.retain(|one| one.is_in(cached));
         self.objects
     }
 }
 
-/// What is known of how versions fare, as stored.
+/// Stored crash-loop state.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub(crate) struct Probation {
     #[prost(string, tag = "1")]
@@ -84,168 +86,173 @@ pub(crate) struct Probation {
     epoch: u64,
     #[prost(uint64, tag = "3")]
     revision: u64,
-    /// Times the process ended unasked with what `runs` names.
+    /// Number of crashes with the configuration that `config_digest` identifies.
     #[prost(uint32, tag = "4")]
-    deaths: u32,
-    /// True from the start of a process until it is asked to stop.
+    crashes: u32,
+    /// True from process start until a clean shutdown.
     #[prost(bool, tag = "5")]
     is_running: bool,
     #[prost(message, repeated, tag = "6")]
-    withheld: Vec<Withheld>,
-    /// Digest of all that is run of the version the last process began with.
+    quarantined: Vec<Quarantined>,
+    /// Digest of the executable objects of the version that the last process started with.
     #[prost(bytes = "vec", tag = "7")]
-    runs: Vec<u8>,
+    config_digest: Vec<u8>,
 }
 
-/// What a start leaves out of the configuration.
+/// The parts of the configuration that are quarantined at startup.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Withholding {
-    pub(crate) objects: Vec<Withheld>,
-    /// A version that is not run at all: nothing proven is left to fall back to.
-    pub(crate) whole: Option<Hash>,
+pub(crate) struct Quarantine {
+    pub(crate) objects: Vec<Quarantined>,
+    /// Root of a version that is quarantined entirely, because there is no stable version to fall
+    /// back to.
+    pub(crate) whole_view: Option<Hash>,
 }
 
 impl Probation {
-    /// True for a version that is proven, or older than the one that is.
+    /// Returns true if `view` is the stable version or older.
     pub(super) fn covers(&self, view: &VerifiedView) -> bool {
         let manifest = view.manifest();
         manifest.view_id == self.view_id
             && (manifest.epoch, manifest.revision) <= (self.epoch, self.revision)
     }
 
-    /// Judges a start with `held`, of which `base` is the newest proven version that is left.
-    pub(super) fn judge(
+    /// Checks for a crash loop when starting with `cached`; `base` is the newest stable version
+    /// still available.
+    pub(super) fn check_crash_loop(
         &mut self,
-        held: &VerifiedView,
+        cached: &VerifiedView,
         base: Option<&VerifiedView>,
-    ) -> (Withholding, Option<Alarm>) {
-        let runs = what_runs(held);
-        self.deaths = match self.is_running && !self.covers(held) {
-            true if self.runs == runs => self.deaths.saturating_add(1),
+    ) -> (Quarantine, Option<Alarm>) {
+        let config_digest = digest_config(cached);
+        self.crashes = match self.is_running && !self.covers(cached) {
+            true if self.config_digest == config_digest => self.crashes.saturating_add(1),
             true => 1,
             false => 0,
         };
-        self.runs = runs;
-        // What was withheld of the proven version is needed to know what really ran of it.
-        self.withheld
-            .retain(|one| one.is_in(held) || base.is_some_and(|base| one.is_in(base)));
-        if self.deaths < DEATHS_MAX {
-            return (self.withholding(), None);
+        self.config_digest = config_digest;
+        // Entries for the stable version are kept to know which content actually ran in it.
+        self.quarantined
+            .retain(|one| one.is_in(cached) || base.is_some_and(|base| one.is_in(base)));
+        if self.crashes < CRASHES_MAX {
+            return (self.quarantine(), None);
         }
-        let revision = held.manifest().revision;
-        let died = format!(
-            "the edge ended {} times soon after revision {revision} became active",
-            self.deaths
+        let revision = cached.manifest().revision;
+        let summary = format!(
+            "the edge crashed {} times soon after revision {revision} became active",
+            self.crashes
         );
         let Some(base) = base else {
-            let withholding = Withholding {
-                whole: Some(held.root()),
-                ..self.withholding()
+            let quarantine = Quarantine {
+                whole_view: Some(cached.root()),
+                ..self.quarantine()
             };
-            let detail = format!("{died}; there is no proven one, so it waits for another");
-            return (withholding, Some(Alarm::new(AlarmCode::CrashLoop, detail)));
+            let detail = format!(
+                "{summary}; there is no stable revision to fall back to, waiting for a new one"
+            );
+            return (quarantine, Some(Alarm::new(AlarmCode::CrashLoop, detail)));
         };
-        let suspects = self.suspects(base, held);
+        let suspects = self.suspects(base, cached);
         if suspects.is_empty() {
-            // What changed cannot be it: an alarm would point at the wrong place.
-            return (self.withholding(), None);
+            // The changes cannot be the cause, so an alarm would be misleading.
+            return (self.quarantine(), None);
         }
-        let names = suspects.iter().take(NAMED_MAX);
+        let names = suspects.iter().take(ALARM_OBJECTS_MAX);
         let names: Vec<_> = names
             .map(|one| format!("{} {}", one.kind, one.id))
             .collect();
         let detail = format!(
-            "{died}; as in revision {} until they change: {}{}",
+            "{summary}; using revision {} of these objects until they change: {}{}",
             base.manifest().revision,
             names.join(", "),
-            if suspects.len() > NAMED_MAX {
+            if suspects.len() > ALARM_OBJECTS_MAX {
                 ", …"
             } else {
                 ""
             },
         );
-        self.withheld.extend(suspects);
-        self.deaths = 0;
+        self.quarantined.extend(suspects);
+        self.crashes = 0;
         (
-            self.withholding(),
+            self.quarantine(),
             Some(Alarm::new(AlarmCode::CrashLoop, detail)),
         )
     }
 
-    /// What is run and has changed since `base`.
-    fn suspects(&self, base: &VerifiedView, held: &VerifiedView) -> Vec<Withheld> {
-        let mut room = KEPT_BYTES_MAX;
+    /// Returns the executable objects that have changed since `base`.
+    fn suspects(&self, base: &VerifiedView, cached: &VerifiedView) -> Vec<Quarantined> {
+        let mut remaining = LAST_KNOWN_GOOD_BYTES_MAX;
         let mut suspects = Vec::new();
-        for change in diff(base.tree(), held.tree()) {
+        for change in diff(base.tree(), cached.tree()) {
             let TreeChange::Put(leaf) = change else {
                 continue;
             };
-            let mut known = self
-                .withheld
+            let mut existing = self
+                .quarantined
                 .iter()
                 .filter(|one| *one.kind == *leaf.kind && *one.id == *leaf.id);
-            if !is_run(&leaf) || known.clone().any(|one| one.is_in(held)) {
+            if !is_executable(&leaf) || existing.clone().any(|one| one.is_in(cached)) {
                 continue;
             }
-            let ran = match known.find(|one| one.is_in(base)) {
-                Some(withheld) => withheld.proven.clone(),
+            let previous = match existing.find(|one| one.is_in(base)) {
+                Some(quarantined) => quarantined.last_known_good.clone(),
                 None => base.get(&leaf.kind, &leaf.id).cloned(),
             };
-            let proven = ran.filter(|object| {
-                let rest = room.checked_sub(object.len());
-                room = rest.unwrap_or(room);
+            let last_known_good = previous.filter(|object| {
+                let rest = remaining.checked_sub(object.len());
+                remaining = rest.unwrap_or(remaining);
                 rest.is_some()
             });
-            suspects.push(Withheld {
+            suspects.push(Quarantined {
                 kind: leaf.kind.to_string(),
                 id: leaf.id.to_string(),
                 object_hash: leaf.object_hash.to_vec(),
-                proven,
+                last_known_good,
             });
         }
         suspects
     }
 
-    /// Revision of the proven version; 0 for none.
+    /// Returns the revision of the stable version, or 0 if there is none.
     pub(super) fn revision(&self) -> u64 {
         self.revision
     }
 
-    /// Notes that the process runs; its deaths count from here.
+    /// Marks the process as running; crashes count from here.
     pub(super) fn begin(&mut self) {
         self.is_running = true;
     }
 
-    /// Notes that a version ran long enough.
-    pub(super) fn prove(&mut self, view_id: &str, position: &Position) {
+    /// Marks a version as stable.
+    pub(super) fn mark_stable(&mut self, view_id: &str, position: &Position) {
         view_id.clone_into(&mut self.view_id);
         self.epoch = position.epoch;
         self.revision = position.revision;
-        self.deaths = 0;
+        self.crashes = 0;
     }
 
-    /// Notes that the process ends because it was asked to.
+    /// Records a clean shutdown.
     pub(super) fn stop(&mut self) {
         self.is_running = false;
-        self.deaths = 0;
+        self.crashes = 0;
     }
 
-    fn withholding(&self) -> Withholding {
-        Withholding {
-            objects: self.withheld.clone(),
-            whole: None,
+    fn quarantine(&self) -> Quarantine {
+        Quarantine {
+            objects: self.quarantined.clone(),
+            whole_view: None,
         }
     }
 }
 
-/// Subscriptions are only looked up: they come and go all the time, and a closed one must stay closed.
-fn is_run(leaf: &Leaf) -> bool {
+/// Subscriptions are only looked up, never executed: they change constantly, and a closed one must
+/// stay closed.
+fn is_executable(leaf: &Leaf) -> bool {
     leaf.kind.parse() != Ok(ObjectKind::Subscription)
 }
 
-fn what_runs(view: &VerifiedView) -> Vec<u8> {
+fn digest_config(view: &VerifiedView) -> Vec<u8> {
     let mut hasher = blake3::Hasher::new();
-    for leaf in view.tree().leaves().filter(is_run) {
+    for leaf in view.tree().leaves().filter(is_executable) {
         hasher.update(&leaf.object_hash);
     }
     hasher.finalize().as_bytes().to_vec()

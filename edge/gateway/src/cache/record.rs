@@ -21,9 +21,9 @@ use super::{
     seal::{OVERHEAD_BYTES, SealError, Sealer},
 };
 
-/// Plain bytes of one block.
+/// Plaintext size of one block.
 const BLOCK_BYTES: usize = 256 * 1024;
-/// A header names a trust domain, a view and a position.
+/// Maximum size of a header, which holds a trust domain, a view ID and a position.
 const HEADER_BYTES_MAX: usize = 16 * 1024;
 const CONTEXT: &[u8] = b"tidegate/cache/v1";
 const KIND_CHANGES: u8 = 0;
@@ -32,13 +32,13 @@ const KIND_MANIFEST: u8 = 1;
 /// Why a record cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RecordError {
-    /// The file ends inside the record: the write was cut short.
-    #[error("a cache record is cut short")]
+    /// The file ends inside the record: a torn write.
+    #[error("a cache record is truncated")]
     Torn,
-    /// A block does not open.
+    /// A block fails authentication.
     #[error(transparent)]
     Sealed(#[from] SealError),
-    /// Lengths or messages that no writer makes.
+    /// A length or message is invalid.
     #[error("a cache record is malformed")]
     Malformed,
     /// The disk failed.
@@ -46,7 +46,7 @@ pub(crate) enum RecordError {
     Io(#[source] io::Error),
 }
 
-/// Where a record belongs; in clear, but every block authenticates it.
+/// Identifies a record; stored in clear, but authenticated by every block.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct RecordHeader {
     #[prost(string, tag = "1")]
@@ -83,7 +83,7 @@ struct StoredManifest {
     signature: Vec<u8>,
     #[prost(string, tag = "3")]
     key_id: String,
-    /// Number of changes, so that a record of whole blocks cannot be shortened.
+    /// Number of changes; detects truncation at a block boundary.
     #[prost(uint64, tag = "4")]
     changes: u64,
 }
@@ -97,7 +97,7 @@ pub(crate) fn write_record(
     signed: &SignedManifest,
 ) -> Result<u64, RecordError> {
     let encoded = header.encode_to_vec();
-    let mut written = put_framed(file, &encoded)?;
+    let mut written = write_frame(file, &encoded)?;
     let mut blocks = Blocks {
         sealer,
         header: &encoded,
@@ -117,12 +117,12 @@ pub(crate) fn write_record(
         count += 1;
         while plain.len() >= BLOCK_BYTES {
             let rest = plain.split_off(BLOCK_BYTES);
-            written += put_framed(file, &blocks.seal(KIND_CHANGES, &plain)?)?;
+            written += write_frame(file, &blocks.seal(KIND_CHANGES, &plain)?)?;
             plain = rest;
         }
     }
     if !plain.is_empty() {
-        written += put_framed(file, &blocks.seal(KIND_CHANGES, &plain)?)?;
+        written += write_frame(file, &blocks.seal(KIND_CHANGES, &plain)?)?;
     }
     file.sync().map_err(RecordError::Io)?;
     let manifest = StoredManifest {
@@ -131,7 +131,7 @@ pub(crate) fn write_record(
         key_id: signed.key_id.clone(),
         changes: count,
     };
-    written += put_framed(
+    written += write_frame(
         file,
         &blocks.seal(KIND_MANIFEST, &manifest.encode_to_vec())?,
     )?;
@@ -139,13 +139,13 @@ pub(crate) fn write_record(
     Ok(written)
 }
 
-/// Reads the next record, giving each change to `apply`; `None` at a clean end of the file.
+/// Reads the next record, passing each change to `apply`. Returns `None` at a clean end of file.
 pub(crate) fn read_record<E: From<RecordError>>(
     file: &mut impl Read,
     sealer: &Sealer,
     mut apply: impl FnMut(&RecordHeader, ObjectChange) -> Result<(), E>,
 ) -> Result<Option<(RecordHeader, SignedManifest)>, E> {
-    let Some(encoded) = get_framed(file, HEADER_BYTES_MAX)? else {
+    let Some(encoded) = read_frame(file, HEADER_BYTES_MAX)? else {
         return Ok(None);
     };
     let header = RecordHeader::decode(encoded.as_slice()).map_err(|_bad| RecordError::Malformed)?;
@@ -157,7 +157,7 @@ pub(crate) fn read_record<E: From<RecordError>>(
     let mut plain: Vec<u8> = Vec::new();
     let mut count = 0;
     loop {
-        let sealed = get_framed(file, BLOCK_BYTES + OVERHEAD_BYTES)?.ok_or(RecordError::Torn)?;
+        let sealed = read_frame(file, BLOCK_BYTES + OVERHEAD_BYTES)?.ok_or(RecordError::Torn)?;
         let (kind, block) = blocks.open(&sealed).map_err(RecordError::from)?;
         if kind == KIND_MANIFEST {
             let stored =
@@ -173,27 +173,27 @@ pub(crate) fn read_record<E: From<RecordError>>(
             return Ok(Some((header, signed)));
         }
         plain.extend_from_slice(&block);
-        for change in complete_changes(&mut plain)? {
+        for change in take_complete_changes(&mut plain)? {
             count += 1;
             apply(&header, change)?;
         }
     }
 }
 
-/// Takes the changes off the front of `plain` that are there as a whole.
-fn complete_changes(plain: &mut Vec<u8>) -> Result<Vec<ObjectChange>, RecordError> {
+/// Removes and returns the complete changes at the front of `plain`.
+fn take_complete_changes(plain: &mut Vec<u8>) -> Result<Vec<ObjectChange>, RecordError> {
     let mut changes = Vec::new();
     let mut rest = Bytes::from(std::mem::take(plain));
     while let Ok(length) = prost::decode_length_delimiter(rest.as_ref()) {
         if length > tidegate_sync::limits::MESSAGE_BYTES_MAX {
             return Err(RecordError::Malformed);
         }
-        let whole = prost::length_delimiter_len(length) + length;
-        if rest.len() < whole {
+        let total_len = prost::length_delimiter_len(length) + length;
+        if rest.len() < total_len {
             break;
         }
-        let mut message = rest.split_to(whole);
-        // An own buffer per object: a slice would keep the whole block alive.
+        let mut message = rest.split_to(total_len);
+        // Copies each object: a slice would keep the whole block alive.
         let stored = StoredChange::decode_length_delimited(&mut message)
             .map_err(|_bad| RecordError::Malformed)?;
         let object = stored.object.map(|object| Bytes::copy_from_slice(&object));
@@ -233,7 +233,7 @@ impl Blocks<'_> {
     }
 }
 
-fn put_framed(file: &mut dyn DiskFile, bytes: &[u8]) -> Result<u64, RecordError> {
+fn write_frame(file: &mut dyn DiskFile, bytes: &[u8]) -> Result<u64, RecordError> {
     let length = u32::try_from(bytes.len()).map_err(|_too_long| RecordError::Malformed)?;
     file.write_all(&length.to_be_bytes())
         .map_err(RecordError::Io)?;
@@ -242,7 +242,7 @@ fn put_framed(file: &mut dyn DiskFile, bytes: &[u8]) -> Result<u64, RecordError>
 }
 
 /// `None` at a clean end; [`RecordError::Torn`] when the file ends inside the frame.
-fn get_framed(file: &mut impl Read, bytes_max: usize) -> Result<Option<Vec<u8>>, RecordError> {
+fn read_frame(file: &mut impl Read, bytes_max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let mut length = [0; 4];
     match fill(file, &mut length)? {
         0 => return Ok(None),

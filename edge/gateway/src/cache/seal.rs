@@ -8,23 +8,24 @@ use chacha20poly1305::{
 
 use super::key_store::CacheKey;
 
-/// Bytes of the nonce in front of every sealed text; random, 192 bits never repeat in practice.
+/// Size of the nonce that precedes every ciphertext; 192 random bits never repeat in practice.
 pub(crate) const NONCE_BYTES: usize = 24;
-/// Bytes a sealed text is longer than its plain text.
+/// Size of the nonce and tag added to a plaintext.
 pub(crate) const OVERHEAD_BYTES: usize = NONCE_BYTES + 16;
 
 /// Why sealing or opening failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum SealError {
     /// The bytes were changed, moved, or sealed under another key.
-    #[error("sealed bytes do not authenticate")]
+    #[error("sealed data failed authentication")]
     Tampered,
-    /// The system gives no randomness, or the text is too long.
+    /// The random number generator failed, or the plaintext is too long.
     #[error("bytes cannot be sealed")]
     CannotSeal,
 }
 
-/// Seals and opens texts; `context` says what a text is and where it belongs, and must match.
+/// Seals and opens data. `context` is the associated data, which identifies the content and its
+/// location.
 pub(crate) struct Sealer {
     cipher: XChaCha20Poly1305,
     random: SystemRandom,
@@ -44,7 +45,7 @@ impl Sealer {
         }
     }
 
-    /// Gives nonce and sealed text.
+    /// Returns the nonce followed by the ciphertext.
     pub(crate) fn seal(&self, context: &[u8], plain: &[u8]) -> Result<Vec<u8>, SealError> {
         let mut nonce = [0; NONCE_BYTES];
         self.random
@@ -61,7 +62,7 @@ impl Sealer {
         Ok([nonce.as_slice(), &sealed].concat())
     }
 
-    /// Opens what [`Self::seal`] gave for the same context.
+    /// Opens the output of [`Self::seal`] for the same context.
     pub(crate) fn open(&self, context: &[u8], sealed: &[u8]) -> Result<Vec<u8>, SealError> {
         let (nonce, sealed) = sealed
             .split_at_checked(NONCE_BYTES)

@@ -1,9 +1,10 @@
-//! Small sealed files: the floor, and what an edge needs to verify and to check keys offline.
+//! Small sealed files: the anti-rollback floor, and the secrets needed to verify views and API keys
+//! offline.
 
 use std::{fs, io, path::Path};
 
 use prost::Message;
-use tidegate_sync::edge::{Floors, Position};
+use tidegate_sync::edge::{MinRevisions, Position};
 use tidegate_view::{KeysetPosition, KeysetSignature, SignedKeyset};
 
 use super::{
@@ -11,19 +12,19 @@ use super::{
     seal::{SealError, Sealer},
 };
 
-/// No sealed file is larger: a chain of 64 keysets and 16 floors stay far below.
+/// Maximum size of a sealed file; a chain of 64 keysets and 16 floors stay far below it.
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// Why a sealed file gives nothing.
+/// Error reading or writing a sealed file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SealedFileError {
-    /// There is none.
+    /// The file does not exist.
     #[error("the file does not exist")]
     Missing,
     /// It was changed or sealed under another key.
     #[error(transparent)]
     Sealed(#[from] SealError),
-    /// It opens, but holds something else.
+    /// The file decrypts but cannot be decoded.
     #[error("the file is malformed")]
     Malformed,
     /// The disk failed.
@@ -31,11 +32,11 @@ pub(crate) enum SealedFileError {
     Io(#[source] io::Error),
 }
 
-/// The floors as stored.
+/// Stored minimum revisions.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct StoredFloors {
+pub(crate) struct StoredMinRevisions {
     #[prost(message, repeated, tag = "1")]
-    views: Vec<StoredFloor>,
+    views: Vec<StoredMinRevision>,
     #[prost(uint64, tag = "2")]
     keyset_version: u64,
     #[prost(uint64, tag = "3")]
@@ -43,7 +44,7 @@ pub(crate) struct StoredFloors {
 }
 
 #[derive(Clone, PartialEq, Eq, Message)]
-struct StoredFloor {
+struct StoredMinRevision {
     #[prost(string, tag = "1")]
     view_id: String,
     #[prost(uint64, tag = "2")]
@@ -105,18 +106,18 @@ impl StoredKeyset {
     }
 }
 
-impl StoredFloors {
-    pub(crate) fn of(floors: &Floors) -> Self {
-        let views = floors
+impl StoredMinRevisions {
+    pub(crate) fn of(min_revisions: &MinRevisions) -> Self {
+        let views = min_revisions
             .views()
-            .map(|(view_id, position)| StoredFloor {
+            .map(|(view_id, position)| StoredMinRevision {
                 view_id: view_id.to_owned(),
                 epoch: position.epoch,
                 revision: position.revision,
                 root: position.root.to_vec(),
             })
             .collect();
-        let KeysetPosition { epoch, version } = floors.keyset();
+        let KeysetPosition { epoch, version } = min_revisions.keyset();
         Self {
             views,
             keyset_version: version,
@@ -124,7 +125,7 @@ impl StoredFloors {
         }
     }
 
-    pub(crate) fn restore(self) -> Result<Floors, SealedFileError> {
+    pub(crate) fn restore(self) -> Result<MinRevisions, SealedFileError> {
         let views = self
             .views
             .into_iter()
@@ -145,7 +146,7 @@ impl StoredFloors {
             epoch: self.keyset_epoch,
             version: self.keyset_version,
         };
-        Ok(Floors::restore(views, keyset))
+        Ok(MinRevisions::restore(views, keyset))
     }
 }
 

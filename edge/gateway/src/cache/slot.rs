@@ -21,10 +21,10 @@ use super::{
 /// Why a slot, or its tail, is not used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SlotError {
-    /// Its bytes are damaged.
+    /// The data is corrupt.
     #[error(transparent)]
     Record(#[from] RecordError),
-    /// Its bytes are intact, but are no view that may be trusted.
+    /// The data is intact, but the view fails verification.
     #[error(transparent)]
     Verify(#[from] VerifyError),
     /// A record does not continue the one before.
@@ -32,27 +32,27 @@ pub(crate) enum SlotError {
     OutOfOrder,
 }
 
-/// What a slot gave.
+/// Contents of a slot.
 #[derive(Debug)]
 pub(crate) struct LoadedSlot {
     /// The newest view that verifies.
     pub(crate) view: VerifiedView,
-    /// Its manifest as it was signed.
+    /// The signed manifest of the view.
     pub(crate) signed: SignedManifest,
     /// Identity of the slot file.
     pub(crate) slot_id: Vec<u8>,
     /// Records that verify.
     pub(crate) records: u64,
-    /// The newest version in the slot that is proven.
-    pub(crate) proven: Option<VerifiedView>,
-    /// Why what follows the last good record was left out.
+    /// The newest stable version in the slot.
+    pub(crate) stable: Option<VerifiedView>,
+    /// Why the data after the last valid record was ignored.
     pub(crate) tail: Option<SlotError>,
 }
 
-/// Reads a slot up to the last record that verifies; `None` when there is no such file.
+/// Reads a slot up to the last record that verifies. Returns `None` if the file does not exist.
 ///
 /// # Errors
-/// Fails when not even the first record verifies.
+/// Fails if the first record does not verify.
 pub(crate) fn load_slot(
     path: &Path,
     sealer: &Sealer,
@@ -71,14 +71,14 @@ pub(crate) fn load_slot(
             Ok(None) => return Ok(loaded),
             Ok(Some((view, signed, header))) => {
                 let records = header.number + 1;
-                let before = loaded.and_then(|loaded| loaded.proven);
-                let proven = match probation.covers(&view) {
-                    // The objects are shared.
+                let previous = loaded.and_then(|loaded| loaded.stable);
+                let stable = match probation.covers(&view) {
+                    // Cheap: the objects are shared.
                     true => Some(view.clone()),
-                    false => before,
+                    false => previous,
                 };
                 loaded = Some(LoadedSlot {
-                    proven,
+                    stable,
                     view,
                     signed,
                     slot_id: header.slot_id,
@@ -102,40 +102,40 @@ fn next_view(
     file: &mut BufReader<File>,
     sealer: &Sealer,
     trust: &TrustedKeyset,
-    before: Option<&LoadedSlot>,
+    previous: Option<&LoadedSlot>,
 ) -> Result<Option<(VerifiedView, SignedManifest, RecordHeader)>, SlotError> {
-    let mut staged = match before {
-        Some(before) => StagedView::from(&before.view),
+    let mut staged = match previous {
+        Some(previous) => StagedView::from(&previous.view),
         None => StagedView::empty(),
     };
     let record = read_record::<SlotError>(file, sealer, |header, change| {
-        follows(header, before)?;
+        check_sequence(header, previous)?;
         Ok(staged.apply(&change.kind, &change.id, change.object)?)
     })?;
     let Some((header, signed)) = record else {
         return Ok(None);
     };
-    follows(&header, before)?;
-    let floor = before.map(|before| before.view.manifest().position());
+    check_sequence(&header, previous)?;
+    let floor = previous.map(|previous| previous.view.manifest().position());
     let manifest = trust.verify(&signed, &header.view_id, floor.as_ref(), FEATURE_LEVEL)?;
     let view = staged.finish(manifest)?;
     Ok(Some((view, signed, header)))
 }
 
-fn follows(header: &RecordHeader, before: Option<&LoadedSlot>) -> Result<(), SlotError> {
-    let fits = match before {
+fn check_sequence(header: &RecordHeader, previous: Option<&LoadedSlot>) -> Result<(), SlotError> {
+    let is_next = match previous {
         None => header.number == 0,
-        Some(before) => header.slot_id == before.slot_id && header.number == before.records,
+        Some(previous) => header.slot_id == previous.slot_id && header.number == previous.records,
     };
-    if fits {
+    if is_next {
         Ok(())
     } else {
         Err(SlotError::OutOfOrder)
     }
 }
 
-/// A cut-off tail is what a crash leaves, and whoever revokes a key means what it signed; anything else is damage.
-pub(crate) fn alarm_of(error: &SlotError, name: &str) -> Option<Alarm> {
+/// Returns a `CACHE` alarm, except for a torn write or a revoked signing key, which are expected.
+pub(crate) fn alarm_for(error: &SlotError, name: &str) -> Option<Alarm> {
     match error {
         SlotError::Record(RecordError::Torn) | SlotError::Verify(VerifyError::Revoked { .. }) => {
             None

@@ -8,7 +8,7 @@ use std::{
 
 use aws_lc_rs::rand::{SecureRandom as _, SystemRandom};
 use tidegate_sync::{
-    edge::{Floors, Position, Preparation},
+    edge::{MinRevisions, Position, Preparation},
     node::ObjectChange,
 };
 use tidegate_view::{EMPTY_ROOT, Hash, RootPin, SignedKeyset};
@@ -18,16 +18,16 @@ use super::{
     disk::{Disk, FileSystem, replace},
     error::{OpenError, StoreError},
     key_store::{KeyFile, KeyStore},
-    layout::{FLOOR, POINTER, PROBATION, SECRETS, SLOTS, SPARES},
-    probation::{Probation, Spares, Withheld},
+    layout::{FLOOR, LAST_KNOWN_GOOD, POINTER, PROBATION, SECRETS, SLOTS},
+    probation::{LastKnownGood, Probation, Quarantined},
     record::{RecordHeader, write_record},
     seal::{SealError, Sealer},
-    sealed_file::{StoredFloors, StoredKeyset, StoredSecrets, read_sealed, write_sealed},
+    sealed_file::{StoredKeyset, StoredMinRevisions, StoredSecrets, read_sealed, write_sealed},
 };
 
-/// Deltas appended to a slot before it is written anew: bounds what a boot replays.
+/// Maximum number of records in a slot before it is rewritten; bounds replay at boot.
 pub(super) const RECORDS_MAX: u64 = 512;
-/// Below this size a slot is not written anew because of its deltas.
+/// A slot is not rewritten because of the size of its deltas while they are below this size.
 const SLOT_BYTES_MIN: u64 = 1024 * 1024;
 
 /// The open cache; one owner writes.
@@ -37,19 +37,19 @@ pub(crate) struct Cache {
     disk: Arc<dyn Disk>,
     pub(super) sealer: Sealer,
     pub(super) current: Option<CurrentSlot>,
-    newest: Option<Newest>,
+    last_write: Option<LastWrite>,
     pub(super) secrets: StoredSecrets,
     /// True while the file lacks a change of `secrets`.
     has_unwritten_secrets: bool,
     pub(super) probation: Probation,
 }
 
-/// The version stored last, as long as it can be taken back.
+/// Undo information for the last stored version.
 #[derive(Debug)]
-struct Newest {
+struct LastWrite {
     /// The slot it is in.
     index: usize,
-    /// Length of that slot without it.
+    /// Length of the slot before the write.
     bytes_before: u64,
     current_before: Option<CurrentSlot>,
 }
@@ -61,17 +61,17 @@ pub(super) struct CurrentSlot {
     pub(super) id: Vec<u8>,
     pub(super) root: Hash,
     pub(super) view_id: String,
-    /// The one key that signed it: whoever revokes another must not take this slot away.
+    /// The only key that signed this slot, so that revoking another key does not invalidate it.
     pub(super) key_id: String,
     pub(super) records: u64,
     pub(super) full_bytes: u64,
     pub(super) delta_bytes: u64,
-    /// False after a failed or cut-off write: the next store goes to the other slot.
+    /// False after a failed or torn write: the next store goes to the other slot.
     pub(super) is_appendable: bool,
 }
 
 impl Cache {
-    /// Opens the cache under `data_dir`, making key and directory on first use, and verifies it.
+    /// Opens and verifies the cache under `data_dir`, creating the key and directory on first use.
     pub(crate) fn open(data_dir: &Path, pin: &RootPin) -> Result<(Self, Boot), OpenError> {
         let keys = KeyFile {
             path: data_dir.join("cache.key"),
@@ -98,7 +98,7 @@ impl Cache {
             disk,
             sealer,
             current: None,
-            newest: None,
+            last_write: None,
             secrets,
             has_unwritten_secrets: false,
             probation: Probation::default(),
@@ -111,10 +111,10 @@ impl Cache {
     pub(crate) fn store(&mut self, preparation: &Preparation) -> Result<(), StoreError> {
         let manifest = preparation.view.manifest();
         let current_before = self.current.clone();
-        self.newest = None;
+        self.last_write = None;
         let delta = match &mut self.current {
-            Some(current) if current.takes(preparation) => {
-                // Until the write is known to be whole, nothing may follow it.
+            Some(current) if current.can_append(preparation) => {
+                // Nothing may be appended until this write is known to be complete.
                 current.is_appendable = false;
                 Some((current.index, current.header(manifest)))
             }
@@ -127,7 +127,7 @@ impl Cache {
                 (current.map_or(0, |current| 1 - current.index), 0)
             }
         };
-        self.newest = Some(Newest {
+        self.last_write = Some(LastWrite {
             index,
             bytes_before,
             current_before,
@@ -138,18 +138,22 @@ impl Cache {
         }
     }
 
-    /// Takes back the version stored last, which turned out to be of no use: a start goes on from the one before.
-    pub(crate) fn take_back(&mut self) -> Result<(), StoreError> {
-        let Some(newest) = &self.newest else {
+    /// Rolls back the last stored version, which turned out to be unusable, so that a restart uses
+    /// the previous one.
+    pub(crate) fn roll_back(&mut self) -> Result<(), StoreError> {
+        let Some(last_write) = &self.last_write else {
             return Ok(());
         };
-        let path = self.path(SLOTS[newest.index]);
-        match self.disk.truncate(&path, newest.bytes_before) {
+        let path = self.path(SLOTS[last_write.index]);
+        match self.disk.truncate(&path, last_write.bytes_before) {
             // A store that failed may not have created the slot.
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
             Ok(()) | Err(_) => {}
         }
-        self.current = self.newest.take().and_then(|newest| newest.current_before);
+        self.current = self
+            .last_write
+            .take()
+            .and_then(|last_write| last_write.current_before);
         Ok(())
     }
 
@@ -221,31 +225,36 @@ impl Cache {
         Ok(())
     }
 
-    /// Makes durable what is active now.
-    pub(crate) fn raise_floor(&self, floors: &Floors) -> Result<(), StoreError> {
-        let stored = StoredFloors::of(floors);
+    /// Persists the active revisions as the anti-rollback floor.
+    pub(crate) fn raise_floor(&self, min_revisions: &MinRevisions) -> Result<(), StoreError> {
+        let stored = StoredMinRevisions::of(min_revisions);
         write_sealed(self.disk.as_ref(), &self.sealer, &self.path(FLOOR), &stored)?;
         Ok(())
     }
 
-    /// Notes that the process runs: from now on its end counts as a death unless [`Cache::stop`] comes first.
+    /// Marks the process as running: an exit now counts as a crash unless [`Cache::stop`] is called
+    /// first.
     pub(crate) fn begin(&mut self) -> Result<(), StoreError> {
         self.probation.begin();
         self.write_probation()
     }
 
-    /// Revision of the newest version that is proven; 0 for none.
-    pub(crate) fn proven_revision(&self) -> u64 {
+    /// Returns the revision of the newest stable version, or 0 if there is none.
+    pub(crate) fn stable_revision(&self) -> u64 {
         self.probation.revision()
     }
 
-    /// Notes that a version was active long enough without ending the process.
-    pub(crate) fn prove(&mut self, view_id: &str, position: &Position) -> Result<(), StoreError> {
-        self.probation.prove(view_id, position);
+    /// Marks a version as stable: it was active long enough without a crash.
+    pub(crate) fn mark_stable(
+        &mut self,
+        view_id: &str,
+        position: &Position,
+    ) -> Result<(), StoreError> {
+        self.probation.mark_stable(view_id, position);
         self.write_probation()
     }
 
-    /// Notes that the process ends because it was asked to.
+    /// Records a clean shutdown.
     pub(crate) fn stop(&mut self) -> Result<(), StoreError> {
         self.probation.stop();
         self.write_probation()
@@ -257,24 +266,30 @@ impl Cache {
         Ok(())
     }
 
-    /// Keeps what runs in the place of objects that are refused, for the next start.
-    pub(crate) fn keep_spares(&self, spares: Vec<Withheld>) -> Result<(), StoreError> {
-        let (path, spares) = (self.path(SPARES), Spares::new(spares));
-        let known = read_sealed::<Spares>(&self.sealer, &path).unwrap_or_default();
-        if known != spares {
-            write_sealed(self.disk.as_ref(), &self.sealer, &path, &spares)?;
+    /// Persists the last known good versions of rejected objects for the next start.
+    pub(crate) fn store_last_known_good(
+        &self,
+        last_known_good: Vec<Quarantined>,
+    ) -> Result<(), StoreError> {
+        let (path, last_known_good) = (
+            self.path(LAST_KNOWN_GOOD),
+            LastKnownGood::new(last_known_good),
+        );
+        let stored = read_sealed::<LastKnownGood>(&self.sealer, &path).unwrap_or_default();
+        if stored != last_known_good {
+            write_sealed(self.disk.as_ref(), &self.sealer, &path, &last_known_good)?;
         }
         Ok(())
     }
 
-    /// Keeps the keysets that lead from the pin.
-    pub(crate) fn keep_keysets(&mut self, chain: &[SignedKeyset]) -> Result<(), StoreError> {
+    /// Persists the keyset chain that starts at the root pin.
+    pub(crate) fn store_keysets(&mut self, chain: &[SignedKeyset]) -> Result<(), StoreError> {
         self.secrets.keysets = chain.iter().map(StoredKeyset::of).collect();
         self.write_secrets()
     }
 
-    /// Keeps the key of API-key hashes.
-    pub(crate) fn keep_pepper(&mut self, pepper: &[u8]) -> Result<(), StoreError> {
+    /// Persists the API-key hash pepper.
+    pub(crate) fn store_pepper(&mut self, pepper: &[u8]) -> Result<(), StoreError> {
         if self.secrets.pepper == pepper && !self.has_unwritten_secrets {
             return Ok(());
         }
@@ -282,13 +297,13 @@ impl Cache {
         self.write_secrets()
     }
 
-    /// True if there are keys of API-key hashes and of encrypted properties.
+    /// Returns true if both the pepper and the property key are stored.
     pub(crate) fn has_secrets(&self) -> bool {
         !self.secrets.pepper.is_empty() && !self.secrets.property_key.is_empty()
     }
 
-    /// Keeps the key of encrypted properties.
-    pub(crate) fn keep_property_key(&mut self, key: &[u8]) -> Result<(), StoreError> {
+    /// Persists the key of encrypted properties.
+    pub(crate) fn store_property_key(&mut self, key: &[u8]) -> Result<(), StoreError> {
         if self.secrets.property_key == key && !self.has_unwritten_secrets {
             return Ok(());
         }
@@ -310,9 +325,9 @@ impl Cache {
 }
 
 impl CurrentSlot {
-    /// True if the preparation continues this slot and the slot has not grown too long. What began with nothing continues
-    /// none: a full copy costs the same.
-    fn takes(&self, preparation: &Preparation) -> bool {
+    /// Returns true if the preparation continues this slot and the slot is within its limits. A
+    /// delta from the empty root is never appended: a full copy costs the same.
+    fn can_append(&self, preparation: &Preparation) -> bool {
         self.is_appendable
             && preparation.from != EMPTY_ROOT
             && self.root == preparation.from

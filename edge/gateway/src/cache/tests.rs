@@ -12,7 +12,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use tempfile::TempDir;
 use tidegate_sync::{
-    edge::{AlarmCode, Floors, Position, Preparation},
+    edge::{AlarmCode, MinRevisions, Position, Preparation},
     limits::FEATURE_LEVEL,
     node::ObjectChange,
 };
@@ -30,27 +30,27 @@ use super::{
     writer::{CacheWriter, Part},
 };
 
-/// A disk that stops working after so many operations, like a process that is killed there.
+/// A disk that fails after a number of operations, simulating a process killed at that point.
 #[derive(Debug)]
 struct FailingDisk {
-    left: Arc<AtomicUsize>,
+    remaining: Arc<AtomicUsize>,
 }
 
 impl FailingDisk {
     fn after(operations: usize) -> (Arc<dyn Disk>, Arc<AtomicUsize>) {
-        let left = Arc::new(AtomicUsize::new(operations));
+        let remaining = Arc::new(AtomicUsize::new(operations));
         (
             Arc::new(Self {
-                left: Arc::clone(&left),
+                remaining: Arc::clone(&remaining),
             }),
-            left,
+            remaining,
         )
     }
 }
 
-fn spend(left: &AtomicUsize) -> io::Result<()> {
-    let spent = left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| {
-        left.checked_sub(1)
+fn spend(remaining: &AtomicUsize) -> io::Result<()> {
+    let spent = remaining.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |remaining| {
+        remaining.checked_sub(1)
     });
     spent
         .map(|_| ())
@@ -59,12 +59,12 @@ fn spend(left: &AtomicUsize) -> io::Result<()> {
 
 struct FailingFile {
     file: Box<dyn DiskFile>,
-    left: Arc<AtomicUsize>,
+    remaining: Arc<AtomicUsize>,
 }
 
 impl Write for FailingFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if let Err(error) = spend(&self.left) {
+        if let Err(error) = spend(&self.remaining) {
             // The kill comes in the middle of a write.
             let _ = self.file.write(&bytes[..bytes.len() / 2]);
             return Err(error);
@@ -80,48 +80,48 @@ impl Write for FailingFile {
 
 impl DiskFile for FailingFile {
     fn sync(&mut self) -> io::Result<()> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         self.file.sync()
     }
 }
 
 impl Disk for FailingDisk {
     fn create(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         let file = FileSystem.create(path)?;
         Ok(Box::new(FailingFile {
             file,
-            left: Arc::clone(&self.left),
+            remaining: Arc::clone(&self.remaining),
         }))
     }
 
     fn append(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         let file = FileSystem.append(path)?;
         Ok(Box::new(FailingFile {
             file,
-            left: Arc::clone(&self.left),
+            remaining: Arc::clone(&self.remaining),
         }))
     }
 
     fn truncate(&self, path: &Path, bytes: u64) -> io::Result<()> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         FileSystem.truncate(path, bytes)
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         FileSystem.rename(from, to)
     }
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
-        spend(&self.left)?;
+        spend(&self.remaining)?;
         FileSystem.sync_directory(directory)
     }
 }
 
-/// Signs views of objects that differ by version.
-struct Author {
+/// Signs views whose objects differ by revision.
+struct ViewSigner {
     signer: FileSigner,
     keyset: TrustedKeyset,
     chain: Vec<SignedKeyset>,
@@ -133,7 +133,7 @@ fn signer() -> FileSigner {
     FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap()
 }
 
-impl Author {
+impl ViewSigner {
     fn new() -> Self {
         let (root, signer) = (signer(), signer());
         let keyset = Keyset {
@@ -164,7 +164,7 @@ impl Author {
         }
     }
 
-    /// Objects `0..count`; the first one says which revision it is.
+    /// Builds a view of objects `0..count`; the first one contains the revision.
     fn view(
         &self,
         revision: u64,
@@ -251,42 +251,44 @@ impl Author {
 
 /// Stores and activates revisions 1..=count, as an edge does.
 fn run(
-    author: &Author,
+    view_signer: &ViewSigner,
     directory: &Path,
     disk: Arc<dyn Disk>,
     count: u64,
     active: &mut Vec<Position>,
 ) -> Result<(), StoreError> {
-    let (mut cache, boot) = author.open(directory, disk).unwrap();
-    cache.keep_keysets(&author.chain)?;
-    cache.keep_pepper(b"pepper")?;
-    cache.keep_property_key(b"property key")?;
-    let mut floors = boot.floors;
-    let mut held = boot.held;
-    let first = held.as_ref().map_or(1, |held| held.manifest().revision + 1);
+    let (mut cache, boot) = view_signer.open(directory, disk).unwrap();
+    cache.store_keysets(&view_signer.chain)?;
+    cache.store_pepper(b"pepper")?;
+    cache.store_property_key(b"property key")?;
+    let mut min_revisions = boot.min_revisions;
+    let mut cached = boot.view;
+    let first = cached
+        .as_ref()
+        .map_or(1, |cached| cached.manifest().revision + 1);
     for revision in first..first + count {
-        let preparation = author.preparation(held.as_deref(), revision);
+        let preparation = view_signer.preparation(cached.as_deref(), revision);
         cache.store(&preparation)?;
         let position = preparation.view.manifest().position();
-        floors.raise("DEFAULT/", position);
-        cache.raise_floor(&floors)?;
+        min_revisions.raise("DEFAULT/", position);
+        cache.raise_floor(&min_revisions)?;
         active.push(position);
-        held = Some(preparation.view);
+        cached = Some(preparation.view);
     }
     Ok(())
 }
 
-fn filled(count: u64) -> (Author, TempDir) {
-    let (author, directory) = (Author::new(), TempDir::new().unwrap());
+fn filled(count: u64) -> (ViewSigner, TempDir) {
+    let (view_signer, directory) = (ViewSigner::new(), TempDir::new().unwrap());
     run(
-        &author,
+        &view_signer,
         directory.path(),
         Arc::new(FileSystem),
         count,
         &mut Vec::new(),
     )
     .unwrap();
-    (author, directory)
+    (view_signer, directory)
 }
 
 fn codes(boot: &Boot) -> Vec<AlarmCode> {
@@ -294,19 +296,22 @@ fn codes(boot: &Boot) -> Vec<AlarmCode> {
 }
 
 #[test]
-fn an_empty_directory_is_not_ready_and_no_alarm() {
-    let (author, directory) = (Author::new(), TempDir::new().unwrap());
-    let boot = author.boot(directory.path());
-    assert!(boot.held.is_none() && !boot.is_servable && boot.alarms.is_empty());
+fn empty_directory_is_not_ready_and_raises_no_alarm() {
+    let (view_signer, directory) = (ViewSigner::new(), TempDir::new().unwrap());
+    let boot = view_signer.boot(directory.path());
+    assert!(boot.view.is_none() && !boot.is_servable && boot.alarms.is_empty());
 }
 
 #[test]
-fn a_full_view_and_its_deltas_come_back() {
-    let (author, directory) = filled(5);
-    let boot = author.boot(directory.path());
+fn restores_full_view_and_deltas() {
+    let (view_signer, directory) = filled(5);
+    let boot = view_signer.boot(directory.path());
     assert!(boot.is_servable);
     assert_eq!(boot.alarms, []);
-    assert_eq!(boot.held.unwrap().root(), author.view(5, 5, 1000).0.root());
+    assert_eq!(
+        boot.view.unwrap().root(),
+        view_signer.view(5, 5, 1000).0.root()
+    );
     assert_eq!(boot.pepper.expose(), b"pepper");
     assert_eq!(boot.property_key.expose(), b"property key");
     assert!(
@@ -316,27 +321,29 @@ fn a_full_view_and_its_deltas_come_back() {
 }
 
 #[test]
-fn a_restarted_edge_goes_on_appending() {
-    let (author, directory) = filled(2);
+fn appends_after_restart() {
+    let (view_signer, directory) = filled(2);
     run(
-        &author,
+        &view_signer,
         directory.path(),
         Arc::new(FileSystem),
         2,
         &mut Vec::new(),
     )
     .unwrap();
-    let boot = author.boot(directory.path());
-    assert_eq!(boot.held.unwrap().manifest().revision, 4);
+    let boot = view_signer.boot(directory.path());
+    assert_eq!(boot.view.unwrap().manifest().revision, 4);
     assert_eq!(boot.alarms, []);
 }
 
 #[test]
-fn objects_larger_than_a_block_come_back() {
-    let (author, directory) = (Author::new(), TempDir::new().unwrap());
-    let (mut cache, _) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
-    cache.keep_keysets(&author.chain).unwrap();
-    let (view, signed) = author.view(1, 3, 700_000);
+fn restores_objects_larger_than_a_block() {
+    let (view_signer, directory) = (ViewSigner::new(), TempDir::new().unwrap());
+    let (mut cache, _) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
+    cache.store_keysets(&view_signer.chain).unwrap();
+    let (view, signed) = view_signer.view(1, 3, 700_000);
     let preparation = Preparation {
         view,
         signed,
@@ -344,61 +351,65 @@ fn objects_larger_than_a_block_come_back() {
         changes: Vec::new(),
     };
     cache.store(&preparation).unwrap();
-    let boot = author.boot(directory.path());
-    assert_eq!(boot.held.unwrap().root(), preparation.view.root());
+    let boot = view_signer.boot(directory.path());
+    assert_eq!(boot.view.unwrap().root(), preparation.view.root());
 }
 
 #[test]
-fn a_version_that_is_taken_back_is_gone_and_the_next_one_follows_the_one_before() {
-    let (author, directory) = filled(2);
-    let (mut cache, boot) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
-    let held = boot.held.unwrap();
+fn rollback_removes_last_version() {
+    let (view_signer, directory) = filled(2);
+    let (mut cache, boot) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
+    let cached = boot.view.unwrap();
     let revision = || {
-        let boot = author.boot(directory.path());
+        let boot = view_signer.boot(directory.path());
         assert!(boot.is_servable && boot.alarms.is_empty());
-        boot.held.unwrap().manifest().revision
+        boot.view.unwrap().manifest().revision
     };
-    let delta = author.preparation(Some(&held), 3);
+    let delta = view_signer.preparation(Some(&cached), 3);
     // From an unknown root, as after a full transfer: the other slot is written.
     let full = Preparation {
         from: [9; 32],
-        ..author.preparation(None, 3)
+        ..view_signer.preparation(None, 3)
     };
     for useless in [delta, full] {
         cache.store(&useless).unwrap();
         assert_eq!(revision(), 3);
-        cache.take_back().unwrap();
+        cache.roll_back().unwrap();
         assert_eq!(revision(), 2);
     }
-    cache.store(&author.preparation(Some(&held), 4)).unwrap();
+    cache
+        .store(&view_signer.preparation(Some(&cached), 4))
+        .unwrap();
     assert_eq!(revision(), 4);
     let other = fs::metadata(directory.path().join("cache/slot-b")).unwrap();
     assert_eq!(other.len(), 0, "it was appended");
 }
 
 #[test]
-fn a_slot_with_many_deltas_is_written_anew_in_the_other_slot() {
-    let (author, directory) = filled(RECORDS_MAX + 2);
+fn compacts_into_other_slot_after_many_deltas() {
+    let (view_signer, directory) = filled(RECORDS_MAX + 2);
     assert!(directory.path().join("cache/slot-b").exists());
-    let boot = author.boot(directory.path());
-    assert_eq!(boot.held.unwrap().manifest().revision, RECORDS_MAX + 2);
+    let boot = view_signer.boot(directory.path());
+    assert_eq!(boot.view.unwrap().manifest().revision, RECORDS_MAX + 2);
     assert_eq!(boot.alarms, []);
 }
 
 #[test]
-fn killed_at_any_write_an_edge_boots_what_was_active_or_newer() {
+fn crash_during_any_write_boots_active_or_newer() {
     for operations in 0.. {
-        let (author, directory) = filled(2);
-        let mut active = vec![author.view(2, 5, 1000).0.manifest().position()];
-        let (disk, left) = FailingDisk::after(operations);
-        let outcome = run(&author, directory.path(), disk, 2, &mut active);
-        let boot = author.boot(directory.path());
+        let (view_signer, directory) = filled(2);
+        let mut active = vec![view_signer.view(2, 5, 1000).0.manifest().position()];
+        let (disk, remaining) = FailingDisk::after(operations);
+        let outcome = run(&view_signer, directory.path(), disk, 2, &mut active);
+        let boot = view_signer.boot(directory.path());
         assert!(
             boot.is_servable,
             "not servable after {operations} operations"
         );
         assert_eq!(boot.alarms, [], "after {operations} operations");
-        let booted = boot.held.unwrap().manifest().position();
+        let booted = boot.view.unwrap().manifest().position();
         let last = *active.last().unwrap();
         assert!(
             !booted.is_before(&last),
@@ -407,15 +418,15 @@ fn killed_at_any_write_an_edge_boots_what_was_active_or_newer() {
 
         // And it can go on from there.
         run(
-            &author,
+            &view_signer,
             directory.path(),
             Arc::new(FileSystem),
             1,
             &mut Vec::new(),
         )
         .unwrap();
-        assert!(author.boot(directory.path()).is_servable);
-        if outcome.is_ok() && left.load(Ordering::SeqCst) > 0 {
+        assert!(view_signer.boot(directory.path()).is_servable);
+        if outcome.is_ok() && remaining.load(Ordering::SeqCst) > 0 {
             assert!(operations > 20, "the test met only {operations} steps");
             return;
         }
@@ -423,64 +434,66 @@ fn killed_at_any_write_an_edge_boots_what_was_active_or_newer() {
 }
 
 #[test]
-fn killed_at_any_write_of_a_full_copy_an_edge_boots_what_was_active_or_newer() {
+fn crash_during_full_copy_boots_active_or_newer() {
     for operations in 0.. {
-        let (author, directory) = filled(2);
-        let (disk, left) = FailingDisk::after(operations);
-        let (mut cache, boot) = author.open(directory.path(), disk).unwrap();
+        let (view_signer, directory) = filled(2);
+        let (disk, remaining) = FailingDisk::after(operations);
+        let (mut cache, boot) = view_signer.open(directory.path(), disk).unwrap();
         // From an unknown root, as after a full transfer: the other slot is written.
         let preparation = Preparation {
             from: [9; 32],
-            ..author.preparation(None, 9)
+            ..view_signer.preparation(None, 9)
         };
         let stored = cache.store(&preparation);
-        let boot_after = author.boot(directory.path());
+        let boot_after = view_signer.boot(directory.path());
         assert!(boot_after.is_servable);
         assert_eq!(boot_after.alarms, [], "after {operations} operations");
-        let floor = boot.floors.of("DEFAULT/").unwrap();
-        assert!(boot_after.floors.admits("DEFAULT/", &floor));
+        let floor = boot.min_revisions.get("DEFAULT/").unwrap();
+        assert!(boot_after.min_revisions.admits("DEFAULT/", &floor));
         assert!(
             !boot_after
-                .held
+                .view
                 .unwrap()
                 .manifest()
                 .position()
                 .is_before(&floor)
         );
-        if stored.is_ok() && left.load(Ordering::SeqCst) > 0 {
+        if stored.is_ok() && remaining.load(Ordering::SeqCst) > 0 {
             return;
         }
     }
 }
 
-/// Starts an edge on the cache and lets it die.
-fn die(author: &Author, directory: &Path) -> Boot {
-    let (mut cache, boot) = author.open(directory, Arc::new(FileSystem)).unwrap();
+/// Starts an edge on the cache and simulates a crash.
+fn crash(view_signer: &ViewSigner, directory: &Path) -> Boot {
+    let (mut cache, boot) = view_signer.open(directory, Arc::new(FileSystem)).unwrap();
     cache.begin().unwrap();
     boot
 }
 
-/// Revision 2 is proven, revision 3 follows.
-fn on_probation() -> (Author, TempDir) {
-    let (author, directory) = filled(2);
-    let (mut cache, boot) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
+/// Builds a cache in which revision 2 is stable and revision 3 is not yet.
+fn on_probation() -> (ViewSigner, TempDir) {
+    let (view_signer, directory) = filled(2);
+    let (mut cache, boot) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
     cache.begin().unwrap();
-    let proven = boot.held.unwrap().manifest().position();
-    cache.prove("DEFAULT/", &proven).unwrap();
+    let stable = boot.view.unwrap().manifest().position();
+    cache.mark_stable("DEFAULT/", &stable).unwrap();
     let disk = Arc::new(FileSystem);
-    run(&author, directory.path(), disk, 1, &mut Vec::new()).unwrap();
-    (author, directory)
+    run(&view_signer, directory.path(), disk, 1, &mut Vec::new()).unwrap();
+    (view_signer, directory)
 }
 
 #[test]
-fn what_changed_before_an_edge_died_again_and_again_is_left_out_until_it_changes() {
-    let (author, directory) = on_probation();
+fn crash_loop_quarantines_changed_objects() {
+    let (view_signer, directory) = on_probation();
     for _ in 0..2 {
-        let boot = die(&author, directory.path());
-        assert!(boot.withholding.objects.is_empty() && boot.alarms.is_empty());
+        let boot = crash(&view_signer, directory.path());
+        assert!(boot.quarantine.objects.is_empty() && boot.alarms.is_empty());
     }
     let object = |revision| {
-        author
+        view_signer
             .view(revision, 5, 1000)
             .0
             .get("api", "0")
@@ -488,47 +501,55 @@ fn what_changed_before_an_edge_died_again_and_again_is_left_out_until_it_changes
             .unwrap()
     };
     for alarms in [&[AlarmCode::CrashLoop][..], &[]] {
-        let boot = die(&author, directory.path());
+        let boot = crash(&view_signer, directory.path());
         assert_eq!(codes(&boot), alarms);
-        assert_eq!(boot.held.as_ref().unwrap().manifest().revision, 3);
-        let [withheld] = boot.withholding.objects.as_slice() else {
-            panic!("{:?}", boot.withholding)
+        assert_eq!(boot.view.as_ref().unwrap().manifest().revision, 3);
+        let [quarantined] = boot.quarantine.objects.as_slice() else {
+            panic!("{:?}", boot.quarantine)
         };
-        assert_eq!(withheld.id, "0");
-        assert_eq!(withheld.object_hash, tidegate_view::object_hash(&object(3)));
-        assert_eq!(withheld.proven, Some(object(2)));
+        assert_eq!(quarantined.id, "0");
+        assert_eq!(
+            quarantined.object_hash,
+            tidegate_view::object_hash(&object(3))
+        );
+        assert_eq!(quarantined.last_known_good, Some(object(2)));
     }
 
-    // The next version changes it, and is as bad: what ran before is still that of revision 2.
-    let (mut cache, boot) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
-    let proven = boot.held.unwrap().manifest().position();
-    cache.prove("DEFAULT/", &proven).unwrap();
+    // The next version changes the object and also crashes: the last known good content is still
+    // that of revision 2.
+    let (mut cache, boot) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
+    let stable = boot.view.unwrap().manifest().position();
+    cache.mark_stable("DEFAULT/", &stable).unwrap();
     let disk = Arc::new(FileSystem);
-    run(&author, directory.path(), disk, 1, &mut Vec::new()).unwrap();
+    run(&view_signer, directory.path(), disk, 1, &mut Vec::new()).unwrap();
     let boot = (0..3)
-        .map(|_| die(&author, directory.path()))
+        .map(|_| crash(&view_signer, directory.path()))
         .last()
         .unwrap();
     let hash = tidegate_view::object_hash(&object(4));
-    let withheld = boot
-        .withholding
+    let quarantined = boot
+        .quarantine
         .objects
         .iter()
         .find(|one| one.object_hash == hash);
-    assert_eq!(withheld.unwrap().proven, Some(object(2)));
+    assert_eq!(quarantined.unwrap().last_known_good, Some(object(2)));
 }
 
 #[test]
-fn an_edge_that_is_stopped_or_dies_late_has_not_died_of_its_configuration() {
-    let (author, directory) = on_probation();
+fn clean_stop_or_late_crash_is_not_a_crash_loop() {
+    let (view_signer, directory) = on_probation();
     for round in 0..8 {
-        let (mut cache, boot) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
+        let (mut cache, boot) = view_signer
+            .open(directory.path(), Arc::new(FileSystem))
+            .unwrap();
         assert_eq!(boot.alarms, [], "round {round}");
         cache.begin().unwrap();
         if round == 4 {
-            let held = boot.held.unwrap();
+            let cached = boot.view.unwrap();
             cache
-                .prove("DEFAULT/", &held.manifest().position())
+                .mark_stable("DEFAULT/", &cached.manifest().position())
                 .unwrap();
         } else if round < 4 {
             cache.stop().unwrap();
@@ -537,23 +558,26 @@ fn an_edge_that_is_stopped_or_dies_late_has_not_died_of_its_configuration() {
 }
 
 #[test]
-fn without_a_proven_version_nothing_is_run_until_the_next_one() {
-    let (author, directory) = filled(2);
+fn crash_loop_without_stable_version_quarantines_view() {
+    let (view_signer, directory) = filled(2);
     let boot = (0..4)
-        .map(|_| die(&author, directory.path()))
+        .map(|_| crash(&view_signer, directory.path()))
         .last()
         .unwrap();
     assert_eq!(codes(&boot), [AlarmCode::CrashLoop]);
-    assert_eq!(boot.withholding.whole, boot.held.map(|held| held.root()));
+    assert_eq!(
+        boot.quarantine.whole_view,
+        boot.view.map(|held| held.root())
+    );
 }
 
 #[test]
 fn an_older_copy_of_the_cache_is_not_served() {
-    let (author, directory) = filled(2);
+    let (view_signer, directory) = filled(2);
     let slot = directory.path().join("cache/slot-a");
     let old = fs::read(&slot).unwrap();
     run(
-        &author,
+        &view_signer,
         directory.path(),
         Arc::new(FileSystem),
         2,
@@ -561,24 +585,26 @@ fn an_older_copy_of_the_cache_is_not_served() {
     )
     .unwrap();
     fs::write(&slot, old).unwrap();
-    let boot = author.boot(directory.path());
+    let boot = view_signer.boot(directory.path());
     assert!(!boot.is_servable);
     assert_eq!(codes(&boot), [AlarmCode::Cache]);
     assert_eq!(
-        boot.held.unwrap().manifest().revision,
+        boot.view.unwrap().manifest().revision,
         2,
         "still a base for a delta"
     );
 }
 
 #[test]
-fn a_damaged_newer_slot_that_was_never_active_falls_back_to_the_other() {
-    let (author, directory) = filled(2);
-    let (mut cache, _) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
+fn corrupt_inactive_slot_falls_back_to_other() {
+    let (view_signer, directory) = filled(2);
+    let (mut cache, _) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
     cache
         .store(&Preparation {
             from: [9; 32],
-            ..author.preparation(None, 9)
+            ..view_signer.preparation(None, 9)
         })
         .unwrap();
     let slot = directory.path().join("cache/slot-b");
@@ -586,47 +612,52 @@ fn a_damaged_newer_slot_that_was_never_active_falls_back_to_the_other() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(&slot, bytes).unwrap();
-    let boot = author.boot(directory.path());
+    let boot = view_signer.boot(directory.path());
     assert!(boot.is_servable);
     assert_eq!(codes(&boot), [AlarmCode::Cache]);
-    assert_eq!(boot.held.unwrap().manifest().revision, 2);
+    assert_eq!(boot.view.unwrap().manifest().revision, 2);
 }
 
 #[test]
 fn an_edge_whose_tags_have_changed_starts_with_its_new_view() {
-    let (mut author, directory) = filled(5);
-    author.view_id = "DEFAULT/eu";
-    let (mut cache, mut boot) = author.open(directory.path(), Arc::new(FileSystem)).unwrap();
-    // Nothing of what it is entitled to has changed for a while.
-    let preparation = author.preparation(None, 3);
+    let (mut view_signer, directory) = filled(5);
+    view_signer.view_id = "DEFAULT/eu";
+    let (mut cache, mut boot) = view_signer
+        .open(directory.path(), Arc::new(FileSystem))
+        .unwrap();
+    // The objects of the new view have not changed for a while.
+    let preparation = view_signer.preparation(None, 3);
     cache.store(&preparation).unwrap();
-    let still_the_old = author.boot(directory.path()).held.unwrap();
+    let still_the_old = view_signer.boot(directory.path()).view.unwrap();
     assert_eq!(still_the_old.manifest().view_id, "DEFAULT/");
     let position = preparation.view.manifest().position();
-    boot.floors.raise(author.view_id, position);
-    cache.raise_floor(&boot.floors).unwrap();
-    let boot = author.boot(directory.path());
+    boot.min_revisions.raise(view_signer.view_id, position);
+    cache.raise_floor(&boot.min_revisions).unwrap();
+    let boot = view_signer.boot(directory.path());
     assert!(boot.is_servable);
-    assert_eq!(boot.held.unwrap().manifest().view_id, "DEFAULT/eu");
+    assert_eq!(boot.view.unwrap().manifest().view_id, "DEFAULT/eu");
 }
 
 #[test]
-fn a_removed_floor_is_an_alarm() {
-    let (author, directory) = filled(2);
+fn missing_floor_raises_alarm() {
+    let (view_signer, directory) = filled(2);
     fs::remove_file(directory.path().join("cache/floor")).unwrap();
-    assert_eq!(codes(&author.boot(directory.path())), [AlarmCode::Floor]);
+    assert_eq!(
+        codes(&view_signer.boot(directory.path())),
+        [AlarmCode::Floor]
+    );
 }
 
 #[test]
-fn another_root_of_trust_gets_nothing_from_the_cache() {
+fn rejects_cache_of_other_trust_root() {
     let (_, directory) = filled(2);
-    let boot = Author::new().boot(directory.path());
-    assert!(boot.held.is_none() && !boot.is_servable);
+    let boot = ViewSigner::new().boot(directory.path());
+    assert!(boot.view.is_none() && !boot.is_servable);
     assert_eq!(codes(&boot), [AlarmCode::Keyset]);
 }
 
 #[test]
-fn nothing_of_the_content_is_readable_on_disk() {
+fn content_is_encrypted_on_disk() {
     let (_, directory) = filled(3);
     for entry in fs::read_dir(directory.path().join("cache")).unwrap() {
         let bytes = fs::read(entry.unwrap().path()).unwrap();
@@ -641,26 +672,26 @@ fn nothing_of_the_content_is_readable_on_disk() {
     }
 }
 
-/// Stores and activates a revision as the sync client does: it goes on whatever fails.
+/// Stores and activates a revision as the sync client does, ignoring failures.
 fn activate(writer: &mut CacheWriter, preparation: &Preparation) {
-    let mut floors = Floors::default();
-    floors.raise("DEFAULT/", preparation.view.manifest().position());
+    let mut min_revisions = MinRevisions::default();
+    min_revisions.raise("DEFAULT/", preparation.view.manifest().position());
     let _ = writer.store_view(preparation.clone());
-    let _ = writer.write(Part::Floor, move |cache| cache.raise_floor(&floors));
+    let _ = writer.write(Part::Floor, move |cache| cache.raise_floor(&min_revisions));
 }
 
 #[test]
-fn a_retry_completes_the_cache_wherever_its_writes_began_to_fail() {
+fn retry_completes_cache_after_any_failed_write() {
     for operations in 0.. {
-        let (author, directory) = (Author::new(), TempDir::new().unwrap());
-        let (disk, left) = FailingDisk::after(operations);
-        let mut writer = CacheWriter::new(author.open(directory.path(), disk).unwrap().0);
-        let chain = author.chain.clone();
-        let _ = writer.write(Part::Keysets, move |cache| cache.keep_keysets(&chain));
-        let _ = writer.write(Part::Pepper, |cache| cache.keep_pepper(b"pepper"));
-        let _ = writer.write(Part::PropertyKey, |cache| cache.keep_property_key(b"key"));
-        let first = author.preparation(None, 1);
-        let second = author.preparation(Some(&first.view), 2);
+        let (view_signer, directory) = (ViewSigner::new(), TempDir::new().unwrap());
+        let (disk, remaining) = FailingDisk::after(operations);
+        let mut writer = CacheWriter::new(view_signer.open(directory.path(), disk).unwrap().0);
+        let chain = view_signer.chain.clone();
+        let _ = writer.write(Part::Keysets, move |cache| cache.store_keysets(&chain));
+        let _ = writer.write(Part::Pepper, |cache| cache.store_pepper(b"pepper"));
+        let _ = writer.write(Part::PropertyKey, |cache| cache.store_property_key(b"key"));
+        let first = view_signer.preparation(None, 1);
+        let second = view_signer.preparation(Some(&first.view), 2);
         activate(&mut writer, &first);
         activate(&mut writer, &second);
         if !writer.has_pending() {
@@ -668,53 +699,53 @@ fn a_retry_completes_the_cache_wherever_its_writes_began_to_fail() {
             return;
         }
         assert!(writer.retry().is_err() && writer.has_pending());
-        left.store(usize::MAX, Ordering::SeqCst);
+        remaining.store(usize::MAX, Ordering::SeqCst);
         writer.retry().unwrap();
         assert!(!writer.has_pending());
-        let boot = author.boot(directory.path());
+        let boot = view_signer.boot(directory.path());
         assert!(boot.is_servable, "after {operations}: {:?}", boot.alarms);
-        assert_eq!(boot.held.unwrap().root(), second.view.root());
+        assert_eq!(boot.view.unwrap().root(), second.view.root());
         assert_eq!(boot.pepper.expose(), b"pepper", "after {operations}");
         assert_eq!(boot.property_key.expose(), b"key", "after {operations}");
     }
 }
 
 #[test]
-fn a_pending_view_is_written_when_its_successor_is_taken_back() {
+fn writes_pending_view_after_successor_rollback() {
     for successor_operations in [0, usize::MAX] {
-        let (author, directory) = filled(1);
-        let (disk, left) = FailingDisk::after(0);
-        let (cache, boot) = author.open(directory.path(), disk).unwrap();
+        let (view_signer, directory) = filled(1);
+        let (disk, remaining) = FailingDisk::after(0);
+        let (cache, boot) = view_signer.open(directory.path(), disk).unwrap();
         let mut writer = CacheWriter::new(cache);
-        let second = author.preparation(boot.held.as_deref(), 2);
+        let second = view_signer.preparation(boot.view.as_deref(), 2);
         activate(&mut writer, &second);
-        left.store(successor_operations, Ordering::SeqCst);
-        let _ = writer.store_view(author.preparation(Some(&second.view), 3));
-        let _ = writer.take_back();
-        left.store(usize::MAX, Ordering::SeqCst);
+        remaining.store(successor_operations, Ordering::SeqCst);
+        let _ = writer.store_view(view_signer.preparation(Some(&second.view), 3));
+        let _ = writer.roll_back();
+        remaining.store(usize::MAX, Ordering::SeqCst);
         writer.retry().unwrap();
-        let boot = author.boot(directory.path());
+        let boot = view_signer.boot(directory.path());
         assert!(boot.is_servable, "{:?}", boot.alarms);
-        assert_eq!(boot.held.unwrap().root(), second.view.root());
+        assert_eq!(boot.view.unwrap().root(), second.view.root());
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_key_that_others_may_read_is_refused() {
+fn rejects_world_readable_key() {
     use std::os::unix::fs::PermissionsExt as _;
-    let (author, directory) = filled(1);
+    let (view_signer, directory) = filled(1);
     let key = directory.path().join("cache.key");
     assert_eq!(
         fs::metadata(&key).unwrap().permissions().mode() & 0o777,
         0o600
     );
     fs::set_permissions(&key, fs::Permissions::from_mode(0o644)).unwrap();
-    let refused = author
+    let rejected = view_signer
         .open(directory.path(), Arc::new(FileSystem))
         .unwrap_err();
     assert!(matches!(
-        refused,
+        rejected,
         OpenError::Key(KeyStoreError::TooOpen { .. })
     ));
 }
@@ -722,7 +753,7 @@ fn a_key_that_others_may_read_is_refused() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// A changed byte anywhere: what boots is exactly what was stored, or nothing is served.
+    /// With a bit flipped anywhere, the edge boots exactly what was stored or serves nothing.
     #[test]
     fn a_flipped_byte_is_never_served(
         file in prop_oneof![Just("slot-a"), Just("floor"), Just("secrets"), Just("current")],
@@ -737,7 +768,7 @@ proptest! {
         fs::write(&path, &bytes).unwrap();
         let boot = author.boot(directory.path());
         if boot.is_servable {
-            let held = boot.held.unwrap();
+            let held = boot.view.unwrap();
             prop_assert_eq!(held.manifest().revision, 3);
             prop_assert_eq!(held.root(), author.view(3, 5, 1000).0.root());
         } else {
@@ -745,7 +776,8 @@ proptest! {
         }
     }
 
-    /// A slot cut off anywhere is never served as something older than what was active.
+    /// A slot truncated anywhere never causes a revision older than the last active one to be
+    /// served.
     #[test]
     fn a_truncated_slot_is_never_served(place in any::<prop::sample::Index>()) {
         let (author, directory) = filled(3);

@@ -15,7 +15,7 @@ pub(crate) enum Part {
     Pepper,
     PropertyKey,
     View,
-    Spares,
+    LastKnownGood,
     Floor,
     Probation,
 }
@@ -26,7 +26,8 @@ type Write = Box<dyn Fn(&mut Cache) -> Result<(), StoreError> + Send>;
 pub(crate) struct CacheWriter {
     cache: Cache,
     pending: BTreeMap<Part, Write>,
-    /// The pending view that the newest one superseded; it is pending again if that one is taken back.
+    /// The pending view that the newest one superseded; it becomes pending again if the newest is
+    /// rolled back.
     superseded_view: Option<Write>,
 }
 
@@ -68,11 +69,11 @@ impl CacheWriter {
         self.write(Part::View, move |cache| cache.store(&preparation))
     }
 
-    /// Takes back the view stored last, whether or not it reached the disk.
-    pub(crate) fn take_back(&mut self) -> Result<(), StoreError> {
+    /// Rolls back the last stored view, whether or not it reached the disk.
+    pub(crate) fn roll_back(&mut self) -> Result<(), StoreError> {
         let previous = self.superseded_view.take();
         self.write(Part::View, move |cache| {
-            cache.take_back()?;
+            cache.roll_back()?;
             previous.as_ref().map_or(Ok(()), |store| store(cache))
         })
     }

@@ -9,7 +9,7 @@ use super::key_pair::DIRECTORY_MAX;
 /// Why certificates cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificateError {
-    #[error("{path} cannot be read")]
+    #[error("cannot read {path}")]
     Unreadable {
         path: PathBuf,
         #[source]
@@ -21,7 +21,7 @@ pub(crate) enum CertificateError {
         #[source]
         source: rustls_pki_types::pem::Error,
     },
-    #[error("{path}: certificate and key do not fit together")]
+    #[error("{path}: certificate and key do not match")]
     Mismatch {
         path: PathBuf,
         #[source]
@@ -29,8 +29,8 @@ pub(crate) enum CertificateError {
     },
     #[error("{0} has more than {DIRECTORY_MAX} certificates")]
     TooMany(PathBuf),
-    #[error("an authority of clients cannot be used")]
-    Authority(#[from] rustls::Error),
-    #[error("certificates of clients cannot be checked")]
+    #[error("invalid client CA certificate")]
+    ClientCa(#[from] rustls::Error),
+    #[error("cannot build the client certificate verifier")]
     ClientVerifier(#[from] VerifierBuilderError),
 }

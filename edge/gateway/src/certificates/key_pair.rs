@@ -7,7 +7,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 
 use super::error::CertificateError;
 
-/// Most certificates of a directory: all of them are read every second.
+/// Maximum number of certificates in a directory; all of them are read every second.
 pub(super) const DIRECTORY_MAX: usize = 256;
 
 /// A file with its content.
@@ -20,7 +20,7 @@ pub(super) struct PemFile {
 impl PemFile {
     pub(super) fn read(path: &Path) -> Result<Self, CertificateError> {
         let content = std::fs::read(path).map_err(unreadable(path))?;
-        // Not decoded as text: the remarks around PEM blocks may be in any code page.
+        // Not decoded as text: comments around PEM blocks may be in any code page.
         let content = tidegate_model::text::to_utf8(&content);
         Ok(Self {
             path: path.to_owned(),

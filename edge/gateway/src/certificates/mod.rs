@@ -1,5 +1,5 @@
-//! The certificates that clients are shown and asked for. Their files are read again when they change, so that a
-//! renewal needs no restart.
+//! Server certificates and client CAs of the listeners. The files are reloaded when they change, so
+//! that renewal needs no restart.
 
 mod error;
 mod key_pair;

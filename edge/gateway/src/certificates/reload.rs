@@ -15,8 +15,8 @@ use super::{
 };
 use crate::config::{ClientAuth, Tls};
 
-/// How often the files are looked at; they are small.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Interval at which the files are polled; they are small.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The certificates of an edge, as its listeners use them.
 #[derive(Debug)]
@@ -26,12 +26,13 @@ pub(crate) struct Certificates {
     pub(crate) listeners: ListenerTls,
 }
 
-/// What the files hold. Compared as a whole: times of files say little where they are links or restored.
+/// Contents of the files. Compared in full, because modification times are unreliable for symlinks
+/// and restored files.
 #[derive(PartialEq, Eq)]
 struct Content {
     default: KeyPair,
     others: Vec<KeyPair>,
-    client_authorities: Option<PemFile>,
+    client_cas: Option<PemFile>,
 }
 
 impl std::fmt::Debug for Content {
@@ -55,13 +56,13 @@ impl Certificates {
         })
     }
 
-    /// Shows new connections what the files hold from now on. What cannot be used changes nothing: a certificate may
-    /// have been written and its key not yet.
-    pub(crate) async fn follow(mut self) {
-        let mut refused = None;
+    /// Reloads the files on change, for new connections. Unusable files are ignored: a certificate
+    /// may have been written before its key.
+    pub(crate) async fn watch_files(mut self) {
+        let mut rejected = None;
         let mut is_unreadable = false;
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             let files = self.files.clone();
             let reading = tokio::task::spawn_blocking(move || Content::read(&files));
             let Ok(read) = reading.await else {
@@ -72,23 +73,23 @@ impl Certificates {
                 Ok(content) => content,
                 Err(_) if was_unreadable => continue,
                 Err(error) => {
-                    tracing::warn!(%error, "certificates cannot be read, the old ones stay");
+                    tracing::warn!(%error, "cannot read certificates; keeping the current ones");
                     continue;
                 }
             };
-            if content == self.content || refused.as_ref() == Some(&content) {
+            if content == self.content || rejected.as_ref() == Some(&content) {
                 continue;
             }
             match content.compile(&self.files) {
                 Ok(material) => {
                     self.listeners.replace(material);
                     self.content = content;
-                    refused = None;
+                    rejected = None;
                     tracing::info!("certificates replaced");
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "new certificates cannot be used, the old ones stay");
-                    refused = Some(content);
+                    tracing::warn!(%error, "new certificates are invalid; keeping the current ones");
+                    rejected = Some(content);
                 }
             }
         }
@@ -98,14 +99,11 @@ impl Certificates {
 impl Content {
     fn read(tls: &Tls) -> Result<Self, CertificateError> {
         let others = tls.directory.as_deref().map(KeyPair::read_directory);
-        let authorities = tls
-            .client_auth
-            .authorities()
-            .map(|path| PemFile::read(path));
+        let authorities = tls.client_auth.ca_file().map(|path| PemFile::read(path));
         Ok(Self {
             default: KeyPair::read(&tls.certificate, &tls.key)?,
             others: others.transpose()?.unwrap_or_default(),
-            client_authorities: authorities.transpose()?,
+            client_cas: authorities.transpose()?,
         })
     }
 
@@ -119,12 +117,12 @@ impl Content {
         })
     }
 
-    /// The verifier of certificates that the authorities of clients have issued, if there are any.
+    /// Returns the verifier for certificates issued by the client CAs, if any are configured.
     fn authorities(
         &self,
         client_auth: &ClientAuth,
     ) -> Result<Option<Arc<dyn ClientCertVerifier>>, CertificateError> {
-        let Some(authorities) = &self.client_authorities else {
+        let Some(authorities) = &self.client_cas else {
             return Ok(None);
         };
         let mut roots = RootCertStore::empty();

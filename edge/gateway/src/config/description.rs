@@ -1,4 +1,4 @@
-//! What `--check-config` prints: the settings in effect, as a file that can be used again.
+//! Output of `--check-config`: the effective settings, as a reusable configuration file.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use tidegate_edge_transport::server::Limits;
 use super::{
     RawConfig, kafka,
     listen::{HTTP, TECHNICAL},
-    load::{COUNTERS, DATA_DIR, DRAIN_TIMEOUT, PROBATION, available_workers, names_pem},
+    load::{COUNTERS_DEFAULT, DATA_DIR, DRAIN_TIMEOUT, PROBATION, available_workers, is_pem_path},
     settings::is_bundle,
 };
 
-/// Describes settings as TOML. Of secrets there are only the names, in comments.
+/// Renders settings as TOML. Secrets appear only by name, in comments.
 pub(super) fn describe(settings: RawConfig) -> Result<String, serde_json::Error> {
     let workers = settings.workers.unwrap_or_else(available_workers);
     // Strings, numbers and booleans of JSON are TOML as well.
@@ -29,7 +29,7 @@ pub(super) fn describe(settings: RawConfig) -> Result<String, serde_json::Error>
     if let Some(policies) = policies.as_object() {
         text += "\n[policy-settings]\n";
         for (name, value) in policies {
-            let is_secret = !value.as_str().is_some_and(names_pem);
+            let is_secret = !value.as_str().is_some_and(is_pem_path);
             text += &line(&Value::from(name.as_str()).to_string(), value, is_secret);
         }
     }
@@ -44,18 +44,18 @@ fn line(name: &str, value: &Value, is_secret: bool) -> String {
     }
 }
 
-/// Whether a setting is a secret itself, not the name of a file with one.
+/// Returns true if a setting is an inline secret rather than a file path.
 fn is_secret(name: &str, value: &Value) -> bool {
     let text = value.as_str().unwrap_or_default();
     match name {
         "join" => is_bundle(text),
-        // With a user, perhaps with a password.
+        // The URL has a user name, and perhaps a password.
         "rate-limit-redis" | "system-proxy" => text.contains('@'),
         _ => false,
     }
 }
 
-/// What is in effect where nothing is set. What is left out has no value then.
+/// Returns the default settings. Omitted settings have no default.
 fn defaults(workers: usize) -> RawConfig {
     let (requests, connections) = (GatewaySettings::default(), Limits::default());
     let time = |time| Some(humantime::format_duration(time).to_string());
@@ -77,7 +77,7 @@ fn defaults(workers: usize) -> RawConfig {
         content_max: Some(requests.content_bytes_max),
         connections_max: Some(connections.connections_max.saturating_mul(workers)),
         rate_limit_store: text("control-plane"),
-        rate_limit_counters: Some(COUNTERS),
+        rate_limit_counters: Some(COUNTERS_DEFAULT),
         access_log: text("off"),
         access_log_share: Some(1.0),
         drain_delay: time(Duration::ZERO),

@@ -29,7 +29,7 @@ pub(crate) enum ConfigError {
         #[source]
         source: SettingsError,
     },
-    #[error("the settings cannot be written as text")]
+    #[error("cannot serialise the settings")]
     Describe(#[from] serde_json::Error),
     #[error("--{name}")]
     Forwarding {
@@ -37,7 +37,7 @@ pub(crate) enum ConfigError {
         #[source]
         source: ForwardingError,
     },
-    #[error("names of Kafka clients")]
+    #[error("invalid Kafka host name pattern")]
     KafkaNames(#[from] NamingError),
     #[error("--join")]
     Join(#[from] InvalidBundle),

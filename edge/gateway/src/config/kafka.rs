@@ -1,8 +1,8 @@
-//! Where Kafka clients connect, and what they call APIs and brokers.
+//! Kafka listener settings and the advertised host names of APIs and brokers.
 
 use std::{net::SocketAddr, time::Duration};
 
-use tidegate_edge_kafka::{Front, KafkaLimits, Naming};
+use tidegate_edge_kafka::{AdvertisedListeners, KafkaLimits, Naming};
 
 use super::{
     RawConfig, Server,
@@ -11,27 +11,27 @@ use super::{
     load::duration,
 };
 
-/// What clients call an API and a broker unless told otherwise.
+/// Default host name patterns of an API and a broker.
 pub(super) const API_NAME: &str = "{host}";
 pub(super) const BROKER_NAME: &str = "broker-{id}-{host}";
 
-/// Where Kafka clients connect, and what they call the APIs.
+/// Kafka listener settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct KafkaListen {
-    /// For those with TLS.
+    /// Address of the TLS listener.
     pub(crate) tls: Option<SocketAddr>,
-    pub(crate) front: Front,
-    /// The host that those without TLS are told.
+    pub(crate) advertised: AdvertisedListeners,
+    /// Host advertised to plaintext clients.
     pub(crate) plain_host: Option<String>,
-    /// Time after which clients have to authenticate again.
+    /// Time after which clients must re-authenticate.
     pub(crate) session_lifetime: Option<Duration>,
-    /// Time for which connections go on under old rules.
-    pub(crate) keep_time: Duration,
+    /// Grace period for which connections keep their old configuration after a deployment.
+    pub(crate) config_grace_period: Duration,
     pub(crate) connections_max: usize,
 }
 
 impl KafkaListen {
-    /// Checks the settings; `server` is for clients with TLS.
+    /// Validates the settings; `server` is the TLS listener.
     pub(super) fn read(raw: &RawConfig, server: Option<Server>) -> Result<Self, ConfigError> {
         let plain = raw.kafka_plain.as_deref();
         let domain = raw
@@ -39,8 +39,8 @@ impl KafkaListen {
             .as_deref()
             .map(|domain| format!(".{domain}"));
         let domain = domain.unwrap_or_default();
-        let pattern = |given: &Option<String>, usual: &str| {
-            let pattern = given.as_deref().unwrap_or(usual);
+        let pattern = |configured: &Option<String>, default: &str| {
+            let pattern = configured.as_deref().unwrap_or(default);
             format!("{pattern}{domain}")
         };
         let (api, broker) = (
@@ -53,21 +53,22 @@ impl KafkaListen {
         }
         Ok(Self {
             tls: server.as_ref().map(|server| server.address),
-            front: Front {
-                has_names: server.is_some(),
+            advertised: AdvertisedListeners {
+                has_tls: server.is_some(),
                 id: server.map_or_else(|| "kafka".to_owned(), |server| server.id),
                 naming: Naming::new(&api, &broker)?,
                 plain: plain.map(|text| address("kafka-plain", text)).transpose()?,
             },
             plain_host: raw.kafka_plain_host.clone(),
             session_lifetime: duration("kafka-session", raw.kafka_session.as_deref())?,
-            keep_time: duration("kafka-keep", raw.kafka_keep.as_deref())?.unwrap_or_default(),
+            config_grace_period: duration("kafka-keep", raw.kafka_keep.as_deref())?
+                .unwrap_or_default(),
             connections_max: connections_max.unwrap_or(KafkaLimits::default().connections_max),
         })
     }
 
     /// Whether any Kafka client can connect.
-    pub(crate) fn is_open(&self) -> bool {
-        self.tls.is_some() || self.front.plain.is_some()
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.tls.is_some() || self.advertised.plain.is_some()
     }
 }

@@ -1,4 +1,4 @@
-//! Where clients, operators and other edges connect.
+//! Listener settings for clients, operators and relayed edges.
 
 use std::{collections::BTreeSet, net::SocketAddr, path::PathBuf};
 
@@ -9,10 +9,10 @@ use super::{
     load::check_id,
 };
 
-/// Ports of the contract; clients come from anywhere, operators from this machine.
+/// Default addresses: clients connect from anywhere, operators from localhost.
 pub(super) const HTTP: &str = "0.0.0.0:8082";
 pub(super) const TECHNICAL: &str = "127.0.0.1:18082";
-/// TCP listeners of one edge.
+/// Maximum number of TCP listeners.
 const TCP_MAX: usize = 32;
 
 /// Where this edge listens.
@@ -23,19 +23,19 @@ pub(crate) struct Listen {
     /// Empty without TCP APIs.
     pub(crate) tcp: Vec<Server>,
     pub(crate) kafka: KafkaListen,
-    /// Ids of servers behind load balancers that use the PROXY protocol.
+    /// IDs of servers behind load balancers that use the PROXY protocol.
     pub(crate) behind_balancers: BTreeSet<String>,
-    /// Certificates of `https`, `tcp` and `kafka`; there if one of them is.
+    /// Certificates of `https`, `tcp` and `kafka`; set if any of them is configured.
     pub(crate) tls: Option<Tls>,
     pub(crate) technical: SocketAddr,
-    /// Edges that follow through this one.
+    /// Relay listener for downstream edges.
     pub(crate) relay: Option<SocketAddr>,
 }
 
 /// A listener for clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Server {
-    /// What `servers` of a listener in a definition calls it.
+    /// ID by which the `servers` of a listener in a definition refer to it.
     pub(crate) id: String,
     pub(crate) address: SocketAddr,
 }
@@ -45,25 +45,26 @@ pub(crate) struct Server {
 pub(crate) struct Tls {
     pub(crate) certificate: PathBuf,
     pub(crate) key: PathBuf,
-    /// Has more certificates, which are chosen by SNI.
+    /// Directory of additional certificates, selected by SNI.
     pub(crate) directory: Option<PathBuf>,
     pub(crate) client_auth: ClientAuth,
 }
 
-/// Whether HTTPS clients show certificates, and whose.
+/// Client certificate mode of HTTPS listeners.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ClientAuth {
-    /// They are not asked.
+    /// No certificate is requested.
     None,
-    /// They are asked; one that shows a certificate shows one of these authorities or of a subscription.
+    /// A certificate is optional; if presented, it must be issued by these CAs or belong to a
+    /// subscription.
     Request(Option<PathBuf>),
-    /// Without a certificate of these authorities or of a subscription there is no connection.
+    /// A certificate issued by these CAs or belonging to a subscription is required.
     Required(PathBuf),
 }
 
 impl ClientAuth {
-    /// The file with the authorities of clients, if they are asked.
-    pub(crate) fn authorities(&self) -> Option<&PathBuf> {
+    /// Returns the client CA file, if there is one.
+    pub(crate) fn ca_file(&self) -> Option<&PathBuf> {
         match self {
             Self::None => None,
             Self::Request(path) => path.as_ref(),
@@ -86,13 +87,13 @@ pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
     let kafka = kafka.map(|text| server("kafka", text)).transpose()?;
     let servers = [&http].into_iter().chain(&https).chain(&tcp);
     check_ids(servers.chain(&kafka))?;
-    let needed = |file: &Option<PathBuf>, name| file.clone().ok_or(ConfigError::Missing(name));
+    let required = |file: &Option<PathBuf>, name| file.clone().ok_or(ConfigError::Missing(name));
     let tls = if https.is_none() && tcp.is_empty() && kafka.is_none() {
         None
     } else {
         Some(Tls {
-            certificate: needed(&raw.tls_cert, "tls-cert")?,
-            key: needed(&raw.tls_key, "tls-key")?,
+            certificate: required(&raw.tls_cert, "tls-cert")?,
+            key: required(&raw.tls_key, "tls-key")?,
             directory: raw.tls_cert_dir.clone(),
             client_auth: client_auth(raw.tls_client_auth.as_deref(), raw.tls_client_ca.clone())?,
         })
@@ -107,7 +108,7 @@ pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
     let kafka = KafkaListen::read(raw, kafka)?;
     let servers = [&http].into_iter().chain(&https).chain(&tcp);
     let ids = servers.map(|server| &server.id);
-    let ids = ids.chain(kafka.is_open().then_some(&kafka.front.id));
+    let ids = ids.chain(kafka.is_enabled().then_some(&kafka.advertised.id));
     let behind_balancers = behind_balancers(raw, ids)?;
     Ok(Listen {
         behind_balancers,
@@ -121,7 +122,7 @@ pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
     })
 }
 
-/// `ADDR`, or `ID=ADDR`; without an id the server is called like its setting.
+/// Parses `ADDR` or `ID=ADDR`; the ID defaults to the name of the setting.
 fn server(name: &'static str, text: &str) -> Result<Server, ConfigError> {
     let (id, text) = match text.split_once('=') {
         None => (name.to_owned(), text),
@@ -131,7 +132,7 @@ fn server(name: &'static str, text: &str) -> Result<Server, ConfigError> {
     Ok(Server { id, address })
 }
 
-/// Without an id the first is `tcp`, the others `tcp-2` and so on.
+/// Parses the TCP listeners; IDs default to `tcp`, `tcp-2` and so on.
 fn tcp_servers(text: Option<&str>) -> Result<Vec<Server>, ConfigError> {
     let texts = text.unwrap_or_default().split(',').map(str::trim);
     let texts: Vec<&str> = texts.filter(|text| !text.is_empty()).collect();
@@ -149,7 +150,7 @@ fn tcp_servers(text: Option<&str>) -> Result<Vec<Server>, ConfigError> {
     servers.collect()
 }
 
-/// A definition must not mean two servers by one id.
+/// Checks that server IDs are unique, since definitions refer to servers by ID.
 fn check_ids<'s>(servers: impl Iterator<Item = &'s Server>) -> Result<(), ConfigError> {
     let mut seen = BTreeSet::new();
     for server in servers {

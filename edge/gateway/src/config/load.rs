@@ -9,11 +9,11 @@ use std::{
 };
 
 use tidegate_edge_core::{
-    access_log::{AccessLogTarget, Share},
+    access_log::{AccessLogTarget, SampleRate},
     outbound::OutboundSettings,
-    plan::KeyPlace,
+    plan::ApiKeyLocation,
 };
-use tidegate_edge_http::forwarding::Forwarding;
+use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::upstream::{AddressRule, ProxyOptions};
 use tidegate_identity::is_edge_name;
 use tidegate_input::{parse_settings, read_text};
@@ -28,19 +28,21 @@ use super::{
 };
 
 pub(super) const DATA_DIR: &str = "tidegate-edge";
-/// Longer than the default request timeout of upstreams would keep a deployment waiting.
+/// Default drain timeout. Anything longer than the default upstream request timeout would delay
+/// deployments.
 pub(super) const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
-/// With less, no browser gets through.
-const HEAD_BYTES_LEAST: u32 = 1024;
-/// A configuration that ends the process does so when it is compiled or meets its first requests.
+/// Minimum request head limit; browsers' requests would not fit in less.
+const HEAD_BYTES_MIN: u32 = 1024;
+/// Default probation period. A configuration that crashes the process does so when it is compiled
+/// or on its first requests.
 pub(super) const PROBATION: Duration = Duration::from_secs(60);
-/// More threads than any machine this runs on has cores.
+/// Maximum number of workers; more than any target machine has cores.
 const WORKERS_MAX: usize = 1024;
-/// Counters of shared limits that an edge keeps unless told otherwise, and what it can be told: with the most it may need
-/// 20 GB.
-pub(super) const COUNTERS: usize = 262_144;
+/// Default number of shared rate-limit counters per edge, and its bounds; the maximum may need 20
+/// GB.
+pub(super) const COUNTERS_DEFAULT: usize = 262_144;
 const COUNTERS_BOUNDS: RangeInclusive<usize> = 1024..=16_777_216;
-/// Control-plane addresses one edge tries.
+/// Maximum number of control-plane addresses.
 pub(crate) const CONTROL_MAX: usize = 32;
 
 /// Settings with comma-separated values, which a file may write as arrays.
@@ -54,8 +56,8 @@ pub(super) const LISTS: &[&str] = &[
     "via",
 ];
 
-/// Setting for policies that is safe only where the proxies are known that write this field.
-pub(super) const CERTIFICATE_FIELD: &str = "http.ssl.clientAuthHeader.name";
+/// Policy setting that is safe only if the proxies that set this header are listed as trusted.
+pub(super) const CLIENT_CERT_HEADER_SETTING: &str = "http.ssl.clientAuthHeader.name";
 
 impl Config {
     /// Merges flags and variables with a file and checks the result.
@@ -63,7 +65,7 @@ impl Config {
         Self::check(merge(flags, file)?)
     }
 
-    /// Checks the same and gives the settings in effect as TOML, without secrets.
+    /// Validates as `load` does and returns the effective settings as TOML, without secrets.
     pub(crate) fn describe(flags: RawConfig, file: Option<&Path>) -> Result<String, ConfigError> {
         let raw = merge(flags, file)?;
         Self::check(raw.clone())?;
@@ -110,7 +112,7 @@ impl Config {
             },
             listen,
             workers,
-            keys: KeyPlace::from_settings(policy_settings.expose())
+            keys: ApiKeyLocation::from_settings(policy_settings.expose())
                 .map_err(|name| invalid("policy.api-key.header", &name, "a header name"))?,
             counters,
             policy_settings,
@@ -145,7 +147,7 @@ fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError
     })?))
 }
 
-/// The URL may hold a password, so that an error does not repeat it.
+/// Parses the counter store. The URL may contain a password, so errors do not echo it.
 fn counter_store(store: Option<&str>, redis: Option<String>) -> Result<CounterStore, ConfigError> {
     match (store.unwrap_or("control-plane"), redis) {
         ("control-plane", None) => Ok(CounterStore::ControlPlane),
@@ -164,7 +166,7 @@ fn counter_store(store: Option<&str>, redis: Option<String>) -> Result<CounterSt
 }
 
 fn counters_max(count: Option<usize>) -> Result<usize, ConfigError> {
-    let count = count.unwrap_or(COUNTERS);
+    let count = count.unwrap_or(COUNTERS_DEFAULT);
     if COUNTERS_BOUNDS.contains(&count) {
         return Ok(count);
     }
@@ -180,39 +182,39 @@ fn access_log(target: Option<&str>) -> Option<AccessLogTarget> {
     }
 }
 
-fn access_log_share(share: Option<f64>) -> Result<Share, ConfigError> {
+fn access_log_share(share: Option<f64>) -> Result<SampleRate, ConfigError> {
     let Some(share) = share else {
-        return Ok(Share::ALL);
+        return Ok(SampleRate::ALL);
     };
     let expected = "a number from 0 to 1";
-    Share::new(share).ok_or_else(|| invalid("access-log-share", &share.to_string(), expected))
+    SampleRate::new(share).ok_or_else(|| invalid("access-log-share", &share.to_string(), expected))
 }
 
 pub(super) fn available_workers() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// Replaces the paths of PEM files by what is in them, so that no request reads a file.
+/// Replaces paths of PEM files with their contents, so that no request reads a file.
 fn policy_settings(
     mut settings: BTreeMap<String, String>,
 ) -> Result<Secret<Arc<BTreeMap<String, String>>>, ConfigError> {
     for value in settings.values_mut() {
-        if names_pem(value) {
+        if is_pem_path(value) {
             *value = read("policy-settings", Path::new(value))?;
         }
     }
     Ok(Secret::new(Arc::new(settings)))
 }
 
-/// Whether a setting of policies is the path of a PEM file.
-pub(super) fn names_pem(value: &str) -> bool {
+/// Returns true if a policy setting is the path of a PEM file.
+pub(super) fn is_pem_path(value: &str) -> bool {
     value.starts_with('/') && value.ends_with(".pem") && !value.contains('\n')
 }
 
 pub(super) fn check_id(name: &'static str, id: String) -> Result<String, ConfigError> {
-    let fits = (1..=tidegate_sync::limits::EDGE_ID_CHARS_MAX).contains(&id.chars().count())
+    let is_valid = (1..=tidegate_sync::limits::EDGE_ID_CHARS_MAX).contains(&id.chars().count())
         && id.chars().all(|c| c.is_ascii_graphic() && c != '/');
-    if fits {
+    if is_valid {
         Ok(id)
     } else {
         Err(invalid(
@@ -223,7 +225,7 @@ pub(super) fn check_id(name: &'static str, id: String) -> Result<String, ConfigE
     }
 }
 
-/// Certificates hold the name.
+/// Validates the edge ID, which is embedded in certificates.
 fn check_edge_id(id: String) -> Result<String, ConfigError> {
     if is_edge_name(&id) {
         return Ok(id);
@@ -245,7 +247,7 @@ pub(super) fn duration(
 
 fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
     let request_timeout = duration("request-timeout", raw.request_timeout.as_deref())?;
-    if let Some(bytes) = raw.head_max.filter(|bytes| *bytes < HEAD_BYTES_LEAST) {
+    if let Some(bytes) = raw.head_max.filter(|bytes| *bytes < HEAD_BYTES_MIN) {
         return Err(invalid("head-max", &bytes.to_string(), "at least 1024"));
     }
     if raw.connections_max == Some(0) {
@@ -262,7 +264,7 @@ fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
 }
 
 pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
-    let wrong = |name| move |source| ConfigError::Forwarding { name, source };
+    let invalid_setting = |name| move |source| ConfigError::Forwarding { name, source };
     let trusted = raw.trusted_proxies.as_deref().map(str::parse);
     let fields = raw.forwarded_fields.as_deref().unwrap_or_default();
     let fields = fields.split(',').map(str::trim);
@@ -271,21 +273,26 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
         .map(str::parse)
         .collect();
     let settings = raw.policy_settings.as_ref();
-    if trusted.is_none() && settings.is_some_and(|known| known.contains_key(CERTIFICATE_FIELD)) {
+    if trusted.is_none()
+        && settings
+            .is_some_and(|policy_settings| policy_settings.contains_key(CLIENT_CERT_HEADER_SETTING))
+    {
         return Err(ConfigError::Missing("trusted-proxies"));
     }
     let endpoint_ids = raw.endpoint_ids.as_deref().map(str::parse);
     Ok(Forwarding {
-        trusted: trusted.transpose().map_err(wrong("trusted-proxies"))?,
-        fields: fields.map_err(wrong("forwarded-fields"))?,
+        trusted: trusted
+            .transpose()
+            .map_err(invalid_setting("trusted-proxies"))?,
+        fields: fields.map_err(invalid_setting("forwarded-fields"))?,
         endpoint_ids: endpoint_ids
             .transpose()
-            .map_err(wrong("endpoint-ids"))?
+            .map_err(invalid_setting("endpoint-ids"))?
             .unwrap_or_default(),
     })
 }
 
-/// The URL may hold a password, so that an error does not repeat it.
+/// Parses the system proxy. The URL may contain a password, so errors do not echo it.
 fn system_proxy(text: &str) -> Result<ProxyOptions, ConfigError> {
     ProxyOptions::parse(text).ok_or_else(|| {
         invalid(
@@ -316,7 +323,7 @@ fn control_urls(name: &'static str, text: Option<&str>) -> Result<Vec<String>, C
     }
 }
 
-/// Tokens and API-key secrets travel here: never in clear.
+/// Requires HTTPS: tokens and API-key secrets must never be sent in clear.
 pub(crate) fn is_control_url(url: &str) -> bool {
     let uri: Result<http::Uri, _> = url.parse();
     uri.is_ok_and(|uri| uri.scheme_str() == Some("https") && uri.authority().is_some())

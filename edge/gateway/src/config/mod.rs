@@ -1,4 +1,4 @@
-//! Settings of an edge, checked once at the start.
+//! Edge settings, validated once at startup.
 
 mod description;
 mod error;

@@ -1,26 +1,28 @@
-//! Settings as people write them: flags, variables `TIDEGATE_…`, or a TOML file, in this order.
+//! Unvalidated settings from flags, `TIDEGATE_…` variables and a TOML file, in that order of
+//! precedence.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// Every setting, none of them required yet.
+/// All settings, each optional at this stage.
 #[derive(Debug, Clone, Default, clap::Args, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub(crate) struct RawConfig {
     /// Directory for the cache and its key.
     #[arg(long, env = "TIDEGATE_DATA_DIR", value_name = "DIR")]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Stable name of this edge; made once and kept in the data directory if absent.
+    /// Stable ID of this edge; by default generated once and stored in the data directory.
     #[arg(long, env = "TIDEGATE_EDGE_ID", value_name = "ID")]
     pub(crate) edge_id: Option<String>,
-    /// Region of this edge, whose nodes it prefers; the token may fix it.
+    /// Region of this edge, whose nodes it prefers; the join token may override it.
     #[arg(long, env = "TIDEGATE_REGION")]
     pub(crate) region: Option<String>,
     /// Sharding tags, comma-separated; `!tag` excludes.
     #[arg(long, env = "TIDEGATE_TAGS", allow_hyphen_values = true)]
     pub(crate) tags: Option<String>,
-    /// Join bundle of `tidegate token create --kind edge`: a file, or its content. Needed until this edge has joined.
+    /// Join bundle from `tidegate token create --kind edge`: a file, or its content. Required until
+    /// this edge has joined.
     #[arg(
         long,
         env = "TIDEGATE_JOIN",
@@ -28,13 +30,16 @@ pub(crate) struct RawConfig {
         hide_env_values = true
     )]
     pub(crate) join: Option<String>,
-    /// Control-plane nodes, comma-separated `https://host:port`, if not those of the bundle.
+    /// Control-plane nodes, comma-separated `https://host:port`; defaults to those in the join
+    /// bundle.
     #[arg(long, env = "TIDEGATE_CONTROL", value_name = "URLS")]
     pub(crate) control: Option<String>,
-    /// Relays to follow the control plane through, comma-separated `https://host:port`; nodes are asked if none answers.
+    /// Relays to sync through, comma-separated `https://host:port`; falls back to the nodes if no
+    /// relay responds.
     #[arg(long, env = "TIDEGATE_VIA", value_name = "URLS")]
     pub(crate) via: Option<String>,
-    /// Address for edges that follow the control plane through this one; its token must have been made for that.
+    /// Address on which to relay the control plane to other edges; the join token must allow
+    /// relaying.
     #[arg(long, env = "TIDEGATE_RELAY", value_name = "ADDR")]
     pub(crate) relay: Option<String>,
     /// Address for HTTP clients; `ID=ADDR` names the server for `servers` of listeners.
@@ -46,35 +51,36 @@ pub(crate) struct RawConfig {
     /// Addresses for TLS clients of TCP APIs, comma-separated; needs `--tls-cert` and `--tls-key`.
     #[arg(long, env = "TIDEGATE_TCP", value_name = "[ID=]ADDR,…")]
     pub(crate) tcp: Option<String>,
-    /// Address for Kafka clients with TLS, who are told apart by the name they ask for; needs `--tls-cert` and `--tls-key`.
+    /// Address for Kafka clients with TLS, routed to APIs by SNI; needs `--tls-cert` and
+    /// `--tls-key`.
     #[arg(long, env = "TIDEGATE_KAFKA", value_name = "[ID=]ADDR")]
     pub(crate) kafka: Option<String>,
-    /// Address for Kafka clients without TLS: each API has the port of its listener, or this one, and broker n the port
-    /// that lies n + 1 behind it. Port 0 gives every API free ones.
+    /// Address for plaintext Kafka clients: each API uses the port of its listener, or this one,
+    /// and broker n uses that port + n + 1. Port 0 assigns free ports to every API.
     #[arg(long, env = "TIDEGATE_KAFKA_PLAIN", value_name = "ADDR")]
     pub(crate) kafka_plain: Option<String>,
-    /// Host that Kafka clients without TLS are told; without this setting the address they connected to.
+    /// Host advertised to plaintext Kafka clients; defaults to the address they connected to.
     #[arg(long, env = "TIDEGATE_KAFKA_PLAIN_HOST", value_name = "HOST")]
     pub(crate) kafka_plain_host: Option<String>,
-    /// Domain of the names that Kafka clients ask for: with `kafka.example.org` the API with the host `orders` is
+    /// Domain of the Kafka host names: with `kafka.example.org` the API with the host `orders` is
     /// `orders.kafka.example.org`.
     #[arg(long, env = "TIDEGATE_KAFKA_DOMAIN", value_name = "DOMAIN")]
     pub(crate) kafka_domain: Option<String>,
-    /// What Kafka clients call an API, if not `{host}`.
+    /// Host name pattern of a Kafka API; defaults to `{host}`.
     #[arg(long, env = "TIDEGATE_KAFKA_API_NAME", value_name = "PATTERN")]
     pub(crate) kafka_api_name: Option<String>,
-    /// What Kafka clients call a broker, if not `broker-{id}-{host}`.
+    /// Host name pattern of a Kafka broker; defaults to `broker-{id}-{host}`.
     #[arg(long, env = "TIDEGATE_KAFKA_BROKER_NAME", value_name = "PATTERN")]
     pub(crate) kafka_broker_name: Option<String>,
-    /// Time after which Kafka clients have to authenticate again, such as `1h`; without this setting as long as what they
-    /// showed is good.
+    /// Time after which Kafka clients must re-authenticate, such as `1h`; by default, when their
+    /// credential expires.
     #[arg(long, env = "TIDEGATE_KAFKA_SESSION", value_name = "DURATION")]
     pub(crate) kafka_session: Option<String>,
-    /// Time for which connections of Kafka clients go on under the rules they began with when others are deployed, such as
-    /// `1h`; without this setting they end after what is in flight.
+    /// Grace period for which Kafka connections keep their old configuration after a deployment,
+    /// such as `1h`; by default they close once in-flight requests finish.
     #[arg(long, env = "TIDEGATE_KAFKA_KEEP", value_name = "DURATION")]
     pub(crate) kafka_keep: Option<String>,
-    /// Most connections of Kafka clients at a time, half of them those of one API.
+    /// Maximum number of concurrent Kafka client connections; one API may use half of them.
     #[arg(long, env = "TIDEGATE_KAFKA_CONNECTIONS_MAX", value_name = "N")]
     pub(crate) kafka_connections_max: Option<usize>,
     /// Certificate chain for HTTPS, TCP and Kafka clients, PEM.
@@ -83,11 +89,11 @@ pub(crate) struct RawConfig {
     /// Key of the certificate, PEM.
     #[arg(long, env = "TIDEGATE_TLS_KEY", value_name = "FILE")]
     pub(crate) tls_key: Option<PathBuf>,
-    /// Directory of more certificates, chosen by the server name that a client asks for: each `NAME.key` with its
-    /// `NAME.crt` or `NAME.pem`.
+    /// Directory of additional certificates, selected by SNI: each `NAME.key` with its `NAME.crt`
+    /// or `NAME.pem`.
     #[arg(long, env = "TIDEGATE_TLS_CERT_DIR", value_name = "DIR")]
     pub(crate) tls_cert_dir: Option<PathBuf>,
-    /// Whether HTTPS clients show certificates: `none`, `request` or `required`.
+    /// Client certificate mode for HTTPS: `none`, `request` or `required`.
     #[arg(long, env = "TIDEGATE_TLS_CLIENT_AUTH", value_name = "MODE")]
     pub(crate) tls_client_auth: Option<String>,
     /// Certificate authorities of HTTPS clients, PEM; needed for `required`. Certificates of subscriptions are trusted
@@ -106,7 +112,8 @@ pub(crate) struct RawConfig {
     /// Lets policies call link-local addresses, where clouds serve the machine's credentials.
     #[arg(long, env = "TIDEGATE_ALLOW_LINK_LOCAL", value_name = "BOOL")]
     pub(crate) allow_link_local: Option<bool>,
-    /// Proxy of calls that ask for the system's: `http`, `socks4` or `socks5` URL, with a user if needed.
+    /// Proxy for calls that use the system proxy: an `http`, `socks4` or `socks5` URL, with
+    /// credentials if needed.
     #[arg(
         long,
         env = "TIDEGATE_SYSTEM_PROXY",
@@ -114,37 +121,41 @@ pub(crate) struct RawConfig {
         hide_env_values = true
     )]
     pub(crate) system_proxy: Option<String>,
-    /// Proxies in front whose `X-Forwarded-…` and `Forwarded` are believed: addresses and networks, comma-separated,
-    /// or nothing for nobody. Without this setting everybody's `X-Forwarded-For` is believed.
+    /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted: addresses and networks,
+    /// comma-separated, or empty to trust none. If unset, `X-Forwarded-For` is trusted from any
+    /// client.
     #[arg(long, env = "TIDEGATE_TRUSTED_PROXIES", value_name = "NETWORKS")]
     pub(crate) trusted_proxies: Option<String>,
-    /// Ids of servers, such as `https,kafka`, behind load balancers that use the PROXY protocol, version 1 or 2. Connections from
-    /// `--trusted-proxies` must begin with its header; from others it is not accepted.
+    /// IDs of servers, such as `https,kafka`, behind load balancers that use the PROXY protocol,
+    /// version 1 or 2. Connections from `--trusted-proxies` must start with the PROXY header; it is
+    /// not accepted from others.
     #[arg(long, env = "TIDEGATE_PROXY_PROTOCOL", value_name = "IDS")]
     pub(crate) proxy_protocol: Option<String>,
-    /// Fields that tell endpoints of their clients, comma-separated: `x-forwarded-for`, `x-forwarded-proto`,
-    /// `x-forwarded-host`, `x-forwarded-port`, `x-forwarded-prefix`, `forwarded`, `via`.
+    /// Forwarding headers sent to endpoints, comma-separated: `x-forwarded-for`,
+    /// `x-forwarded-proto`, `x-forwarded-host`, `x-forwarded-port`, `x-forwarded-prefix`,
+    /// `forwarded`, `via`.
     #[arg(long, env = "TIDEGATE_FORWARDED_FIELDS", value_name = "NAMES")]
     pub(crate) forwarded_fields: Option<String>,
-    /// What becomes of request and transaction ids on answers of endpoints: `override`, `merge` or `keep`.
+    /// How to treat request and transaction IDs in endpoint responses: `override`, `merge` or
+    /// `keep`.
     #[arg(long, env = "TIDEGATE_ENDPOINT_IDS", value_name = "MODE")]
     pub(crate) endpoint_ids: Option<String>,
-    /// Longest time from a request to the head of its response, such as `30s`; `0s` for no limit.
+    /// Timeout from a request to its response head, such as `30s`; `0s` for no limit.
     #[arg(long, env = "TIDEGATE_REQUEST_TIMEOUT", value_name = "DURATION")]
     pub(crate) request_timeout: Option<String>,
-    /// Longest time a client's connection stays open between two requests, such as `60s`.
+    /// Idle timeout of a client connection between requests, such as `60s`.
     #[arg(long, env = "TIDEGATE_IDLE_TIMEOUT", value_name = "DURATION")]
     pub(crate) idle_timeout: Option<String>,
-    /// Largest head of a request: its target and all fields.
+    /// Maximum size of a request head: its target and all headers.
     #[arg(long, env = "TIDEGATE_HEAD_MAX", value_name = "BYTES")]
     pub(crate) head_max: Option<u32>,
-    /// Largest body of a request; without this setting it is the API's to limit.
+    /// Maximum size of a request body; by default only the API limits it.
     #[arg(long, env = "TIDEGATE_BODY_MAX", value_name = "BYTES")]
     pub(crate) body_max: Option<u64>,
-    /// Largest body kept in memory for steps that read or change it.
+    /// Maximum size of a body buffered in memory for steps that read or change it.
     #[arg(long, env = "TIDEGATE_CONTENT_MAX", value_name = "BYTES")]
     pub(crate) content_max: Option<u64>,
-    /// Most connections of HTTP clients at a time.
+    /// Maximum number of concurrent HTTP client connections.
     #[arg(long, env = "TIDEGATE_CONNECTIONS_MAX", value_name = "N")]
     pub(crate) connections_max: Option<usize>,
     /// Where limits are counted: `control-plane` for all edges together, `redis`, or `local` for each edge by itself.
@@ -159,8 +170,8 @@ pub(crate) struct RawConfig {
         hide_env_values = true
     )]
     pub(crate) rate_limit_redis: Option<String>,
-    /// Counters that this edge shares with others at a time, half of them for one API. Limits for which there is no room it
-    /// keeps for itself, four times as many.
+    /// Maximum number of rate-limit counters shared with other edges; one API may use half of them.
+    /// Further limits are counted locally, in up to four times as many counters.
     #[arg(long, env = "TIDEGATE_RATE_LIMIT_COUNTERS", value_name = "N")]
     pub(crate) rate_limit_counters: Option<usize>,
     /// Settings that policies read by name, such as `policy.jwt.issuer.<issuer>.<key id>`; in the file only.
@@ -174,17 +185,18 @@ pub(crate) struct RawConfig {
         allow_hyphen_values = true
     )]
     pub(crate) access_log: Option<String>,
-    /// Share of the requests answered without an error that are in the access log, from 0 to 1.
+    /// Fraction of successful requests written to the access log, from 0 to 1.
     #[arg(long, env = "TIDEGATE_ACCESS_LOG_SHARE", value_name = "SHARE")]
     pub(crate) access_log_share: Option<f64>,
     /// How long a stopping edge still accepts connections after it reports that it is not ready: the time that load balancers need
     /// to notice.
     #[arg(long, env = "TIDEGATE_DRAIN_DELAY", value_name = "DURATION")]
     pub(crate) drain_delay: Option<String>,
-    /// Time exchanges in flight have to finish at a stop, such as `30s`.
+    /// Time that in-flight exchanges have to finish on shutdown, such as `30s`.
     #[arg(long, env = "TIDEGATE_DRAIN_TIMEOUT", value_name = "DURATION")]
     pub(crate) drain_timeout: Option<String>,
-    /// Time a configuration must run without ending the edge to count as proven; `0s` proves nothing.
+    /// Time a configuration must run without crashing the edge to count as stable; `0s` disables
+    /// crash-loop protection.
     #[arg(long, env = "TIDEGATE_PROBATION", value_name = "DURATION")]
     pub(crate) probation: Option<String>,
     /// `text` or `json`.

@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
-    access_log::{AccessLogTarget, Share},
+    access_log::{AccessLogTarget, SampleRate},
     outbound::OutboundSettings,
-    plan::KeyPlace,
+    plan::ApiKeyLocation,
 };
-use tidegate_edge_http::forwarding::Forwarding;
+use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_model::Secret;
@@ -15,7 +15,7 @@ use tidegate_telemetry::LogFormat;
 
 use super::{error::ConfigError, listen::Listen, load::read};
 
-/// Checked settings.
+/// Validated settings.
 #[derive(Debug, Clone)]
 pub(crate) struct Config {
     pub(crate) data_dir: PathBuf,
@@ -26,17 +26,17 @@ pub(crate) struct Config {
     pub(crate) counters: Counters,
     /// Settings that policies read by name; some are keys.
     pub(crate) policy_settings: Secret<Arc<BTreeMap<String, String>>>,
-    /// Where clients put API keys.
-    pub(crate) keys: KeyPlace,
+    /// Where clients send API keys.
+    pub(crate) keys: ApiKeyLocation,
     pub(crate) forwarding: Forwarding,
     pub(crate) outbound: OutboundSettings,
     pub(crate) access_log: Option<AccessLogTarget>,
-    pub(crate) access_log_share: Share,
+    pub(crate) access_log_share: SampleRate,
     pub(crate) limits: HttpLimits,
-    /// Time at a stop in which the edge is not ready any more but still accepts connections.
+    /// Time during shutdown in which the edge reports not ready but still accepts connections.
     pub(crate) drain_delay: Duration,
     pub(crate) drain_timeout: Duration,
-    /// Time after which a configuration is proven; zero when nothing is.
+    /// Time after which a configuration counts as stable; zero disables crash-loop protection.
     pub(crate) probation: Duration,
     pub(crate) log_format: LogFormat,
 }
@@ -44,22 +44,26 @@ pub(crate) struct Config {
 impl Config {
     /// The load balancers that use the PROXY protocol for a server, if it is behind some.
     pub(crate) fn balancers(&self, server: &str) -> Option<TrustedProxies> {
-        let has_some = self.listen.behind_balancers.contains(server);
-        self.forwarding.trusted.clone().filter(|_| has_some)
+        let is_behind_balancer = self.listen.behind_balancers.contains(server);
+        self.forwarding
+            .trusted
+            .clone()
+            .filter(|_| is_behind_balancer)
     }
 }
 
-/// How limits are counted.
+/// Rate-limit counter settings.
 #[derive(Debug, Clone)]
 pub(crate) struct Counters {
     pub(crate) store: CounterStore,
-    /// Most that this edge shares with others at a time.
+    /// Maximum number of counters that this edge shares with others.
     pub(crate) shared_max: usize,
 }
 
 impl Counters {
-    /// Most that this edge keeps for itself. They take a quarter of the memory.
-    pub(crate) fn alone_max(&self) -> usize {
+    /// Returns the maximum number of local counters; each takes a quarter of the memory of a shared
+    /// one.
+    pub(crate) fn local_max(&self) -> usize {
         self.shared_max.saturating_mul(4)
     }
 }
@@ -75,7 +79,7 @@ pub(crate) enum CounterStore {
     Redis(Secret<String>),
 }
 
-/// What HTTP clients may cost. Absent ones are those of the data plane.
+/// Limits on HTTP clients. Unset ones use the data plane's defaults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct HttpLimits {
     /// Time to the response head; `Some(None)` for no limit.
@@ -84,14 +88,14 @@ pub(crate) struct HttpLimits {
     pub(crate) head_bytes_max: Option<u32>,
     pub(crate) body_bytes_max: Option<u64>,
     pub(crate) content_bytes_max: Option<u64>,
-    /// Of the whole edge.
+    /// Across all workers.
     pub(crate) connections_max: Option<usize>,
 }
 
-/// What this edge is.
+/// Identity of this edge.
 #[derive(Debug, Clone)]
 pub(crate) struct Identity {
-    /// Absent until one is made.
+    /// `None` if the ID is to be generated.
     pub(crate) edge_id: Option<String>,
     /// Empty unless the token fixes it.
     pub(crate) region: String,
@@ -99,13 +103,13 @@ pub(crate) struct Identity {
     pub(crate) tenant: Option<String>,
 }
 
-/// How this edge gets into its cluster, and where that is.
+/// How this edge joins and reaches its control plane.
 #[derive(Debug, Clone)]
 pub(crate) struct Control {
     pub(crate) join: Option<JoinSource>,
-    /// Empty for those of the join bundle.
+    /// Control-plane URLs; empty to use those of the join bundle.
     pub(crate) urls: Vec<String>,
-    /// Relays to follow it through.
+    /// URLs of relays to sync through.
     pub(crate) via: Vec<String>,
 }
 
@@ -135,7 +139,7 @@ impl JoinSource {
     }
 }
 
-/// Whether `--join` is a bundle itself, not a file with one.
+/// Returns true if `--join` is an inline bundle rather than a file path.
 pub(super) fn is_bundle(text: &str) -> bool {
     text.trim_start().starts_with('{')
 }

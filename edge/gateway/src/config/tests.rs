@@ -11,7 +11,7 @@ use tidegate_input::{SettingsError, parse_settings};
 use super::{
     description,
     error::ConfigError,
-    load::{CERTIFICATE_FIELD, LISTS},
+    load::{CLIENT_CERT_HEADER_SETTING, LISTS},
     raw::RawConfig,
     settings::{Config, CounterStore, HttpLimits},
 };
@@ -33,7 +33,7 @@ fn https() -> RawConfig {
 }
 
 #[test]
-fn defaults_are_those_of_the_contract() {
+fn defaults_match_the_contract() {
     let config = Config::check(raw()).unwrap();
     assert_eq!(config.control.urls, ["https://a:7400", "https://b:7400"]);
     assert_eq!(config.listen.http.address.port(), 8082);
@@ -45,7 +45,7 @@ fn defaults_are_those_of_the_contract() {
 }
 
 #[test]
-fn shares_of_the_log_and_places_of_keys_are_checked() {
+fn validates_log_sample_rate_and_api_key_location() {
     let share = |share| RawConfig {
         access_log_share: Some(share),
         ..raw()
@@ -62,7 +62,7 @@ fn shares_of_the_log_and_places_of_keys_are_checked() {
 }
 
 #[test]
-fn servers_have_ids_of_their_own_or_those_of_their_settings() {
+fn server_ids_default_to_setting_names() {
     let settings = RawConfig {
         http: Some("public = 0.0.0.0:80".to_owned()),
         tcp: Some("127.0.0.1:1, mqtt=127.0.0.1:2, 127.0.0.1:3".to_owned()),
@@ -90,9 +90,9 @@ fn servers_have_ids_of_their_own_or_those_of_their_settings() {
 }
 
 #[test]
-fn limits_are_the_usual_ones_unless_they_are_set() {
-    let usual = Config::check(raw()).unwrap().limits;
-    assert_eq!(usual, HttpLimits::default());
+fn limits_have_defaults() {
+    let defaults_config = Config::check(raw()).unwrap().limits;
+    assert_eq!(defaults_config, HttpLimits::default());
     let settings = |request_timeout: &str, head_max| RawConfig {
         request_timeout: Some(request_timeout.to_owned()),
         head_max: Some(head_max),
@@ -109,7 +109,7 @@ fn limits_are_the_usual_ones_unless_they_are_set() {
 }
 
 #[test]
-fn proxies_and_the_fields_of_endpoints_are_checked_at_the_start() {
+fn validates_trusted_proxies_and_forwarded_headers() {
     let forwarding = |proxies: &str, fields: &str, ids: &str| {
         let settings = RawConfig {
             trusted_proxies: Some(proxies.to_owned()),
@@ -133,7 +133,7 @@ fn proxies_and_the_fields_of_endpoints_are_checked_at_the_start() {
 }
 
 #[test]
-fn load_balancers_that_say_who_clients_are_have_to_be_known() {
+fn proxy_protocol_requires_trusted_proxies() {
     let settings = |servers: &str, trusted: Option<&str>| {
         let settings = RawConfig {
             http: Some("public=127.0.0.1:0".to_owned()),
@@ -162,10 +162,12 @@ fn load_balancers_that_say_who_clients_are_have_to_be_known() {
 }
 
 #[test]
-fn certificates_in_a_field_need_proxies_that_are_trusted() {
+fn client_cert_header_requires_trusted_proxies() {
     let settings = |trusted_proxies: Option<&str>| RawConfig {
         trusted_proxies: trusted_proxies.map(str::to_owned),
-        policy_settings: Some([(CERTIFICATE_FIELD.to_owned(), "x-cert".to_owned())].into()),
+        policy_settings: Some(
+            [(CLIENT_CERT_HEADER_SETTING.to_owned(), "x-cert".to_owned())].into(),
+        ),
         ..raw()
     };
     assert!(Config::check(settings(None)).is_err());
@@ -173,7 +175,7 @@ fn certificates_in_a_field_need_proxies_that_are_trusted() {
 }
 
 #[test]
-fn counters_are_in_the_control_plane_in_redis_or_on_each_edge() {
+fn parses_counter_store() {
     let store = |store: Option<&str>, redis: Option<&str>| {
         let settings = RawConfig {
             rate_limit_store: store.map(str::to_owned),
@@ -208,24 +210,24 @@ fn counters_are_in_the_control_plane_in_redis_or_on_each_edge() {
 }
 
 #[test]
-fn the_room_for_counters_has_bounds() {
-    let room = |rate_limit_counters| {
+fn counter_capacity_is_bounded() {
+    let capacity = |rate_limit_counters| {
         let settings = RawConfig {
             rate_limit_counters,
             ..raw()
         };
         Config::check(settings).map(|config| config.counters.shared_max)
     };
-    assert_eq!(room(None).unwrap(), 262_144);
-    assert_eq!(room(Some(1_000_000)).unwrap(), 1_000_000);
+    assert_eq!(capacity(None).unwrap(), 262_144);
+    assert_eq!(capacity(Some(1_000_000)).unwrap(), 1_000_000);
     for wrong in [0, 1023, usize::MAX] {
-        let error = room(Some(wrong)).unwrap_err().to_string();
+        let error = capacity(Some(wrong)).unwrap_err().to_string();
         assert!(error.starts_with("--rate-limit-counters"), "{error}");
     }
 }
 
 #[test]
-fn an_edge_with_kafka_apis_takes_some_of_their_clients() {
+fn kafka_connection_limit_is_validated() {
     let settings = RawConfig {
         kafka_connections_max: Some(0),
         ..raw()
@@ -266,16 +268,22 @@ rate-limit-store = 'local'
 
     let defaults = description::describe(RawConfig::default()).unwrap();
     let defaults = Config::check(from_toml(&defaults).unwrap()).unwrap();
-    let usual = Config::check(RawConfig::default()).unwrap();
+    let defaults_config = Config::check(RawConfig::default()).unwrap();
     let limits = HttpLimits::default();
     assert_eq!(
         format!("{:?}", Config { limits, ..defaults }),
-        format!("{:?}", Config { limits, ..usual })
+        format!(
+            "{:?}",
+            Config {
+                limits,
+                ..defaults_config
+            }
+        )
     );
 }
 
 #[test]
-fn a_description_names_secrets_and_shows_none() {
+fn description_redacts_secrets() {
     let bundle = JoinBundle::new(PeerKind::Edge, "tdg_a.hush".to_owned());
     let settings = RawConfig {
         join: Some(bundle.to_text()),
@@ -337,7 +345,7 @@ fn every_comma_separated_setting_may_be_an_array() {
 }
 
 #[test]
-fn an_unknown_setting_in_the_file_is_refused() {
+fn rejects_unknown_setting_in_file() {
     assert!(from_toml("colour = \"blue\"").is_err());
     let read: RawConfig = from_toml("join = \"j\"\nworkers = 2").unwrap();
     assert_eq!(read.workers, Some(2));
@@ -370,7 +378,7 @@ fn policy_settings_that_name_a_pem_file_hold_its_content() {
 }
 
 #[test]
-fn what_cannot_work_is_refused_by_name() {
+fn errors_name_the_invalid_setting() {
     type Change = fn(&mut RawConfig);
     let cases: [(&str, RawConfig, Change); 10] = [
         ("--control", raw(), |raw| {
@@ -429,7 +437,7 @@ fn a_join_bundle_is_a_file_or_the_text_itself() {
 fn kafka_clients_find_apis_by_name_or_port() {
     let kafka = |raw: RawConfig| Config::check(raw).map(|config| config.listen.kafka);
     let off = kafka(RawConfig::default()).unwrap();
-    assert!(!off.is_open());
+    assert!(!off.is_enabled());
     let named = kafka(RawConfig {
         kafka: Some("127.0.0.1:9092".to_owned()),
         kafka_domain: Some("kafka.example.org".to_owned()),
@@ -437,13 +445,16 @@ fn kafka_clients_find_apis_by_name_or_port() {
         tls_key: Some("k".into()),
         ..RawConfig::default()
     });
-    let front = named.unwrap().front;
-    assert_eq!(front.naming.bootstrap("orders"), "orders.kafka.example.org");
+    let advertised = named.unwrap().advertised;
     assert_eq!(
-        front.naming.broker("orders", 7),
+        advertised.naming.bootstrap("orders"),
+        "orders.kafka.example.org"
+    );
+    assert_eq!(
+        advertised.naming.broker("orders", 7),
         "broker-7-orders.kafka.example.org"
     );
-    assert!(front.has_names && front.plain.is_none());
+    assert!(advertised.has_tls && advertised.plain.is_none());
     let unreadable = kafka(RawConfig {
         kafka_broker_name: Some("{host}".to_owned()),
         ..RawConfig::default()

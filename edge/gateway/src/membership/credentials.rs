@@ -11,19 +11,19 @@ use tidegate_model::Secret;
 use time::OffsetDateTime;
 use tonic::transport::{self, Channel, ClientTlsConfig, Endpoint};
 
-/// What a connection to the control plane shows, and whom it trusts.
+/// Client certificate and trusted CAs for connections to the control plane.
 #[derive(Clone)]
 pub(crate) struct Credentials {
     pub(super) tls: ClientTlsConfig,
     pub(super) not_after: OffsetDateTime,
     pub(super) tags: Vec<String>,
-    pub(super) server: OnceLock<Option<Arc<ServerConfig>>>,
-    pub(super) shown: Shown,
+    pub(super) server_config: OnceLock<Option<Arc<ServerConfig>>>,
+    pub(super) certificate_pem: ClientCertificate,
 }
 
-/// Certificate, key and authorities, PEM.
+/// Certificate chain, key and CAs, as PEM.
 #[derive(Clone)]
-pub(super) struct Shown {
+pub(super) struct ClientCertificate {
     pub(super) chain: String,
     pub(super) key: Secret<String>,
     pub(super) authorities: String,
@@ -37,21 +37,21 @@ impl std::fmt::Debug for Credentials {
     }
 }
 
-/// How long a node of the control plane may be silent on a connection that stays open.
+/// Timeouts that detect an unresponsive control-plane node.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Patience {
-    /// Until the connection is made.
+pub(crate) struct KeepaliveTimeouts {
+    /// Connect timeout.
     pub(crate) connect: Duration,
-    /// Between two pings of HTTP/2, which notice a dead connection. An answer has half as long.
+    /// Interval of HTTP/2 keepalive pings; the ping timeout is half of it.
     pub(crate) ping: Duration,
 }
 
-/// Why there is no connection to a node of the control plane.
+/// Error connecting to a control-plane node.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Unreachable {
+pub(crate) enum ConnectError {
     #[error("cannot connect")]
     Transport(#[from] transport::Error),
-    #[error("the node does not answer")]
+    #[error("connection to the node timed out")]
     Timeout,
 }
 
@@ -60,22 +60,22 @@ impl Credentials {
     pub(crate) async fn connect(
         &self,
         url: &str,
-        patience: Patience,
-    ) -> Result<Channel, Unreachable> {
-        connect(self.tls.clone(), url, patience).await
+        timeouts: KeepaliveTimeouts,
+    ) -> Result<Channel, ConnectError> {
+        connect(self.tls.clone(), url, timeouts).await
     }
 
-    /// The same to a relay. Nothing but a stream of signed views belongs there.
+    /// Connects to a relay. The channel must be used only for the stream of signed views.
     pub(crate) async fn connect_to_relay(
         &self,
         url: &str,
-        patience: Patience,
-    ) -> Result<Channel, Unreachable> {
+        timeouts: KeepaliveTimeouts,
+    ) -> Result<Channel, ConnectError> {
         let tls = self.tls.clone().domain_name(tidegate_identity::RELAY_HOST);
-        connect(tls, url, patience).await
+        connect(tls, url, timeouts).await
     }
 
-    /// End of the certificate.
+    /// Returns the expiry of the certificate.
     pub(crate) fn not_after(&self) -> OffsetDateTime {
         self.not_after
     }
@@ -85,22 +85,22 @@ impl Credentials {
         &self.tags
     }
 
-    /// How this edge shows itself to those that follow through it, and whom it takes; `None` if the certificate is not
-    /// fit for that.
-    pub(crate) fn server(&self) -> Option<Arc<ServerConfig>> {
-        let make = || match self.shown.server() {
+    /// Returns the mTLS server configuration of the relay listener, or `None` if the certificate is
+    /// unusable for it.
+    pub(crate) fn server_config(&self) -> Option<Arc<ServerConfig>> {
+        let make = || match self.certificate_pem.server_config() {
             Ok(config) => Some(Arc::new(config)),
             Err(error) => {
-                tracing::error!(%error, "nobody can follow through this edge");
+                tracing::error!(%error, "cannot build the relay TLS configuration; no edge can connect");
                 None
             }
         };
-        self.server.get_or_init(make).clone()
+        self.server_config.get_or_init(make).clone()
     }
 }
 
-impl Shown {
-    fn server(&self) -> Result<ServerConfig, Box<dyn std::error::Error>> {
+impl ClientCertificate {
+    fn server_config(&self) -> Result<ServerConfig, Box<dyn std::error::Error>> {
         let mut roots = RootCertStore::empty();
         for authority in CertificateDer::pem_slice_iter(self.authorities.as_bytes()) {
             roots.add(authority?)?;
@@ -119,15 +119,16 @@ impl Shown {
 async fn connect(
     tls: ClientTlsConfig,
     url: &str,
-    patience: Patience,
-) -> Result<Channel, Unreachable> {
+    timeouts: KeepaliveTimeouts,
+) -> Result<Channel, ConnectError> {
     let endpoint = Endpoint::from_shared(url.to_owned())?
         .tls_config(tls)?
         .tcp_nodelay(true)
-        .http2_keep_alive_interval(patience.ping)
-        .keep_alive_timeout(patience.ping / 2)
+        .http2_keep_alive_interval(timeouts.ping)
+        .keep_alive_timeout(timeouts.ping / 2)
         .keep_alive_while_idle(true);
-    // The endpoint's own timeout ends with TCP, which the kernel of a node that hangs still answers.
-    let channel = tokio::time::timeout(patience.connect, endpoint.connect()).await;
-    Ok(channel.map_err(|_elapsed| Unreachable::Timeout)??)
+    // The endpoint's own timeout covers only the TCP handshake, which the kernel of a hung node
+    // still completes.
+    let channel = tokio::time::timeout(timeouts.connect, endpoint.connect()).await;
+    Ok(channel.map_err(|_elapsed| ConnectError::Timeout)??)
 }

@@ -1,19 +1,19 @@
-//! This edge as a member of its cluster: the key it made, the certificate it got for it, and whom it believes.
+//! Cluster membership of this edge: its key, its certificate and the CAs it trusts.
 //!
-//! The key never leaves this machine. A certificate is renewed after two thirds of its life; one that has ended is renewed
-//! all the same for some days, by the key alone. None of this concerns traffic.
+//! The key never leaves this machine. A certificate is renewed after two thirds of its lifetime; an
+//! expired one can still be renewed for some days with the key alone. None of this affects traffic.
 
-mod call;
 mod credentials;
-mod keep;
+mod renewal;
+mod rpc;
 mod state;
 mod store;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use self::{
-    credentials::{Credentials, Patience, Unreachable},
-    keep::{LOOK_EVERY, keep},
+    credentials::{ConnectError, Credentials, KeepaliveTimeouts},
+    renewal::{CLOCK_CHECK_INTERVAL, run},
     state::Membership,
     store::StoreError,
 };

@@ -10,24 +10,25 @@ use tidegate_view::RootPin;
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
 use super::{
-    credentials::{Credentials, Shown},
-    store::{self, Kept, StoreError},
+    credentials::{ClientCertificate, Credentials},
+    store::{self, StoreError, StoredMembership},
 };
 
-/// A member, or one to be.
+/// Membership state of an edge that has joined or is about to join.
 pub(crate) struct Membership {
     pub(super) store: store::Store,
-    pub(super) kept: Kept,
+    pub(super) stored: StoredMembership,
     pub(super) key: KeyPair,
-    /// A token that was not needed yet.
+    /// Join token that has not been used yet.
     pub(super) token: Option<String>,
-    /// What came with the last certificate, until somebody keeps it.
+    /// Secrets received with the last certificate, until they are stored.
     pub(super) secrets: Option<Secrets>,
 }
 
-/// Secrets of the environment, which no view holds. An edge that follows through a relay has them from here.
+/// Environment secrets, which are not part of any view. A relayed edge gets them with its
+/// certificate.
 pub(crate) struct Secrets {
-    /// Key of API-key hashes.
+    /// Pepper of API-key hashes.
     pub(crate) pepper: Bytes,
     /// Key of encrypted properties.
     pub(crate) property_key: Bytes,
@@ -36,90 +37,91 @@ pub(crate) struct Secrets {
 impl std::fmt::Debug for Membership {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Membership")
-            .field("kept", &self.kept)
+            .field("kept", &self.stored)
             .finish_non_exhaustive()
     }
 }
 
 impl Membership {
-    /// Finds what this edge keeps in `directory`, or begins with a join bundle.
+    /// Loads the membership stored in `directory`, or starts from a join bundle.
     ///
     /// # Errors
-    /// Fails if there is neither, or if the edge has joined under another name than `name`, or for another environment.
+    /// Fails if there is neither, or if the edge has joined under a name other than `name`, or for
+    /// another environment.
     pub(crate) fn open(
         directory: &std::path::Path,
         bundle: Option<JoinBundle>,
         name: &str,
     ) -> Result<Self, StoreError> {
         let store = store::Store::new(directory);
-        let kept = match (store.read()?, &bundle) {
-            (Some(mut kept), bundle) if kept.has_joined() => {
-                kept.check(name, bundle.as_ref())?;
+        let stored = match (store.read()?, &bundle) {
+            (Some(mut stored), bundle) if stored.has_joined() => {
+                stored.check(name, bundle.as_ref())?;
                 // The control plane may have moved since this edge has joined.
-                kept.learn(bundle.iter().flat_map(|bundle| &bundle.control));
-                kept
+                stored.add_nodes(bundle.iter().flat_map(|bundle| &bundle.control));
+                stored
             }
-            (_, Some(bundle)) => Kept::of(bundle, name)?,
-            (Some(kept), None) => kept,
+            (_, Some(bundle)) => StoredMembership::of(bundle, name)?,
+            (Some(stored), None) => stored,
             (None, None) => return Err(StoreError::NoBundle),
         };
         let key = store.key()?;
         Ok(Self {
             store,
-            kept,
+            stored,
             key,
             token: bundle.map(|bundle| bundle.token),
             secrets: None,
         })
     }
 
-    /// Pin of the roots that vouch for views.
+    /// Returns the pin of the root keys that views are verified against.
     pub(crate) fn pin(&self) -> RootPin {
-        self.kept.trust
+        self.stored.trust
     }
 
     /// Environment this edge serves.
     pub(crate) fn environment(&self) -> &str {
-        &self.kept.environment
+        &self.stored.environment
     }
 
     /// Region its token granted; empty if it may choose.
     pub(crate) fn region(&self) -> &str {
-        &self.kept.region
+        &self.stored.region
     }
 
     /// Control-plane nodes.
     pub(crate) fn control(&self) -> Vec<String> {
-        self.kept.nodes()
+        self.stored.nodes()
     }
 
-    /// Uses other addresses than those of the bundle.
+    /// Overrides the addresses of the bundle.
     pub(crate) fn set_control(&mut self, urls: Vec<String>) {
-        self.kept.control = urls;
+        self.stored.control = urls;
     }
 
     /// The certificate with its key; `None` before there is one.
     pub(super) fn credentials(&self) -> Option<Credentials> {
-        let certificate = self.kept.certificate()?;
+        let certificate = self.stored.certificate()?;
         let key = self.key.serialize_pem();
-        let identity = Identity::from_pem(&self.kept.chain, &key);
+        let identity = Identity::from_pem(&self.stored.chain, &key);
         Some(Credentials {
-            tls: self.trusting().identity(identity),
+            tls: self.anonymous_tls().identity(identity),
             not_after: certificate.not_after,
             tags: certificate.tags,
-            server: OnceLock::new(),
-            shown: Shown {
-                chain: self.kept.chain.clone(),
+            server_config: OnceLock::new(),
+            certificate_pem: ClientCertificate {
+                chain: self.stored.chain.clone(),
                 key: Secret::new(key),
-                authorities: self.kept.authorities.clone(),
+                authorities: self.stored.authorities.clone(),
             },
         })
     }
 
-    /// The authorities of the cluster, without showing anything.
-    pub(super) fn trusting(&self) -> ClientTlsConfig {
+    /// Returns a TLS configuration that trusts the cluster CAs and has no client certificate.
+    pub(super) fn anonymous_tls(&self) -> ClientTlsConfig {
         ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(&self.kept.authorities))
+            .ca_certificate(Certificate::from_pem(&self.stored.authorities))
             .domain_name(tidegate_identity::NODE_HOST)
     }
 }

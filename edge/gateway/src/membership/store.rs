@@ -1,4 +1,4 @@
-//! What an edge keeps of its membership: `membership.key`, and `membership.json` with everything that is no secret.
+//! Membership storage: `membership.key`, and `membership.json` with everything that is not secret.
 
 use std::{
     fs, io,
@@ -13,21 +13,21 @@ use tidegate_view::RootPin;
 
 use crate::cache::disk::{FileSystem, replace};
 
-/// Why an edge cannot be a member.
+/// Error loading or storing the membership.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StoreError {
     #[error(
-        "this edge has not joined a cluster yet: give --join, from `tidegate token create --kind edge`"
+        "this edge has not joined a cluster yet: pass --join, from `tidegate token create --kind edge`"
     )]
     NoBundle,
     #[error(
-        "this edge has joined as {joined:?}, not {wanted:?}: give it another data directory to join anew"
+        "this edge has joined as {joined:?}, not {requested:?}: use another data directory to join again"
     )]
-    OtherName { joined: String, wanted: String },
+    NameMismatch { joined: String, requested: String },
     #[error(
-        "this edge has joined for the environment {joined:?}, the bundle is for {wanted:?}: give it another data directory"
+        "this edge has joined for the environment {joined:?}, the bundle is for {requested:?}: use another data directory"
     )]
-    OtherEnvironment { joined: String, wanted: String },
+    EnvironmentMismatch { joined: String, requested: String },
     #[error("the join bundle holds no valid trust pin")]
     Trust,
     #[error("{path} cannot be read or written")]
@@ -36,32 +36,32 @@ pub(crate) enum StoreError {
         #[source]
         source: io::Error,
     },
-    #[error("{0} is damaged")]
-    Damaged(PathBuf),
-    #[error("cannot make a key")]
+    #[error("{0} is corrupt")]
+    Corrupt(PathBuf),
+    #[error("cannot generate a key")]
     Key(#[from] rcgen::Error),
 }
 
 /// Content of `membership.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Kept {
+pub(crate) struct StoredMembership {
     pub(crate) name: String,
     pub(crate) environment: String,
     pub(crate) region: String,
     pub(crate) control: Vec<String>,
-    /// Nodes that the last certificate came with: others may have taken the place of those above.
+    /// Nodes listed with the last certificate, which may have replaced those in `control`.
     #[serde(default)]
     pub(crate) learnt: Vec<String>,
     #[serde(with = "pin_text")]
     pub(crate) trust: RootPin,
-    /// PEM.
+    /// CA certificates, as PEM.
     pub(crate) authorities: String,
-    /// The certificate and what leads to older authorities, PEM; empty before the edge has joined.
+    /// The certificate and its chain to older CAs, as PEM; empty until the edge has joined.
     pub(crate) chain: String,
 }
 
-impl Kept {
+impl StoredMembership {
     pub(crate) fn of(bundle: &JoinBundle, name: &str) -> Result<Self, StoreError> {
         let trust = bundle.trust.parse();
         Ok(Self {
@@ -76,26 +76,26 @@ impl Kept {
         })
     }
 
-    /// Demands that an edge which has joined goes on as what it is.
+    /// Checks that the name and environment match those that the edge joined with.
     pub(super) fn check(&self, name: &str, bundle: Option<&JoinBundle>) -> Result<(), StoreError> {
         if self.name != name {
-            return Err(StoreError::OtherName {
+            return Err(StoreError::NameMismatch {
                 joined: self.name.clone(),
-                wanted: name.to_owned(),
+                requested: name.to_owned(),
             });
         }
         match bundle {
             Some(bundle) if bundle.environment != self.environment => {
-                Err(StoreError::OtherEnvironment {
+                Err(StoreError::EnvironmentMismatch {
                     joined: self.environment.clone(),
-                    wanted: bundle.environment.clone(),
+                    requested: bundle.environment.clone(),
                 })
             }
             _ => Ok(()),
         }
     }
 
-    /// Where to ask, the given nodes first.
+    /// Returns the node URLs, configured ones first.
     pub(super) fn nodes(&self) -> Vec<String> {
         let mut nodes = self.control.clone();
         for url in &self.learnt {
@@ -106,8 +106,8 @@ impl Kept {
         nodes
     }
 
-    /// Adds nodes to ask.
-    pub(super) fn learn<'a>(&mut self, urls: impl Iterator<Item = &'a String>) {
+    /// Adds node URLs.
+    pub(super) fn add_nodes<'a>(&mut self, urls: impl Iterator<Item = &'a String>) {
         let new = urls.filter(|url| !self.control.contains(url));
         self.learnt.extend(new.cloned());
     }
@@ -116,13 +116,13 @@ impl Kept {
         !self.chain.is_empty()
     }
 
-    /// The chain as the wire has it.
+    /// Returns the chain as DER.
     pub(super) fn chain_der(&self) -> Vec<CertificateDer<'static>> {
         let chain = CertificateDer::pem_slice_iter(self.chain.as_bytes());
         chain.filter_map(Result::ok).collect()
     }
 
-    /// What the own certificate says.
+    /// Parses this edge's certificate.
     pub(super) fn certificate(&self) -> Option<Certificate> {
         Certificate::read(self.chain_der().first()?).ok()
     }
@@ -131,38 +131,38 @@ impl Kept {
 /// The two files in the data directory.
 pub(super) struct Store {
     key: PathBuf,
-    kept: PathBuf,
+    state: PathBuf,
 }
 
 impl Store {
     pub(super) fn new(directory: &Path) -> Self {
         Self {
             key: directory.join("membership.key"),
-            kept: directory.join("membership.json"),
+            state: directory.join("membership.json"),
         }
     }
 
-    pub(super) fn read(&self) -> Result<Option<Kept>, StoreError> {
-        let Some(bytes) = read(&self.kept)? else {
+    pub(super) fn read(&self) -> Result<Option<StoredMembership>, StoreError> {
+        let Some(bytes) = read(&self.state)? else {
             return Ok(None);
         };
         serde_json::from_slice(&bytes)
             .map(Some)
-            .map_err(|_malformed| StoreError::Damaged(self.kept.clone()))
+            .map_err(|_malformed| StoreError::Corrupt(self.state.clone()))
     }
 
-    pub(super) fn write(&self, kept: &Kept) -> Result<(), StoreError> {
-        let damaged = |_error| StoreError::Damaged(self.kept.clone());
-        let text = serde_json::to_vec(kept).map_err(damaged)?;
-        write(&self.kept, &text)
+    pub(super) fn write(&self, stored: &StoredMembership) -> Result<(), StoreError> {
+        let corrupt = |_error| StoreError::Corrupt(self.state.clone());
+        let text = serde_json::to_vec(stored).map_err(corrupt)?;
+        write(&self.state, &text)
     }
 
-    /// The key of this edge, made on first use.
+    /// Loads this edge's key, generating it on first use.
     pub(super) fn key(&self) -> Result<KeyPair, StoreError> {
         if let Some(pem) = read(&self.key)? {
             let pem = String::from_utf8_lossy(&pem);
             return KeyPair::from_pem(&pem)
-                .map_err(|_malformed| StoreError::Damaged(self.key.clone()));
+                .map_err(|_malformed| StoreError::Corrupt(self.key.clone()));
         }
         let key = KeyPair::generate()?;
         write(&self.key, key.serialize_pem().as_bytes())?;
@@ -181,7 +181,7 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, StoreError> {
     }
 }
 
-/// For the owner only, whole or not at all.
+/// Atomically writes a file that only its owner may read.
 fn write(path: &Path, content: &[u8]) -> Result<(), StoreError> {
     replace(&FileSystem, path, content).map_err(|source| StoreError::Io {
         path: path.to_owned(),

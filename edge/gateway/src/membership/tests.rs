@@ -12,7 +12,7 @@ fn bundle(environment: &str) -> JoinBundle {
 }
 
 #[test]
-fn the_key_is_made_once_for_its_owner_only() {
+fn key_is_generated_once_with_owner_only_mode() {
     let directory = tempfile::tempdir().unwrap();
     let open = || Membership::open(directory.path(), Some(bundle("A")), "a").unwrap();
     let first = open().key.serialize_pem();
@@ -22,28 +22,28 @@ fn the_key_is_made_once_for_its_owner_only() {
 }
 
 #[test]
-fn who_has_joined_needs_no_bundle_and_stays_what_it_is() {
+fn joined_edge_needs_no_bundle_and_keeps_identity() {
     let directory = tempfile::tempdir().unwrap();
     let open = |bundle, name: &str| Membership::open(directory.path(), bundle, name);
     assert!(matches!(open(None, "a"), Err(StoreError::NoBundle)));
     let mut member = open(Some(bundle("A")), "a").unwrap();
-    // A bundle that was never used gives way to the next one.
+    // An unused bundle is replaced by the next one.
     assert_eq!(open(Some(bundle("B")), "a").unwrap().environment(), "B");
-    member.kept.chain = "joined".to_owned();
-    member.store.write(&member.kept).unwrap();
+    member.stored.chain = "joined".to_owned();
+    member.store.write(&member.stored).unwrap();
     assert_eq!(open(None, "a").unwrap().environment(), "A");
     assert_eq!(open(Some(bundle("A")), "a").unwrap().environment(), "A");
     let other = open(Some(bundle("A")), "b").unwrap_err();
-    assert!(matches!(other, StoreError::OtherName { .. }), "{other}");
+    assert!(matches!(other, StoreError::NameMismatch { .. }), "{other}");
     let other = open(Some(bundle("B")), "a").unwrap_err();
     assert!(
-        matches!(other, StoreError::OtherEnvironment { .. }),
+        matches!(other, StoreError::EnvironmentMismatch { .. }),
         "{other}"
     );
 }
 
 #[test]
-fn a_newer_bundle_says_where_the_nodes_are_now() {
+fn newer_bundle_adds_node_addresses() {
     let directory = tempfile::tempdir().unwrap();
     let open = |node: &str| {
         let mut bundle = bundle("A");
@@ -51,8 +51,8 @@ fn a_newer_bundle_says_where_the_nodes_are_now() {
         Membership::open(directory.path(), Some(bundle), "a").unwrap()
     };
     let mut member = open("old");
-    member.kept.chain = "joined".to_owned();
-    member.store.write(&member.kept).unwrap();
+    member.stored.chain = "joined".to_owned();
+    member.store.write(&member.stored).unwrap();
     assert_eq!(open("old").control(), ["https://old:7400"]);
     let moved = open("new").control();
     assert_eq!(moved, ["https://old:7400", "https://new:7400"]);

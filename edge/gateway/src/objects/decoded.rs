@@ -10,9 +10,9 @@ use tidegate_model::{
 };
 use tidegate_view::Hash;
 
-use crate::node_state::ApiFacts;
+use crate::node_state::ApiInfo;
 
-/// One object, under the hash of the bytes that it was made of.
+/// A decoded object and the hash of its source bytes.
 #[derive(Debug, Clone)]
 pub(super) struct Decoded {
     pub(super) object_hash: Hash,
@@ -29,16 +29,17 @@ pub(super) enum Object {
     Properties(Arc<PropertiesObject>),
 }
 
-/// An API with what every activation asks of it: looking into thousands of definitions takes longer than compiling one.
+/// An API with precomputed metadata: inspecting thousands of definitions at each activation takes
+/// longer than compiling one.
 #[derive(Debug, Clone)]
 pub(super) struct Api {
     pub(super) object: Arc<ApiObject>,
-    pub(super) facts: Arc<ApiFacts>,
+    pub(super) info: Arc<ApiInfo>,
 }
 
 impl Decoded {
-    /// What ran before, out of the cache.
-    pub(super) fn proven(kind: ObjectKind, bytes: &[u8]) -> Option<Self> {
+    /// Decodes a last known good version from its stored bytes.
+    pub(super) fn from_bytes(kind: ObjectKind, bytes: &[u8]) -> Option<Self> {
         Some(Self {
             object_hash: tidegate_view::object_hash(bytes),
             object: Object::parse(kind, bytes).ok()?,
@@ -61,7 +62,7 @@ impl Object {
         }
     }
 
-    /// Bytes that are read as the same object.
+    /// Serialises the object so that it parses back to the same value.
     pub(super) fn to_bytes(&self) -> Option<Bytes> {
         let written = match self {
             Self::Api(api) => serde_json::to_vec(&*api.object),
@@ -79,14 +80,14 @@ impl Api {
     fn new(object: Arc<ApiObject>) -> Self {
         let definition = object.definition.parse();
         let name = definition.get("name").and_then(serde_json::Value::as_str);
-        let facts = ApiFacts {
+        let info = ApiInfo {
             id: object.id.to_string(),
             name: name.unwrap_or_default().to_owned(),
             started: object.started,
             deployment_number: object.deployment_number,
         };
         Self {
-            facts: Arc::new(facts),
+            info: Arc::new(info),
             object,
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tidegate_model::ObjectKind;
-use tidegate_sync::edge::PreparedObjectRefusal;
+use tidegate_sync::edge::ObjectRejection;
 use tidegate_view::VerifiedView;
 
 use super::{
@@ -23,15 +23,15 @@ impl Fallbacks {
         has_more
     }
 
-    /// True if one of them stands in for the object of `refusal`.
-    pub(crate) fn covers(&self, refusal: &PreparedObjectRefusal) -> bool {
-        key_of(refusal).is_some_and(|key| self.0.contains_key(&key))
+    /// Returns true if a fallback replaces the object of `rejection`.
+    pub(crate) fn covers(&self, rejection: &ObjectRejection) -> bool {
+        key_of(rejection).is_some_and(|key| self.0.contains_key(&key))
     }
 }
 
 impl Objects {
-    /// Returns the fallbacks of `view` for rejected objects of these kinds, unless this edge runs them or something newer.
-    /// `is_served` tells whether an API is served without its fallback.
+    /// Returns the fallbacks of `view` for rejected objects of these kinds, unless this edge runs
+    /// them or something newer. `is_served` returns whether an API is served without its fallback.
     pub(crate) fn fallbacks(
         &self,
         view: &VerifiedView,
@@ -39,12 +39,12 @@ impl Objects {
         is_served: impl Fn(&str) -> bool,
     ) -> Fallbacks {
         let rejected = self
-            .spares
+            .last_known_good
             .iter()
             .filter(|((kind, _), _)| kinds.contains(kind));
-        let fallbacks = rejected.filter_map(|(key @ (kind, id), spare)| {
+        let fallbacks = rejected.filter_map(|(key @ (kind, id), good_version)| {
             // The live version itself still runs: only compiling it again has failed.
-            if *kind == ObjectKind::Api && spare.is_none() && is_served(id) {
+            if *kind == ObjectKind::Api && good_version.is_none() && is_served(id) {
                 return None;
             }
             let fallback_kind = kind.fallback()?;
@@ -52,34 +52,36 @@ impl Objects {
             // A compiler keeps the previous version only of an object that it is given.
             let is_kept = self.decoded.contains_key(key);
             if is_kept
-                && spare
+                && good_version
                     .as_ref()
-                    .is_some_and(|spare| spare.object_hash == hash)
+                    .is_some_and(|good_version| good_version.object_hash == hash)
             {
                 return None;
             }
-            let fallback = Decoded::proven(*kind, view.get(fallback_kind, id)?)?;
-            let running = spare.as_ref().and_then(Decoded::served_deployment);
+            let fallback = Decoded::from_bytes(*kind, view.get(fallback_kind, id)?)?;
+            let running = good_version.as_ref().and_then(Decoded::served_deployment);
             (running <= fallback.served_deployment()).then(|| (key.clone(), fallback))
         });
         Fallbacks(fallbacks.collect())
     }
 
     /// Records that the fallbacks run, except those that were rejected too.
-    pub(crate) fn adopt(&mut self, mut fallbacks: Fallbacks, rejected: &[PreparedObjectRefusal]) {
-        let rejected = rejected.iter().filter(|refusal| refusal.code != CONFLICT);
+    pub(crate) fn adopt(&mut self, mut fallbacks: Fallbacks, rejected: &[ObjectRejection]) {
+        let rejected = rejected
+            .iter()
+            .filter(|rejection| rejection.code != CONFLICT);
         for key in rejected.filter_map(key_of) {
             fallbacks.0.remove(&key);
         }
         let running = fallbacks.0.into_iter();
-        self.spares
+        self.last_known_good
             .extend(running.map(|(key, fallback)| (key, Some(fallback))));
     }
 
     /// Returns the number of the deployment that is served in place of a rejected object.
-    pub(crate) fn kept_deployment(&self, refusal: &PreparedObjectRefusal) -> Option<u64> {
-        let spare = self.spares.get(&key_of(refusal)?)?;
-        spare.as_ref()?.served_deployment()
+    pub(crate) fn kept_deployment(&self, rejection: &ObjectRejection) -> Option<u64> {
+        let good_version = self.last_known_good.get(&key_of(rejection)?)?;
+        good_version.as_ref()?.served_deployment()
     }
 }
 
@@ -95,6 +97,6 @@ impl Decoded {
     }
 }
 
-fn key_of(refusal: &PreparedObjectRefusal) -> Option<Key> {
-    Some((refusal.kind.parse().ok()?, refusal.id.as_str().into()))
+fn key_of(rejection: &ObjectRejection) -> Option<Key> {
+    Some((rejection.kind.parse().ok()?, rejection.id.as_str().into()))
 }

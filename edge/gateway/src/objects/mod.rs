@@ -1,7 +1,7 @@
-//! The objects of the newest view, decoded.
+//! Decoded objects of the newest view.
 //!
-//! Views follow one another by few changes, and only what changed is decoded. All else stays the same `Arc`, by which
-//! compilers see what they can take over.
+//! Consecutive views differ little, so only changed objects are decoded. Unchanged ones keep their
+//! `Arc`, which tells compilers what they can reuse.
 
 mod decoded;
 mod fallback;

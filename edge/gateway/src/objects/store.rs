@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt, mem, sync::Arc};
 
 use tidegate_model::{ApiId, ConfigSnapshot, ObjectKind, SubscriptionObject};
-use tidegate_sync::edge::{AlarmCode, PreparedObjectRefusal};
+use tidegate_sync::edge::{AlarmCode, ObjectRejection};
 use tidegate_view::{Leaf, TreeChange, VerifiedView, ViewTree, diff};
 
 use super::{
@@ -11,25 +11,26 @@ use super::{
     fallback::Fallbacks,
 };
 use crate::{
-    cache::{Withheld, Withholding},
-    node_state::ApiFacts,
+    cache::{Quarantine, Quarantined},
+    node_state::ApiInfo,
 };
 
-/// Code of an API that is used as far as others have not taken its paths or names.
+/// Rejection code of an API that is still served, except for the paths or names that other APIs
+/// have taken.
 pub(super) const CONFLICT: &str = "path-conflict";
 
 pub(super) type Key = (ObjectKind, Box<str>);
 
-/// The objects that are used of a view.
+/// The objects of a view that are in use.
 #[derive(Default)]
 pub(crate) struct Objects {
     pub(super) decoded: BTreeMap<Key, Decoded>,
-    /// The view, if it is used without exception.
+    /// The tree of the view, if all of its objects are in use.
     tree: Option<ViewTree>,
-    /// What the objects that changed last were before.
+    /// Previous versions of the objects that changed last.
     replaced: BTreeMap<Key, Decoded>,
-    /// Objects whose newest version is of no use, and what runs in its place, if anything does.
-    pub(super) spares: BTreeMap<Key, Option<Decoded>>,
+    /// Objects whose newest version was rejected, with their last known good version, if any.
+    pub(super) last_known_good: BTreeMap<Key, Option<Decoded>>,
 }
 
 impl fmt::Debug for Objects {
@@ -42,60 +43,68 @@ impl fmt::Debug for Objects {
 }
 
 impl Objects {
-    /// Follows to `view`, and says what of it cannot be used. The last good version of such an object stays.
-    pub(crate) fn follow(
+    /// Updates the objects to `view` and returns the rejected ones, whose last known good version
+    /// stays.
+    pub(crate) fn update(
         &mut self,
         view: &VerifiedView,
-        withholding: &Withholding,
-    ) -> Vec<PreparedObjectRefusal> {
-        let is_complete = withholding.whole.is_none() && withholding.objects.is_empty();
-        let refusals = match self.tree.take().filter(|_| is_complete) {
-            Some(before) => self.change(diff(&before, view.tree()), view),
-            None => self.read(view, withholding),
+        quarantine: &Quarantine,
+    ) -> Vec<ObjectRejection> {
+        let is_complete = quarantine.whole_view.is_none() && quarantine.objects.is_empty();
+        let rejections = match self.tree.take().filter(|_| is_complete) {
+            Some(before) => self.apply_changes(diff(&before, view.tree()), view),
+            None => self.rebuild(view, quarantine),
         };
-        if is_complete && refusals.is_empty() {
+        if is_complete && rejections.is_empty() {
             self.tree = Some(view.tree().clone());
         }
-        refusals
+        rejections
     }
 
-    /// Notes what of the view is refused, once all of it was compiled. What the object was before goes on running.
-    pub(crate) fn settle(&mut self, refusals: &[PreparedObjectRefusal]) {
-        let mut before = mem::take(&mut self.spares);
+    /// Records the rejections after the view has been compiled. The previous version of a rejected
+    /// object keeps running.
+    pub(crate) fn record_rejections(&mut self, rejections: &[ObjectRejection]) {
+        let mut before = mem::take(&mut self.last_known_good);
         let mut replaced = mem::take(&mut self.replaced);
-        for refusal in refusals {
-            let Ok(kind) = refusal.kind.parse::<ObjectKind>() else {
+        for rejection in rejections {
+            let Ok(kind) = rejection.kind.parse::<ObjectKind>() else {
                 continue;
             };
-            let key: Key = (kind, refusal.id.as_str().into());
-            // What is withheld has a replacement already. A subscription that was closed must stay closed.
-            let is_spared = ![AlarmCode::CrashLoop.as_str(), CONFLICT].contains(&&*refusal.code)
+            let key: Key = (kind, rejection.id.as_str().into());
+            // A quarantined object already has a replacement. A closed subscription must stay
+            // closed.
+            let keeps_previous = ![AlarmCode::CrashLoop.as_str(), CONFLICT]
+                .contains(&&*rejection.code)
                 && kind != ObjectKind::Subscription;
-            if is_spared && !self.spares.contains_key(&key) {
-                // One that was refused before has replaced nothing that ran.
-                let known = before.remove(&key);
-                let spare = known.unwrap_or_else(|| replaced.remove(&key));
-                self.spares.insert(key, spare);
+            if keeps_previous && !self.last_known_good.contains_key(&key) {
+                // If the previous version was rejected too, it never ran: keep the older one.
+                let previous = before.remove(&key);
+                let good_version = previous.unwrap_or_else(|| replaced.remove(&key));
+                self.last_known_good.insert(key, good_version);
             }
         }
     }
 
-    /// What runs in the place of objects of `view`. The next process could not know.
-    pub(crate) fn spares(&self, view: &VerifiedView) -> Vec<Withheld> {
-        let spares = self.spares.iter().filter_map(|((kind, id), spare)| {
-            let leaf = view.tree().get(kind.as_str(), id)?;
-            Some(Withheld {
-                kind: kind.to_string(),
-                id: id.to_string(),
-                object_hash: leaf.object_hash.to_vec(),
-                proven: Some(spare.as_ref()?.object.to_bytes()?),
-            })
-        });
-        spares.collect()
+    /// Returns the last known good versions that replace objects of `view`, to be persisted for the
+    /// next process.
+    pub(crate) fn last_known_good(&self, view: &VerifiedView) -> Vec<Quarantined> {
+        let last_known_good =
+            self.last_known_good
+                .iter()
+                .filter_map(|((kind, id), good_version)| {
+                    let leaf = view.tree().get(kind.as_str(), id)?;
+                    Some(Quarantined {
+                        kind: kind.to_string(),
+                        id: id.to_string(),
+                        object_hash: leaf.object_hash.to_vec(),
+                        last_known_good: Some(good_version.as_ref()?.object.to_bytes()?),
+                    })
+                });
+        last_known_good.collect()
     }
 
-    /// The objects, with `fallbacks` in place of those they stand for.
-    fn with<'a>(&'a self, fallbacks: &'a Fallbacks) -> impl Iterator<Item = &'a Decoded> {
+    /// Iterates over the objects, substituting `fallbacks` for those they replace.
+    fn with_fallbacks<'a>(&'a self, fallbacks: &'a Fallbacks) -> impl Iterator<Item = &'a Decoded> {
         let own = self.decoded.iter();
         let own = own.filter(|(key, _)| !fallbacks.0.contains_key(*key));
         own.chain(&fallbacks.0).map(|(_, decoded)| decoded)
@@ -104,7 +113,7 @@ impl Objects {
     /// Adds the objects to a configuration.
     pub(crate) fn add_to(&self, snapshot: &mut ConfigSnapshot, fallbacks: &Fallbacks) {
         let shared = &mut snapshot.shared;
-        for decoded in self.with(fallbacks) {
+        for decoded in self.with_fallbacks(fallbacks) {
             match &decoded.object {
                 Object::Api(api) => snapshot.apis.push(Arc::clone(&api.object)),
                 Object::Subscription(object) => snapshot.subscriptions.push(Arc::clone(object)),
@@ -116,9 +125,9 @@ impl Objects {
         }
     }
 
-    /// What people are told of the APIs.
-    pub(crate) fn api_facts(&self) -> Vec<Arc<ApiFacts>> {
-        self.apis().map(|api| Arc::clone(&api.facts)).collect()
+    /// Returns the display information of the APIs.
+    pub(crate) fn api_infos(&self) -> Vec<Arc<ApiInfo>> {
+        self.apis().map(|api| Arc::clone(&api.info)).collect()
     }
 
     /// The subscriptions to an API.
@@ -141,19 +150,19 @@ impl Objects {
     }
 
     /// Decodes what changed.
-    fn change(
+    fn apply_changes(
         &mut self,
         changes: Vec<TreeChange>,
         view: &VerifiedView,
-    ) -> Vec<PreparedObjectRefusal> {
-        let mut refusals = Vec::new();
-        for change in changes {
-            match change {
+    ) -> Vec<ObjectRejection> {
+        let mut rejections = Vec::new();
+        for apply_changes in changes {
+            match apply_changes {
                 TreeChange::Put(leaf) => {
                     if let Ok(kind) = leaf.kind.parse::<ObjectKind>() {
                         let key = (kind, leaf.id.clone());
-                        let known = self.decoded.remove(&key);
-                        refusals.extend(self.put(key, known, &leaf, view));
+                        let previous = self.decoded.remove(&key);
+                        rejections.extend(self.put(key, previous, &leaf, view));
                     }
                 }
                 TreeChange::Remove { kind, id } => {
@@ -163,50 +172,50 @@ impl Objects {
                 }
             }
         }
-        refusals
+        rejections
     }
 
-    /// Looks at every object of a view.
-    fn read(
-        &mut self,
-        view: &VerifiedView,
-        withholding: &Withholding,
-    ) -> Vec<PreparedObjectRefusal> {
+    /// Rebuilds from all objects of a view.
+    fn rebuild(&mut self, view: &VerifiedView, quarantine: &Quarantine) -> Vec<ObjectRejection> {
         let mut before = mem::take(&mut self.decoded);
-        let mut refusals = Vec::new();
-        let is_whole = withholding.whole == Some(view.root());
+        let mut rejections = Vec::new();
+        let is_view_quarantined = quarantine.whole_view == Some(view.root());
         for leaf in view.tree().leaves() {
             let Ok(kind) = leaf.kind.parse::<ObjectKind>() else {
-                // A kind of a newer control plane; `min_edge_level` says when an edge must know it.
+                // An object kind of a newer control plane; `min_edge_level` specifies when an edge
+                // must support it.
                 continue;
             };
             let key = (kind, leaf.id.clone());
-            let known = before.remove(&key);
-            let withheld = withholding.objects.iter().find(|one| one.is(&leaf));
-            if is_whole || withheld.is_some() {
-                refusals.push(crash_loop(&leaf));
-                let proven = || Decoded::proven(kind, withheld?.proven.as_deref()?);
-                let kept = known.filter(|_| !is_whole).or_else(proven);
+            let previous = before.remove(&key);
+            let quarantined = quarantine.objects.iter().find(|one| one.matches(&leaf));
+            if is_view_quarantined || quarantined.is_some() {
+                rejections.push(crash_loop_rejection(&leaf));
+                let stored_version =
+                    || Decoded::from_bytes(kind, quarantined?.last_known_good.as_deref()?);
+                let kept = previous
+                    .filter(|_| !is_view_quarantined)
+                    .or_else(stored_version);
                 self.decoded.extend(kept.map(|kept| (key, kept)));
             } else {
-                refusals.extend(self.put(key, known, &leaf, view));
+                rejections.extend(self.put(key, previous, &leaf, view));
             }
         }
-        refusals
+        rejections
     }
 
-    /// Takes over one object of a view, which `known` was before. That stays if the new version cannot be read.
+    /// Decodes one object of a view. `previous` is kept if the new version cannot be decoded.
     fn put(
         &mut self,
         key: Key,
-        known: Option<Decoded>,
+        previous: Option<Decoded>,
         leaf: &Leaf,
         view: &VerifiedView,
-    ) -> Option<PreparedObjectRefusal> {
-        if let Some(known) = &known
-            && known.object_hash == leaf.object_hash
+    ) -> Option<ObjectRejection> {
+        if let Some(previous) = &previous
+            && previous.object_hash == leaf.object_hash
         {
-            self.decoded.insert(key, known.clone());
+            self.decoded.insert(key, previous.clone());
             return None;
         }
         let bytes = view.get(&leaf.kind, &leaf.id);
@@ -215,7 +224,7 @@ impl Objects {
             Ok(object) => {
                 let object_hash = leaf.object_hash;
                 self.replaced
-                    .extend(known.map(|known| (key.clone(), known)));
+                    .extend(previous.map(|previous| (key.clone(), previous)));
                 self.decoded.insert(
                     key,
                     Decoded {
@@ -227,10 +236,11 @@ impl Objects {
             }
             Err(error) => {
                 self.replaced
-                    .extend(known.clone().map(|known| (key.clone(), known)));
-                // Under its old hash, so that the refusal is found again next time.
-                self.decoded.extend(known.map(|known| (key, known)));
-                Some(PreparedObjectRefusal {
+                    .extend(previous.clone().map(|previous| (key.clone(), previous)));
+                // Kept under its old hash, so that the rejection is reported again next time.
+                self.decoded
+                    .extend(previous.map(|previous| (key, previous)));
+                Some(ObjectRejection {
                     kind: leaf.kind.to_string(),
                     id: leaf.id.to_string(),
                     code: "OBJECT_UNREADABLE".to_owned(),
@@ -243,16 +253,17 @@ impl Objects {
     }
 }
 
-/// Says why an object is not used that the process died of.
-fn crash_loop(leaf: &Leaf) -> PreparedObjectRefusal {
-    PreparedObjectRefusal {
+/// Builds the rejection of an object that is quarantined after a crash loop.
+fn crash_loop_rejection(leaf: &Leaf) -> ObjectRejection {
+    ObjectRejection {
         kind: leaf.kind.to_string(),
         id: leaf.id.to_string(),
         code: AlarmCode::CrashLoop.as_str().to_owned(),
         path: String::new(),
-        message: "the edge ended again and again soon after it got this; it runs what it had before, until this \
-                  is deployed anew"
-            .to_owned(),
+        message:
+            "the edge crashed repeatedly soon after receiving this version; it runs the previous \
+         one until this is deployed again"
+                .to_owned(),
         kept_deployment: None,
     }
 }
@@ -337,13 +348,13 @@ mod tests {
     }
 
     #[test]
-    fn a_view_is_followed_by_what_changed() {
-        let (mut objects, all) = (Objects::default(), Withholding::default());
+    fn decodes_only_changed_objects() {
+        let (mut objects, all) = (Objects::default(), Quarantine::default());
         let first = [api("a", "http"), api("b", "http"), api("c", "kafka")];
-        assert_eq!(objects.follow(&view(&first), &all), []);
+        assert_eq!(objects.update(&view(&first), &all), []);
         let before = apis(&objects);
         let second = [api("a", "http"), api("b", "tcp"), api("d", "http")];
-        assert_eq!(objects.follow(&view(&second), &all), []);
+        assert_eq!(objects.update(&view(&second), &all), []);
         let after = apis(&objects);
         assert_eq!(ids(&after), ["a", "b", "d"]);
         assert!(Arc::ptr_eq(&before[0], &after[0]));
@@ -351,9 +362,9 @@ mod tests {
     }
 
     #[test]
-    fn what_runs_in_the_place_of_refused_objects_is_known_until_they_are_taken() {
-        let (mut objects, all) = (Objects::default(), Withholding::default());
-        let refused = |code: &str| PreparedObjectRefusal {
+    fn tracks_last_known_good_until_object_is_accepted() {
+        let (mut objects, all) = (Objects::default(), Quarantine::default());
+        let rejected = |code: &str| ObjectRejection {
             kind: "api".to_owned(),
             id: "a".to_owned(),
             code: code.to_owned(),
@@ -361,49 +372,49 @@ mod tests {
             message: String::new(),
             kept_deployment: None,
         };
-        let mut step = |listener: &str, refusals: &[PreparedObjectRefusal]| {
+        let mut step = |listener: &str, rejections: &[ObjectRejection]| {
             let view = view(&[api("a", listener)]);
-            assert_eq!(objects.follow(&view, &all), []);
-            objects.settle(refusals);
-            let spares = objects.spares(&view).into_iter();
-            let spares = spares.map(|spare| {
-                let object = Object::parse(ObjectKind::Api, &spare.proven.unwrap());
+            assert_eq!(objects.update(&view, &all), []);
+            objects.record_rejections(rejections);
+            let last_known_good = objects.last_known_good(&view).into_iter();
+            let last_known_good = last_known_good.map(|good_version| {
+                let object = Object::parse(ObjectKind::Api, &good_version.last_known_good.unwrap());
                 let Object::Api(api) = object.unwrap() else {
                     panic!("it is an API");
                 };
                 api.object.definition.parse()["listeners"][0]["type"].clone()
             });
-            spares.collect::<Vec<_>>()
+            last_known_good.collect::<Vec<_>>()
         };
         assert!(step("http", &[]).is_empty());
-        let (conflict, invalid) = (refused("path-conflict"), refused("invalid-definition"));
-        let refused = [invalid.clone(), invalid, conflict.clone()];
-        assert_eq!(step("tcp", &refused), ["http"]);
-        // Nothing that was refused has ever run.
-        assert_eq!(step("kafka", &refused), ["http"]);
-        // An API without one of its paths runs.
+        let (conflict, invalid) = (rejected("path-conflict"), rejected("invalid-definition"));
+        let rejected = [invalid.clone(), invalid, conflict.clone()];
+        assert_eq!(step("tcp", &rejected), ["http"]);
+        // A rejected version never becomes the last known good one.
+        assert_eq!(step("kafka", &rejected), ["http"]);
+        // An API that lost one of its paths still runs.
         assert!(step("tcp", &[conflict]).is_empty());
-        assert_eq!(step("kafka", &refused), ["tcp"]);
+        assert_eq!(step("kafka", &rejected), ["tcp"]);
         assert!(step("http", &[]).is_empty());
     }
 
     #[test]
-    fn what_cannot_be_read_is_told_every_time_and_stays_as_it_was() {
-        let (mut objects, all) = (Objects::default(), Withholding::default());
+    fn unreadable_object_is_always_reported_and_keeps_previous() {
+        let (mut objects, all) = (Objects::default(), Quarantine::default());
         let good = view(&[api("a", "http")]);
-        assert_eq!(objects.follow(&good, &all), []);
+        assert_eq!(objects.update(&good, &all), []);
         let before = apis(&objects);
         let broken = ("a".to_owned(), Bytes::from_static(b"{"));
         let broken = view(&[broken, api("b", "http")]);
         for _ in 0..2 {
-            let refusals = objects.follow(&broken, &all);
-            let refused = refusals.iter().map(|refusal| refusal.id.as_str());
-            assert_eq!(refused.collect::<Vec<_>>(), ["a"]);
+            let rejections = objects.update(&broken, &all);
+            let rejected = rejections.iter().map(|rejection| rejection.id.as_str());
+            assert_eq!(rejected.collect::<Vec<_>>(), ["a"]);
             let now = apis(&objects);
             assert_eq!(ids(&now), ["a", "b"]);
             assert!(Arc::ptr_eq(&before[0], &now[0]));
         }
-        assert_eq!(objects.follow(&good, &all), []);
+        assert_eq!(objects.update(&good, &all), []);
         assert_eq!(ids(&apis(&objects)), ["a"]);
     }
 }

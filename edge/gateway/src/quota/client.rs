@@ -1,4 +1,4 @@
-//! Keeps a stream to each owner of counters, and tells them in time what this edge did and needs.
+//! Keeps a stream to each counter owner, and reports this edge's usage and demand.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -11,56 +11,58 @@ use tokio::{
 
 use super::{
     SharedCounters,
-    link::{Link, News, REPORTS_MAX, write_report},
-    owners::{Owners, Ownership, Reach},
-    tally::Outcome,
+    outcomes::Outcome,
+    owner_stream::{OwnerEvent, OwnerStream, REPORTS_MAX, write_report},
+    owners::{OwnerHealth, Owners, Ownership},
 };
 use crate::{config::is_control_url, membership::Credentials};
 
-/// Longest time between two looks at what is to be said while there is traffic. Tokens that run low are noticed then.
-const LOOK_MS: u64 = 50;
-/// The same without any counter.
-const IDLE_MS: u64 = 500;
-/// How long all owners may be lost before this edge asks any node who owns the counters now.
-const LOST: Duration = Duration::from_secs(3);
-/// Nodes that own counters at most, as the control plane has it.
+/// Maximum interval between polls for due reports while there is traffic; low token levels are
+/// detected then.
+const POLL_MS: u64 = 50;
+/// Poll interval when there are no counters.
+const IDLE_POLL_MS: u64 = 500;
+/// How long all owners may be unreachable before this edge asks any node for the current owners.
+const REDISCOVER_AFTER: Duration = Duration::from_secs(3);
+/// Maximum number of owners; matches the control plane's limit.
 const OWNERS_MAX: usize = 64;
-/// Time between two warnings that there is no room for more counters.
-const WARN_AGAIN: Duration = Duration::from_mins(1);
-/// News and reports that wait.
-const QUEUE: usize = 16;
+/// Minimum interval between warnings that the counter table is full.
+const WARN_INTERVAL: Duration = Duration::from_mins(1);
+/// Capacity of the event and report queues.
+const QUEUE_CAPACITY: usize = 16;
 
-/// Speaks with the owners of counters.
+/// Client of the counter owners.
 pub(crate) struct QuotaClient {
     counters: Arc<SharedCounters>,
     credentials: watch::Receiver<Option<Arc<Credentials>>>,
-    /// Nodes to ask who the owners are.
+    /// Nodes from which to discover the owners.
     control: Vec<String>,
     hello: Hello,
     epoch: u64,
     owners: BTreeMap<u64, Owner>,
-    /// To any node, while no owner is known or reached.
-    scout: Option<mpsc::Sender<Reports>>,
-    running: FuturesUnordered<BoxFuture<'static, ()>>,
-    news: (mpsc::Sender<News>, mpsc::Receiver<News>),
-    /// Requests without room for their counter of which operators know.
-    crowded: u64,
+    /// Discovery stream to any node, used while no owner is known or reachable.
+    discovery: Option<mpsc::Sender<Reports>>,
+    streams: FuturesUnordered<BoxFuture<'static, ()>>,
+    events: (mpsc::Sender<OwnerEvent>, mpsc::Receiver<OwnerEvent>),
+    /// Count of overflowed requests at the last warning.
+    overflowed: u64,
     warn_at: Instant,
 }
 
-/// An owner and the way to it.
+/// A counter owner and the stream to it.
 struct Owner {
     url: String,
-    reach: Arc<Reach>,
+    health: Arc<OwnerHealth>,
     reports: mpsc::Sender<Reports>,
 }
 
 impl Owner {
-    /// An owner that cannot be reached. It still has its counters: no other node would decide about them.
+    /// An owner without a usable address. It still owns its counters: no other node would grant
+    /// them.
     fn without_address(url: String) -> Self {
         Self {
             url,
-            reach: Arc::default(),
+            health: Arc::default(),
             reports: mpsc::channel(1).0,
         }
     }
@@ -95,65 +97,65 @@ impl QuotaClient {
             },
             epoch: 0,
             owners: BTreeMap::new(),
-            scout: None,
-            running: FuturesUnordered::new(),
-            news: mpsc::channel(QUEUE),
-            crowded: 0,
+            discovery: None,
+            streams: FuturesUnordered::new(),
+            events: mpsc::channel(QUEUE_CAPACITY),
+            overflowed: 0,
             warn_at: Instant::now(),
         }
     }
 
-    /// Speaks with the owners until it is dropped.
+    /// Runs the client until dropped.
     pub(crate) async fn run(mut self) {
         let counters = Arc::clone(&self.counters);
-        let mut reached = Instant::now();
-        self.send_scout();
+        let mut last_checked = Instant::now();
+        self.start_discovery();
         loop {
             let now_ms = counters.now_ms();
             let pause_ms = match counters.tokens.due_ms() {
-                Some(due_ms) => due_ms.saturating_sub(now_ms).clamp(1, LOOK_MS),
-                None => IDLE_MS,
+                Some(due_ms) => due_ms.saturating_sub(now_ms).clamp(1, POLL_MS),
+                None => IDLE_POLL_MS,
             };
             tokio::select! {
-                () = counters.asked.notified() => {}
+                () = counters.report_needed.notified() => {}
                 () = sleep(Duration::from_millis(pause_ms)) => {}
-                Some(news) = self.news.1.recv() => self.learn(news),
-                Some(()) = self.running.next() => {}
-                () = sleep_until(reached + LOST), if self.scout.is_none() => {
-                    if !self.is_reached() {
-                        tracing::warn!("no owner of counters is reached");
-                        self.send_scout();
+                Some(news) = self.events.1.recv() => self.handle_event(news),
+                Some(()) = self.streams.next() => {}
+                () = sleep_until(last_checked + REDISCOVER_AFTER), if self.discovery.is_none() => {
+                    if !self.is_any_owner_connected() {
+                        tracing::warn!("no counter owner is reachable");
+                        self.start_discovery();
                     }
-                    reached = Instant::now();
+                    last_checked = Instant::now();
                 }
             }
             self.report();
-            self.warn_of_crowd();
+            self.warn_on_overflow();
         }
     }
 
-    /// Tells operators of requests whose counter had no room, unless it did so a moment ago.
-    fn warn_of_crowd(&mut self) {
-        let crowded = self.counters.tally.total(Outcome::Crowded);
-        let requests = crowded - self.crowded;
+    /// Logs a rate-limited warning about requests whose counter did not fit in the table.
+    fn warn_on_overflow(&mut self) {
+        let overflowed = self.counters.outcomes.total(Outcome::Overflow);
+        let requests = overflowed - self.overflowed;
         if requests > 0 && self.warn_at <= Instant::now() {
             tracing::warn!(
                 requests,
-                "more keys of shared limits than there is room for; this edge keeps the limits of the others for itself"
+                "shared counter table is full; further keys are limited locally on this edge"
             );
-            self.crowded = crowded;
-            self.warn_at = Instant::now() + WARN_AGAIN;
+            self.overflowed = overflowed;
+            self.warn_at = Instant::now() + WARN_INTERVAL;
         }
     }
 
-    /// Tells each owner what it should know now.
+    /// Sends the due reports to their owners.
     fn report(&self) {
         let reports = self.counters.tokens.reports(self.counters.now_ms());
         if reports.is_empty() {
             return;
         }
-        let known = self.counters.owners.load();
-        let Ownership::Shared(owners) = &**known else {
+        let current = self.counters.owners.load();
+        let Ownership::Shared(owners) = &**current else {
             return;
         };
         let mut parts: BTreeMap<u64, Vec<wire::Report>> = BTreeMap::new();
@@ -170,110 +172,114 @@ impl QuotaClient {
             };
             while !part.is_empty() {
                 let rest = part.split_off(part.len().min(REPORTS_MAX));
-                // What has no room is said again: by the next look, or by the requests that wait.
+                // A report dropped on a full queue is repeated by the next poll, or by the waiting
+                // requests.
                 let _ = owner.reports.try_send(Reports { reports: part });
                 part = rest;
             }
         }
     }
 
-    fn learn(&mut self, news: News) {
-        match news {
-            // A cluster that was restored begins with a lower number; a node that is behind is soon corrected by others.
-            News::Owners(told) if told.epoch >= self.epoch || !self.is_reached() => {
-                self.take_owners(told);
+    fn handle_event(&mut self, event: OwnerEvent) {
+        match event {
+            // A restored cluster starts with a lower epoch; a lagging node is soon corrected by the
+            // others.
+            OwnerEvent::Owners(announced)
+                if announced.epoch >= self.epoch || !self.is_any_owner_connected() =>
+            {
+                self.update_owners(announced);
             }
-            News::Unknown if self.owners.is_empty() => {
-                self.counters.owners.store(Arc::new(Ownership::Nobody));
+            OwnerEvent::Unsupported if self.owners.is_empty() => {
+                self.counters.owners.store(Arc::new(Ownership::Unowned));
             }
-            News::Owners(_) | News::Unknown => {}
+            OwnerEvent::Owners(_) | OwnerEvent::Unsupported => {}
         }
     }
 
-    fn take_owners(&mut self, told: wire::Owners) {
-        if self.knows(&told) {
-            // Every node says it, also one that is reached again.
-            if self.is_reached() {
-                self.scout = None;
+    fn update_owners(&mut self, announced: wire::Owners) {
+        if self.is_unchanged(&announced) {
+            // Every node sends the list, including one that has just reconnected.
+            if self.is_any_owner_connected() {
+                self.discovery = None;
             }
             return;
         }
-        self.epoch = told.epoch;
+        self.epoch = announced.epoch;
         let mut before = std::mem::take(&mut self.owners);
-        for owner in told.owners.into_iter().take(OWNERS_MAX) {
-            let known = before.remove(&owner.node_id);
-            let owner_now = match known.filter(|known| known.url == owner.url) {
-                Some(known) => known,
-                None if is_control_url(&owner.url) => self.link(owner.url),
+        for owner in announced.owners.into_iter().take(OWNERS_MAX) {
+            let current = before.remove(&owner.node_id);
+            let owner_now = match current.filter(|current| current.url == owner.url) {
+                Some(current) => current,
+                None if is_control_url(&owner.url) => self.connect_owner(owner.url),
                 None => Owner::without_address(owner.url),
             };
             self.owners.insert(owner.node_id, owner_now);
         }
-        // The links that are left end with their senders.
+        // Dropping the senders closes the remaining streams.
         drop(before);
         let ownership = if self.owners.is_empty() {
-            Ownership::Nobody
+            Ownership::Unowned
         } else {
-            // The owners tell from now on.
-            self.scout = None;
-            let reach = self.owners.iter();
-            let reach = reach.map(|(node, owner)| (*node, Arc::clone(&owner.reach)));
-            Ownership::Shared(Owners::new(reach.collect()))
+            // The owners announce changes from now on.
+            self.discovery = None;
+            let health = self.owners.iter();
+            let health = health.map(|(node, owner)| (*node, Arc::clone(&owner.health)));
+            Ownership::Shared(Owners::new(health.collect()))
         };
         tracing::info!(
             epoch = self.epoch,
             owners = self.owners.len(),
-            "owners of counters"
+            "counter owners updated"
         );
         self.counters.owners.store(Arc::new(ownership));
-        self.counters.disturb();
+        self.counters.wake_all();
     }
 
-    fn knows(&self, told: &wire::Owners) -> bool {
+    fn is_unchanged(&self, announced: &wire::Owners) -> bool {
         let is_known = |owner: &wire::Owner| {
-            let known = self.owners.get(&owner.node_id);
-            known.is_some_and(|known| known.url == owner.url)
+            let current = self.owners.get(&owner.node_id);
+            current.is_some_and(|current| current.url == owner.url)
         };
-        told.epoch == self.epoch
+        announced.epoch == self.epoch
             && !self.owners.is_empty()
-            && told.owners.len() == self.owners.len()
-            && told.owners.iter().all(is_known)
+            && announced.owners.len() == self.owners.len()
+            && announced.owners.iter().all(is_known)
     }
 
-    fn is_reached(&self) -> bool {
+    fn is_any_owner_connected(&self) -> bool {
         let mut owners = self.owners.values();
-        owners.any(|owner| owner.reach.is_connected())
+        owners.any(|owner| owner.health.is_connected())
     }
 
-    fn send_scout(&mut self) {
+    fn start_discovery(&mut self) {
         if self.control.is_empty() {
             return;
         }
         let (sender, _) = self.open(self.control.clone());
-        self.scout = Some(sender);
+        self.discovery = Some(sender);
     }
 
-    fn link(&mut self, url: String) -> Owner {
-        let (reports, reach) = self.open(vec![url.clone()]);
+    fn connect_owner(&mut self, url: String) -> Owner {
+        let (reports, health) = self.open(vec![url.clone()]);
         Owner {
             url,
-            reach,
+            health,
             reports,
         }
     }
 
-    fn open(&mut self, urls: Vec<String>) -> (mpsc::Sender<Reports>, Arc<Reach>) {
-        let (sender, reports) = mpsc::channel(QUEUE);
-        let reach = Arc::new(Reach::hoped_for(self.counters.now_ms()));
-        let link = Link {
+    fn open(&mut self, urls: Vec<String>) -> (mpsc::Sender<Reports>, Arc<OwnerHealth>) {
+        let (sender, reports) = mpsc::channel(QUEUE_CAPACITY);
+        let health = Arc::new(OwnerHealth::connecting(self.counters.now_ms()));
+        let stream = OwnerStream {
             urls,
             hello: self.hello.clone(),
             counters: Arc::clone(&self.counters),
             credentials: self.credentials.clone(),
-            reach: Arc::clone(&reach),
-            news: self.news.0.clone(),
+            health: Arc::clone(&health),
+            events: self.events.0.clone(),
         };
-        self.running.push(Box::pin(link.keep(reports)));
-        (sender, reach)
+        self.streams.push(Box::pin(stream.run(reports)));
+        (sender, health)
     }
 }

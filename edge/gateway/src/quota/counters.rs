@@ -1,4 +1,4 @@
-//! What workers and the control side of this edge share: tokens, owners, and requests that wait.
+//! State shared by the workers and the control side: tokens, owners and waiting requests.
 
 use std::{
     collections::HashMap,
@@ -10,136 +10,139 @@ use std::{
 };
 
 use arc_swap::ArcSwap;
-use tidegate_edge_resources::{EdgeLimiter, SteadyClock};
+use tidegate_edge_resources::{EdgeLimiter, MonotonicClock};
 use tidegate_quota::{
-    CounterId, Grant, Names,
-    edge::{Bounds, Tokens},
+    CounterHasher, CounterId, Grant,
+    edge::{Bounds, LeasedTokens},
 };
 use tokio::sync::Notify;
 
 use super::{
-    owners::{Ownership, Reach},
-    tally::Tally,
+    outcomes::OutcomeCounters,
+    owners::{OwnerHealth, Ownership},
 };
 
-/// Requests that wait for owners at a time; more are decided as without one.
+/// Maximum number of requests waiting for owners; further ones are decided as if the owner were
+/// unreachable.
 const WAITING_MAX: usize = 10_000;
-/// Requests that wait are woken by one of so many bells; those of other counters that hear it ask once in vain.
-const BELLS: usize = 256;
-/// Keys kept until an owner has been told them.
+/// Number of notifiers that waiting requests are sharded over; a wake-up for another counter costs
+/// one extra check.
+const NOTIFIERS: usize = 256;
+/// Maximum number of keys buffered until they are reported to an owner.
 const KEYS_MAX: usize = 4096;
-/// What operators see of a key.
+/// Maximum length of a key as shown to operators.
 const KEY_BYTES_MAX: usize = 256;
 
-/// The counters of this edge that others share.
+/// This edge's state of the cluster-wide counters.
 #[derive(Debug)]
 pub(crate) struct SharedCounters {
-    pub(super) tokens: Tokens,
-    /// For limits that this edge keeps alone.
-    pub(super) alone: EdgeLimiter,
+    pub(super) tokens: LeasedTokens,
+    /// Limiter for limits enforced locally.
+    pub(super) local: EdgeLimiter,
     pub(super) owners: ArcSwap<Ownership>,
-    names: ArcSwap<Names>,
-    /// Rings when an owner should hear of requests that wait.
-    pub(super) asked: Notify,
-    pub(super) tally: Tally,
-    pub(super) clock: SteadyClock,
-    bells: Box<[Notify]>,
+    names: ArcSwap<CounterHasher>,
+    /// Notified when a report should be sent for waiting requests.
+    pub(super) report_needed: Notify,
+    pub(super) outcomes: OutcomeCounters,
+    pub(super) clock: MonotonicClock,
+    notifiers: Box<[Notify]>,
     waiting: AtomicUsize,
     keys: Mutex<HashMap<CounterId, Box<str>>>,
 }
 
-/// An owner, for operators.
+/// Status of an owner, for metrics.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct OwnerFacts {
+pub(super) struct OwnerStatus {
     pub(super) node: u64,
     pub(super) is_connected: bool,
-    pub(super) answer_age: Duration,
+    pub(super) response_age: Duration,
 }
 
 impl SharedCounters {
-    /// Has room for so many counters; `alone` keeps the limits of the others.
-    pub(crate) fn new(counters_max: usize, alone: EdgeLimiter) -> Arc<Self> {
+    /// Creates a table of `counters_max` counters; `local` enforces the limits of further keys.
+    pub(crate) fn new(counters_max: usize, local: EdgeLimiter) -> Arc<Self> {
         Arc::new(Self {
-            tokens: Tokens::new(Bounds::of(counters_max)),
-            alone,
+            tokens: LeasedTokens::new(Bounds::of(counters_max)),
+            local,
             owners: ArcSwap::default(),
             names: ArcSwap::default(),
-            asked: Notify::new(),
-            tally: Tally::default(),
-            clock: SteadyClock::start(),
-            bells: (0..BELLS).map(|_| Notify::new()).collect(),
+            report_needed: Notify::new(),
+            outcomes: OutcomeCounters::default(),
+            clock: MonotonicClock::start(),
+            notifiers: (0..NOTIFIERS).map(|_| Notify::new()).collect(),
             waiting: AtomicUsize::new(0),
             keys: Mutex::default(),
         })
     }
 
-    /// Names counters under the environment's secret from now on. It comes before an owner can be reached.
-    pub(crate) fn name_under(&self, secret: &[u8]) {
-        self.names.store(Arc::new(Names::new(secret)));
+    /// Sets the environment secret from which counter IDs are derived. It is set before any owner
+    /// is reachable.
+    pub(crate) fn set_secret(&self, secret: &[u8]) {
+        self.names.store(Arc::new(CounterHasher::new(secret)));
     }
 
-    /// The counter of a key.
+    /// Returns the counter ID of a key.
     #[inline]
-    pub(super) fn name(&self, key: &str) -> CounterId {
-        self.names.load().of(key)
+    pub(super) fn counter_id(&self, key: &str) -> CounterId {
+        self.names.load().counter_id(key)
     }
 
-    /// What is known of each owner.
-    pub(super) fn owners(&self) -> Vec<OwnerFacts> {
-        let known = self.owners.load();
-        let Ownership::Shared(owners) = &**known else {
+    /// Returns the status of each owner.
+    pub(super) fn owners(&self) -> Vec<OwnerStatus> {
+        let ownership = self.owners.load();
+        let Ownership::Shared(owners) = &**ownership else {
             return Vec::new();
         };
         let now_ms = self.now_ms();
-        let told = |(node, reach): (u64, &Arc<Reach>)| {
-            let age_ms = now_ms.saturating_sub(reach.answered_ms());
-            OwnerFacts {
+        let status = |(node, health): (u64, &Arc<OwnerHealth>)| {
+            let age_ms = now_ms.saturating_sub(health.last_response_ms());
+            OwnerStatus {
                 node,
-                is_connected: reach.is_connected(),
-                answer_age: Duration::from_millis(age_ms),
+                is_connected: health.is_connected(),
+                response_age: Duration::from_millis(age_ms),
             }
         };
-        owners.all().map(told).collect()
+        owners.all().map(status).collect()
     }
 
-    /// Now, by the clock of all times here.
+    /// Returns the current time on the clock that all timestamps here use.
     #[inline]
     pub(super) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
 
-    /// Takes what an owner gave, and lets requests that wait for it ask again.
-    pub(super) fn granted(&self, grant: &Grant) {
-        if self.tokens.granted(grant, self.now_ms()) {
-            self.bell(grant.counter).notify_waiters();
+    /// Applies a grant and wakes the requests waiting for it.
+    pub(super) fn apply_grant(&self, grant: &Grant) {
+        if self.tokens.apply_grant(grant, self.now_ms()) {
+            self.notifier(grant.counter).notify_waiters();
         }
     }
 
-    /// Lets all requests that wait ask again, because owners have changed.
-    pub(super) fn disturb(&self) {
-        for bell in &self.bells {
-            bell.notify_waiters();
+    /// Wakes all waiting requests, because the owners have changed.
+    pub(super) fn wake_all(&self) {
+        for notifier in &self.notifiers {
+            notifier.notify_waiters();
         }
     }
 
-    /// Rings when an owner has answered about a counter.
-    pub(super) fn bell(&self, counter: CounterId) -> &Notify {
+    /// Returns the notifier that fires when a grant for `counter` arrives.
+    pub(super) fn notifier(&self, counter: CounterId) -> &Notify {
         let [low, ..] = counter.0.to_le_bytes();
-        &self.bells[usize::from(low)]
+        &self.notifiers[usize::from(low)]
     }
 
-    /// A place among the requests that wait, if there is one.
-    pub(super) fn place(self: &Arc<Self>) -> Option<Place> {
-        let place = Place(Arc::clone(self));
+    /// Acquires a permit to wait for an owner, unless too many requests are waiting.
+    pub(super) fn try_wait_permit(self: &Arc<Self>) -> Option<WaitPermit> {
+        let permit = WaitPermit(Arc::clone(self));
         let before = self.waiting.fetch_add(1, Ordering::Relaxed);
-        (before < WAITING_MAX).then_some(place)
+        (before < WAITING_MAX).then_some(permit)
     }
 
-    /// Keeps the key of a counter for its owner, who shows it to operators.
-    pub(super) fn keep_key(&self, counter: CounterId, key: &str) {
+    /// Buffers the key of a counter for its owner, which shows it to operators.
+    pub(super) fn remember_key(&self, counter: CounterId, key: &str) {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         if keys.len() >= KEYS_MAX {
-            // Those of counters that were forgotten before their owner was told.
+            // Drops the keys of counters that were evicted before they were reported.
             keys.clear();
         }
         let key = &key[..key.floor_char_boundary(KEY_BYTES_MAX)];
@@ -152,11 +155,11 @@ impl SharedCounters {
     }
 }
 
-/// A request that waits, until it is dropped.
+/// Permit of a waiting request; released on drop.
 #[derive(Debug)]
-pub(super) struct Place(Arc<SharedCounters>);
+pub(super) struct WaitPermit(Arc<SharedCounters>);
 
-impl Drop for Place {
+impl Drop for WaitPermit {
     fn drop(&mut self) {
         self.0.waiting.fetch_sub(1, Ordering::Relaxed);
     }

@@ -1,28 +1,28 @@
-//! Decides requests on their worker, and lets those wait that need the owner of their counter.
+//! Decides requests on their worker, and parks those that need the owner of their counter.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use tidegate_policy::{
-    Decision, LimitRequest, Limiter, Mode, Standing, Take, UNCOUNTED_PAUSE, Unreachable,
+    Decision, LimitRequest, Limiter, Mode, RateLimitStatus, Take, UNCOUNTED_PAUSE, Unreachable,
 };
 use tidegate_quota::{
     CounterId, TenantId,
-    edge::{self, Answer, Terms, Turn, WAIT_MS_MAX},
+    edge::{self, AcquireAttempt, LimitSpec, QuotaDecision, WAIT_MS_MAX},
 };
 use tokio::time::timeout;
 
 use super::{
     SharedCounters,
-    counters::Place,
+    counters::WaitPermit,
+    outcomes::Outcome,
     owners::Ownership,
-    question::{Kept, Question},
-    tally::Outcome,
+    pending::{OwnedLimitRequest, PendingRequest},
 };
 
-/// How long after its start an edge may expect to hear of owners.
-const START_MS: u64 = 3000;
+/// Startup period in which requests may wait for the first list of owners.
+const STARTUP_GRACE_MS: u64 = 3000;
 
-/// Limits that hold for all edges together.
+/// Limiter for cluster-wide limits.
 #[derive(Debug)]
 pub(crate) struct SharedLimiter(Arc<SharedCounters>);
 
@@ -31,101 +31,111 @@ impl SharedLimiter {
         Self(counters)
     }
 
-    /// Decides a request for which the tokens in hand say nothing.
+    /// Slow path for a request that the leased tokens cannot decide.
     #[cold]
-    fn ask(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> Take {
+    fn take_slow(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> Take {
         let counters = &self.0;
         let owners = counters.owners.load();
         let owners = match &**owners {
-            // A limit that must hold is not kept by an edge that knows nothing of the others.
-            Ownership::Unheard if request.unreachable == Unreachable::Closed => {
-                return match counters.place().filter(|_| now_ms < START_MS) {
-                    Some(place) => self.ask_later(request, place),
+            // A fail-closed limit is not enforced locally by an edge that does not know the owners
+            // yet.
+            Ownership::Unknown if request.unreachable == Unreachable::Closed => {
+                return match counters
+                    .try_wait_permit()
+                    .filter(|_| now_ms < STARTUP_GRACE_MS)
+                {
+                    Some(permit) => self.wait_for_owners(request, permit),
                     None => Take::Decided(counters.uncounted(false)),
                 };
             }
-            Ownership::Unheard | Ownership::Nobody => {
-                return Take::Decided(counters.decide_alone(request));
+            Ownership::Unknown | Ownership::Unowned => {
+                return Take::Decided(counters.decide_locally(request));
             }
             Ownership::Shared(owners) => owners,
         };
-        let terms = counters.terms(request);
-        let reach = owners.reach(counter);
-        let reach = reach.filter(|reach| reach.may_wait(now_ms));
-        let place = reach.and_then(|reach| Some((Arc::clone(reach), counters.place()?)));
-        let turn = match place {
-            Some(_) => Turn::First,
-            None => Turn::Only,
+        let spec = counters.limit_spec(request);
+        let health = owners.health(counter);
+        let health = health.filter(|health| health.may_wait(now_ms));
+        let permit =
+            health.and_then(|health| Some((Arc::clone(health), counters.try_wait_permit()?)));
+        let turn = match permit {
+            Some(_) => AcquireAttempt::First,
+            None => AcquireAttempt::NoWait,
         };
-        let answer = counters
+        let result = counters
             .tokens
-            .ask(counter, &terms, request.weight, turn, now_ms);
-        match (counters.decision(answer, request), place) {
+            .acquire(counter, &spec, request.weight, turn, now_ms);
+        match (counters.decision(result, request), permit) {
             (Some(decision), _) => Take::Decided(decision),
-            (None, Some((reach, place))) => {
-                counters.keep_key(counter, request.key);
-                counters.tally.count(Outcome::Waited);
-                counters.asked.notify_one();
-                let question = Question {
+            (None, Some((health, permit))) => {
+                counters.remember_key(counter, request.key);
+                counters.outcomes.count(Outcome::Waited);
+                counters.report_needed.notify_one();
+                let pending = PendingRequest {
                     counters: Arc::clone(counters),
-                    reach,
-                    _place: place,
+                    health,
+                    _permit: permit,
                     counter,
-                    terms,
-                    request: Kept::new(request),
-                    asked_ms: now_ms,
+                    spec,
+                    request: OwnedLimitRequest::new(request),
+                    started_ms: now_ms,
                 };
-                Take::Waiting(Box::pin(question.wait()))
+                Take::Waiting(Box::pin(pending.wait()))
             }
-            // Only who has a place is told to wait.
+            // Only a request with a wait permit is told to wait.
             (None, None) => Take::Decided(counters.uncounted(false)),
         }
     }
 
-    /// Waits for the first news of owners after a start.
-    fn ask_later(&self, request: &LimitRequest<'_>, place: Place) -> Take {
+    /// Waits for the first list of owners after startup.
+    fn wait_for_owners(&self, request: &LimitRequest<'_>, permit: WaitPermit) -> Take {
         let limiter = Self(Arc::clone(&self.0));
-        let kept = Kept::new(request);
+        let owned = OwnedLimitRequest::new(request);
         Take::Waiting(Box::pin(async move {
-            let request = kept.request();
-            let heard = pin!(limiter.0.bell(limiter.0.name(request.key)).notified());
-            if matches!(**limiter.0.owners.load(), Ownership::Unheard) {
-                // What is known when the time is over decides.
-                let _ = timeout(Duration::from_millis(WAIT_MS_MAX), heard).await;
+            let request = owned.request();
+            let notified = pin!(
+                limiter
+                    .0
+                    .notifier(limiter.0.counter_id(request.key))
+                    .notified()
+            );
+            if matches!(**limiter.0.owners.load(), Ownership::Unknown) {
+                // On timeout, the state known at that moment decides.
+                let _ = timeout(Duration::from_millis(WAIT_MS_MAX), notified).await;
             }
-            if matches!(**limiter.0.owners.load(), Ownership::Unheard) {
+            if matches!(**limiter.0.owners.load(), Ownership::Unknown) {
                 return limiter.0.uncounted(false);
             }
-            drop(place);
-            limiter.take(&request).answer().await
+            drop(permit);
+            limiter.take(&request).result().await
         }))
     }
 
-    /// Charges what the tokens in hand do not pay.
+    /// Charges the amount that the leased tokens do not cover.
     #[cold]
-    fn charge_more(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> Duration {
+    fn charge_slow(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> Duration {
         let counters = &self.0;
         if request.mode == Mode::Local {
-            return counters.alone.charge_now(request);
+            return counters.local.charge_now(request);
         }
         let owners = counters.owners.load();
         let owners = match &**owners {
             Ownership::Shared(owners) => owners,
-            Ownership::Unheard => return counters.charge_unshared(request),
-            Ownership::Nobody => return counters.alone.charge_now(request),
+            Ownership::Unknown => return counters.charge_unshared(request),
+            Ownership::Unowned => return counters.local.charge_now(request),
         };
-        let reach = owners.reach(counter);
-        let is_lost = reach.is_none_or(|reach| reach.is_lost(now_ms));
-        let terms = counters.terms(request);
+        let health = owners.health(counter);
+        let is_lost = health.is_none_or(|health| health.is_lost(now_ms));
+        let spec = counters.limit_spec(request);
         let pause_ms = counters
             .tokens
-            .charge(counter, &terms, request.weight, is_lost, now_ms);
+            .charge(counter, &spec, request.weight, is_lost, now_ms);
         let Some(pause_ms) = pause_ms else {
-            counters.tally.count(Outcome::Crowded);
+            counters.outcomes.count(Outcome::Overflow);
             return counters.charge_unshared(request);
         };
-        counters.keep_key(counter, request.key);
-        counters.asked.notify_one();
+        counters.remember_key(counter, request.key);
+        counters.report_needed.notify_one();
         Duration::from_millis(pause_ms)
     }
 }
@@ -134,44 +144,44 @@ impl Limiter for SharedLimiter {
     fn take(&self, request: &LimitRequest<'_>) -> Take {
         let counters = &self.0;
         if request.mode == Mode::Local {
-            return Take::Decided(counters.decide_alone(request));
+            return Take::Decided(counters.decide_locally(request));
         }
-        let counter = counters.name(request.key);
+        let counter = counters.counter_id(request.key);
         let now_ms = counters.now_ms();
         let taken = counters
             .tokens
-            .take(counter, request.limit, request.weight, now_ms);
+            .try_acquire(counter, request.limit, request.weight, now_ms);
         match taken {
-            edge::Take::Yes(standing) => Take::Decided(counters.counted(true, standing)),
-            edge::Take::No(standing) => Take::Decided(counters.counted(false, standing)),
-            edge::Take::Ask => self.ask(request, counter, now_ms),
+            edge::FastPathResult::Allowed(status) => Take::Decided(counters.counted(true, status)),
+            edge::FastPathResult::Denied(status) => Take::Decided(counters.counted(false, status)),
+            edge::FastPathResult::Undecided => self.take_slow(request, counter, now_ms),
         }
     }
 
     fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
         let counters = &self.0;
-        let counter = counters.name(request.key);
+        let counter = counters.counter_id(request.key);
         let now_ms = counters.now_ms();
         let (limit, weight) = (request.limit, request.weight);
         let has_tokens = request.mode != Mode::Local
             && matches!(
-                counters.tokens.take(counter, limit, weight, now_ms),
-                edge::Take::Yes(_)
+                counters.tokens.try_acquire(counter, limit, weight, now_ms),
+                edge::FastPathResult::Allowed(_)
             );
         let pause = match has_tokens {
             true => Duration::ZERO,
-            false => self.charge_more(request, counter, now_ms),
+            false => self.charge_slow(request, counter, now_ms),
         };
-        counters.tally.count(outcome(pause.is_zero()));
+        counters.outcomes.count(outcome(pause.is_zero()));
         Take::Decided(pause)
     }
 }
 
 impl SharedCounters {
-    fn terms(&self, request: &LimitRequest<'_>) -> Terms {
-        Terms {
-            // APIs share the room for counters.
-            tenant: TenantId((self.name(request.tenant).0 >> 64) as u64),
+    fn limit_spec(&self, request: &LimitRequest<'_>) -> LimitSpec {
+        LimitSpec {
+            // APIs share the counter capacity.
+            tenant: TenantId((self.counter_id(request.tenant).0 >> 64) as u64),
             limit: request.limit,
             length_ms: request.window.length_ms(request.now_ms),
             mode: request.mode,
@@ -179,63 +189,67 @@ impl SharedCounters {
         }
     }
 
-    /// What an answer says; `None` if that is to wait.
-    pub(super) fn decision(&self, answer: Answer, request: &LimitRequest<'_>) -> Option<Decision> {
-        match answer {
-            Answer::Yes(standing) => Some(self.counted(true, standing)),
-            Answer::No(standing) => Some(self.counted(false, standing)),
-            Answer::Alone { is_allowed } => Some(self.uncounted(is_allowed)),
-            Answer::Crowded => {
-                self.tally.count(Outcome::Crowded);
+    /// Converts an acquire result to a decision; `None` if the request must wait.
+    pub(super) fn decision(
+        &self,
+        result: QuotaDecision,
+        request: &LimitRequest<'_>,
+    ) -> Option<Decision> {
+        match result {
+            QuotaDecision::Allowed(status) => Some(self.counted(true, status)),
+            QuotaDecision::Denied(status) => Some(self.counted(false, status)),
+            QuotaDecision::Degraded { is_allowed } => Some(self.uncounted(is_allowed)),
+            QuotaDecision::OverCapacity => {
+                self.outcomes.count(Outcome::Overflow);
                 Some(self.decide_unshared(request))
             }
-            Answer::Wait { .. } => None,
+            QuotaDecision::Wait { .. } => None,
         }
     }
 
-    /// Keeps a limit for this edge alone that others should know of. One that must hold is not kept in this way.
+    /// Enforces a shared limit locally. A fail-closed limit denies instead.
     fn decide_unshared(&self, request: &LimitRequest<'_>) -> Decision {
         match request.unreachable {
             Unreachable::Closed => self.uncounted(false),
-            Unreachable::Open | Unreachable::LastLease { .. } => self.decide_alone(request),
+            Unreachable::Open | Unreachable::LastLease { .. } => self.decide_locally(request),
         }
     }
 
-    /// As [`SharedCounters::decide_unshared`], for what was used already.
+    /// Like [`SharedCounters::decide_unshared`], for usage that has already happened.
     fn charge_unshared(&self, request: &LimitRequest<'_>) -> Duration {
-        let pause = self.alone.charge_now(request);
+        let pause = self.local.charge_now(request);
         match request.unreachable {
             Unreachable::Closed => pause.max(UNCOUNTED_PAUSE),
             Unreachable::Open | Unreachable::LastLease { .. } => pause,
         }
     }
 
-    fn decide_alone(&self, request: &LimitRequest<'_>) -> Decision {
-        let decision = self.alone.take_now(request);
-        self.tally.count(outcome(decision.is_allowed));
+    fn decide_locally(&self, request: &LimitRequest<'_>) -> Decision {
+        let decision = self.local.take_now(request);
+        self.outcomes.count(outcome(decision.is_allowed));
         decision
     }
 
     #[inline]
-    fn counted(&self, is_allowed: bool, standing: edge::Standing) -> Decision {
-        self.tally.count(outcome(is_allowed));
+    fn counted(&self, is_allowed: bool, status: edge::RateLimitStatus) -> Decision {
+        self.outcomes.count(outcome(is_allowed));
         Decision {
             is_allowed,
-            standing: Some(Standing {
-                count: standing.count,
-                reset_ms: self.clock.shown_ms(standing.reset_ms),
+            status: Some(RateLimitStatus {
+                count: status.count,
+                reset_ms: self.clock.to_unix_ms(status.reset_ms),
             }),
         }
     }
 
     pub(super) fn uncounted(&self, is_allowed: bool) -> Decision {
-        self.tally.count(match is_allowed {
+        self.outcomes.count(match is_allowed {
             true => Outcome::UncountedAllowed,
             false => Outcome::UncountedDenied,
         });
         Decision {
             is_allowed,
-            standing: None,
+            status: None,
         }
     }
 }

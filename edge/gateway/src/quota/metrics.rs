@@ -1,4 +1,4 @@
-//! What operators see of shared limits on this edge.
+//! Metrics of this edge's shared limits.
 
 use std::{fmt::Error, sync::Arc};
 
@@ -9,10 +9,10 @@ use prometheus_client::{
 };
 use tidegate_telemetry::names;
 
-use super::{SharedCounters, tally::Outcome};
+use super::{SharedCounters, outcomes::Outcome};
 
-/// What is counted besides what became of a request.
-const BESIDES: [(&str, &str, Outcome); 2] = [
+/// Counters reported in addition to a request's outcome.
+const EXTRA_COUNTERS: [(&str, &str, Outcome); 2] = [
     (
         names::EDGE_QUOTA_WAITS,
         "Requests that waited for an owner",
@@ -20,8 +20,8 @@ const BESIDES: [(&str, &str, Outcome); 2] = [
     ),
     (
         names::EDGE_QUOTA_CROWDED,
-        "Requests whose counter had no room",
-        Outcome::Crowded,
+        "Requests whose counter did not fit in the table",
+        Outcome::Overflow,
     ),
 ];
 
@@ -40,25 +40,25 @@ impl Collector for QuotaMetrics {
         let counters = &self.0;
         let mut requests = encoder.encode_descriptor(
             names::EDGE_QUOTA_REQUESTS,
-            "Requests that met a shared limit",
+            "Requests checked against a shared limit",
             None,
             MetricType::Counter,
         )?;
         for (outcome, name) in Outcome::DECISIONS {
             requests
                 .encode_family(&[("outcome", name)])?
-                .encode_counter::<NoLabelSet, _, u64>(&counters.tally.total(outcome), None)?;
+                .encode_counter::<NoLabelSet, _, u64>(&counters.outcomes.total(outcome), None)?;
         }
-        for (name, help, outcome) in BESIDES {
-            let total = counters.tally.total(outcome);
+        for (name, help, outcome) in EXTRA_COUNTERS {
+            let total = counters.outcomes.total(outcome);
             encoder
                 .encode_descriptor(name, help, None, MetricType::Counter)?
                 .encode_counter::<NoLabelSet, _, u64>(&total, None)?;
         }
-        let moved = counters.tokens.moved();
+        let moved = counters.tokens.transfers();
         let mut tokens = encoder.encode_descriptor(
             names::EDGE_QUOTA_TOKENS,
-            "Tokens received and given back",
+            "Tokens granted and returned",
             None,
             MetricType::Counter,
         )?;
@@ -88,14 +88,14 @@ impl Collector for QuotaMetrics {
                 .encode_gauge(&i64::from(owner.is_connected))?;
         }
         let mut ages = encoder.encode_descriptor(
-            names::EDGE_QUOTA_ANSWER_AGE,
-            "Time since an owner answered last",
+            names::EDGE_QUOTA_RESPONSE_AGE,
+            "Time since an owner last responded",
             None,
             MetricType::Gauge,
         )?;
         for owner in &owners {
             ages.encode_family(&[("node", owner.node)])?
-                .encode_gauge(&owner.answer_age.as_secs_f64())?;
+                .encode_gauge(&owner.response_age.as_secs_f64())?;
         }
         Ok(())
     }

@@ -1,28 +1,26 @@
-//! Limits that hold for all edges together: this edge's side of `tidegate-quota`.
+//! Cluster-wide rate limits: this edge's side of `tidegate-quota`.
 //!
-//! ```text
-//!  workers                      control side                    control plane
-//!  SharedLimiter ── Tokens ◄─── QuotaClient ── Link ──reports──► owner of the counter
-//!        └── waits for Answers ◄────────────────┴───◄──grants───
-//! ```
+//! Workers call `SharedLimiter`, which spends leased tokens. On the control side, `QuotaClient`
+//! keeps one `OwnerStream` per counter owner in the control plane, sends usage reports on it, and
+//! receives grants, which refill the tokens and wake waiting requests.
 //!
-//! Most requests are decided on their worker, with tokens in hand. One that needs the owner waits for at most
-//! [`tidegate_quota::edge::WAIT_MS_MAX`]; while the owner cannot be reached, none waits. Limits of keys for which there is no
-//! room are kept by this edge alone.
+//! Most requests are decided on their worker, with leased tokens. One that needs the owner waits
+//! for at most [`tidegate_quota::edge::WAIT_MS_MAX`]; while the owner is unreachable, none waits.
+//! Keys beyond the counter capacity are limited locally by this edge.
 
 mod client;
 mod counters;
 mod limiter;
-mod link;
 mod metrics;
+mod outcomes;
+mod owner_stream;
 mod owners;
-mod question;
+mod pending;
 mod store;
-mod tally;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use self::{
     client::QuotaClient, counters::SharedCounters, limiter::SharedLimiter, metrics::QuotaMetrics,
-    store::Counting,
+    store::RateLimiting,
 };

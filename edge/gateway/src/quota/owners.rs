@@ -1,4 +1,4 @@
-//! Who owns the counters, and whether it can be reached, as workers see it.
+//! Counter ownership and owner reachability, as seen by the workers.
 
 use std::{
     collections::BTreeMap,
@@ -8,21 +8,21 @@ use std::{
     },
 };
 
-use tidegate_policy::Rest;
+use tidegate_policy::OwnerBackoff;
 use tidegate_quota::{CounterId, shard::Shard};
 
-/// How long requests may wait for a connection that is being made for the first time.
-const HOPE_MS: u64 = 1000;
+/// How long requests may wait for the first connection to an owner.
+const CONNECT_GRACE_MS: u64 = 1000;
 
 /// Who owns the counters.
 #[derive(Debug, Default)]
 pub(super) enum Ownership {
-    /// No node has said it since this edge started.
+    /// No node has announced the owners since this edge started.
     #[default]
-    Unheard,
-    /// Nobody: not all nodes know quotas yet.
-    Nobody,
-    /// Each node its part.
+    Unknown,
+    /// There are no owners: not all nodes support quotas yet.
+    Unowned,
+    /// The counters are sharded across these nodes.
     Shared(Owners),
 }
 
@@ -30,14 +30,14 @@ pub(super) enum Ownership {
 #[derive(Debug)]
 pub(super) struct Owners {
     nodes: Vec<u64>,
-    reach: BTreeMap<u64, Arc<Reach>>,
+    health: BTreeMap<u64, Arc<OwnerHealth>>,
 }
 
 impl Owners {
-    pub(super) fn new(reach: BTreeMap<u64, Arc<Reach>>) -> Self {
+    pub(super) fn new(health: BTreeMap<u64, Arc<OwnerHealth>>) -> Self {
         Self {
-            nodes: reach.keys().copied().collect(),
-            reach,
+            nodes: health.keys().copied().collect(),
+            health,
         }
     }
 
@@ -46,63 +46,63 @@ impl Owners {
         Shard::of(counter).owner(&self.nodes)
     }
 
-    /// Whether the owner of a counter can be reached.
-    pub(super) fn reach(&self, counter: CounterId) -> Option<&Arc<Reach>> {
-        self.reach.get(&self.of(counter)?)
+    /// Returns the health of a counter's owner.
+    pub(super) fn health(&self, counter: CounterId) -> Option<&Arc<OwnerHealth>> {
+        self.health.get(&self.of(counter)?)
     }
 
     /// All owners with their ids.
-    pub(super) fn all(&self) -> impl Iterator<Item = (u64, &Arc<Reach>)> {
-        self.reach.iter().map(|(node, reach)| (*node, reach))
+    pub(super) fn all(&self) -> impl Iterator<Item = (u64, &Arc<OwnerHealth>)> {
+        self.health.iter().map(|(node, health)| (*node, health))
     }
 }
 
-/// Whether an owner can be reached.
+/// Reachability of an owner.
 #[derive(Debug, Default)]
-pub(super) struct Reach {
+pub(super) struct OwnerHealth {
     is_connected: AtomicBool,
-    /// Until when a first connection is worth waiting for; 0 once that was made, or has failed.
-    hope_until_ms: AtomicU64,
-    rest: Rest,
-    answered_ms: AtomicU64,
+    /// Deadline for the first connection; 0 once it has succeeded or failed.
+    connect_deadline_ms: AtomicU64,
+    cooldown: OwnerBackoff,
+    last_response_ms: AtomicU64,
 }
 
-impl Reach {
-    /// A node to which a connection is about to be made.
-    pub(super) fn hoped_for(now_ms: u64) -> Self {
+impl OwnerHealth {
+    /// Creates the state of an owner that is being connected for the first time.
+    pub(super) fn connecting(now_ms: u64) -> Self {
         Self {
-            hope_until_ms: AtomicU64::new(now_ms + HOPE_MS),
+            connect_deadline_ms: AtomicU64::new(now_ms + CONNECT_GRACE_MS),
             ..Self::default()
         }
     }
 
     /// Whether a request may wait for this owner.
     pub(super) fn may_wait(&self, now_ms: u64) -> bool {
-        !self.is_lost(now_ms) && self.rest.may_wait(now_ms)
+        !self.is_lost(now_ms) && self.cooldown.may_wait(now_ms)
     }
 
     /// Whether there is no connection, and none that is expected.
     pub(super) fn is_lost(&self, now_ms: u64) -> bool {
-        !self.is_connected() && now_ms >= self.hope_until_ms.load(Ordering::Acquire)
+        !self.is_connected() && now_ms >= self.connect_deadline_ms.load(Ordering::Acquire)
     }
 
-    /// A request has waited in vain.
-    pub(super) fn was_silent(&self, now_ms: u64) {
-        self.rest.begin(now_ms);
+    /// Records that a request timed out waiting for this owner.
+    pub(super) fn record_timeout(&self, now_ms: u64) {
+        self.cooldown.record_timeout(now_ms);
     }
 
-    pub(super) fn answered(&self, now_ms: u64) {
-        self.answered_ms.store(now_ms, Ordering::Relaxed);
-        self.rest.end();
+    pub(super) fn record_response(&self, now_ms: u64) {
+        self.last_response_ms.store(now_ms, Ordering::Relaxed);
+        self.cooldown.record_response();
     }
 
     pub(super) fn connected(&self, now_ms: u64) {
-        self.answered(now_ms);
+        self.record_response(now_ms);
         self.is_connected.store(true, Ordering::Release);
     }
 
     pub(super) fn disconnected(&self) {
-        self.hope_until_ms.store(0, Ordering::Release);
+        self.connect_deadline_ms.store(0, Ordering::Release);
         self.is_connected.store(false, Ordering::Release);
     }
 
@@ -110,38 +110,38 @@ impl Reach {
         self.is_connected.load(Ordering::Acquire)
     }
 
-    /// When it answered last; 0 if never.
-    pub(super) fn answered_ms(&self) -> u64 {
-        self.answered_ms.load(Ordering::Relaxed)
+    /// Returns the time of the last response, or 0 if there was none.
+    pub(super) fn last_response_ms(&self) -> u64 {
+        self.last_response_ms.load(Ordering::Relaxed)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tidegate_quota::Names;
+    use tidegate_quota::CounterHasher;
 
     use super::*;
 
     #[test]
-    fn a_first_connection_is_worth_waiting_for_and_a_lost_one_is_not() {
-        let reach = Reach::hoped_for(100);
-        assert!(reach.may_wait(100) && !reach.is_connected());
-        assert!(!reach.may_wait(100 + HOPE_MS));
-        reach.connected(200);
-        assert!(reach.may_wait(5000));
-        reach.disconnected();
-        assert!(!reach.may_wait(300));
+    fn waits_for_first_connection_only() {
+        let health = OwnerHealth::connecting(100);
+        assert!(health.may_wait(100) && !health.is_connected());
+        assert!(!health.may_wait(100 + CONNECT_GRACE_MS));
+        health.connected(200);
+        assert!(health.may_wait(5000));
+        health.disconnected();
+        assert!(!health.may_wait(300));
     }
 
     #[test]
     fn every_counter_has_one_owner() {
-        let reach = [1, 2, 3].map(|node| (node, Arc::default()));
-        let owners = Owners::new(BTreeMap::from(reach));
+        let health = [1, 2, 3].map(|node| (node, Arc::default()));
+        let owners = Owners::new(BTreeMap::from(health));
         let mut counts = [0; 4];
         for key in 0..1000 {
-            let counter = Names::default().of(&format!("key-{key}"));
+            let counter = CounterHasher::default().counter_id(&format!("key-{key}"));
             counts[usize::try_from(owners.of(counter).unwrap()).unwrap()] += 1;
-            assert!(owners.reach(counter).is_some());
+            assert!(owners.health(counter).is_some());
         }
         assert!(counts[1..].iter().all(|count| *count > 200), "{counts:?}");
     }

@@ -1,8 +1,8 @@
-//! Where limits are counted, as the settings say.
+//! Selects the rate-limit store from the settings.
 
 use std::sync::Arc;
 
-use tidegate_edge_resources::{EdgeLimiter, InvalidRedisUrl, RedisCounters, RedisLimiter};
+use tidegate_edge_resources::{EdgeLimiter, InvalidRedisUrl, RedisDriver, RedisLimiter};
 use tidegate_policy::Limiter;
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::watch;
@@ -13,67 +13,67 @@ use crate::{
     membership::Credentials,
 };
 
-/// What counts the requests of this edge.
+/// The configured rate limiter and its background task.
 #[derive(Debug)]
-pub(crate) struct Counting {
-    /// What workers ask.
+pub(crate) struct RateLimiting {
+    /// The limiter that workers call.
     pub(crate) limiter: Arc<dyn Limiter>,
-    side: Side,
+    backend: Backend,
 }
 
-/// What runs beside the workers.
+/// Backend that runs alongside the workers.
 #[derive(Debug)]
-enum Side {
-    Nothing,
-    Owners(Arc<SharedCounters>),
-    Redis(Box<RedisCounters>),
+enum Backend {
+    Local,
+    ControlPlane(Arc<SharedCounters>),
+    Redis(Box<RedisDriver>),
 }
 
-impl Counting {
-    /// `pepper` is that of the environment, as far as it is known.
+impl RateLimiting {
+    /// Creates the limiter. `pepper` is the environment's, if already known.
     pub(crate) fn new(
         settings: &Counters,
         environment: &str,
         pepper: &[u8],
     ) -> Result<Self, InvalidRedisUrl> {
-        let alone = EdgeLimiter::new(settings.alone_max());
+        let local = EdgeLimiter::new(settings.local_max());
         Ok(match &settings.store {
             CounterStore::Local => Self {
-                limiter: Arc::new(alone),
-                side: Side::Nothing,
+                limiter: Arc::new(local),
+                backend: Backend::Local,
             },
             CounterStore::ControlPlane => {
-                let counters = SharedCounters::new(settings.shared_max, alone);
-                counters.name_under(pepper);
+                let counters = SharedCounters::new(settings.shared_max, local);
+                counters.set_secret(pepper);
                 Self {
                     limiter: Arc::new(SharedLimiter::new(Arc::clone(&counters))),
-                    side: Side::Owners(counters),
+                    backend: Backend::ControlPlane(counters),
                 }
             }
             CounterStore::Redis(url) => {
                 let (limiter, counters) = RedisLimiter::new(
                     url.expose(),
                     environment,
-                    RedisLimiter::ANSWER_TIMEOUT,
-                    alone,
+                    RedisLimiter::RESPONSE_TIMEOUT,
+                    local,
                 )?;
                 Self {
                     limiter: Arc::new(limiter),
-                    side: Side::Redis(Box::new(counters)),
+                    backend: Backend::Redis(Box::new(counters)),
                 }
             }
         })
     }
 
-    /// Counters whose owners are in the control plane, if these are used.
+    /// Returns the shared counters, if the store is the control plane.
     pub(crate) fn shared(&self) -> Option<Arc<SharedCounters>> {
-        match &self.side {
-            Side::Owners(counters) => Some(Arc::clone(counters)),
-            Side::Nothing | Side::Redis(_) => None,
+        match &self.backend {
+            Backend::ControlPlane(counters) => Some(Arc::clone(counters)),
+            Backend::Local | Backend::Redis(_) => None,
         }
     }
 
-    /// Starts what runs beside the workers. `edge` is its id and the control-plane nodes it knows.
+    /// Spawns the backend's task, given this edge's ID and the known control-plane nodes.
     pub(crate) fn start(
         self,
         tasks: &Tasks,
@@ -81,13 +81,13 @@ impl Counting {
         edge_id: String,
         control: Vec<String>,
     ) {
-        match self.side {
-            Side::Nothing => {}
-            Side::Owners(counters) => {
+        match self.backend {
+            Backend::Local => {}
+            Backend::ControlPlane(counters) => {
                 let client = QuotaClient::new(counters, credentials, control, edge_id);
                 tasks.spawn("quota client", client.run());
             }
-            Side::Redis(counters) => {
+            Backend::Redis(counters) => {
                 tasks.spawn("redis counters", counters.run());
             }
         }

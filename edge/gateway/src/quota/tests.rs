@@ -1,4 +1,4 @@
-//! Requests of one edge, with an owner that answers, one that is silent and none.
+//! Tests of one edge with a responsive owner, an unresponsive one, and none.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -7,23 +7,23 @@ use tidegate_policy::{Decision, LimitRequest, Limiter as _, Mode, Take, Unreacha
 use tidegate_quota::{
     EdgeId,
     edge::WAIT_MS_MAX,
-    owner::{Books, Bounds, Effect, Input, Tenure},
+    owner::{Bounds, Effect, Input, OwnerEpoch, ShardState},
 };
 use tidegate_telemetry::tasks::Tasks;
 
 use super::{
     SharedCounters, SharedLimiter,
-    owners::{Owners, Ownership, Reach},
-    tally::Outcome,
+    outcomes::Outcome,
+    owners::{OwnerHealth, Owners, Ownership},
 };
 
 struct Edge {
     counters: Arc<SharedCounters>,
     limiter: SharedLimiter,
-    reach: Arc<Reach>,
+    health: Arc<OwnerHealth>,
 }
 
-/// Room for 512 counters of an API, and for 4,096 that the edge keeps alone.
+/// Capacity for 512 counters per API, and 4,096 local ones.
 fn counters() -> Arc<SharedCounters> {
     SharedCounters::new(1024, EdgeLimiter::new(4096))
 }
@@ -31,14 +31,14 @@ fn counters() -> Arc<SharedCounters> {
 /// An edge that is connected to the owner of all counters.
 fn connected() -> Edge {
     let counters = counters();
-    let reach = Arc::new(Reach::default());
-    reach.connected(0);
-    let owners = Owners::new(BTreeMap::from([(1, Arc::clone(&reach))]));
+    let health = Arc::new(OwnerHealth::default());
+    health.connected(0);
+    let owners = Owners::new(BTreeMap::from([(1, Arc::clone(&health))]));
     counters.owners.store(Arc::new(Ownership::Shared(owners)));
     Edge {
         limiter: SharedLimiter::new(Arc::clone(&counters)),
         counters,
-        reach,
+        health,
     }
 }
 
@@ -70,18 +70,18 @@ impl Edge {
         passing
     }
 
-    /// Answers what the edge reports, until the tasks are stopped.
-    fn answer(&self, tasks: &Tasks, bounds: Bounds) {
+    /// Responds to the edge's reports as an owner, until the tasks are stopped.
+    fn spawn_owner(&self, tasks: &Tasks, bounds: Bounds) {
         let counters = Arc::clone(&self.counters);
-        let tenure = Tenure {
+        let epoch = OwnerEpoch {
             epoch: 1,
             is_inherited: false,
             margin_ms: 0,
         };
-        let mut books = Books::new(tenure, bounds, [], 0);
+        let mut shard = ShardState::new(epoch, bounds, [], 0);
         tasks.spawn("owner", async move {
             loop {
-                counters.asked.notified().await;
+                counters.report_needed.notified().await;
                 let now_ms = counters.now_ms();
                 let mut inputs: Vec<Input> = counters
                     .tokens
@@ -90,10 +90,10 @@ impl Edge {
                     .map(|report| Input::Report(EdgeId(1), report))
                     .collect();
                 while let Some(input) = inputs.pop() {
-                    for effect in books.handle(input, now_ms) {
+                    for effect in shard.handle(input, now_ms) {
                         match effect {
                             Effect::Reserve(mark) => inputs.push(Input::Reserved(mark)),
-                            Effect::Grant(_, grant) => counters.granted(&grant),
+                            Effect::Grant(_, grant) => counters.apply_grant(&grant),
                         }
                     }
                 }
@@ -110,27 +110,27 @@ async fn decided(take: Take) -> Decision {
 }
 
 #[tokio::test]
-async fn a_limit_holds_whoever_decides() {
+async fn limit_holds_in_every_mode() {
     for mode in [Mode::Lease, Mode::Exact] {
         let edge = connected();
         let tasks = Tasks::new();
-        edge.answer(&tasks, Bounds::default());
+        edge.spawn_owner(&tasks, Bounds::default());
         let mut allowed = 0;
         for _ in 0..20 {
             let decision = decided(edge.take(mode, Unreachable::Open)).await;
-            let standing = decision.standing.expect("the owner counts");
+            let standing = decision.status.expect("the owner counts");
             assert!(standing.count <= 5 && standing.reset_ms > 1_700_000_000_000);
             allowed += u64::from(decision.is_allowed);
         }
         assert_eq!(allowed, 5, "{mode:?}");
-        assert!(edge.counters.tally.total(Outcome::Waited) > 0);
-        assert_eq!(edge.counters.tally.total(Outcome::Denied), 15);
+        assert!(edge.counters.outcomes.total(Outcome::Waited) > 0);
+        assert_eq!(edge.counters.outcomes.total(Outcome::Denied), 15);
         assert!(tasks.stop(Duration::from_secs(5)).await);
     }
 }
 
 #[tokio::test]
-async fn a_flood_of_keys_lifts_no_limit() {
+async fn key_flood_does_not_bypass_limits() {
     let edge = connected();
     for number in 0..600 {
         drop(edge.take_of(&format!("key-{number}"), Mode::Lease, Unreachable::Open));
@@ -143,44 +143,44 @@ async fn a_flood_of_keys_lifts_no_limit() {
     ] {
         assert_eq!(edge.passing(key, unreachable).await, passing, "{key}");
     }
-    assert_eq!(edge.counters.tally.total(Outcome::Crowded), 88 + 60);
+    assert_eq!(edge.counters.outcomes.total(Outcome::Overflow), 88 + 60);
 }
 
 #[tokio::test]
-async fn an_owner_without_room_lifts_no_limit() {
+async fn full_owner_does_not_bypass_limits() {
     let edge = connected();
     let tasks = Tasks::new();
     let full = Bounds {
         counters_max: 0,
         ..Bounds::default()
     };
-    edge.answer(&tasks, full);
+    edge.spawn_owner(&tasks, full);
     assert_eq!(edge.passing("open", Unreachable::Open).await, 5);
     assert_eq!(edge.passing("closed", Unreachable::Closed).await, 0);
     assert!(tasks.stop(Duration::from_secs(5)).await);
 }
 
 #[tokio::test]
-async fn without_a_way_to_the_owner_nobody_waits() {
+async fn no_request_waits_for_unreachable_owner() {
     for (unreachable, is_allowed) in [
         (Unreachable::Open, true),
         (Unreachable::Closed, false),
         (Unreachable::LastLease { for_ms: 1000 }, false),
     ] {
         let edge = connected();
-        edge.reach.disconnected();
+        edge.health.disconnected();
         for _ in 0..10 {
             let Take::Decided(decision) = edge.take(Mode::Lease, unreachable) else {
                 panic!("{unreachable:?} waits");
             };
             assert_eq!(decision.is_allowed, is_allowed, "{unreachable:?}");
-            assert_eq!(decision.standing, None);
+            assert_eq!(decision.status, None);
         }
     }
 }
 
 #[tokio::test]
-async fn a_silent_owner_holds_up_the_first_request_only() {
+async fn unresponsive_owner_delays_only_first_request() {
     let edge = connected();
     let begun = std::time::Instant::now();
     let first = edge.take(Mode::Lease, Unreachable::Closed);
@@ -192,58 +192,58 @@ async fn a_silent_owner_holds_up_the_first_request_only() {
 }
 
 #[tokio::test]
-async fn an_owner_that_answers_about_other_counters_is_not_silent() {
+async fn owner_responding_for_other_counters_is_healthy() {
     let edge = connected();
     let first = edge.take(Mode::Lease, Unreachable::Closed);
-    edge.reach.answered(edge.counters.now_ms() + 1);
+    edge.health.record_response(edge.counters.now_ms() + 1);
     assert!(!decided(first).await.is_allowed);
     let next = edge.take(Mode::Lease, Unreachable::Closed);
     assert!(matches!(next, Take::Waiting(_)));
 }
 
 #[tokio::test]
-async fn a_lost_owner_lets_those_go_that_wait() {
+async fn losing_owner_releases_waiters() {
     let edge = connected();
     let Take::Waiting(first) = edge.take(Mode::Lease, Unreachable::Open) else {
         panic!("it must ask");
     };
-    edge.reach.disconnected();
-    edge.counters.disturb();
+    edge.health.disconnected();
+    edge.counters.wake_all();
     let decision = tokio::time::timeout(Duration::from_millis(WAIT_MS_MAX / 2), first).await;
     assert!(decision.expect("it does not wait").is_allowed);
 }
 
 #[test]
-fn an_edge_that_knows_no_owner_counts_for_itself() {
+fn counts_locally_without_owners() {
     let counters = counters();
     let edge = Edge {
         limiter: SharedLimiter::new(Arc::clone(&counters)),
         counters,
-        reach: Arc::default(),
+        health: Arc::default(),
     };
     let allowed = (0..20).filter(|_| match edge.take(Mode::Lease, Unreachable::Open) {
         Take::Decided(decision) => decision.is_allowed,
-        Take::Waiting(_) => panic!("there is nobody to wait for"),
+        Take::Waiting(_) => panic!("there is no owner to wait for"),
     });
     assert_eq!(allowed.count(), 5);
 }
 
 #[tokio::test]
-async fn a_limit_that_must_hold_waits_for_the_first_news_of_owners() {
+async fn fail_closed_limit_waits_for_first_owner_list() {
     let counters = counters();
     let edge = Edge {
         limiter: SharedLimiter::new(Arc::clone(&counters)),
         counters,
-        reach: Arc::default(),
+        health: Arc::default(),
     };
     let Take::Waiting(first) = edge.take(Mode::Lease, Unreachable::Closed) else {
         panic!("an edge that starts has not heard of owners");
     };
-    assert!(!first.await.is_allowed, "nobody came");
+    assert!(!first.await.is_allowed, "no owner connected");
     let Take::Waiting(second) = edge.take(Mode::Lease, Unreachable::Closed) else {
         panic!("an edge that starts has not heard of owners");
     };
-    edge.counters.owners.store(Arc::new(Ownership::Nobody));
-    edge.counters.disturb();
+    edge.counters.owners.store(Arc::new(Ownership::Unowned));
+    edge.counters.wake_all();
     assert!(second.await.is_allowed, "every edge counts for itself");
 }

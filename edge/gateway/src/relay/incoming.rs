@@ -1,4 +1,4 @@
-//! Connections of edges, after their handshake with the certificates of that moment.
+//! Accepts edge connections and performs the TLS handshake with the current certificate.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -13,14 +13,14 @@ use tonic::transport::server::TcpIncoming;
 
 use crate::membership::Credentials;
 
-/// Handshakes at a time; further connections wait in the backlog.
+/// Maximum number of concurrent handshakes; further connections wait in the backlog.
 const HANDSHAKES_MAX: usize = 256;
 /// Time a handshake may take.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause after the system gave no connection, for want of files perhaps.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Backoff after an accept error, such as running out of file descriptors.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
-/// Accepts connections and makes their handshakes beside each other. What fails is left out.
+/// Accepts connections and runs their handshakes concurrently, skipping failures.
 pub(super) fn incoming(
     listener: TcpListener,
     credentials: watch::Receiver<Option<Arc<Credentials>>>,
@@ -31,10 +31,10 @@ pub(super) fn incoming(
             let credentials = credentials.borrow().clone();
             async move {
                 match stream {
-                    Ok(stream) => shake(stream, credentials?).await,
+                    Ok(stream) => handshake(stream, credentials?).await,
                     Err(error) => {
-                        tracing::warn!(%error, "no connection accepted");
-                        tokio::time::sleep(ACCEPT_PAUSE).await;
+                        tracing::warn!(%error, "cannot accept a connection");
+                        tokio::time::sleep(ACCEPT_BACKOFF).await;
                         None
                     }
                 }
@@ -44,10 +44,13 @@ pub(super) fn incoming(
         .filter_map(|stream| std::future::ready(stream.map(Ok)))
 }
 
-async fn shake(stream: TcpStream, credentials: Arc<Credentials>) -> Option<TlsStream<TcpStream>> {
-    let config = credentials.server()?;
-    let shaken = timeout(HANDSHAKE_TIMEOUT, TlsAcceptor::from(config).accept(stream)).await;
-    match shaken.ok()? {
+async fn handshake(
+    stream: TcpStream,
+    credentials: Arc<Credentials>,
+) -> Option<TlsStream<TcpStream>> {
+    let config = credentials.server_config()?;
+    let result = timeout(HANDSHAKE_TIMEOUT, TlsAcceptor::from(config).accept(stream)).await;
+    match result.ok()? {
         Ok(stream) => Some(stream),
         Err(error) => {
             tracing::debug!(%error, "handshake with an edge failed");

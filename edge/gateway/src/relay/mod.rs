@@ -1,7 +1,8 @@
-//! A relay: an edge that hands on what it has verified, so that many edges cost the control plane one stream.
+//! Relay: an edge that forwards verified views, so that many edges cost the control plane one
+//! stream.
 //!
-//! It has no key to sign with, and edges verify what it sends as they verify a node's. The node that the relay follows
-//! decides who may follow through it, and hears what those edges report.
+//! A relay has no signing key, and edges verify what it sends as they do with a node. The relay's
+//! upstream node authorises the relayed edges and receives their reports.
 
 mod incoming;
 mod server;

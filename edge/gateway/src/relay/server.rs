@@ -5,7 +5,7 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 use tidegate_proto::sync::v1::Source;
 use tidegate_sync::{
     limits::MESSAGE_BYTES_MAX,
-    version_cache::{Shelf, Version},
+    version_cache::{Version, VersionCache},
 };
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_view::{SignedManifest, VerifiedView};
@@ -24,24 +24,25 @@ use super::{
 };
 use crate::membership::Credentials;
 
-/// Edges that may follow through one relay; nodes take no more of one either.
+/// Maximum number of edges per relay; nodes enforce the same limit.
 pub(super) const EDGES_MAX: usize = 5_000;
-/// Messages between a session and its connection; payload is bounded by the credit.
+/// Messages buffered between a session and its connection. Payload is bounded by the flow-control
+/// credit.
 const OUTBOX_MESSAGES: usize = 16;
-/// Pings notice a dead connection, as nodes send them.
+/// Keepalive pings detect a dead connection, as on nodes.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What this edge hands on, and to whom.
+/// State of the relay server.
 #[derive(Debug)]
 pub(crate) struct Relay {
-    /// Views it has verified.
-    pub(crate) shelf: Shelf,
+    /// Verified versions of the view.
+    pub(crate) version_cache: VersionCache,
     /// Notifies streams of each new version.
     pub(super) newest: watch::Sender<Option<Version>>,
-    /// The way to the node that it follows.
+    /// Channel to the upstream node.
     pub(crate) uplink: Uplink,
-    /// Nodes that serve edges, as one of them said.
+    /// Nodes that serve edges, as last announced by one of them.
     pub(crate) sources: watch::Sender<Vec<Source>>,
     streams: Arc<Semaphore>,
     /// Cancelled when this edge is about to stop.
@@ -49,11 +50,12 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    /// A relay, and what its edges report to the control plane. They are asked to leave once `drain` is cancelled.
+    /// Creates a relay and the queue of its edges' reports to the control plane. The edges are
+    /// asked to disconnect once `drain` is cancelled.
     pub(crate) fn new(drain: CancellationToken) -> (Arc<Self>, Reports) {
         let (uplink, reports) = Uplink::new();
         let relay = Self {
-            shelf: Shelf::default(),
+            version_cache: VersionCache::default(),
             newest: watch::Sender::new(None),
             uplink,
             sources: watch::Sender::new(Vec::new()),
@@ -65,10 +67,11 @@ impl Relay {
 
     /// Caches a verified version and notifies the streams of relayed edges.
     pub(crate) fn publish(&self, view: &Arc<VerifiedView>, signed: &SignedManifest) {
-        self.newest.send_replace(Some(self.shelf.put(view, signed)));
+        self.newest
+            .send_replace(Some(self.version_cache.put(view, signed)));
     }
 
-    /// Listens for edges; they are served by tasks of `tasks` as soon as this edge has a certificate.
+    /// Starts accepting edges, which are served on `tasks` once this edge has a certificate.
     pub(crate) fn serve(
         self: &Arc<Self>,
         listener: TcpListener,
@@ -87,7 +90,7 @@ impl Relay {
             .serve_with_incoming(incoming::incoming(listener, credentials));
         tasks.spawn("relay", async move {
             if let Err(error) = serving.await {
-                tracing::error!(%error, "this edge relays no more");
+                tracing::error!(%error, "the relay server failed");
             }
         });
     }
@@ -98,14 +101,15 @@ impl Relay {
         request: Request<Inbound>,
         tasks: &Tasks,
     ) -> Result<Outbound, Status> {
-        // TLS has checked that it is genuine and in force; whose it is, the node finds out.
+        // TLS has verified the certificate and its validity; the node checks whose it is.
         let chain = request.peer_certs();
-        let own = chain.as_ref().and_then(|chain| chain.first());
-        let own = own.ok_or_else(|| Status::unauthenticated("a certificate is needed"))?;
-        let certificate = bytes::Bytes::copy_from_slice(own);
+        let leaf = chain.as_ref().and_then(|chain| chain.first());
+        let leaf =
+            leaf.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
+        let certificate = bytes::Bytes::copy_from_slice(leaf);
         let permit = Arc::clone(&self.streams)
             .try_acquire_owned()
-            .map_err(|_full| Status::resource_exhausted("this relay has all the edges it can"))?;
+            .map_err(|_full| Status::resource_exhausted("this relay has reached its edge limit"))?;
         let (outbox, messages) = mpsc::channel(OUTBOX_MESSAGES);
         let (relay, inbound) = (Arc::clone(self), request.into_inner());
         tasks.spawn("relayed stream", async move {
@@ -116,7 +120,7 @@ impl Relay {
     }
 }
 
-/// Binds the address for edges that follow through this one.
+/// Binds the relay listener.
 pub(crate) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     TcpListener::from_std(tidegate_edge_transport::io::listen(address)?)
 }

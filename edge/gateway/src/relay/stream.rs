@@ -1,4 +1,4 @@
-//! Drives the stream of one edge that follows through this relay.
+//! Drives the sync stream of one relayed edge.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -8,8 +8,8 @@ use tidegate_proto::sync::v1::{
     EdgeMessage, Hello, NodeMessage, Reject, RelayedHello, edge_message, node_message,
 };
 use tidegate_sync::{
-    limits::{BEAT_MS, dead_after_ms},
-    node::{Effect, Input, NodeSession, Opening, ValidHello, check_hello},
+    limits::{HEARTBEAT_MS, dead_after_ms},
+    node::{Effect, Input, NodeSession, SessionParams, ValidHello, check_hello},
     version_cache::Version,
 };
 use tidegate_view::KeysetPosition;
@@ -22,19 +22,20 @@ use tonic::Status;
 
 use super::{
     server::Relay,
-    uplink::{Line, Word},
+    uplink::{RelayedEdgeHandle, UplinkEvent},
 };
 
-/// Time an edge has for its first message, the node to admit it, and this relay to be as far as the edge is.
+/// Timeout for each opening step: the edge's first message, admission by the node, and this relay
+/// catching up with the edge.
 const OPENING_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time an edge has to leave once it was asked to.
-const DRAIN: Duration = Duration::from_secs(5);
-/// A connection that takes nothing for longer than a dead edge may be silent is dead.
-const PATIENCE: Duration = Duration::from_millis(dead_after_ms(BEAT_MS));
+/// Time an edge has to disconnect after a drain request.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Send timeout; equal to the time after which a silent edge is considered dead.
+const SEND_TIMEOUT: Duration = Duration::from_millis(dead_after_ms(HEARTBEAT_MS));
 
 type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 
-/// Serves one stream to its end.
+/// Serves one stream until it closes.
 pub(super) async fn serve(
     relay: &Arc<Relay>,
     certificate: Bytes,
@@ -53,72 +54,76 @@ pub(super) async fn serve(
     match open(relay, hello, certificate).await {
         Ok((stream, first)) => stream.run(first, inbound, outbox).await,
         Err(reject) => {
-            tracing::info!(code = reject.code, detail = reject.detail, "edge not taken");
+            tracing::info!(
+                code = reject.code,
+                detail = reject.detail,
+                "relayed edge rejected"
+            );
             let kind = Some(node_message::Kind::Reject(reject));
             let _ = outbox.send(Ok(NodeMessage { kind })).await;
         }
     }
 }
 
-/// One edge that follows through this relay.
-struct Relayed<'a> {
+/// Stream state of one relayed edge.
+struct RelayedStream<'a> {
     relay: &'a Arc<Relay>,
-    line: Line<'a>,
+    handle: RelayedEdgeHandle<'a>,
     session: NodeSession,
     origin: Instant,
     newest: watch::Receiver<Option<Version>>,
-    /// The newest keyset that the edge has, and the epoch of what it was given.
+    /// The newest keyset version that the edge has, and the epoch of the last view sent.
     keyset: KeysetPosition,
     view_id: String,
     loads: FuturesUnordered<BoxFuture<'static, Input>>,
 }
 
-/// Asks the node whether the edge may follow here, and waits until there is something for it.
+/// Asks the node to admit the edge, and waits until there is a version to send.
 async fn open(
     relay: &Arc<Relay>,
     hello: Hello,
     certificate: Bytes,
-) -> Result<(Relayed<'_>, Vec<Effect>), Reject> {
-    let valid = check_hello(hello.clone())
-        .map_err(|refused| reject(refused.code(), &refused.to_string()))?;
-    let mut line = relay.uplink.line(RelayedHello {
+) -> Result<(RelayedStream<'_>, Vec<Effect>), Reject> {
+    let valid =
+        check_hello(hello.clone()).map_err(|error| reject(error.code(), &error.to_string()))?;
+    let mut handle = relay.uplink.register(RelayedHello {
         hello: Some(hello),
         certificate,
     });
-    match timeout(OPENING_TIMEOUT, line.next()).await {
-        Ok(Word::Admitted) => {}
-        Ok(Word::Refused(reject)) => return Err(reject),
-        Ok(Word::Ask(_) | Word::CutOff) | Err(_) => {
-            let detail = "this relay is cut off from the control plane";
+    match timeout(OPENING_TIMEOUT, handle.next()).await {
+        Ok(UplinkEvent::Admitted) => {}
+        Ok(UplinkEvent::Rejected(reject)) => return Err(reject),
+        Ok(UplinkEvent::Query(_) | UplinkEvent::Disconnected) | Err(_) => {
+            let detail = "this relay is disconnected from the control plane";
             return Err(reject("UNAVAILABLE", detail));
         }
     }
     let mut newest = relay.newest.subscribe();
-    let version = timeout(OPENING_TIMEOUT, reach(&mut newest, &valid)).await;
-    let version = version
-        .map_err(|_elapsed| reject("EDGE_AHEAD", "this relay is not as far as the edge yet"))?;
+    let version = timeout(OPENING_TIMEOUT, wait_for_version(&mut newest, &valid)).await;
+    let version =
+        version.map_err(|_elapsed| reject("EDGE_AHEAD", "this relay is behind the edge"))?;
     let epoch = version.published.position.epoch;
     let known = valid.keysets_known_in(epoch);
-    let (keysets, newest_keyset) = relay.shelf.keysets_after(known);
+    let (keysets, newest_keyset) = relay.version_cache.keysets_after(known);
     let id = uuid::Uuid::new_v4();
     let view_id = version.view_id().to_owned();
-    let opening = Opening {
+    let params = SessionParams {
         stream_id: id.to_string(),
         held: valid.held_of(&view_id),
         view_id: view_id.clone(),
         newest: Some(version.published),
         keysets,
-        // An edge has them from a node, and believes nobody else.
+        // Edges accept secrets only from a node.
         api_key_pepper: Bytes::new(),
         property_key: Bytes::new(),
         sources: relay.sources.borrow().clone(),
-        beat_ms: BEAT_MS,
+        beat_ms: HEARTBEAT_MS,
         seed: id.as_u64_pair().0,
     };
-    let (session, first) = NodeSession::open(opening, 0);
-    let relayed = Relayed {
+    let (session, first) = NodeSession::open(params, 0);
+    let relayed = RelayedStream {
         relay,
-        line,
+        handle,
         session,
         origin: Instant::now(),
         newest,
@@ -133,7 +138,10 @@ async fn open(
 }
 
 /// Waits for a version that is no older than what the edge has.
-async fn reach(newest: &mut watch::Receiver<Option<Version>>, edge: &ValidHello) -> Version {
+async fn wait_for_version(
+    newest: &mut watch::Receiver<Option<Version>>,
+    edge: &ValidHello,
+) -> Version {
     loop {
         let version = newest.borrow_and_update().clone();
         if let Some(version) = version {
@@ -143,7 +151,7 @@ async fn reach(newest: &mut watch::Receiver<Option<Version>>, edge: &ValidHello)
             }
         }
         if newest.changed().await.is_err() {
-            // This relay ends, and with it whoever waits.
+            // The relay is shutting down, and this task with it.
             std::future::pending::<()>().await;
         }
     }
@@ -157,15 +165,15 @@ fn reject(code: &str, detail: &str) -> Reject {
     }
 }
 
-impl Relayed<'_> {
+impl RelayedStream<'_> {
     async fn run(mut self, mut effects: Vec<Effect>, mut inbound: Inbound, outbox: Outbox) {
         let relay = self.relay;
         let mut stopping = pin!(relay.drain.cancelled());
         let mut timer = pin!(sleep_until(self.origin));
-        let mut leaves: Option<Instant> = None;
+        let mut drain_deadline: Option<Instant> = None;
         while self.perform(effects, &outbox).await {
             let due = self.origin + Duration::from_millis(self.session.deadline_ms());
-            let due = leaves.map_or(due, |leaves| leaves.min(due));
+            let due = drain_deadline.map_or(due, |drain_deadline| drain_deadline.min(due));
             // Not reset needlessly: all streams share the lock of the timer wheel.
             if timer.deadline() != due {
                 timer.as_mut().reset(due);
@@ -173,34 +181,34 @@ impl Relayed<'_> {
             let input = tokio::select! {
                 message = inbound.message() => {
                     let Ok(Some(message)) = message else { return };
-                    self.line.report(&message);
+                    self.handle.report(&message);
                     Input::Edge(message)
                 }
                 Some(loaded) = self.loads.next() => loaded,
-                word = self.line.next(), if leaves.is_none() => match word {
-                    Word::Admitted => {
+                word = self.handle.next(), if drain_deadline.is_none() => match word {
+                    UplinkEvent::Admitted => {
                         effects = Vec::new();
                         continue;
                     }
-                    Word::Ask(ask) => Input::Ask(ask),
-                    Word::Refused(reject) => {
+                    UplinkEvent::Query(ask) => Input::Query(ask),
+                    UplinkEvent::Rejected(reject) => {
                         let _ = outbox.send(Err(Status::permission_denied(reject.detail))).await;
                         return;
                     }
-                    Word::CutOff => drain(&mut leaves),
+                    UplinkEvent::Disconnected => drain(&mut drain_deadline),
                 },
-                () = &mut stopping, if leaves.is_none() => drain(&mut leaves),
+                () = &mut stopping, if drain_deadline.is_none() => drain(&mut drain_deadline),
                 Ok(()) = self.newest.changed() => match self.published() {
                     Some(inputs) => {
                         let now_ms = self.now_ms();
                         effects = inputs.into_iter().flat_map(|input| self.session.handle(input, now_ms)).collect();
                         continue;
                     }
-                    // Another view, since the tags of this relay have changed.
+                    // The view has changed because this relay's tags have.
                     None => return,
                 },
-                () = &mut timer => match leaves {
-                    Some(leaves) if leaves <= Instant::now() => return,
+                () = &mut timer => match drain_deadline {
+                    Some(drain_deadline) if drain_deadline <= Instant::now() => return,
                     _ => Input::Tick,
                 },
             };
@@ -208,22 +216,23 @@ impl Relayed<'_> {
         }
     }
 
-    /// A new version, after the keyset that may be needed to believe it.
+    /// Returns the inputs for a new version, preceded by any keysets needed to verify it.
     fn published(&mut self) -> Option<Vec<Input>> {
         let version = self.newest.borrow_and_update().clone()?;
         if version.view_id() != self.view_id {
             return None;
         }
         let epoch = version.published.position.epoch;
-        // A cluster that is made of a backup begins its epoch with an older version than the edge may have.
+        // A cluster restored from a backup starts its epoch with an older keyset version than the
+        // edge may have.
         let known = match epoch > self.keyset.epoch {
             true => 0,
             false => self.keyset.version,
         };
-        let (keysets, version_told) = self.relay.shelf.keysets_after(known);
+        let (keysets, newest_version) = self.relay.version_cache.keysets_after(known);
         self.keyset = KeysetPosition {
             epoch,
-            version: version_told,
+            version: newest_version,
         };
         let mut inputs = Vec::new();
         if !keysets.is_empty() {
@@ -233,34 +242,38 @@ impl Relayed<'_> {
         Some(inputs)
     }
 
-    /// False when the stream has ended.
+    /// Performs the effects. Returns false if the stream has closed.
     async fn perform(&mut self, effects: Vec<Effect>, outbox: &Outbox) -> bool {
         for effect in effects {
             match effect {
                 Effect::Send(message) => {
-                    let sent = timeout(PATIENCE, outbox.send(Ok(message))).await;
+                    let sent = timeout(SEND_TIMEOUT, outbox.send(Ok(message))).await;
                     if !matches!(sent, Ok(Ok(()))) {
                         return false;
                     }
                 }
                 Effect::LoadDelta { from, to } => {
                     let relay = Arc::clone(self.relay);
-                    let made = tokio::task::spawn_blocking(move || relay.shelf.delta(from, &to));
+                    let encoding =
+                        tokio::task::spawn_blocking(move || relay.version_cache.delta(from, &to));
                     self.loads.push(Box::pin(async move {
-                        let delta = made.await.ok().flatten();
+                        let delta = encoding.await.ok().flatten();
                         Input::Delta { from, delta }
                     }));
                 }
-                Effect::LoadObjects { of, wanted } => {
-                    let objects = self.relay.shelf.objects(&of, wanted);
+                Effect::LoadObjects {
+                    of,
+                    wanted: requested,
+                } => {
+                    let objects = self.relay.version_cache.objects(&of, requested);
                     self.loads
                         .push(Box::pin(std::future::ready(Input::Objects(objects))));
                 }
-                // The line has passed them on as they were said.
-                Effect::Report(_) | Effect::Answer(_) => {}
+                // Already forwarded unchanged through the uplink.
+                Effect::Report(_) | Effect::QueryResponse(_) => {}
                 Effect::Close(reason) => {
                     let status = Status::aborted(reason.to_string());
-                    let _ = timeout(PATIENCE, outbox.send(Err(status))).await;
+                    let _ = timeout(SEND_TIMEOUT, outbox.send(Err(status))).await;
                     return false;
                 }
             }
@@ -273,11 +286,11 @@ impl Relayed<'_> {
     }
 }
 
-/// Asks the edge to follow somebody else, and gives it some time for that.
-fn drain(leaves: &mut Option<Instant>) -> Input {
-    *leaves = Some(Instant::now() + DRAIN);
+/// Asks the edge to reconnect elsewhere, and sets the drain deadline.
+fn drain(drain_deadline: &mut Option<Instant>) -> Input {
+    *drain_deadline = Some(Instant::now() + DRAIN_TIMEOUT);
     Input::Drain {
         addresses: Vec::new(),
-        deadline_ms: u32::try_from(DRAIN.as_millis()).unwrap_or(u32::MAX),
+        deadline_ms: u32::try_from(DRAIN_TIMEOUT.as_millis()).unwrap_or(u32::MAX),
     }
 }

@@ -1,4 +1,4 @@
-//! The way from the edges of a relay to the node that the relay follows: who comes, what they report, what they are asked.
+//! Uplink from a relay's edges to its upstream node: carries their admissions, reports and queries.
 
 use std::{
     collections::HashMap,
@@ -18,69 +18,71 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// Messages on their way to the node: room for every edge to announce itself, and to report.
+/// Capacity of the queue to the node: enough for every edge to announce itself and report.
 const REPORTS_MAX: usize = 4 * super::server::EDGES_MAX;
-/// Replies of the node that one stream may leave unread.
+/// Maximum number of unread node replies per stream.
 const REPLIES_MAX: usize = 16;
-/// A relay that follows nobody for so long sends its edges elsewhere: they would take old configuration for the newest.
-const ALONE_MAX: Duration = Duration::from_secs(30);
+/// A relay disconnected for this long drains its edges; otherwise they would mistake stale
+/// configuration for the newest.
+const DISCONNECTED_MAX: Duration = Duration::from_secs(30);
 
-/// What edges have to tell the node, for whoever holds the stream to it.
+/// Messages from relayed edges, consumed by the sync client.
 pub(crate) type Reports = mpsc::Receiver<RelayedEdge>;
 
-/// Whether this relay follows a node itself.
+/// Whether this relay is connected to a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Link {
-    /// It does.
+enum LinkState {
+    /// Connected.
     Up,
-    /// It has not since then.
+    /// Disconnected since this instant.
     Down(Instant),
 }
 
 /// Connects streams of edges with the stream to the node.
 #[derive(Debug)]
 pub(crate) struct Uplink {
-    link: watch::Sender<Link>,
+    link: watch::Sender<LinkState>,
     reports: mpsc::Sender<RelayedEdge>,
     replies: Mutex<HashMap<u64, mpsc::Sender<Reply>>>,
-    last: AtomicU64,
+    next_stream_id: AtomicU64,
 }
 
 impl Uplink {
     pub(super) fn new() -> (Self, Reports) {
         let (reports, receiver) = mpsc::channel(REPORTS_MAX);
         let uplink = Self {
-            link: watch::Sender::new(Link::Down(Instant::now())),
+            link: watch::Sender::new(LinkState::Down(Instant::now())),
             reports,
             replies: Mutex::default(),
-            last: AtomicU64::new(0),
+            next_stream_id: AtomicU64::new(0),
         };
         (uplink, receiver)
     }
 
-    /// A stream to a node is open: it has to learn of all edges. What others have not been told is void.
+    /// Marks the uplink as connected, which makes all edges announce themselves again. Reports
+    /// queued for earlier nodes are dropped.
     pub(crate) fn connected(&self, reports: &mut Reports) {
         while reports.try_recv().is_ok() {}
-        self.link.send_replace(Link::Up);
+        self.link.send_replace(LinkState::Up);
     }
 
-    /// That stream is gone.
+    /// Marks the uplink as disconnected.
     pub(crate) fn disconnected(&self) {
         self.link.send_if_modified(|link| {
-            let was_up = *link == Link::Up;
+            let was_up = *link == LinkState::Up;
             if was_up {
-                *link = Link::Down(Instant::now());
+                *link = LinkState::Down(Instant::now());
             }
             was_up
         });
     }
 
-    /// Hands a reply of the node to the stream that it is about.
+    /// Routes a reply from the node to its edge's stream.
     pub(crate) fn reply(&self, reply: RelayedReply) {
         let Some(kind) = reply.kind else { return };
         let mut replies = self.replies();
         let stream = replies.get(&reply.stream);
-        // A stream that reads nothing must not miss that its edge has to go: it ends.
+        // A stream with a full queue is closed, so that it cannot miss a revocation.
         if stream.is_some_and(|stream| stream.try_send(kind).is_err()) {
             replies.remove(&reply.stream);
         }
@@ -90,100 +92,103 @@ impl Uplink {
         self.replies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Announces an edge; the first word is whether it may stay.
-    pub(super) fn line(&self, hello: RelayedHello) -> Line<'_> {
-        let stream = self.last.fetch_add(1, Ordering::Relaxed);
+    /// Announces an edge; the first event is its admission or rejection.
+    pub(super) fn register(&self, hello: RelayedHello) -> RelayedEdgeHandle<'_> {
+        let stream = self.next_stream_id.fetch_add(1, Ordering::Relaxed);
         let (sender, replies) = mpsc::channel(REPLIES_MAX);
         self.replies().insert(stream, sender);
-        let line = Line {
+        let register = RelayedEdgeHandle {
             uplink: self,
             stream,
             hello,
-            refusals: None,
+            last_nack: None,
             replies,
             link: self.link.subscribe(),
         };
-        line.announce();
-        line
+        register.announce();
+        register
     }
 }
 
-/// What a stream has to know.
+/// Event from the uplink for one edge's stream.
 #[derive(Debug)]
-pub(super) enum Word {
-    /// The edge may follow through this relay.
+pub(super) enum UplinkEvent {
+    /// The node has admitted the edge.
     Admitted,
-    /// It may not, or not any more.
-    Refused(Reject),
-    /// Somebody wants to know something of it.
-    Ask(Ask),
-    /// This relay is cut off from the control plane.
-    CutOff,
+    /// The node has rejected or revoked the edge.
+    Rejected(Reject),
+    /// The node has a query for the edge.
+    Query(Ask),
+    /// This relay is disconnected from the control plane.
+    Disconnected,
 }
 
-/// The line of one edge; dropping it says that the edge has left.
+/// Handle of one relayed edge; dropping it reports that the edge has left.
 #[derive(Debug)]
-pub(super) struct Line<'a> {
+pub(super) struct RelayedEdgeHandle<'a> {
     uplink: &'a Uplink,
     stream: u64,
     hello: RelayedHello,
-    /// What the edge said last of objects that it cannot use: another node has to be told.
-    refusals: Option<EdgeMessage>,
+    /// The edge's last `Nack`, which is sent again to a new node.
+    last_nack: Option<EdgeMessage>,
     replies: mpsc::Receiver<Reply>,
-    link: watch::Receiver<Link>,
+    link: watch::Receiver<LinkState>,
 }
 
-impl Line<'_> {
-    /// Passes on what concerns the node of what the edge says.
+impl RelayedEdgeHandle<'_> {
+    /// Forwards the edge's message if it concerns the node.
     pub(super) fn report(&mut self, message: &EdgeMessage) {
-        use edge_message::Kind as Said;
+        use edge_message::Kind as EdgeKind;
         match message.kind {
-            Some(Said::Nack(_)) => self.refusals = Some(message.clone()),
-            Some(Said::Ack(_) | Said::Refuse(_) | Said::Beat(_) | Said::Answer(_)) => {}
+            Some(EdgeKind::Nack(_)) => self.last_nack = Some(message.clone()),
+            Some(
+                EdgeKind::Ack(_) | EdgeKind::Refuse(_) | EdgeKind::Beat(_) | EdgeKind::Answer(_),
+            ) => {}
             // The rest is between the edge and this relay.
             _ => return,
         }
         self.send(Kind::Said(Box::new(message.clone())));
     }
 
-    /// Waits for something to do. Nothing is lost if it is not waited for to the end.
-    pub(super) async fn next(&mut self) -> Word {
+    /// Waits for the next event. Cancel-safe.
+    pub(super) async fn next(&mut self) -> UplinkEvent {
         loop {
             // Not marked as seen: a change since the edge was announced has to be noticed below.
             let link = *self.link.borrow();
-            let alone = match link {
-                Link::Up => None,
-                Link::Down(since) => Some(since + ALONE_MAX),
+            let deadline = match link {
+                LinkState::Up => None,
+                LinkState::Down(since) => Some(since + DISCONNECTED_MAX),
             };
             tokio::select! {
                 reply = self.replies.recv() => match reply {
-                    Some(Reply::Admitted(_)) => return Word::Admitted,
-                    Some(Reply::Refused(reject)) => return Word::Refused(reject),
-                    Some(Reply::Ask(ask)) => return Word::Ask(ask),
-                    None => return Word::CutOff,
+                    Some(Reply::Admitted(_)) => return UplinkEvent::Admitted,
+                    Some(Reply::Refused(reject)) => return UplinkEvent::Rejected(reject),
+                    Some(Reply::Ask(ask)) => return UplinkEvent::Query(ask),
+                    None => return UplinkEvent::Disconnected,
                 },
                 changed = self.link.changed() => {
                     if changed.is_err() || !self.announce() {
-                        return Word::CutOff;
+                        return UplinkEvent::Disconnected;
                     }
                 }
-                () = sleep_until(alone.unwrap_or_else(Instant::now)), if alone.is_some() => return Word::CutOff,
+                () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => return UplinkEvent::Disconnected,
             }
         }
     }
 
-    /// False if the node takes nothing: an edge that it does not know of could not be revoked.
+    /// Announces the edge. Returns false if the queue is full: an edge unknown to the node could
+    /// not be revoked.
     fn announce(&self) -> bool {
-        let is_told = self.send(Kind::Hello(Box::new(self.hello.clone())));
-        if let Some(refusals) = &self.refusals {
-            self.send(Kind::Said(Box::new(refusals.clone())));
+        let is_sent = self.send(Kind::Hello(Box::new(self.hello.clone())));
+        if let Some(last_nack) = &self.last_nack {
+            self.send(Kind::Said(Box::new(last_nack.clone())));
         }
-        is_told
+        is_sent
     }
 
-    /// False if there is a node and no room for the message.
+    /// Queues a message. Returns false if the uplink is connected and its queue is full.
     fn send(&self, kind: Kind) -> bool {
-        if *self.uplink.link.borrow() != Link::Up {
+        if *self.uplink.link.borrow() != LinkState::Up {
             return true;
         }
         let report = RelayedEdge {
@@ -194,7 +199,7 @@ impl Line<'_> {
     }
 }
 
-impl Drop for Line<'_> {
+impl Drop for RelayedEdgeHandle<'_> {
     fn drop(&mut self) {
         self.uplink.replies().remove(&self.stream);
         self.send(Kind::Left(true));

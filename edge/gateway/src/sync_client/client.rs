@@ -9,7 +9,7 @@ use tidegate_proto::sync::v1::{
 };
 use tidegate_sync::{
     edge::{CloseReason, EdgeSession, Effect, Input, Position},
-    limits::{BEAT_MS, dead_after_ms},
+    limits::{HEARTBEAT_MS, dead_after_ms},
 };
 use tidegate_view::EMPTY_ROOT;
 use time::OffsetDateTime;
@@ -20,21 +20,21 @@ use tokio::{
 
 use super::{
     connect::{Stream, open},
-    local::{Local, activate, blocking, prepare, reported},
-    sources::{Sources, pause},
+    local::{Local, activate, blocking, next_relayed_report, prepare},
+    sources::{Sources, backoff},
 };
 use crate::{
     cache::Part,
-    membership::{Credentials, LOOK_EVERY},
+    membership::{CLOCK_CHECK_INTERVAL, Credentials},
     relay::{Relay, Reports},
 };
 
-/// A node that takes nothing for this long is dead.
-const SEND_PATIENCE: Duration = Duration::from_millis(dead_after_ms(BEAT_MS));
-/// Questions answered at a time, whatever the node believes.
-const ANSWERS_MAX: usize = 16;
+/// Send timeout, after which the node is considered dead.
+const SEND_TIMEOUT: Duration = Duration::from_millis(dead_after_ms(HEARTBEAT_MS));
+/// Maximum number of concurrent queries, regardless of the node's own limit.
+const QUERIES_MAX: usize = 16;
 
-/// What the client works with.
+/// State of the sync client.
 #[derive(Debug)]
 pub(crate) struct SyncClient {
     session: EdgeSession,
@@ -43,16 +43,16 @@ pub(crate) struct SyncClient {
     local: Arc<Local>,
     origin: Instant,
     pending: FuturesUnordered<BoxFuture<'static, Input>>,
-    /// When to leave this node for one of this edge's region.
-    returns: Option<Instant>,
-    /// Answers under way; they end with the stream that asked.
-    answering: FuturesUnordered<BoxFuture<'static, Answer>>,
-    /// Present if other edges follow through this one.
+    /// When to fail back to a node in this edge's region.
+    failback_at: Option<Instant>,
+    /// Queries in progress; cancelled when their stream closes.
+    queries: FuturesUnordered<BoxFuture<'static, Answer>>,
+    /// Present if this edge is a relay.
     relay: Option<(Arc<Relay>, Reports)>,
 }
 
 impl SyncClient {
-    /// `session` must have been made with 0 as its time.
+    /// Creates the client. `session` must have been created at time 0.
     pub(crate) fn new(
         session: EdgeSession,
         sources: Sources,
@@ -67,13 +67,13 @@ impl SyncClient {
             local,
             origin: Instant::now(),
             pending: FuturesUnordered::new(),
-            returns: None,
-            answering: FuturesUnordered::new(),
+            failback_at: None,
+            queries: FuturesUnordered::new(),
             relay,
         }
     }
 
-    /// Follows until it is dropped.
+    /// Syncs until dropped.
     pub(crate) async fn run(mut self) {
         loop {
             self.finish_pending().await;
@@ -102,30 +102,30 @@ impl SyncClient {
                         if let Some((relay, reports)) = &mut self.relay {
                             relay.uplink.connected(reports);
                         }
-                        self.follow(&url, stream).await;
+                        self.drive_stream(&url, stream).await;
                         if let Some((relay, _)) = &self.relay {
                             relay.uplink.disconnected();
                         }
                     }
                     Err(error) => {
-                        if error.is_about_identity() {
-                            self.local.state.doubt();
+                        if error.is_identity_error() {
+                            self.local.state.mark_identity_rejected();
                         }
                         let error = &error as &dyn std::error::Error;
-                        tracing::warn!(url, error, "control plane not reached");
+                        tracing::warn!(url, error, "cannot connect to the control plane");
                     }
                 }
             }
-            self.answering.clear();
+            self.queries.clear();
             self.session.handle(Input::Disconnected, self.now_ms());
             self.local.state.disconnected();
-            sleep(pause()).await;
+            sleep(backoff()).await;
         }
     }
 
-    /// Waits for a certificate that is in force; `None` when nobody looks after it any more.
+    /// Waits for an unexpired certificate. Returns `None` if the renewal task has stopped.
     async fn credentials(&mut self) -> Option<Arc<Credentials>> {
-        let in_force = |credentials: &Option<Arc<Credentials>>| {
+        let is_valid = |credentials: &Option<Arc<Credentials>>| {
             let now = OffsetDateTime::now_utc();
             let end = credentials
                 .as_ref()
@@ -133,8 +133,8 @@ impl SyncClient {
             end.is_some_and(|end| end > now)
         };
         loop {
-            // Nobody is told when a clock is set right.
-            let found = timeout(LOOK_EVERY, self.credentials.wait_for(in_force)).await;
+            // Polls, because a clock correction sends no notification.
+            let found = timeout(CLOCK_CHECK_INTERVAL, self.credentials.wait_for(is_valid)).await;
             if let Ok(found) = found {
                 let credentials = found.ok()?;
                 return credentials.clone();
@@ -142,7 +142,7 @@ impl SyncClient {
         }
     }
 
-    /// What a lost stream left half-done is completed first: it changes what the edge holds.
+    /// Completes the work left by a lost stream first, because it changes the edge's current view.
     async fn finish_pending(&mut self) {
         while let Some(input) = self.pending.next().await {
             let effects = self.session.handle(input, self.now_ms());
@@ -152,10 +152,10 @@ impl SyncClient {
         }
     }
 
-    async fn follow(&mut self, url: &str, mut stream: Stream) {
+    async fn drive_stream(&mut self, url: &str, mut stream: Stream) {
         tracing::info!(url, "connected to the control plane");
         self.local.state.connected(url);
-        self.returns = None;
+        self.failback_at = None;
         loop {
             let due = self
                 .session
@@ -172,54 +172,59 @@ impl SyncClient {
                     Ok(Some(message)) => Input::Node(message),
                     Ok(None) => break,
                     Err(status) => {
-                        tracing::info!(url, %status, "stream to the control plane ended");
+                        tracing::info!(url, %status, "stream to the control plane closed");
                         break;
                     }
                 },
                 Some(input) = self.pending.next() => input,
-                Some(report) = reported(&mut self.relay) => {
+                Some(report) = next_relayed_report(&mut self.relay) => {
                     let kind = Some(edge_message::Kind::Relayed(Box::new(report)));
-                    if !deliver(&stream, EdgeMessage { kind }).await {
+                    if !send(&stream, EdgeMessage { kind }).await {
                         break;
                     }
                     continue;
                 }
-                Some(answer) = self.answering.next() => {
+                Some(answer) = self.queries.next() => {
                     let kind = Some(edge_message::Kind::Answer(answer));
-                    if !deliver(&stream, EdgeMessage { kind }).await {
+                    if !send(&stream, EdgeMessage { kind }).await {
                         break;
                     }
                     continue;
                 }
                 () = sleep_until(due.unwrap_or(self.origin)), if due.is_some() => Input::Tick,
-                () = sleep_until(self.returns.unwrap_or(self.origin)), if self.returns.is_some() => {
-                    tracing::info!(url, "leaving for a nearer node");
+                () = sleep_until(self.failback_at.unwrap_or(self.origin)), if self.failback_at.is_some() => {
+                    tracing::info!(url, "failing back to a nearer node");
                     return;
                 }
             };
             let effects = self.session.handle(input, self.now_ms());
             for effect in effects {
                 if let Some(reason) = self.perform(url, &stream, effect).await {
-                    tracing::warn!(url, %reason, "leaving this node");
+                    tracing::warn!(url, %reason, "disconnecting from the node");
                     return;
                 }
             }
         }
     }
 
-    /// Gives the reason when the stream must end.
+    /// Performs an effect. Returns the reason if the stream must close.
     async fn perform(&mut self, url: &str, stream: &Stream, effect: Effect) -> Option<CloseReason> {
         let message = match effect {
             Effect::Send(message) => message,
-            Effect::Beat(active) => self.beat(active),
-            Effect::Ask(ask) => {
-                let answers = Arc::clone(&self.local.answers);
-                self.answer(ask.id, async move { answers.answer(ask).await });
+            Effect::Heartbeat(active) => self.heartbeat(active),
+            Effect::Query(query) => {
+                let query_handlers = Arc::clone(&self.local.query_handlers);
+                self.spawn_query(
+                    query.id,
+                    async move { query_handlers.handle_query(query).await },
+                );
                 return None;
             }
-            Effect::Run(id, order) => {
-                let answers = Arc::clone(&self.local.answers);
-                self.answer(id, async move { answers.run(id, order).await });
+            Effect::RunDebug(id, debug_request) => {
+                let query_handlers = Arc::clone(&self.local.query_handlers);
+                self.spawn_query(id, async move {
+                    query_handlers.run_debug(id, debug_request).await
+                });
                 return None;
             }
             Effect::Challenge(id) => {
@@ -231,8 +236,8 @@ impl SyncClient {
                     })));
                 return None;
             }
-            // These are no business of a relay.
-            Effect::KeepPepper(_) | Effect::KeepPropertyKey(_) if self.sources.is_relay(url) => {
+            // Secrets are never accepted from a relay.
+            Effect::StorePepper(_) | Effect::StorePropertyKey(_) if self.sources.is_relay(url) => {
                 return None;
             }
             Effect::Sources(nodes) => {
@@ -240,17 +245,17 @@ impl SyncClient {
                     relay.sources.send_replace(nodes.clone());
                 }
                 self.sources.replace(nodes);
-                self.returns = self.sources.taken(url, Instant::now());
+                self.failback_at = self.sources.mark_connected(url, Instant::now());
                 return None;
             }
             Effect::Move(urls) => {
-                self.sources.left(url);
+                self.sources.mark_redirected(url);
                 self.sources.learn(urls);
                 return None;
             }
             Effect::Close(reason) => {
                 if let CloseReason::Untrusted(code) = reason {
-                    self.local.state.refused_view(code);
+                    self.local.state.record_rejected_view(code);
                     self.sources.ban(url, Instant::now());
                 }
                 return Some(reason);
@@ -260,16 +265,16 @@ impl SyncClient {
                 return None;
             }
         };
-        if deliver(stream, message).await {
+        if send(stream, message).await {
             None
         } else {
             Some(CloseReason::Dead)
         }
     }
 
-    fn answer(&self, id: u64, answer: impl Future<Output = Answer> + Send + 'static) {
-        self.answering.push(if self.answering.len() < ANSWERS_MAX {
-            Box::pin(answer)
+    fn spawn_query(&self, id: u64, response: impl Future<Output = Answer> + Send + 'static) {
+        self.queries.push(if self.queries.len() < QUERIES_MAX {
+            Box::pin(response)
         } else {
             let kind = Some(answer::Kind::Busy(true));
             Box::pin(std::future::ready(Answer { id, kind }))
@@ -285,47 +290,48 @@ impl SyncClient {
                 }
                 if preparation.from == EMPTY_ROOT && preparation.view.root() != EMPTY_ROOT {
                     let held = self.session.held();
-                    let had_something = held.is_some_and(|held| held.root != EMPTY_ROOT);
-                    local.state.full_transfer(had_something);
+                    let had_view = held.is_some_and(|held| held.root != EMPTY_ROOT);
+                    local.state.record_full_transfer(had_view);
                 }
                 self.pending.push(Box::pin(prepare(local, preparation)));
             }
             Effect::Activate(view) => {
-                let floors = self.session.floors().clone();
-                self.pending.push(Box::pin(activate(local, view, floors)));
+                let min_revisions = self.session.min_revisions().clone();
+                self.pending
+                    .push(Box::pin(activate(local, view, min_revisions)));
             }
-            Effect::KeepKeysets(chain) => {
+            Effect::StoreKeysets(chain) => {
                 if let Some((relay, _)) = &self.relay {
-                    relay.shelf.keep_keysets(&chain);
+                    relay.version_cache.set_keysets(&chain);
                 }
                 blocking(move || {
-                    local.store(Part::Keysets, move |cache| cache.keep_keysets(&chain))
+                    local.store(Part::Keysets, move |cache| cache.store_keysets(&chain))
                 })
                 .await;
             }
-            Effect::KeepPepper(pepper) => local.keep_pepper(pepper).await,
-            Effect::KeepPropertyKey(key) => local.keep_property_key(key).await,
+            Effect::StorePepper(pepper) => local.store_pepper(pepper).await,
+            Effect::StorePropertyKey(key) => local.store_property_key(key).await,
             Effect::Alarm(alarm) => local.state.raise(&alarm),
             Effect::Move(urls) => self.sources.learn(urls),
-            // They belong to a stream, and there is none.
+            // These need a stream, and there is none.
             Effect::Send(_)
-            | Effect::Beat(_)
-            | Effect::Ask(_)
+            | Effect::Heartbeat(_)
+            | Effect::Query(_)
             | Effect::Sources(_)
             | Effect::Challenge(_)
-            | Effect::Run(..)
+            | Effect::RunDebug(..)
             | Effect::Close(_) => {}
         }
     }
 
-    fn beat(&self, active: Option<Position>) -> EdgeMessage {
+    fn heartbeat(&self, active: Option<Position>) -> EdgeMessage {
         let active = active.map(|position| tidegate_proto::sync::v1::Position {
             epoch: position.epoch,
             revision: position.revision,
             root: Bytes::copy_from_slice(&position.root),
         });
         let alarms = self.local.state.alarms();
-        let beat = EdgeBeat {
+        let heartbeat = EdgeBeat {
             active,
             cache_stale: self.local.state.is_cache_stale(),
             requests_total: self.local.activation.requests_total(),
@@ -335,7 +341,7 @@ impl SyncClient {
                 .collect(),
         };
         EdgeMessage {
-            kind: Some(edge_message::Kind::Beat(beat)),
+            kind: Some(edge_message::Kind::Beat(heartbeat)),
         }
     }
 
@@ -344,9 +350,9 @@ impl SyncClient {
     }
 }
 
-/// False if the node takes nothing any more.
-async fn deliver(stream: &Stream, message: EdgeMessage) -> bool {
-    let sent = timeout(SEND_PATIENCE, stream.outbox.send(message)).await;
+/// Sends a message. Returns false if the stream is closed or the send times out.
+async fn send(stream: &Stream, message: EdgeMessage) -> bool {
+    let sent = timeout(SEND_TIMEOUT, stream.outbox.send(message)).await;
     matches!(sent, Ok(Ok(())))
 }
 

@@ -8,34 +8,34 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Status, Streaming};
 
-use crate::membership::{Credentials, Patience, Unreachable};
+use crate::membership::{ConnectError, Credentials, KeepaliveTimeouts};
 
-/// Pings notice a dead connection below the beats of the protocol.
-const PATIENCE: Patience = Patience {
+/// Keepalive pings detect a dead connection beneath the protocol's heartbeats.
+const KEEPALIVE: KeepaliveTimeouts = KeepaliveTimeouts {
     connect: Duration::from_secs(5),
     ping: Duration::from_secs(10),
 };
-/// Time a node has to answer the call with its headers.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// Messages on their way to the node; all of them are small.
+/// Timeout for the response headers of the call.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Capacity of the outbound queue; all messages are small.
 const OUTBOX_MESSAGES: usize = 64;
 
-/// Why there is no stream.
+/// Error opening a stream.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ConnectError {
+pub(crate) enum OpenStreamError {
     #[error(transparent)]
-    Unreachable(#[from] Unreachable),
-    #[error("the node refuses the stream: {0}")]
-    Refused(#[from] Box<Status>),
-    #[error("the node does not answer")]
+    Unreachable(#[from] ConnectError),
+    #[error("the node rejected the stream: {0}")]
+    Rejected(#[from] Box<Status>),
+    #[error("the node did not respond in time")]
     Timeout,
 }
 
-impl ConnectError {
-    /// True if the node does not take this edge for who it says it is.
-    pub(crate) fn is_about_identity(&self) -> bool {
+impl OpenStreamError {
+    /// Returns true if the node rejected this edge's identity.
+    pub(crate) fn is_identity_error(&self) -> bool {
         match self {
-            Self::Refused(status) => {
+            Self::Rejected(status) => {
                 matches!(
                     status.code(),
                     Code::Unauthenticated | Code::PermissionDenied
@@ -53,29 +53,29 @@ pub(crate) struct Stream {
     pub(crate) inbound: Streaming<NodeMessage>,
 }
 
-/// Opens a stream to a node or a relay, and puts `first` onto it.
+/// Opens a stream to a node or a relay, and sends `first` on it.
 pub(crate) async fn open(
     url: &str,
     is_relay: bool,
     credentials: &Credentials,
     first: EdgeMessage,
-) -> Result<Stream, ConnectError> {
+) -> Result<Stream, OpenStreamError> {
     let channel = match is_relay {
-        true => credentials.connect_to_relay(url, PATIENCE).await?,
-        false => credentials.connect(url, PATIENCE).await?,
+        true => credentials.connect_to_relay(url, KEEPALIVE).await?,
+        false => credentials.connect(url, KEEPALIVE).await?,
     };
     let (outbox, messages) = mpsc::channel(OUTBOX_MESSAGES);
     // The channel is empty and open: the first message always fits.
     outbox
         .try_send(first)
-        .map_err(|_full| ConnectError::Timeout)?;
+        .map_err(|_full| OpenStreamError::Timeout)?;
     let request = Request::new(ReceiverStream::new(messages));
     let mut client = SyncServiceClient::new(channel)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
-    let answer = tokio::time::timeout(ANSWER_TIMEOUT, client.stream(request)).await;
-    let response = answer
-        .map_err(|_elapsed| ConnectError::Timeout)?
+    let result = tokio::time::timeout(RESPONSE_TIMEOUT, client.stream(request)).await;
+    let response = result
+        .map_err(|_elapsed| OpenStreamError::Timeout)?
         .map_err(Box::new)?;
     Ok(Stream {
         outbox,

@@ -7,51 +7,52 @@ use std::{
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1::RelayedEdge;
-use tidegate_sync::edge::{Alarm, AlarmCode, Floors, Input, Preparation};
+use tidegate_sync::edge::{Alarm, AlarmCode, Input, MinRevisions, Preparation};
 use tidegate_view::VerifiedView;
 
 use crate::{
     activation::Activation,
-    answers::Answers,
     cache::{Cache, CacheWriter, Part, StoreError},
     node_state::NodeState,
+    query_handlers::QueryHandlers,
     quota::SharedCounters,
     relay::{Relay, Reports},
 };
 
-/// The parts of this machine a session changes.
+/// Local state that a sync session updates.
 #[derive(Debug)]
 pub(crate) struct Local {
     pub(crate) cache: Mutex<CacheWriter>,
     pub(crate) activation: Arc<Activation>,
     pub(crate) state: Arc<NodeState>,
-    pub(crate) answers: Arc<Answers>,
-    /// Named under the pepper, if owners in the control plane have them.
+    pub(crate) query_handlers: Arc<QueryHandlers>,
+    /// Shared counters, if the control plane is the store; their IDs depend on the pepper.
     pub(crate) counters: Option<Arc<SharedCounters>>,
 }
 
 impl Local {
-    /// Uses and keeps the key of API-key hashes; an empty one comes from a node that does not give it.
-    pub(crate) async fn keep_pepper(self: &Arc<Self>, pepper: Bytes) {
+    /// Applies and persists the API-key hash pepper. An empty one, from a node that does not send
+    /// it, is ignored.
+    pub(crate) async fn store_pepper(self: &Arc<Self>, pepper: Bytes) {
         if !pepper.is_empty() {
             self.activation.set_pepper(&pepper);
             if let Some(counters) = &self.counters {
-                counters.name_under(&pepper);
+                counters.set_secret(&pepper);
             }
             let local = Arc::clone(self);
-            blocking(move || local.store(Part::Pepper, move |cache| cache.keep_pepper(&pepper)))
+            blocking(move || local.store(Part::Pepper, move |cache| cache.store_pepper(&pepper)))
                 .await;
         }
     }
 
-    /// The same with the key of encrypted properties.
-    pub(crate) async fn keep_property_key(self: &Arc<Self>, key: Bytes) {
+    /// Applies and persists the key of encrypted properties, unless it is empty.
+    pub(crate) async fn store_property_key(self: &Arc<Self>, key: Bytes) {
         if !key.is_empty() {
             self.activation.set_property_key(&key);
             let local = Arc::clone(self);
             blocking(move || {
                 local.store(Part::PropertyKey, move |cache| {
-                    cache.keep_property_key(&key)
+                    cache.store_property_key(&key)
                 })
             })
             .await;
@@ -89,8 +90,10 @@ impl Local {
     }
 }
 
-/// What edges that follow through this one have to say; never anything without them.
-pub(super) async fn reported(relay: &mut Option<(Arc<Relay>, Reports)>) -> Option<RelayedEdge> {
+/// Receives the next report from a relayed edge; `None` if this edge is not a relay.
+pub(super) async fn next_relayed_report(
+    relay: &mut Option<(Arc<Relay>, Reports)>,
+) -> Option<RelayedEdge> {
     match relay {
         Some((_, reports)) => reports.recv().await,
         None => None,
@@ -98,31 +101,42 @@ pub(super) async fn reported(relay: &mut Option<(Arc<Relay>, Reports)>) -> Optio
 }
 
 pub(super) async fn prepare(local: Arc<Local>, preparation: Preparation) -> Input {
-    let begun = Clock::now();
+    let started = Clock::now();
     let working = Arc::clone(&local);
-    let refusals = blocking(move || {
-        // First: the next process has to know of a version that ends this one.
+    let rejections = blocking(move || {
+        // Stored first, so that the next process knows of a version that crashes this one.
         let view = Arc::clone(&preparation.view);
         working.write_cache(|writer| writer.store_view(preparation));
-        let refusals = working.activation.prepare(&view);
-        let spares = working.activation.spares(&view);
-        working.store(Part::Spares, move |cache| cache.keep_spares(spares.clone()));
-        refusals
+        let rejections = working.activation.prepare(&view);
+        let last_known_good = working.activation.last_known_good(&view);
+        working.store(Part::LastKnownGood, move |cache| {
+            cache.store_last_known_good(last_known_good.clone())
+        });
+        rejections
     });
-    let Some(refusals) = refusals.await else {
-        local.state.refused_view(AlarmCode::Incompatible.as_str());
-        blocking(move || local.write_cache(CacheWriter::take_back)).await;
-        let detail = "a defect of this edge: compiling the view has panicked".to_owned();
+    let Some(rejections) = rejections.await else {
+        local
+            .state
+            .record_rejected_view(AlarmCode::Incompatible.as_str());
+        blocking(move || local.write_cache(CacheWriter::roll_back)).await;
+        let detail = "internal error on this edge: compiling the view panicked".to_owned();
         return Input::Unusable { detail };
     };
-    let apply_ms = u32::try_from(begun.elapsed().as_millis()).unwrap_or(u32::MAX);
-    Input::Prepared { refusals, apply_ms }
+    let apply_ms = u32::try_from(started.elapsed().as_millis()).unwrap_or(u32::MAX);
+    Input::Prepared {
+        rejections,
+        apply_ms,
+    }
 }
 
-pub(super) async fn activate(local: Arc<Local>, view: Arc<VerifiedView>, floors: Floors) -> Input {
+pub(super) async fn activate(
+    local: Arc<Local>,
+    view: Arc<VerifiedView>,
+    min_revisions: MinRevisions,
+) -> Input {
     blocking(move || {
         local.activation.activate(&view, &local.state);
-        local.store(Part::Floor, move |cache| cache.raise_floor(&floors));
+        local.store(Part::Floor, move |cache| cache.raise_floor(&min_revisions));
     })
     .await;
     Input::Activated

@@ -1,6 +1,7 @@
-//! Follows the control plane: connects, lets `tidegate-sync` decide, stores, compiles and swaps.
+//! Sync client: connects to the control plane, drives the `tidegate-sync` session, and stores,
+//! compiles and activates views.
 //!
-//! Losing every node changes nothing for traffic: the active configuration stays.
+//! Losing every node does not affect traffic: the active configuration stays.
 
 mod client;
 mod connect;

@@ -1,35 +1,37 @@
-//! Whom to follow next: relays first, then near nodes, all of them in turn, none that was caught lying, with full jitter.
+//! Selection of the next sync source: relays first, then nodes in this region, round-robin,
+//! skipping banned ones, with full jitter.
 
 use std::time::Duration;
 
-use tidegate_proto::sync::v1::Source as Told;
+use tidegate_proto::sync::v1::Source as AnnouncedSource;
 use tokio::time::Instant;
 
-/// Shortest and longest pause before a new attempt: thousands of edges must not return in step.
-const PAUSE_MIN: Duration = Duration::from_millis(500);
-const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// How long a source that offered something untrue is left alone.
-const BAN: Duration = Duration::from_secs(5 * 60);
-/// The same when there is no other source to ask. Nothing it says is believed unproven, and an edge that asks
-/// nobody would not even learn of a revoked key.
-const BAN_OF_LAST: Duration = Duration::from_secs(15);
-/// Addresses kept, configured and learnt ones.
+/// Bounds of the random reconnect backoff, so that thousands of edges do not reconnect together.
+const BACKOFF_MIN: Duration = Duration::from_millis(500);
+const BACKOFF_MAX: Duration = Duration::from_secs(5);
+/// How long a source is banned after sending data that failed verification.
+const BAN_DURATION: Duration = Duration::from_secs(5 * 60);
+/// Ban when there is no other source. Everything it sends is verified, and an edge without a source
+/// would not even learn of a revoked key.
+const LAST_SOURCE_BAN_DURATION: Duration = Duration::from_secs(15);
+/// Maximum number of sources, configured and learnt.
 const SOURCES_MAX: usize = 64;
-/// An edge that was sent far away looks for a near node after a time between these: long enough that it is no flapping,
-/// spread so that a region does not return as one.
-const HOMESICK_MIN: Duration = Duration::from_secs(5 * 60);
-const HOMESICK_MAX: Duration = Duration::from_secs(15 * 60);
+/// Bounds of the delay before failing back from a remote node: long enough to avoid flapping, and
+/// spread so that a region's edges do not return together.
+const FAILBACK_DELAY_MIN: Duration = Duration::from_secs(5 * 60);
+const FAILBACK_DELAY_MAX: Duration = Duration::from_secs(15 * 60);
 
 /// The known nodes.
 #[derive(Debug)]
 pub(crate) struct Sources {
     nodes: Vec<Source>,
     next: usize,
-    /// Where this edge begins. Were it the same for all, every node that stops would send its edges to the same other one.
+    /// This edge's starting offset. If all edges used the same one, a stopping node would send all
+    /// its edges to the same other node.
     start: usize,
     /// Configured nodes come first and are never forgotten.
     configured: usize,
-    /// Region of this edge; with an empty one every node is as near as any.
+    /// Region of this edge; if empty, all nodes are equally near.
     region: String,
 }
 
@@ -38,10 +40,10 @@ struct Source {
     url: String,
     /// Region of the node; empty when unknown.
     region: String,
-    /// Another edge that hands on what it has.
+    /// True for a relay edge.
     is_relay: bool,
     banned_until: Option<Instant>,
-    /// Tried since an edge was last taken somewhere.
+    /// Tried since the last successful connection.
     tried: bool,
 }
 
@@ -56,7 +58,7 @@ impl Source {
         }
     }
 
-    fn is_free(&self, now: Instant) -> bool {
+    fn is_available(&self, now: Instant) -> bool {
         self.banned_until.is_none_or(|until| until <= now)
     }
 }
@@ -85,11 +87,11 @@ impl Sources {
         }
     }
 
-    /// The next node that may be asked, or when one may be asked again.
+    /// Returns the next source to try, or the time when one becomes available.
     ///
-    /// The nearest come first; when all were tried in vain, it begins anew.
+    /// The nearest come first; once all have been tried, it starts again.
     pub(crate) fn next(&mut self, now: Instant) -> Result<String, Instant> {
-        let untried = |source: &Source| source.is_free(now) && !source.tried;
+        let untried = |source: &Source| source.is_available(now) && !source.tried;
         if !self.nodes.iter().any(untried) {
             for source in &mut self.nodes {
                 source.tried = false;
@@ -98,7 +100,7 @@ impl Sources {
         let count = self.nodes.len();
         let turn = (0..count).map(|step| (self.next + step) % count);
         let open = turn.filter(|at| untried(&self.nodes[*at]));
-        // The first of those that are as near.
+        // Picks the first of the nearest.
         if let Some(at) = open.min_by_key(|at| self.distance(&self.nodes[*at])) {
             self.next = (at + 1) % count;
             self.nodes[at].tried = true;
@@ -109,10 +111,10 @@ impl Sources {
             .iter()
             .filter_map(|source| source.banned_until)
             .min();
-        Err(until.unwrap_or(now + PAUSE_MAX))
+        Err(until.unwrap_or(now + BACKOFF_MAX))
     }
 
-    /// Relays are there to be used; without a region every node is as near as any.
+    /// Ranks relays first; without a region all nodes are equally near.
     fn distance(&self, source: &Source) -> u8 {
         match source {
             source if source.is_relay => 0,
@@ -127,9 +129,9 @@ impl Sources {
         nodes.any(|source| source.url == url && source.is_relay)
     }
 
-    /// Notes that a node took this edge: from now on every node is worth a try again. Gives when to look for a nearer
-    /// one, if there is one.
-    pub(crate) fn taken(&mut self, url: &str, now: Instant) -> Option<Instant> {
+    /// Records that a node accepted this edge, which resets the tried flags. Returns when to fail
+    /// back, if there is a nearer source.
+    pub(crate) fn mark_connected(&mut self, url: &str, now: Instant) -> Option<Instant> {
         for source in &mut self.nodes {
             source.tried = false;
         }
@@ -137,49 +139,61 @@ impl Sources {
         let here = here.map(|source| self.distance(source)).min();
         let here = here.unwrap_or(u8::MAX);
         let mut nodes = self.nodes.iter();
-        let has_nearer = nodes.any(|source| source.is_free(now) && self.distance(source) < here);
-        has_nearer.then(|| now + rand::random_range(HOMESICK_MIN..=HOMESICK_MAX))
+        let has_nearer =
+            nodes.any(|source| source.is_available(now) && self.distance(source) < here);
+        has_nearer.then(|| now + rand::random_range(FAILBACK_DELAY_MIN..=FAILBACK_DELAY_MAX))
     }
 
-    /// Notes that a node asked this edge to follow another one: all others are tried first.
-    pub(crate) fn left(&mut self, url: &str) {
+    /// Records that a node redirected this edge, so that all others are tried first.
+    pub(crate) fn mark_redirected(&mut self, url: &str) {
         for source in self.nodes.iter_mut().filter(|source| source.url == url) {
             source.tried = true;
         }
     }
 
-    /// Leaves a node alone for a while.
+    /// Bans a source temporarily.
     pub(crate) fn ban(&mut self, url: &str, now: Instant) {
         let has_other = self
             .nodes
             .iter()
-            .any(|source| source.url != url && source.is_free(now));
-        let ban = if has_other { BAN } else { BAN_OF_LAST };
+            .any(|source| source.url != url && source.is_available(now));
+        let ban = if has_other {
+            BAN_DURATION
+        } else {
+            LAST_SOURCE_BAN_DURATION
+        };
         for source in self.nodes.iter_mut().filter(|source| source.url == url) {
             source.banned_until = Some(now + ban);
         }
     }
 
-    /// Takes the list of nodes that one of them gave. Those it does not name any more are forgotten, unless they were
-    /// configured.
-    pub(crate) fn replace(&mut self, told: Vec<Told>) {
+    /// Replaces the learnt nodes with a node's list. Configured nodes are always kept.
+    pub(crate) fn replace(&mut self, announced: Vec<AnnouncedSource>) {
         let mut position = 0;
         let configured = self.configured;
         self.nodes.retain(|source| {
             position += 1;
-            position <= configured || told.iter().any(|told| told.url == source.url)
+            position <= configured
+                || announced
+                    .iter()
+                    .any(|announced| announced.url == source.url)
         });
-        self.learn(told.iter().map(|told| told.url.clone()).collect());
+        self.learn(
+            announced
+                .iter()
+                .map(|announced| announced.url.clone())
+                .collect(),
+        );
         self.next = self.start % self.nodes.len().max(1);
-        for Told { url, region } in told {
+        for AnnouncedSource { url, region } in announced {
             for source in self.nodes.iter_mut().filter(|source| source.url == url) {
                 source.region.clone_from(&region);
             }
         }
     }
 
-    /// Remembers nodes that another node named. They are held to the same certificate authority,
-    /// token and root pin as the configured ones.
+    /// Adds nodes announced by another node. They are subject to the same CA, token and root pin as
+    /// the configured ones.
     pub(crate) fn learn(&mut self, urls: Vec<String>) {
         for url in urls {
             let is_known = self.nodes.iter().any(|source| source.url == url);
@@ -195,9 +209,9 @@ impl Sources {
     }
 }
 
-/// A random pause between [`PAUSE_MIN`] and [`PAUSE_MAX`].
-pub(crate) fn pause() -> Duration {
-    rand::random_range(PAUSE_MIN..=PAUSE_MAX)
+/// Returns a random backoff between [`BACKOFF_MIN`] and [`BACKOFF_MAX`].
+pub(crate) fn backoff() -> Duration {
+    rand::random_range(BACKOFF_MIN..=BACKOFF_MAX)
 }
 
 #[cfg(test)]
@@ -211,12 +225,12 @@ mod tests {
         Sources::new(&urls, &[], "eu", 0)
     }
 
-    fn told(nodes: &[(&str, &str)]) -> Vec<Told> {
-        let told = nodes.iter().map(|(url, region)| Told {
+    fn announced(nodes: &[(&str, &str)]) -> Vec<AnnouncedSource> {
+        let announced = nodes.iter().map(|(url, region)| AnnouncedSource {
             url: format!("https://{url}:1"),
             region: (*region).to_owned(),
         });
-        told.collect()
+        announced.collect()
     }
 
     fn tries(sources: &mut Sources, count: usize) -> Vec<String> {
@@ -233,10 +247,10 @@ mod tests {
     }
 
     #[test]
-    fn edges_stay_spread_over_the_nodes_that_they_are_told_of() {
+    fn edges_stay_spread_over_announced_nodes() {
         let first = |start| {
             let mut sources = Sources::new(&["https://n0:1".to_owned()], &[], "", start);
-            sources.replace(told(&[("n0", ""), ("n1", ""), ("n2", "")]));
+            sources.replace(announced(&[("n0", ""), ("n1", ""), ("n2", "")]));
             tries(&mut sources, 1).remove(0)
         };
         assert_eq!([3, 4, 5].map(first), ["n0", "n1", "n2"]);
@@ -245,65 +259,74 @@ mod tests {
     #[test]
     fn near_nodes_come_first_and_far_ones_before_any_is_tried_again() {
         let mut sources = sources(1);
-        sources.replace(told(&[("n0", "us"), ("a", "eu"), ("b", "eu"), ("c", "us")]));
+        sources.replace(announced(&[
+            ("n0", "us"),
+            ("a", "eu"),
+            ("b", "eu"),
+            ("c", "us"),
+        ]));
         assert_eq!(tries(&mut sources, 4), ["a", "b", "c", "n0"]);
         assert_eq!(tries(&mut sources, 1), ["a"]);
     }
 
     #[test]
-    fn relays_come_before_every_node_and_are_returned_to() {
+    fn prefers_and_fails_back_to_relays() {
         let now = Instant::now();
         let url = |name: &str| format!("https://{name}:1");
         let mut sources = Sources::new(&[url("n0")], &[url("r0"), url("r1")], "", 2);
         assert_eq!(tries(&mut sources, 3), ["r0", "r1", "n0"]);
         assert!(sources.is_relay(&url("r1")) && !sources.is_relay(&url("n0")));
-        assert!(sources.taken(&url("n0"), now).is_some());
-        assert_eq!(sources.taken(&url("r1"), now), None);
-        // What a relay says of nodes makes none of them a relay, and takes none away.
-        sources.replace(told(&[("n1", "eu")]));
+        assert!(sources.mark_connected(&url("n0"), now).is_some());
+        assert_eq!(sources.mark_connected(&url("r1"), now), None);
+        // A relay's node list neither adds nor removes relays.
+        sources.replace(announced(&[("n1", "eu")]));
         assert_eq!(tries(&mut sources, 4), ["r0", "r1", "n0", "n1"]);
     }
 
     #[test]
-    fn an_edge_far_from_home_returns_some_time() {
+    fn fails_back_from_remote_region() {
         let now = Instant::now();
         let mut sources = sources(1);
-        assert_eq!(sources.taken("https://n0:1", now), None, "nothing nearer");
-        sources.replace(told(&[("n0", "us"), ("a", "eu")]));
-        assert_eq!(sources.taken("https://a:1", now), None);
-        let returns = sources.taken("https://n0:1", now).unwrap();
-        assert!((now + HOMESICK_MIN..=now + HOMESICK_MAX).contains(&returns));
+        assert_eq!(
+            sources.mark_connected("https://n0:1", now),
+            None,
+            "nothing nearer"
+        );
+        sources.replace(announced(&[("n0", "us"), ("a", "eu")]));
+        assert_eq!(sources.mark_connected("https://a:1", now), None);
+        let returns = sources.mark_connected("https://n0:1", now).unwrap();
+        assert!((now + FAILBACK_DELAY_MIN..=now + FAILBACK_DELAY_MAX).contains(&returns));
     }
 
     #[test]
-    fn a_node_that_sends_edges_away_is_asked_again_after_all_others() {
+    fn redirecting_node_is_tried_last() {
         let mut sources = sources(3);
-        sources.replace(told(&[("n0", "eu"), ("n1", "us"), ("n2", "us")]));
-        sources.taken("https://n0:1", Instant::now());
-        sources.left("https://n0:1");
+        sources.replace(announced(&[("n0", "eu"), ("n1", "us"), ("n2", "us")]));
+        sources.mark_connected("https://n0:1", Instant::now());
+        sources.mark_redirected("https://n0:1");
         assert_eq!(tries(&mut sources, 3), ["n1", "n2", "n0"]);
     }
 
     #[test]
     fn nodes_that_are_gone_are_forgotten_and_configured_ones_are_not() {
         let mut sources = sources(2);
-        sources.replace(told(&[("n0", "eu"), ("a", "eu")]));
-        sources.replace(told(&[("n0", "eu"), ("b", "eu")]));
+        sources.replace(announced(&[("n0", "eu"), ("a", "eu")]));
+        sources.replace(announced(&[("n0", "eu"), ("b", "eu")]));
         let mut all = tries(&mut sources, 3);
         all.sort();
         assert_eq!(all, ["b", "n0", "n1"]);
     }
 
     #[test]
-    fn a_banned_node_is_left_alone_for_a_while() {
+    fn skips_banned_node_until_ban_expires() {
         let mut sources = sources(2);
         let now = Instant::now();
         sources.ban("https://n0:1", now);
         assert_eq!(sources.next(now), Ok("https://n1:1".to_owned()));
         assert_eq!(sources.next(now), Ok("https://n1:1".to_owned()));
         sources.ban("https://n1:1", now);
-        assert_eq!(sources.next(now), Err(now + BAN_OF_LAST));
-        let later = now + BAN_OF_LAST;
+        assert_eq!(sources.next(now), Err(now + LAST_SOURCE_BAN_DURATION));
+        let later = now + LAST_SOURCE_BAN_DURATION;
         assert_eq!(sources.next(later), Ok("https://n1:1".to_owned()));
     }
 
@@ -327,12 +350,12 @@ mod tests {
     }
 
     #[test]
-    fn pauses_are_spread() {
-        let pauses: Vec<Duration> = (0..100).map(|_| pause()).collect();
+    fn backoff_is_jittered() {
+        let pauses: Vec<Duration> = (0..100).map(|_| backoff()).collect();
         assert!(
             pauses
                 .iter()
-                .all(|pause| (PAUSE_MIN..=PAUSE_MAX).contains(pause))
+                .all(|pause| (BACKOFF_MIN..=BACKOFF_MAX).contains(pause))
         );
         assert!(pauses.iter().max() > pauses.iter().min());
     }

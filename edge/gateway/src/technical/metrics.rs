@@ -66,7 +66,7 @@ impl Collector for ControlSide {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), Error> {
         let active = self.state.active();
         let revision = active.as_ref().map_or(0, |active| active.position.revision);
-        let refused = active.as_ref().map_or(0, |active| active.refused as u64);
+        let rejected = active.as_ref().map_or(0, |active| active.rejected as u64);
         gauge(
             &mut encoder,
             names::EDGE_SNAPSHOT_REVISION,
@@ -77,7 +77,7 @@ impl Collector for ControlSide {
             &mut encoder,
             names::EDGE_SYNC_OBJECTS_REFUSED,
             "Objects of the active configuration that could not be used",
-            refused,
+            rejected,
         )?;
         gauge(
             &mut encoder,
@@ -88,8 +88,8 @@ impl Collector for ControlSide {
         gauge(
             &mut encoder,
             names::EDGE_CERTIFICATE_EXPIRY,
-            "End of the certificate this edge shows the control plane, since 1970",
-            u64::try_from(self.state.certificate_end()).unwrap_or_default(),
+            "Expiry of this edge's client certificate, in Unix seconds",
+            u64::try_from(self.state.certificate_expiry()).unwrap_or_default(),
         )?;
         let mut full = encoder.encode_descriptor(
             names::EDGE_SYNC_FULL,
@@ -109,9 +109,15 @@ impl Collector for ControlSide {
         )?;
         by_code(
             &mut encoder,
-            names::EDGE_SYNC_REFUSALS,
-            "Views refused as a whole",
-            |code| self.state.refusals().get(code).copied().unwrap_or_default(),
+            names::EDGE_SYNC_REJECTIONS,
+            "Views rejected entirely",
+            |code| {
+                self.state
+                    .rejections()
+                    .get(code)
+                    .copied()
+                    .unwrap_or_default()
+            },
         )
     }
 }
@@ -128,7 +134,7 @@ fn gauge(
         .encode_gauge(&value)
 }
 
-/// Every code from the start, so that a rate is defined before the first alarm.
+/// Emits every code from the start, so that a rate is defined before the first alarm.
 fn by_code(
     encoder: &mut DescriptorEncoder<'_>,
     name: &str,

@@ -5,4 +5,4 @@ mod metrics;
 mod routes;
 mod server;
 
-pub(crate) use self::{metrics::registry, routes::Facts, server::start};
+pub(crate) use self::{metrics::registry, routes::TechnicalContext, server::start};

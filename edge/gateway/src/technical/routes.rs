@@ -12,9 +12,9 @@ use tidegate_edge_core::{discovery, health};
 use super::metrics;
 use crate::{data_planes::DataPlanes, node_state::NodeState};
 
-/// What is told about this edge.
+/// State that the technical API reports on.
 #[derive(Debug)]
-pub(crate) struct Facts {
+pub(crate) struct TechnicalContext {
     pub(crate) edge_id: String,
     pub(crate) region: String,
     pub(crate) environment: String,
@@ -24,11 +24,14 @@ pub(crate) struct Facts {
     pub(crate) registry: prometheus_client::registry::Registry,
 }
 
-pub(super) fn answer(facts: &Facts, request: &Request<Incoming>) -> Response<Full<Bytes>> {
-    respond(facts, request.method(), request.uri().path())
+pub(super) fn handle(
+    context: &TechnicalContext,
+    request: &Request<Incoming>,
+) -> Response<Full<Bytes>> {
+    respond(context, request.method(), request.uri().path())
 }
 
-fn respond(facts: &Facts, method: &Method, path: &str) -> Response<Full<Bytes>> {
+fn respond(context: &TechnicalContext, method: &Method, path: &str) -> Response<Full<Bytes>> {
     if !matches!(*method, Method::GET | Method::HEAD) {
         return json_response(
             StatusCode::METHOD_NOT_ALLOWED,
@@ -37,25 +40,25 @@ fn respond(facts: &Facts, method: &Method, path: &str) -> Response<Full<Bytes>> 
     }
     match path {
         "/health/live" => json_response(StatusCode::OK, &json!({"status": "UP"})),
-        "/health/ready" if facts.state.is_ready() => {
+        "/health/ready" if context.state.is_ready() => {
             json_response(StatusCode::OK, &json!({"status": "UP"}))
         }
         "/health/ready" => {
             json_response(StatusCode::SERVICE_UNAVAILABLE, &json!({"status": "DOWN"}))
         }
-        "/metrics" => metrics::respond(&facts.registry),
-        "/_node" => json_response(StatusCode::OK, &node(facts)),
+        "/metrics" => metrics::respond(&context.registry),
+        "/_node" => json_response(StatusCode::OK, &node(context)),
         "/_node/apis" => {
-            let apis = facts
+            let apis = context
                 .state
                 .active()
                 .map(|active| active.apis.clone())
                 .unwrap_or_default();
             json_response(StatusCode::OK, &json!(apis))
         }
-        "/_node/endpoints" => json_response(StatusCode::OK, &endpoints(facts)),
-        "/_node/discovery" => json_response(StatusCode::OK, &groups(facts)),
-        _ => match plane_status(facts, path) {
+        "/_node/endpoints" => json_response(StatusCode::OK, &endpoints(context)),
+        "/_node/discovery" => json_response(StatusCode::OK, &groups(context)),
+        _ => match plane_status(context, path) {
             Some(status) => json_response(StatusCode::OK, &status),
             None => json_response(StatusCode::NOT_FOUND, &json!({"message": "no such path"})),
         },
@@ -63,17 +66,17 @@ fn respond(facts: &Facts, method: &Method, path: &str) -> Response<Full<Bytes>> 
 }
 
 /// Returns the status of the data plane that `path` names, if it has one.
-fn plane_status(facts: &Facts, path: &str) -> Option<serde_json::Value> {
+fn plane_status(context: &TechnicalContext, path: &str) -> Option<serde_json::Value> {
     let name = path.strip_prefix("/_node/")?;
-    facts
+    context
         .planes
         .iter()
         .find(|plane| plane.name() == name)?
         .status()
 }
 
-fn node(facts: &Facts) -> serde_json::Value {
-    let state = &facts.state;
+fn node(context: &TechnicalContext) -> serde_json::Value {
+    let state = &context.state;
     let active = state.active().map(|active| {
         json!({
             "viewId": active.view_id,
@@ -82,29 +85,29 @@ fn node(facts: &Facts) -> serde_json::Value {
             "root": blake3::Hash::from(active.position.root).to_string(),
             "apis": active.apis.len(),
             "subscriptions": active.subscriptions,
-            "refused": active.refused,
+            "refused": active.rejected,
         })
     });
     json!({
-        "id": facts.edge_id,
+        "id": context.edge_id,
         "version": env!("CARGO_PKG_VERSION"),
-        "region": facts.region,
-        "environment": facts.environment,
-        "tags": facts.tags,
+        "region": context.region,
+        "environment": context.environment,
+        "tags": context.tags,
         "ready": state.is_ready(),
         "connected": state.is_connected(),
         "control": state.control().as_str(),
         "active": active,
-        "provenRevision": state.proven_revision(),
-        "certificateEnd": state.certificate_end(),
+        "provenRevision": state.stable_revision(),
+        "certificateEnd": state.certificate_expiry(),
         "alarms": state.alarms(),
     })
 }
 
-/// The health of endpoints, as far as it is checked.
-fn endpoints(facts: &Facts) -> serde_json::Value {
-    let sides = facts.planes.watched().into_iter();
-    let reports = sides.flat_map(|side| health::report(&*side));
+/// Returns the health of the endpoints that have health checks.
+fn endpoints(context: &TechnicalContext) -> serde_json::Value {
+    let configs = context.planes.watched().into_iter();
+    let reports = configs.flat_map(|config| health::report(&*config));
     let items = reports.map(|report| {
         json!({
             "api": report.api,
@@ -118,10 +121,10 @@ fn endpoints(facts: &Facts) -> serde_json::Value {
     items.collect()
 }
 
-/// The groups whose endpoints are discovered, and what was found.
-fn groups(facts: &Facts) -> serde_json::Value {
-    let sides = facts.planes.watched().into_iter();
-    let reports = sides.flat_map(|side| discovery::report(&*side));
+/// Returns the groups that use service discovery, and their discovered endpoints.
+fn groups(context: &TechnicalContext) -> serde_json::Value {
+    let configs = context.planes.watched().into_iter();
+    let reports = configs.flat_map(|config| discovery::report(&*config));
     let groups = reports.map(|report| {
         let endpoints = report.instances.iter().map(|instance| {
             json!({
@@ -139,7 +142,7 @@ fn groups(facts: &Facts) -> serde_json::Value {
             "source": report.source,
             "status": report.status.as_str(),
             "cause": report.cause,
-            "answers": report.answers,
+            "answers": report.responses,
             "failures": report.failures,
             "endpoints": endpoints.collect::<serde_json::Value>(),
         })
@@ -176,16 +179,16 @@ mod tests {
     use super::*;
     use crate::{
         config::{Config, RawConfig},
-        node_state::ActiveFacts,
+        node_state::ActiveViewInfo,
         technical::{metrics::registry, server::start},
         wiring,
     };
 
-    fn facts() -> Facts {
+    fn context() -> TechnicalContext {
         let state = Arc::new(NodeState::default());
         let config = Config::load(RawConfig::default(), None).unwrap();
         let (planes, _) = wiring::data_planes(&config);
-        Facts {
+        TechnicalContext {
             edge_id: "edge-1".to_owned(),
             region: "eu".to_owned(),
             environment: "DEFAULT".to_owned(),
@@ -196,13 +199,13 @@ mod tests {
         }
     }
 
-    fn status(facts: &Facts, path: &str) -> u16 {
-        respond(facts, &Method::GET, path).status().as_u16()
+    fn status(context: &TechnicalContext, path: &str) -> u16 {
+        respond(context, &Method::GET, path).status().as_u16()
     }
 
-    fn activate(facts: &Facts) {
-        facts.state.set_active(ActiveFacts {
-            is_withheld: false,
+    fn activate(context: &TechnicalContext) {
+        context.state.set_active(ActiveViewInfo {
+            is_quarantined: false,
             view_id: "DEFAULT/a".to_owned(),
             position: Position {
                 epoch: 1,
@@ -211,27 +214,27 @@ mod tests {
             },
             apis: Vec::new(),
             subscriptions: 0,
-            refused: 0,
+            rejected: 0,
         });
     }
 
     #[test]
     fn an_edge_is_ready_only_with_an_active_view_and_no_stop() {
-        let facts = facts();
+        let context = context();
         assert_eq!(
             (
-                status(&facts, "/health/live"),
-                status(&facts, "/health/ready")
+                status(&context, "/health/live"),
+                status(&context, "/health/ready")
             ),
             (200, 503)
         );
-        activate(&facts);
-        assert_eq!(status(&facts, "/health/ready"), 200);
-        facts.state.drain();
+        activate(&context);
+        assert_eq!(status(&context, "/health/ready"), 200);
+        context.state.drain();
         assert_eq!(
             (
-                status(&facts, "/health/live"),
-                status(&facts, "/health/ready")
+                status(&context, "/health/live"),
+                status(&context, "/health/ready")
             ),
             (200, 503)
         );
@@ -240,10 +243,12 @@ mod tests {
     #[tokio::test]
     async fn metrics_show_the_revision_and_alarms_by_code() {
         use http_body_util::BodyExt as _;
-        let facts = facts();
-        activate(&facts);
-        facts.state.raise(&Alarm::new(AlarmCode::Rollback, "test"));
-        let response = respond(&facts, &Method::GET, "/metrics");
+        let context = context();
+        activate(&context);
+        context
+            .state
+            .raise(&Alarm::new(AlarmCode::Rollback, "test"));
+        let response = respond(&context, &Method::GET, "/metrics");
         let body = response.into_body().collect().await.unwrap().to_bytes();
         let text = String::from_utf8(body.to_vec()).unwrap();
         assert!(text.contains("tidegate_edge_snapshot_revision 7"), "{text}");
@@ -259,7 +264,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_probe_may_begin_with_a_header_of_the_proxy_protocol() {
-        let address = start("127.0.0.1:0".parse().unwrap(), facts()).unwrap();
+        let address = start("127.0.0.1:0".parse().unwrap(), context()).unwrap();
         let request = b"GET /health/live HTTP/1.1\r\nHost: edge\r\nConnection: close\r\n\r\n";
         for header in [
             &b""[..],
@@ -269,18 +274,18 @@ mod tests {
             let mut stream = TcpStream::connect(address).await.unwrap();
             let sent = [header, &request[..]].concat();
             stream.write_all(&sent).await.unwrap();
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).await.unwrap();
-            assert!(answer.starts_with("HTTP/1.1 200"), "{header:?}: {answer}");
+            let mut handle = String::new();
+            stream.read_to_string(&mut handle).await.unwrap();
+            assert!(handle.starts_with("HTTP/1.1 200"), "{header:?}: {handle}");
         }
     }
 
     #[test]
-    fn other_paths_and_methods_are_refused() {
-        let facts = facts();
-        assert_eq!(status(&facts, "/admin"), 404);
+    fn rejects_other_paths_and_methods() {
+        let context = context();
+        assert_eq!(status(&context, "/admin"), 404);
         assert_eq!(
-            respond(&facts, &Method::POST, "/_node").status().as_u16(),
+            respond(&context, &Method::POST, "/_node").status().as_u16(),
             405
         );
     }

@@ -13,11 +13,11 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tidegate_edge_transport::proxy_protocol;
 use tokio::{io::AsyncReadExt as _, sync::Semaphore, time::timeout};
 
-use super::routes::{Facts, answer};
+use super::routes::{TechnicalContext, handle};
 
-/// Connections served at a time: probes and scrapers, nothing else.
+/// Maximum number of concurrent connections; only probes and scrapers connect.
 const CONNECTIONS_MAX: usize = 64;
-/// Time for a request head, also the life of an idle connection.
+/// Timeout for a request head, and for an idle connection.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Why the technical API cannot be served.
@@ -29,8 +29,11 @@ pub(crate) struct TechnicalError {
     source: io::Error,
 }
 
-/// Binds and serves until the process ends; gives the address that was taken.
-pub(crate) fn start(address: SocketAddr, facts: Facts) -> Result<SocketAddr, TechnicalError> {
+/// Binds and serves until the process exits. Returns the bound address.
+pub(crate) fn start(
+    address: SocketAddr,
+    context: TechnicalContext,
+) -> Result<SocketAddr, TechnicalError> {
     let failed = |source| TechnicalError { address, source };
     let listener = TcpListener::bind(address).map_err(failed)?;
     listener.set_nonblocking(true).map_err(failed)?;
@@ -42,7 +45,7 @@ pub(crate) fn start(address: SocketAddr, facts: Facts) -> Result<SocketAddr, Tec
     std::thread::Builder::new()
         .name("technical".to_owned())
         .spawn(move || {
-            if let Err(error) = runtime.block_on(serve(listener, Arc::new(facts))) {
+            if let Err(error) = runtime.block_on(serve(listener, Arc::new(context))) {
                 tracing::error!(%error, "technical API ended");
             }
         })
@@ -50,7 +53,7 @@ pub(crate) fn start(address: SocketAddr, facts: Facts) -> Result<SocketAddr, Tec
     Ok(bound)
 }
 
-async fn serve(listener: TcpListener, facts: Arc<Facts>) -> io::Result<()> {
+async fn serve(listener: TcpListener, context: Arc<TechnicalContext>) -> io::Result<()> {
     let listener = tokio::net::TcpListener::from_std(listener)?;
     let connections = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let tasks = tidegate_telemetry::tasks::Tasks::new();
@@ -61,16 +64,16 @@ async fn serve(listener: TcpListener, facts: Arc<Facts>) -> io::Result<()> {
         let mut stream = match listener.accept().await {
             Ok((stream, _)) => stream,
             Err(error) => {
-                // Out of descriptors, for example: going on at once would only spin.
-                tracing::warn!(%error, "technical API cannot accept");
+                // Out of file descriptors, for example: retrying at once would only spin.
+                tracing::warn!(%error, "technical API cannot accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             }
         };
-        let facts = Arc::clone(&facts);
+        let context = Arc::clone(&context);
         tasks.spawn("technical connection", async move {
             let service = service_fn(move |request| {
-                let response = answer(&facts, &request);
+                let response = handle(&context, &request);
                 async move { Ok::<_, Infallible>(response) }
             });
             // Load balancers that use the PROXY protocol may use it for health checks too.
@@ -85,7 +88,7 @@ async fn serve(listener: TcpListener, facts: Arc<Facts>) -> io::Result<()> {
                 .header_read_timeout(HEAD_TIMEOUT)
                 .serve_connection(TokioIo::new(stream), service);
             if let Err(error) = connection.await {
-                tracing::debug!(%error, "technical connection ended");
+                tracing::debug!(%error, "technical API connection failed");
             }
             drop(permit);
         });

@@ -45,9 +45,9 @@ async fn edge_with_failed_write() -> Outcome<(TempDir, Node, Edge)> {
     fs::create_dir(cache.join("slot-a"))?;
     fs::create_dir(cache.join("slot-b"))?;
     let upstream = upstream::start().await?;
-    node.author(|author| -> Outcome {
-        author.put_api("second", "/second", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("second", "/second", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(2).await?;
     Ok((directory, node, edge))

@@ -14,13 +14,13 @@ use tempfile::TempDir;
 
 use crate::{
     install_provider, published,
-    support::{Outcome, author::Author, edge::Edge, eventually, node::Node},
+    support::{Outcome, edge::Edge, eventually, node::Node, view_signer::ViewSigner},
 };
 
-/// An edge looks at its files once a second.
-const LONGER_THAN_A_LOOK: Duration = Duration::from_millis(1500);
+/// Longer than the edge's one-second file poll.
+const RELOAD_WAIT: Duration = Duration::from_millis(1500);
 
-/// Writes a new certificate with its key, and gives it.
+/// Writes a new certificate and key, and returns the certificate.
 pub(crate) fn renew(directory: &Path) -> Outcome<CertificateDer<'static>> {
     write(&directory.join("edge.pem"), "localhost")
 }
@@ -33,13 +33,17 @@ fn write(path: &Path, name: &str) -> Outcome<CertificateDer<'static>> {
     Ok(made.cert.der().clone())
 }
 
-/// Whether an edge shows a certificate to a client that trusts no other.
-fn shows(edge: SocketAddr, certificate: &CertificateDer<'static>) -> Outcome<bool> {
-    shows_for(edge, "localhost", certificate)
+/// Returns true if the handshake succeeds for a client that trusts only `certificate`.
+fn presents(edge: SocketAddr, certificate: &CertificateDer<'static>) -> Outcome<bool> {
+    presents_for(edge, "localhost", certificate)
 }
 
-/// The same for a client that asks for `name`.
-fn shows_for(edge: SocketAddr, name: &str, certificate: &CertificateDer<'static>) -> Outcome<bool> {
+/// The same for a client that sends `name` as SNI.
+fn presents_for(
+    edge: SocketAddr,
+    name: &str,
+    certificate: &CertificateDer<'static>,
+) -> Outcome<bool> {
     let mut roots = RootCertStore::empty();
     roots.add(certificate.clone())?;
     let config = ClientConfig::builder()
@@ -57,7 +61,7 @@ fn shows_for(edge: SocketAddr, name: &str, certificate: &CertificateDer<'static>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_renewed_certificate_is_shown_without_a_restart_and_half_of_one_never() -> Outcome {
+async fn reloads_certificate_and_ignores_partial_renewal() -> Outcome {
     install_provider();
     let (directory, node): (TempDir, _) = published().await?;
     let first = renew(directory.path())?;
@@ -73,18 +77,18 @@ async fn a_renewed_certificate_is_shown_without_a_restart_and_half_of_one_never(
     ];
     let edge = Edge::start_with(directory.path(), node.address, &settings).await?;
     let address = edge.https().ok_or("no address for HTTPS")?;
-    assert!(shows(address, &first)?);
-    // A key that does not fit changes nothing, and the next renewal is noticed all the same.
+    assert!(presents(address, &first)?);
+    // A mismatched key is ignored, and the next renewal is still picked up.
     let other = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()])?;
     fs::write(&certificate, other.cert.pem())?;
-    tokio::time::sleep(LONGER_THAN_A_LOOK).await;
-    assert!(shows(address, &first)?);
+    tokio::time::sleep(RELOAD_WAIT).await;
+    assert!(presents(address, &first)?);
     let second = renew(directory.path())?;
     eventually("the new certificate", || async {
-        shows(address, &second).ok()?.then_some(())
+        presents(address, &second).ok()?.then_some(())
     })
     .await?;
-    assert!(!shows(address, &first)?);
+    assert!(!presents(address, &first)?);
     Ok(())
 }
 
@@ -111,24 +115,26 @@ async fn the_certificate_is_chosen_by_the_server_name() -> Outcome {
         ("us.shop.test", &wildcard),
         ("localhost", &default),
     ] {
-        assert!(shows_for(address, name, certificate)?, "{name}");
+        assert!(presents_for(address, name, certificate)?, "{name}");
     }
     let added = write(&more.join("3.crt"), "bank.test")?;
     eventually("the added certificate", || async {
-        shows_for(address, "bank.test", &added).ok()?.then_some(())
+        presents_for(address, "bank.test", &added)
+            .ok()?
+            .then_some(())
     })
     .await?;
     Ok(())
 }
 
-/// By a clock that is behind, none is good yet.
+/// With a clock that is behind, no certificate is valid yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edge_does_not_ask_for_one_certificate_after_the_other() -> Outcome {
+async fn renewal_backs_off_with_wrong_clock() -> Outcome {
     install_provider();
     let directory = TempDir::new()?;
     let begun = Instant::now();
     let ahead = time::Duration::HOUR;
-    let node = Node::start_ahead(Author::new()?, directory.path(), ahead).await?;
+    let node = Node::start_ahead(ViewSigner::new()?, directory.path(), ahead).await?;
     let _edge = Edge::start(directory.path(), node.address).await?;
     let issued = || async { (node.issued() >= 4).then_some(()) };
     eventually("four certificates", issued).await?;

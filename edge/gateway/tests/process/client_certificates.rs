@@ -1,4 +1,4 @@
-//! Certificates that only a subscription vouches for: they gain that subscription and nothing else.
+//! Certificates pinned only by a subscription: they grant that subscription and nothing else.
 
 use std::{
     fs,
@@ -18,12 +18,12 @@ use rustls::{
 use rustls_pki_types::CertificateDer;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
 use crate::{
     certificates::renew,
     install_provider,
-    support::{Outcome, author::Author, edge::Edge, node::Node, upstream},
+    support::{Outcome, edge::Edge, node::Node, upstream, view_signer::ViewSigner},
 };
 
 type Authority = CertifiedIssuer<'static, KeyPair>;
@@ -104,18 +104,18 @@ impl Setup {
         subscribers: &[&CertifiedKey],
     ) -> Outcome<Self> {
         install_provider();
-        let (directory, mut author) = (TempDir::new()?, Author::new()?);
+        let (directory, mut view_signer) = (TempDir::new()?, ViewSigner::new()?);
         for definition in definitions().await? {
             let id = definition["id"].as_str().ok_or("no id")?;
             let object = json!({"id": id, "environment": "DEFAULT", "started": true,
                                 "deployment_number": 1, "deployed_ms": 0, "definition": definition});
-            author.put_object("api", id, &object)?;
+            view_signer.put_object("api", id, &object)?;
         }
         let step = json!({"policy": "policy-interrupt", "enabled": true, "configuration": {},
                           "condition": "{#request.path == '/interrupted'}"});
         let organization = json!({"id": "DEFAULT", "deployment_number": 1, "definition":
             {"id": "DEFAULT", "name": "DEFAULT", "flows": [{"enabled": true, "request": [step]}]}});
-        author.put_object("organization", "DEFAULT", &organization)?;
+        view_signer.put_object("organization", "DEFAULT", &organization)?;
         for (number, subscriber) in subscribers.iter().enumerate() {
             let hash = digest::digest(&digest::SHA256, &subscriber.cert[0]);
             let digits: Vec<_> = hash
@@ -127,11 +127,11 @@ impl Setup {
                 let id = format!("{api}-{number}");
                 let object = json!({"id": id, "api": api, "plan": api, "application": "app",
                                     "client_certificate": digits.concat()});
-                author.put_object("subscription", &id, &object)?;
+                view_signer.put_object("subscription", &id, &object)?;
             }
         }
-        author.publish()?;
-        let node = Node::start(author, directory.path()).await?;
+        view_signer.publish()?;
+        let node = Node::start(view_signer, directory.path()).await?;
         let server_certificate = renew(directory.path())?;
         let path = |name: &str| directory.path().join(name).display().to_string();
         let mut settings = vec![
@@ -171,7 +171,7 @@ impl Setup {
         let config = Arc::new(config);
         let status = |api: &&str| {
             let socket = TcpStream::connect(self.address(api)?)?;
-            socket.set_read_timeout(Some(HANGING))?;
+            socket.set_read_timeout(Some(HANG_TIMEOUT))?;
             let connection = ClientConnection::new(Arc::clone(&config), "localhost".try_into()?)?;
             let mut stream = StreamOwned::new(connection, socket);
             let mut line = *b"HTTP/1.1 000";

@@ -1,4 +1,4 @@
-//! Limits that hold for several edges together, with a real owner of counters and without one.
+//! Cluster-wide limits across several edges, with a real counter owner and without one.
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -6,23 +6,23 @@ use tokio::net::TcpStream;
 
 use crate::{
     assert_serves, install_provider, published,
-    support::{Outcome, author::Author, edge::Edge, eventually, node::Node, upstream},
+    support::{Outcome, edge::Edge, eventually, node::Node, upstream, view_signer::ViewSigner},
 };
 
-/// A flow that lets `limit` requests a minute through, with further members of its configuration.
-fn limited(limit: u64, members: &Value) -> Value {
+/// A flow that allows `limit` requests a minute, with extra configuration fields.
+fn limited(limit: u64, fields: &Value) -> Value {
     let mut configuration = json!({
         "addHeaders": true,
         "rate": {"limit": limit, "periodTime": 1, "periodTimeUnit": "MINUTES", "useKeyOnly": true, "key": "all"},
     });
-    if let (Some(all), Some(members)) = (configuration.as_object_mut(), members.as_object()) {
-        all.extend(members.clone());
+    if let (Some(all), Some(fields)) = (configuration.as_object_mut(), fields.as_object()) {
+        all.extend(fields.clone());
     }
     let step = json!({"name": "limit", "enabled": true, "policy": "rate-limit", "configuration": configuration});
     json!([{"name": "limited", "enabled": true, "request": [step]}])
 }
 
-/// How many of `count` requests to each edge, in turn, are answered with each status.
+/// Sends `count` requests to each edge in turn and counts the responses by status.
 async fn statuses(edges: &[&Edge], path: &str, count: usize) -> Outcome<Vec<(u16, usize)>> {
     let mut found = std::collections::BTreeMap::new();
     for _ in 0..count {
@@ -33,12 +33,12 @@ async fn statuses(edges: &[&Edge], path: &str, count: usize) -> Outcome<Vec<(u16
     Ok(found.into_iter().collect())
 }
 
-/// The line of a scrape that says how many requests had to wait for an owner.
+/// Returns the metrics line that counts the requests that waited for an owner.
 async fn waits(edge: &Edge) -> Outcome<String> {
     let (_, metrics) = edge.technical("/metrics").await?;
     let mut lines = metrics.lines();
     let waits = lines.find(|line| line.starts_with("tidegate_edge_quota_waits_total "));
-    Ok(waits.ok_or("nobody counts those who wait")?.to_owned())
+    Ok(waits.ok_or("the waits metric is missing")?.to_owned())
 }
 
 async fn until_owned(edge: &Edge) -> Outcome {
@@ -51,7 +51,7 @@ async fn until_owned(edge: &Edge) -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edge_takes_more_clients_than_the_usual_limit_of_files() -> Outcome {
+async fn raises_soft_open_file_limit() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
     let edge = Edge::start_within(256, 4_096, directory.path(), node.address).await?;
@@ -68,21 +68,21 @@ async fn an_edge_takes_more_clients_than_the_usual_limit_of_files() -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_edges_keep_one_limit_and_each_goes_on_as_configured_without_the_owner() -> Outcome {
+async fn edges_share_limit_and_degrade_as_configured() -> Outcome {
     install_provider();
     let (directory, other) = (TempDir::new()?, TempDir::new()?);
-    let mut author = Author::new()?;
+    let mut view_signer = ViewSigner::new()?;
     let upstream = upstream::start().await?;
-    for (path, limit, members) in [
+    for (path, limit, fields) in [
         ("lease", 30, json!({})),
         ("exact", 20, json!({"mode": "exact"})),
         ("closed", 10, json!({"onUnreachable": "closed"})),
     ] {
-        let flows = limited(limit, &members);
-        author.put_api_in(path, &format!("/{path}"), &upstream, &flows)?;
+        let flows = limited(limit, &fields);
+        view_signer.put_api_in(path, &format!("/{path}"), &upstream, &flows)?;
     }
-    author.publish()?;
-    let node = Node::start(author, directory.path()).await?;
+    view_signer.publish()?;
+    let node = Node::start(view_signer, directory.path()).await?;
     std::fs::copy(
         directory.path().join("edge.join"),
         other.path().join("edge.join"),
@@ -115,6 +115,6 @@ async fn two_edges_keep_one_limit_and_each_goes_on_as_configured_without_the_own
     let allowed = allowed.map_or(0, |(_, count)| *count);
     assert!(allowed <= 8, "only what it had in hand: {found:?}");
     assert!(found.iter().any(|(status, _)| *status == 500), "{found:?}");
-    assert_eq!(waits(&first).await?, before, "nobody waits");
+    assert_eq!(waits(&first).await?, before, "no request waits");
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! The edge binary against a node with real TLS: it gets a view, serves it, survives without any
-//! node, and believes nothing that is not signed.
+//! Tests of the edge binary against a node with real TLS: it receives a view, serves it, survives
+//! without any node, and trusts only signed data.
 
 mod cache;
 mod certificates;
@@ -9,17 +9,17 @@ mod settings;
 mod soak;
 mod support;
 
-use support::{Outcome, author::Author, edge::Edge, eventually, node::Node, upstream};
+use support::{Outcome, edge::Edge, eventually, node::Node, upstream, view_signer::ViewSigner};
 use tempfile::TempDir;
 use tidegate_sync::node::Report;
 
 /// A node that published one API, and the directory of an edge that trusts it.
 async fn published() -> Outcome<(TempDir, Node)> {
     let directory = TempDir::new()?;
-    let mut author = Author::new()?;
-    author.put_api("echo", "/echo", &upstream::start().await?)?;
-    author.publish()?;
-    let node = Node::start(author, directory.path()).await?;
+    let mut view_signer = ViewSigner::new()?;
+    view_signer.put_api("echo", "/echo", &upstream::start().await?)?;
+    view_signer.publish()?;
+    let node = Node::start(view_signer, directory.path()).await?;
     Ok((directory, node))
 }
 
@@ -43,9 +43,9 @@ async fn a_new_edge_gets_its_view_and_follows_changes() -> Outcome {
     assert_serves(&edge).await?;
 
     let upstream = upstream::start().await?;
-    node.author(|author| -> Outcome {
-        author.put_api("second", "/second", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("second", "/second", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(2).await?;
     let (_, apis) = edge.technical("/_node/apis").await?;
@@ -79,7 +79,7 @@ async fn a_killed_edge_serves_from_its_cache_without_a_control_plane() -> Outcom
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_an_edge_cannot_use_stays_as_it_was_also_after_a_restart() -> Outcome {
+async fn rejected_object_keeps_last_known_good_across_restart() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
     let mut edge = Edge::start(directory.path(), node.address).await?;
@@ -87,10 +87,10 @@ async fn what_an_edge_cannot_use_stays_as_it_was_also_after_a_restart() -> Outco
     let upstream = upstream::start().await?;
     let step = serde_json::json!({"name": "new", "enabled": true, "policy": "of-a-newer-release"});
     let flows = serde_json::json!([{"name": "new", "enabled": true, "request": [step]}]);
-    node.author(|author| -> Outcome {
-        author.put_api_in("echo", "/moved", &upstream, &flows)?;
-        author.put_api("second", "/second", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api_in("echo", "/moved", &upstream, &flows)?;
+        view_signer.put_api("second", "/second", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(2).await?;
     for _ in 0..2 {
@@ -102,9 +102,9 @@ async fn what_an_edge_cannot_use_stays_as_it_was_also_after_a_restart() -> Outco
     }
     assert_serves(&edge).await?;
 
-    node.author(|author| -> Outcome {
-        author.put_api("echo", "/moved", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("echo", "/moved", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(3).await?;
     assert_eq!(edge.get("/moved").await?.0, 200);
@@ -118,17 +118,17 @@ async fn a_forged_view_never_becomes_active() -> Outcome {
     let (directory, node) = published().await?;
     let edge = Edge::start(directory.path(), node.address).await?;
     edge.until_ready().await?;
-    node.author(|author| -> Outcome {
-        author.put_api("evil", "/evil", "http://127.0.0.1:1")?;
-        author.forge()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("evil", "/evil", "http://127.0.0.1:1")?;
+        view_signer.forge()
     })?;
     eventually("alarm", || async {
         let node = edge.node().await.ok()?;
         node["alarms"]["SIGNATURE"].as_u64()
     })
     .await?;
-    let facts = edge.node().await?;
-    assert_eq!(facts["active"]["revision"], 1);
+    let node_info = edge.node().await?;
+    assert_eq!(node_info["active"]["revision"], 1);
     assert_serves(&edge).await?;
     let (_, metrics) = edge.technical("/metrics").await?;
     assert!(metrics.contains("tidegate_edge_sync_refusals_total{code=\"SIGNATURE\"} 1"));
@@ -140,7 +140,7 @@ async fn a_forged_view_never_becomes_active() -> Outcome {
 async fn an_edge_that_never_got_a_view_is_alive_but_not_ready() -> Outcome {
     install_provider();
     let directory = TempDir::new()?;
-    let node = Node::start(Author::new()?, directory.path()).await?;
+    let node = Node::start(ViewSigner::new()?, directory.path()).await?;
     let edge = Edge::start(directory.path(), node.address).await?;
     eventually("connection", || async {
         (edge.node().await.ok()?["connected"] == true).then_some(())
@@ -152,16 +152,16 @@ async fn an_edge_that_never_got_a_view_is_alive_but_not_ready() -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edge_that_leaves_serves_until_load_balancers_have_noticed() -> Outcome {
+async fn stopping_edge_serves_during_drain_delay() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
     let settings = ["--drain-delay", "1h"];
     let edge = Edge::start_with(directory.path(), node.address, &settings).await?;
     edge.until_ready().await?;
-    edge.ask_to_stop()?;
+    edge.send_sigterm()?;
     eventually("the edge to say that it leaves", || async {
-        let answer = edge.technical("/health/ready").await.ok()?;
-        (answer.0 == 503).then_some(())
+        let response = edge.technical("/health/ready").await.ok()?;
+        (response.0 == 503).then_some(())
     })
     .await?;
     assert_serves(&edge).await?;
@@ -169,15 +169,15 @@ async fn an_edge_that_leaves_serves_until_load_balancers_have_noticed() -> Outco
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn limits_of_clients_are_those_of_the_settings() -> Outcome {
+async fn applies_configured_client_limits() -> Outcome {
     install_provider();
     let directory = TempDir::new()?;
-    let mut author = Author::new()?;
-    author.put_api("echo", "/echo", &upstream::start().await?)?;
+    let mut view_signer = ViewSigner::new()?;
+    view_signer.put_api("echo", "/echo", &upstream::start().await?)?;
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
-    author.put_api("slow", "/slow", &format!("http://{}", silent.local_addr()?))?;
-    author.publish()?;
-    let node = Node::start(author, directory.path()).await?;
+    view_signer.put_api("slow", "/slow", &format!("http://{}", silent.local_addr()?))?;
+    view_signer.publish()?;
+    let node = Node::start(view_signer, directory.path()).await?;
     let settings = ["--request-timeout", "3s", "--head-max", "1024"];
     let edge = Edge::start_with(directory.path(), node.address, &settings).await?;
     edge.until_ready().await?;
@@ -191,7 +191,7 @@ async fn limits_of_clients_are_those_of_the_settings() -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_edge_that_dies_of_a_version_again_and_again_goes_on_with_what_it_had() -> Outcome {
+async fn crash_loop_falls_back_to_stable_version() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
     let start = async |probation: &str| {
@@ -207,10 +207,10 @@ async fn an_edge_that_dies_of_a_version_again_and_again_goes_on_with_what_it_had
     let edge = start("1h").await?;
     edge.until_ready().await?;
     let upstream = upstream::start().await?;
-    node.author(|author| -> Outcome {
-        author.put_api("echo", "/deadly", &upstream)?;
-        author.put_api("new", "/new", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("echo", "/deadly", &upstream)?;
+        view_signer.put_api("new", "/new", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(2).await?;
     edge.kill().await?;
@@ -227,19 +227,19 @@ async fn an_edge_that_dies_of_a_version_again_and_again_goes_on_with_what_it_had
     assert_eq!(edge.get("/deadly").await?.0, 404);
     assert_eq!(edge.get("/new").await?.0, 404, "it never ran before");
     assert_eq!(edge.node().await?["alarms"]["CRASH_LOOP"], 1);
-    let told = || {
+    let reported_rejections = || {
         node.reports().into_iter().find_map(|report| match report {
             Report::Nacked { objects, .. } if !objects.is_empty() => Some(objects),
             _ => None,
         })
     };
-    let refused = eventually("refusals", || async { told() }).await?;
-    assert_eq!(refused.len(), 2);
-    assert!(refused.iter().all(|object| object.code == "CRASH_LOOP"));
+    let rejected = eventually("refusals", || async { reported_rejections() }).await?;
+    assert_eq!(rejected.len(), 2);
+    assert!(rejected.iter().all(|object| object.code == "CRASH_LOOP"));
 
-    node.author(|author| -> Outcome {
-        author.put_api("echo", "/mended", &upstream)?;
-        author.publish()
+    node.view_signer(|view_signer| -> Outcome {
+        view_signer.put_api("echo", "/mended", &upstream)?;
+        view_signer.publish()
     })?;
     edge.until_revision(3).await?;
     assert_eq!(edge.get("/mended").await?.0, 200);

@@ -12,8 +12,8 @@ fn settings(variables: &[(&str, &str)], flags: &[&str]) -> String {
         .args(flags)
         .output()
         .unwrap();
-    let told = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{told}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{stderr}");
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -22,7 +22,7 @@ fn has(settings: &str, line: &str) -> bool {
 }
 
 #[test]
-fn an_edge_has_a_worker_per_core_and_no_access_log_unless_told() {
+fn defaults_to_worker_per_core_and_no_access_log() {
     let cores = std::thread::available_parallelism().unwrap();
     let settings = settings(&[], &[]);
     assert!(has(&settings, &format!("workers = {cores}")), "{settings}");

@@ -1,13 +1,12 @@
-//! Bad endpoints and bad clients, many at a time, against the edge binary: every answer has the status that
-//! Gravitee APIM 4.6 gives it, nothing hangs, and afterwards nothing is left: no connection on either side, no
-//! task, no file descriptor.
+//! Soak test with many misbehaving endpoints and clients: every response has the status that
+//! Gravitee APIM 4.6 returns, nothing hangs, and no connection, task or file descriptor leaks.
 
 use std::net::SocketAddr;
 
-use crate::support::{Outcome, author::Author, edge::Edge, eventually, node::Node};
+use crate::support::{Outcome, edge::Edge, eventually, node::Node, view_signer::ViewSigner};
 use serde_json::json;
 use tempfile::TempDir;
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream},
@@ -23,21 +22,21 @@ const ROUNDS: usize = 12;
 #[derive(Debug, Clone, Copy)]
 struct Endpoint {
     name: &'static str,
-    answer: &'static [u8],
+    response: &'static [u8],
     then: Then,
     status: u16,
     /// The whole body, or what of it arrives before the connection is cut.
     body: &'static str,
 }
 
-/// What an endpoint does after its answer.
+/// What an endpoint does after its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Then {
     /// Waits for the next request.
-    GoesOn,
+    KeepsAlive,
     Closes,
     Resets,
-    /// Says nothing more and closes nothing.
+    /// Sends nothing more and keeps the connection open.
     Hangs,
 }
 
@@ -45,14 +44,14 @@ const ENDPOINTS: [Endpoint; 9] = [
     endpoint(
         "sound",
         b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok",
-        Then::GoesOn,
+        Then::KeepsAlive,
         200,
         "ok",
     ),
     endpoint("mute", b"", Then::Closes, 502, ""),
     endpoint("resetting", b"", Then::Resets, 502, ""),
     endpoint("silent", b"", Then::Hangs, 504, ""),
-    endpoint("wrong", b"nonsense\r\n\r\n", Then::GoesOn, 502, ""),
+    endpoint("wrong", b"nonsense\r\n\r\n", Then::KeepsAlive, 502, ""),
     endpoint(
         "short",
         b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf",
@@ -63,7 +62,7 @@ const ENDPOINTS: [Endpoint; 9] = [
     endpoint(
         "long",
         b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok and more",
-        Then::GoesOn,
+        Then::KeepsAlive,
         200,
         "ok",
     ),
@@ -85,14 +84,14 @@ const ENDPOINTS: [Endpoint; 9] = [
 
 const fn endpoint(
     name: &'static str,
-    answer: &'static [u8],
+    response: &'static [u8],
     then: Then,
     status: u16,
     body: &'static str,
 ) -> Endpoint {
     Endpoint {
         name,
-        answer,
+        response,
         then,
         status,
         body,
@@ -106,15 +105,15 @@ async fn serve(endpoint: Endpoint) -> Outcome<String> {
         while let Ok((mut stream, _)) = listener.accept().await {
             tokio::spawn(async move {
                 while read_head(&mut stream).await.is_some() {
-                    let _ = stream.write_all(endpoint.answer).await;
+                    let _ = stream.write_all(endpoint.response).await;
                     match endpoint.then {
-                        Then::GoesOn => {}
+                        Then::KeepsAlive => {}
                         Then::Closes => return,
                         Then::Resets => {
                             let _ = stream.set_zero_linger();
                             return;
                         }
-                        // Until the edge gives up.
+                        // Until the edge times out.
                         Then::Hangs => drop(stream.read_to_end(&mut Vec::new()).await),
                     }
                 }
@@ -132,7 +131,7 @@ async fn read_head(stream: &mut TcpStream) -> Option<()> {
     Some(())
 }
 
-/// Gets an answer and checks it.
+/// Sends a request and checks the response.
 async fn call(edge: SocketAddr, endpoint: Endpoint) -> Outcome {
     let name = endpoint.name;
     let exchange = async {
@@ -144,24 +143,27 @@ async fn call(edge: SocketAddr, endpoint: Endpoint) -> Outcome {
         let _ = stream.read_to_end(&mut bytes).await;
         std::io::Result::Ok(String::from_utf8_lossy(&bytes).into_owned())
     };
-    let answer = timeout(HANGING, exchange).await;
-    let answer = answer.map_err(|_elapsed| format!("{name} hangs"))??;
+    let response = timeout(HANG_TIMEOUT, exchange).await;
+    let response = response.map_err(|_elapsed| format!("{name} hangs"))??;
     let is_cut = matches!(name, "cut" | "short" | "stalling");
     // What an endpoint sent just before its reset may be lost on the way to the edge.
     let status = format!("HTTP/1.1 {} ", endpoint.status);
-    let is_lost = name == "cut" && answer.starts_with("HTTP/1.1 502 ");
-    assert!(is_lost || answer.starts_with(&status), "{name}: {answer:?}");
-    let (_, body) = answer.split_once("\r\n\r\n").ok_or("half a head")?;
+    let is_lost = name == "cut" && response.starts_with("HTTP/1.1 502 ");
+    assert!(
+        is_lost || response.starts_with(&status),
+        "{name}: {response:?}"
+    );
+    let (_, body) = response.split_once("\r\n\r\n").ok_or("half a head")?;
     if is_cut {
-        assert!(endpoint.body.starts_with(body), "{name}: {answer:?}");
+        assert!(endpoint.body.starts_with(body), "{name}: {response:?}");
     } else {
-        assert_eq!(body, endpoint.body, "{name}: {answer:?}");
+        assert_eq!(body, endpoint.body, "{name}: {response:?}");
     }
     Ok(())
 }
 
-/// Leaves without its answer: in the middle of a head, of a body, or while it waits.
-async fn leave(edge: SocketAddr, endpoint: Endpoint, round: usize) -> Outcome {
+/// Disconnects before the response: in the middle of a head, of a body, or while waiting.
+async fn abandon_request(edge: SocketAddr, endpoint: Endpoint, round: usize) -> Outcome {
     let name = endpoint.name;
     let request = match round % 3 {
         0 => format!("GET /{name} HTTP/1.1\r\nHo"),
@@ -183,7 +185,7 @@ async fn soak(edge: SocketAddr, rounds: usize) -> Outcome {
             for round in 0..rounds {
                 for endpoint in ENDPOINTS {
                     call(edge, endpoint).await?;
-                    leave(edge, endpoint, client + round).await?;
+                    abandon_request(edge, endpoint, client + round).await?;
                 }
             }
             Outcome::Ok(())
@@ -195,7 +197,7 @@ async fn soak(edge: SocketAddr, rounds: usize) -> Outcome {
     Ok(())
 }
 
-/// Waits until no connection is open, and tells how many tasks and files are left.
+/// Waits until no connection is open, and returns the numbers of remaining tasks and files.
 async fn settled(edge: &Edge) -> Outcome<(u64, usize)> {
     eventually("an edge without connections", || async {
         let (_, metrics) = edge.technical("/metrics").await.ok()?;
@@ -212,19 +214,24 @@ async fn settled(edge: &Edge) -> Outcome<(u64, usize)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_left_of_bad_exchanges() -> Outcome {
+async fn bad_exchanges_leak_nothing() -> Outcome {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let directory = TempDir::new()?;
-    let mut author = Author::new()?;
+    let mut view_signer = ViewSigner::new()?;
     let limits = json!({"connectTimeout": 1000, "readTimeout": 300, "idleTimeout": 300, "keepAliveTimeout": 500});
     for endpoint in ENDPOINTS {
         let path = format!("/{}", endpoint.name);
-        author.put_api_with(endpoint.name, &path, &serve(endpoint).await?, &limits)?;
+        view_signer.put_api_with(endpoint.name, &path, &serve(endpoint).await?, &limits)?;
     }
-    let nobody = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
-    author.put_api_with("down", "/down", &format!("http://{nobody}"), &limits)?;
-    author.publish()?;
-    let node = Node::start(author, directory.path()).await?;
+    let unused_address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
+    view_signer.put_api_with(
+        "down",
+        "/down",
+        &format!("http://{unused_address}"),
+        &limits,
+    )?;
+    view_signer.publish()?;
+    let node = Node::start(view_signer, directory.path()).await?;
     let edge = Edge::start(directory.path(), node.address).await?;
     edge.until_ready().await?;
     assert_eq!(edge.get("/down").await?.0, 502);

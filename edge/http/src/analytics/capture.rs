@@ -1,4 +1,4 @@
-//! The messages of one exchange, copied for its log while they pass.
+//! Captures the messages of one exchange for logging as they stream through.
 
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc, sync::Arc};
 
@@ -11,15 +11,15 @@ use tidegate_edge_core::access_log::{ExchangeLog, LoggedMessage};
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::LogMask;
 
-use super::settings::Parts;
+use super::settings::LoggedParts;
 
-/// Longest part of a payload that is kept, in bytes.
+/// Maximum number of payload bytes captured.
 const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
 
-/// What stands in a log for a header that proves who the sender is.
-const HIDDEN: &str = "*****";
+/// Replacement for the value of a credential header.
+const REDACTED: &str = "*****";
 
-/// Beginnings of media types whose payloads say nothing in a log.
+/// Prefixes of media types whose payloads are not useful in a log.
 const OPAQUE_TYPES: [&str; 6] = [
     "video",
     "audio",
@@ -32,28 +32,28 @@ const OPAQUE_TYPES: [&str; 6] = [
 /// Messages of one exchange, complete or not.
 #[derive(Debug)]
 pub(crate) struct Capture {
-    parts: Parts,
-    hidden: Arc<[HeaderName]>,
-    shows_query: bool,
-    entrypoint_request: Option<Copied>,
-    endpoint_request: Option<Copied>,
-    endpoint_response: Option<Copied>,
-    entrypoint_response: Option<Copied>,
+    parts: LoggedParts,
+    redacted: Arc<[HeaderName]>,
+    includes_query: bool,
+    entrypoint_request: Option<CapturedMessage>,
+    endpoint_request: Option<CapturedMessage>,
+    endpoint_response: Option<CapturedMessage>,
+    entrypoint_response: Option<CapturedMessage>,
 }
 
 #[derive(Debug)]
-struct Copied {
+struct CapturedMessage {
     message: LoggedMessage,
     content_type: Option<String>,
     payload: Rc<RefCell<Vec<u8>>>,
 }
 
 impl Capture {
-    pub(super) fn new(parts: Parts, hidden: Arc<[HeaderName]>) -> Self {
+    pub(super) fn new(parts: LoggedParts, redacted: Arc<[HeaderName]>) -> Self {
         Self {
             parts,
-            hidden,
-            shows_query: false,
+            redacted,
+            includes_query: false,
             entrypoint_request: None,
             endpoint_request: None,
             endpoint_response: None,
@@ -61,21 +61,21 @@ impl Capture {
         }
     }
 
-    /// Copies all parts of all messages, for a reader that masks queries itself.
-    pub(crate) fn whole(hidden: Arc<[HeaderName]>) -> Self {
+    /// Captures all parts of all messages, for a consumer that masks queries itself.
+    pub(crate) fn full(redacted: Arc<[HeaderName]>) -> Self {
         Self {
-            shows_query: true,
-            ..Self::new(Parts::ALL, hidden)
+            includes_query: true,
+            ..Self::new(LoggedParts::ALL, redacted)
         }
     }
 
-    /// What of the target of a call is copied.
-    pub(crate) fn shown<'u>(&self, uri: &'u Uri) -> &'u str {
-        let whole = uri.path_and_query().filter(|_| self.shows_query);
+    /// Returns the part of a URI that is captured.
+    pub(crate) fn logged_uri<'u>(&self, uri: &'u Uri) -> &'u str {
+        let whole = uri.path_and_query().filter(|_| self.includes_query);
         whole.map_or(uri.path(), |target| target.as_str())
     }
 
-    /// Copies what the client sends.
+    /// Captures the client's request.
     pub(crate) fn entrypoint_request(
         &mut self,
         method: &Method,
@@ -87,12 +87,12 @@ impl Capture {
             return body;
         }
         let message = request_line(method, path);
-        let (copied, body) = self.copy(message, headers, body);
-        self.entrypoint_request = Some(copied);
+        let (captured, body) = self.copy(message, headers, body);
+        self.entrypoint_request = Some(captured);
         body
     }
 
-    /// Copies what the endpoint is sent.
+    /// Captures the request sent to the endpoint.
     pub(crate) fn endpoint_request(
         &mut self,
         method: &Method,
@@ -104,12 +104,12 @@ impl Capture {
             return body;
         }
         let message = request_line(method, path);
-        let (copied, body) = self.copy(message, headers, body);
-        self.endpoint_request = Some(copied);
+        let (captured, body) = self.copy(message, headers, body);
+        self.endpoint_request = Some(captured);
         body
     }
 
-    /// Copies what the endpoint answers.
+    /// Captures the endpoint's response.
     pub(crate) fn endpoint_response(
         &mut self,
         status: StatusCode,
@@ -120,12 +120,12 @@ impl Capture {
             return body;
         }
         let message = status_line(status);
-        let (copied, body) = self.copy(message, headers, body);
-        self.endpoint_response = Some(copied);
+        let (captured, body) = self.copy(message, headers, body);
+        self.endpoint_response = Some(captured);
         body
     }
 
-    /// Copies what the client is answered.
+    /// Captures the response sent to the client.
     pub(crate) fn entrypoint_response(
         &mut self,
         status: StatusCode,
@@ -136,41 +136,49 @@ impl Capture {
             return body;
         }
         let message = status_line(status);
-        let (copied, body) = self.copy(message, headers, body);
-        self.entrypoint_response = Some(copied);
+        let (captured, body) = self.copy(message, headers, body);
+        self.entrypoint_response = Some(captured);
         body
     }
 
-    /// Copies a head and taps the body. A second message of one place, a retry, replaces the first.
-    fn copy(&self, mut message: LoggedMessage, headers: &HeaderMap, body: Body) -> (Copied, Body) {
+    /// Copies a head and taps the body. On a retry, the new message replaces the previous one.
+    fn copy(
+        &self,
+        mut message: LoggedMessage,
+        headers: &HeaderMap,
+        body: Body,
+    ) -> (CapturedMessage, Body) {
         if self.parts.headers {
-            message.headers = Some(texts(headers, &self.hidden));
+            message.headers = Some(redact_headers(headers, &self.redacted));
         }
         let content_type = headers
             .get(CONTENT_TYPE)
             .and_then(|value| value.to_str().ok());
         let content_type = content_type.map(str::to_ascii_lowercase);
-        let is_opaque = content_type
-            .as_ref()
-            .is_some_and(|known| OPAQUE_TYPES.iter().any(|opaque| known.starts_with(opaque)));
+        let is_opaque = content_type.as_ref().is_some_and(|media_type| {
+            OPAQUE_TYPES
+                .iter()
+                .any(|opaque| media_type.starts_with(opaque))
+        });
         let payload = Rc::<RefCell<Vec<u8>>>::default();
         let sink = Rc::clone(&payload);
         let body = if self.parts.payload && !is_opaque {
-            body.tapped(move |data| keep(&mut sink.borrow_mut(), data))
+            body.tapped(move |data| append_capped(&mut sink.borrow_mut(), data))
         } else {
             body
         };
-        let copied = Copied {
+        let captured = CapturedMessage {
             message,
             content_type,
             payload,
         };
-        (copied, body)
+        (captured, body)
     }
 
-    /// Makes the log of what has passed.
+    /// Builds the log from the captured messages.
     pub(crate) fn finish(self, masks: &[Arc<dyn LogMask>]) -> ExchangeLog {
-        let masked = |copied: Option<Copied>| copied.map(|copied| copied.masked(masks));
+        let masked =
+            |captured: Option<CapturedMessage>| captured.map(|captured| captured.masked(masks));
         ExchangeLog {
             entrypoint_request: masked(self.entrypoint_request),
             endpoint_request: masked(self.endpoint_request),
@@ -195,31 +203,31 @@ fn status_line(status: StatusCode) -> LoggedMessage {
     }
 }
 
-/// Keeps the beginning of a payload.
-fn keep(kept: &mut Vec<u8>, data: &Bytes) {
-    let room = PAYLOAD_BYTES_MAX.saturating_sub(kept.len());
-    kept.extend_from_slice(data.get(..room).unwrap_or(data));
+/// Appends to a captured payload, up to the size limit.
+fn append_capped(payload: &mut Vec<u8>, data: &Bytes) {
+    let remaining = PAYLOAD_BYTES_MAX.saturating_sub(payload.len());
+    payload.extend_from_slice(data.get(..remaining).unwrap_or(data));
 }
 
-fn texts(headers: &HeaderMap, hidden: &[HeaderName]) -> BTreeMap<String, Vec<String>> {
-    let mut texts: BTreeMap<String, Vec<String>> = BTreeMap::new();
+fn redact_headers(headers: &HeaderMap, redacted: &[HeaderName]) -> BTreeMap<String, Vec<String>> {
+    let mut by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (name, value) in headers {
         let is_credential = [AUTHORIZATION, PROXY_AUTHORIZATION, COOKIE, SET_COOKIE].contains(name)
-            || hidden.contains(name);
+            || redacted.contains(name);
         let text = if is_credential {
-            HIDDEN.to_owned()
+            REDACTED.to_owned()
         } else {
             String::from_utf8_lossy(value.as_bytes()).into_owned()
         };
-        texts
+        by_name
             .entry(name.as_str().to_owned())
             .or_default()
             .push(text);
     }
-    texts
+    by_name
 }
 
-impl Copied {
+impl CapturedMessage {
     fn masked(self, masks: &[Arc<dyn LogMask>]) -> LoggedMessage {
         let mut message = self.message;
         let payload = self.payload.take();

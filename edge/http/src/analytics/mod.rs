@@ -1,5 +1,5 @@
-//! What is told about the requests of an API: whether records are made of them, and how much of
-//! their messages is logged. Source: Gravitee APIM 4.6.
+//! Per-API analytics settings: whether requests produce records, and which parts of their messages
+//! are logged. Source: Gravitee APIM 4.6.
 
 mod capture;
 mod settings;

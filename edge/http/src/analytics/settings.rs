@@ -12,9 +12,9 @@ use super::capture::Capture;
 /// Compiled analytics of an API.
 #[derive(Debug, Default)]
 pub struct Analytics {
-    /// Whether requests leave records at all.
+    /// Whether requests produce records.
     pub is_enabled: bool,
-    /// What of messages is logged; `None` for nothing, which costs nothing.
+    /// Message logging; `None` if disabled, which costs nothing.
     pub logging: Option<Logging>,
 }
 
@@ -23,18 +23,18 @@ pub struct Analytics {
 pub struct Logging {
     /// Must hold for a request to be logged.
     condition: Option<Condition>,
-    parts: Parts,
+    parts: LoggedParts,
     /// Headers that carry the API's credentials.
-    hidden: Arc<[HeaderName]>,
+    redacted: Arc<[HeaderName]>,
 }
 
-/// The switches of message logs.
+/// Flags that select what is logged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(
     clippy::struct_excessive_bools,
-    reason = "the switches of the definition, each on its own"
+    reason = "mirrors the independent flags of the definition"
 )]
-pub(super) struct Parts {
+pub(super) struct LoggedParts {
     /// Messages between client and edge.
     pub(super) entrypoint: bool,
     /// Messages between edge and endpoint.
@@ -45,7 +45,7 @@ pub(super) struct Parts {
     pub(super) payload: bool,
 }
 
-impl Parts {
+impl LoggedParts {
     /// Everything.
     pub(super) const ALL: Self = Self {
         entrypoint: true,
@@ -58,16 +58,20 @@ impl Parts {
 }
 
 impl Analytics {
-    /// Compiles the analytics of a definition whose plans take credentials in the headers `hidden`.
+    /// Compiles the analytics of a definition whose plans read credentials from the `redacted`
+    /// headers.
     ///
     /// # Errors
-    /// The logging condition is no expression.
-    pub fn compile(rules: &AnalyticsRules, hidden: Vec<HeaderName>) -> Result<Self, CompileError> {
+    /// The logging condition is not a valid expression.
+    pub fn compile(
+        rules: &AnalyticsRules,
+        redacted: Vec<HeaderName>,
+    ) -> Result<Self, CompileError> {
         let is_on = |group: &str, name: &str| {
             let flag = rules.logging.get(group).and_then(|group| group.get(name));
             flag.and_then(Value::as_bool).unwrap_or(false)
         };
-        let parts = Parts {
+        let parts = LoggedParts {
             entrypoint: is_on("mode", "entrypoint"),
             endpoint: is_on("mode", "endpoint"),
             request: is_on("phase", "request"),
@@ -86,7 +90,7 @@ impl Analytics {
             logging: is_logging.then(|| Logging {
                 condition,
                 parts,
-                hidden: hidden.into(),
+                redacted: redacted.into(),
             }),
         })
     }
@@ -98,8 +102,8 @@ impl Logging {
         self.condition.as_ref()
     }
 
-    /// Begins to copy the messages of a request that just arrived.
-    pub(crate) fn begin(&self) -> Box<Capture> {
-        Box::new(Capture::new(self.parts, Arc::clone(&self.hidden)))
+    /// Starts capturing the messages of a new request.
+    pub(crate) fn start_capture(&self) -> Box<Capture> {
+        Box::new(Capture::new(self.parts, Arc::clone(&self.redacted)))
     }
 }

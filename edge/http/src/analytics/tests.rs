@@ -8,7 +8,7 @@ use tidegate_edge_transport::body::Body;
 use tidegate_model::api::Analytics as AnalyticsRules;
 use tidegate_policy::LogMask;
 
-use super::{Analytics, Capture, settings::Parts};
+use super::{Analytics, Capture, settings::LoggedParts};
 
 #[derive(Debug)]
 struct Digits;
@@ -76,7 +76,10 @@ fn logs_hide_credentials_and_pass_through_every_mask() {
     ] {
         headers.insert(name, HeaderValue::from_static(value));
     }
-    let mut capture = Capture::new(Parts::ALL, [HeaderName::from_static("x-my-key")].into());
+    let mut capture = Capture::new(
+        LoggedParts::ALL,
+        [HeaderName::from_static("x-my-key")].into(),
+    );
     let body = capture.entrypoint_request(&Method::POST, "/p", &headers, Body::full("card 4711"));
     assert!(body.is_replayable(), "content in memory stays so");
     let log = capture.finish(&[Arc::new(Digits)]);
@@ -104,11 +107,14 @@ impl http_body::Body for Pieces {
 }
 
 #[test]
-fn the_log_of_a_body_is_bounded_and_leaves_out_what_is_no_text() {
+fn logged_body_is_bounded_and_text_only() {
     for (content_type, expected) in [("text/plain", Some(64 * 1024)), ("image/png", None)] {
         let mut headers = HeaderMap::new();
         headers.insert("content-type", HeaderValue::from_static(content_type));
-        let mut capture = Capture::new(Parts::ALL, [HeaderName::from_static("x-my-key")].into());
+        let mut capture = Capture::new(
+            LoggedParts::ALL,
+            [HeaderName::from_static("x-my-key")].into(),
+        );
         let pieces = vec![Bytes::from(vec![b'x'; 40 * 1024]); 3];
         let mut body =
             capture.endpoint_response(StatusCode::OK, &headers, Body::stream(Pieces(pieces)));

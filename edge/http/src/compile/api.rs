@@ -1,10 +1,10 @@
-//! One API object, compiled.
+//! Compiles one API.
 
 use std::sync::Arc;
 
 use http::HeaderName;
 use tidegate_edge_core::{
-    compile::{ApiContext, NodeFacts, RefusedApi, Shared, flow_mode, refusal},
+    compile::{ApiContext, ApiRejection, NodeInfo, Shared, flow_mode, rejection},
     flow::Flows,
     plan::{CompiledPlan, Security, SecurityChain},
     trace::Recorder,
@@ -14,7 +14,7 @@ use tidegate_model::{
     ApiId, ApiObject,
     api::{Api, ApiKind, HttpListener, Listener},
 };
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 
 use crate::{
     analytics::Analytics,
@@ -25,61 +25,61 @@ use crate::{
     routing::normalise,
 };
 
-/// A host and path that lead to an API.
+/// A host and path that route to an API.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Acceptor {
     /// `None` accepts every host.
     pub host: Option<String>,
     /// Normalised path.
     pub path: String,
-    /// Servers of the edge it is bound to, as connections call them; empty means all.
+    /// IDs of the servers it is bound to, as connections carry them; empty means all.
     pub servers: Arc<[String]>,
-    /// Place in the definition, for refusals.
-    pub place: String,
+    /// Path in the definition, for rejections.
+    pub definition_path: String,
 }
 
 /// An API as the request path runs it.
 #[derive(Debug)]
 pub struct CompiledApi {
-    /// Id of the API.
+    /// ID of the API.
     pub id: ApiId,
-    /// What its definition alone says to expressions, policies and logs.
-    pub facts: Arc<ApiFacts>,
-    /// Keys of properties that had been fetched when the definition was written: what is fetched now replaces them.
+    /// Metadata for expressions, policies and logs, from the definition alone.
+    pub info: Arc<ApiInfo>,
+    /// Keys of dynamic properties stored in the definition. Freshly fetched values replace them.
     pub stale_properties: Box<[Text]>,
-    /// Where it answers.
+    /// The hosts and paths it serves.
     pub acceptors: Box<[Acceptor]>,
     /// Its plans.
     pub security: SecurityChain,
     /// Its own flows.
     pub flows: Flows,
-    /// Whether a request that no flow matches is refused.
+    /// Whether a request that matches no flow is rejected.
     pub is_match_required: bool,
     /// Its endpoints.
     pub endpoints: Endpoints,
-    /// How calls of them are repeated, if they are.
+    /// Retry settings for endpoint calls, if enabled.
     pub failover: Option<Failover>,
-    /// Its cross-origin rules, if it has some.
+    /// Its CORS rules, if any.
     pub cors: Option<Cors>,
     /// Names for groups of its paths.
     pub path_mappings: PathMappings,
-    /// What is told about its requests.
+    /// Its analytics and logging settings.
     pub analytics: Analytics,
     /// Its response templates.
     pub templates: ErrorTemplates,
-    is_plain: bool,
+    is_passthrough: bool,
 }
 
 impl CompiledApi {
-    /// The plan of an API that only passes requests on: nobody identifies himself, and no flow, rule or log looks at
-    /// them.
+    /// Returns the plan of a pure passthrough API: clients are anonymous, and no flow, rule or log
+    /// inspects requests.
     #[must_use]
-    pub fn plain_plan(&self) -> Option<&CompiledPlan> {
+    pub fn passthrough_plan(&self) -> Option<&CompiledPlan> {
         let plan = self.security.plans().first();
-        plan.filter(|_| self.is_plain)
+        plan.filter(|_| self.is_passthrough)
     }
 
-    fn looks_at_nothing(&self) -> bool {
+    fn inspects_nothing(&self) -> bool {
         let [plan] = self.security.plans() else {
             return false;
         };
@@ -88,60 +88,60 @@ impl CompiledApi {
             || self.is_match_required
             || self.cors.is_some()
             || self.failover.is_some()
-            || self.endpoints.need_exchange()
+            || self.endpoints.needs_exchange()
             || !self.path_mappings.is_empty()
             || !self.templates.is_empty();
         plan.security.is_anonymous() && !has_flows && !has_rules && self.analytics.logging.is_none()
     }
 }
 
-/// Compiles an API; `None` if this edge does not serve it. What `previous` discovered is known from the start. `trace`
-/// hears what the API does, for a single request.
+/// Compiles an API; `None` if this edge does not serve it. Endpoints discovered by `previous` are
+/// carried over. `trace` records what the API does, for a single request.
 pub(super) fn compile_api(
     object: &ApiObject,
     definition: &serde_json::Value,
-    node: &NodeFacts,
+    node: &NodeInfo,
     shared: &Shared,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
-) -> Result<Option<CompiledApi>, RefusedApi> {
+) -> Result<Option<CompiledApi>, ApiRejection> {
     let api = Api::from_canonical(definition)?;
     shared.with_opened(api, |api| {
-        compile_opened(object, api, node, shared, previous, trace)
+        compile_decrypted(object, api, node, shared, previous, trace)
     })
 }
 
-/// Compiles an API whose properties are in clear text.
-fn compile_opened(
+/// Compiles an API whose properties are decrypted.
+fn compile_decrypted(
     object: &ApiObject,
     api: &Api,
-    node: &NodeFacts,
+    node: &NodeInfo,
     shared: &Shared,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
-) -> Result<Option<CompiledApi>, RefusedApi> {
+) -> Result<Option<CompiledApi>, ApiRejection> {
     let acceptors = acceptors(api, node);
     if api.kind != ApiKind::Proxy || acceptors.is_empty() {
         return Ok(None);
     }
     let ctx = ApiContext::new(object, api, node, shared, trace);
-    let facts = ctx.metadata()?;
+    let info = ctx.metadata()?;
     let mode = flow_mode(api.flow_execution.mode);
     if !ctx.has_served_plan() {
         return Ok(None);
     }
     let plans = ctx.plans(mode)?;
     let analytics = Analytics::compile(&api.analytics, key_headers(&plans))
-        .map_err(|error| refusal("analytics.logging.condition", &error))?;
+        .map_err(|error| rejection("analytics.logging.condition", &error))?;
     let seed = rand::random();
-    let known = previous.map(|previous| &previous.endpoints);
-    let endpoints = endpoint::build(&api.endpoint_groups, node, ctx.scope(), seed, known)
-        .map_err(|error| refusal(error.path(), &error))?;
+    let existing = previous.map(|previous| &previous.endpoints);
+    let endpoints = endpoint::build(&api.endpoint_groups, node, ctx.scope(), seed, existing)
+        .map_err(|error| rejection(error.path(), &error))?;
     let mut api = CompiledApi {
         id: object.id.clone(),
         stale_properties: ctx.dynamic_property_keys(),
         acceptors,
-        security: SecurityChain::new(plans).recorded(trace.cloned()),
+        security: SecurityChain::new(plans).with_recorder(trace.cloned()),
         flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
         endpoints,
@@ -150,24 +150,24 @@ fn compile_opened(
         path_mappings: path_mappings(api)?,
         analytics,
         templates: ErrorTemplates::compile(&api.response_templates)
-            .map_err(|(path, error)| refusal(&path, &error))?,
-        facts,
-        is_plain: false,
+            .map_err(|(path, error)| rejection(&path, &error))?,
+        info,
+        is_passthrough: false,
     };
-    api.is_plain = trace.is_none() && api.looks_at_nothing();
+    api.is_passthrough = trace.is_none() && api.inspects_nothing();
     Ok(Some(api))
 }
 
-/// Headers that carry keys: a log never shows them.
+/// Returns the headers that carry API keys, which logs redact.
 fn key_headers(plans: &[CompiledPlan]) -> Vec<HeaderName> {
-    let places = plans.iter().filter_map(|plan| match &plan.security {
-        Security::ApiKey(place) => place.header().cloned(),
+    let headers = plans.iter().filter_map(|plan| match &plan.security {
+        Security::ApiKey(location) => location.header().cloned(),
         _ => None,
     });
-    places.collect()
+    headers.collect()
 }
 
-/// The HTTP listeners of an API with their places.
+/// Returns the HTTP listeners of an API with their indexes.
 fn http_listeners(api: &Api) -> impl Iterator<Item = (usize, &HttpListener)> {
     api.listeners
         .iter()
@@ -181,36 +181,37 @@ fn http_listeners(api: &Api) -> impl Iterator<Item = (usize, &HttpListener)> {
         })
 }
 
-/// The rules of the first listener that has some: an API has one HTTP listener in practice.
-fn cors(api: &Api) -> Result<Option<Cors>, RefusedApi> {
+/// Compiles the CORS rules of the first listener that has any: in practice an API has one HTTP
+/// listener.
+fn cors(api: &Api) -> Result<Option<Cors>, ApiRejection> {
     let found = http_listeners(api).find_map(|(index, http)| Some((index, http.cors.as_ref()?)));
     let Some((index, rules)) = found else {
         return Ok(None);
     };
     Cors::compile(rules)
         .map(Some)
-        .map_err(|(member, error)| refusal(&format!("listeners[{index}].cors.{member}"), &error))
+        .map_err(|(field, error)| rejection(&format!("listeners[{index}].cors.{field}"), &error))
 }
 
-fn path_mappings(api: &Api) -> Result<PathMappings, RefusedApi> {
+fn path_mappings(api: &Api) -> Result<PathMappings, ApiRejection> {
     let Some((listener, http)) =
         http_listeners(api).find(|(_, http)| !http.path_mappings.is_empty())
     else {
         return Ok(PathMappings::default());
     };
     PathMappings::compile(&http.path_mappings).map_err(|(index, error)| {
-        refusal(
+        rejection(
             &format!("listeners[{listener}].pathMappings[{index}]"),
             &error,
         )
     })
 }
 
-fn acceptors(api: &Api, node: &NodeFacts) -> Box<[Acceptor]> {
+fn acceptors(api: &Api, node: &NodeInfo) -> Box<[Acceptor]> {
     let paths = http_listeners(api).flat_map(|(index, http)| {
         let servers = http.servers.iter();
         let servers: Arc<[String]> = servers
-            .map(|id| node.servers.of_connections(id).to_owned())
+            .map(|id| node.servers.connection_id(id).to_owned())
             .collect();
         http.paths
             .iter()
@@ -219,7 +220,7 @@ fn acceptors(api: &Api, node: &NodeFacts) -> Box<[Acceptor]> {
                 host: path.host.clone(),
                 path: normalise(&path.path),
                 servers: Arc::clone(&servers),
-                place: format!("listeners[{index}].paths[{path_index}]"),
+                definition_path: format!("listeners[{index}].paths[{path_index}]"),
             })
     });
     paths.collect()

@@ -1,44 +1,46 @@
-//! One API on its own, beside the active configuration, for a traced request.
+//! Compiles one API in isolation from the active configuration, for a traced request.
 
 use std::sync::Arc;
 
 use tidegate_edge_core::{
-    compile::{NodeFacts, RefusedApi, contained},
+    compile::{ApiRejection, NodeInfo, catch_panic},
     trace::Recorder,
 };
 use tidegate_model::{ApiObject, SubscriptionObject};
 
 use super::{
     CompiledSnapshot, ServedApi, api,
-    incremental::{digest_of, facts_of, index_subscriptions},
+    incremental::{api_info, digest_of, index_subscriptions},
     routes::Routes,
     snapshot::Source,
 };
 
-/// Compiles a draft with what the `active` configuration shares; its parts tell `recorder` what they do.
+/// Compiles a draft against the shared objects of the `active` configuration, instrumented with
+/// `recorder`.
 ///
 /// # Errors
-/// Why this edge would refuse the draft, or would not serve it.
+/// This edge would reject the draft, or would not serve it.
 pub(crate) fn compile_draft(
     object: &Arc<ApiObject>,
     subscriptions: Vec<Arc<SubscriptionObject>>,
     active: &CompiledSnapshot,
-    node: &NodeFacts,
+    node: &NodeInfo,
     recorder: &Arc<Recorder>,
-) -> Result<CompiledSnapshot, RefusedApi> {
+) -> Result<CompiledSnapshot, ApiRejection> {
     let shared = active.shared.traced(&active.environment, node, recorder)?;
-    let known = active.find(object.id.as_str()).map(|served| &*served.api);
+    let existing = active.find(object.id.as_str()).map(|served| &*served.api);
     let definition = object.definition.parse();
-    // As for a deployment: a definition that the compiler fails on must do no other harm.
-    let compiled =
-        contained(|| api::compile_api(object, &definition, node, &shared, known, Some(recorder)))?;
-    let compiled = compiled.ok_or_else(|| RefusedApi {
+    // As in a deployment, a compiler panic must be contained.
+    let compiled = catch_panic(|| {
+        api::compile_api(object, &definition, node, &shared, existing, Some(recorder))
+    })?;
+    let compiled = compiled.ok_or_else(|| ApiRejection {
         path: String::new(),
         message: "the edge would not serve it: it needs a published plan for the edge's tags"
             .to_owned(),
     })?;
     let api = Arc::new(compiled);
-    let (facts, overlay) = facts_of(&api, None, &shared);
+    let (info, overlay) = api_info(&api, None, &shared);
     let source = Source::new(
         object,
         digest_of(object),
@@ -46,14 +48,14 @@ pub(crate) fn compile_draft(
     );
     let apis = [ServedApi {
         api,
-        facts,
+        info,
         subscriptions: index_subscriptions(subscriptions, None, &mut Vec::new()),
         source,
         overlay,
     }];
-    let routes = Routes::of(&apis, None);
+    let routes = Routes::reuse_or_build(&apis, None);
     if let Some(conflict) = routes.conflicts.first() {
-        return Err(RefusedApi {
+        return Err(ApiRejection {
             path: conflict.path.clone(),
             message: conflict.message.clone(),
         });

@@ -7,11 +7,11 @@ use std::{
 
 use aws_lc_rs::digest;
 use tidegate_edge_core::{
-    compile::{NodeFacts, ObjectRefusal, Overlay, Shared},
+    compile::{NodeInfo, ObjectRejection, Overlay, Shared},
     plan::{ApiKeyHasher, ApiSubscriptions, by_api},
 };
 use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 
 use super::{
     api::{CompiledApi, compile_api},
@@ -19,23 +19,23 @@ use super::{
     snapshot::{CompiledSnapshot, ServedApi, Source, position_of},
 };
 
-/// A configuration ready to serve, and what of it could not be used.
+/// A compiled configuration and the objects that were rejected.
 #[derive(Debug)]
 pub struct Compilation {
-    /// What to make active.
+    /// The configuration to activate.
     pub snapshot: CompiledSnapshot,
-    /// Objects left out or kept at their version before.
-    pub refused: Vec<ObjectRefusal>,
+    /// Objects that were omitted or kept at their previous version.
+    pub rejected: Vec<ObjectRejection>,
 }
 
-/// Walks over the APIs of a configuration beside the objects of the next one. Both are sorted by id, so that an API is
-/// usually found behind the one before it.
-struct Beside<'p> {
+/// Cursor over the previous configuration's APIs. Both configurations are sorted by ID, so the next
+/// lookup usually hits the next element.
+struct ApiCursor<'p> {
     apis: &'p [ServedApi],
     next: usize,
 }
 
-impl<'p> Beside<'p> {
+impl<'p> ApiCursor<'p> {
     fn find(&mut self, object: &Arc<ApiObject>) -> Option<&'p ServedApi> {
         let id = object.id.as_str();
         let position = match self.apis.get(self.next) {
@@ -49,48 +49,50 @@ impl<'p> Beside<'p> {
     }
 }
 
-/// Compiles a configuration. Costs what changed against `previous`, plus a walk over the objects.
+/// Compiles a configuration. The cost is proportional to the changes since `previous`, plus one
+/// pass over the objects.
 ///
-/// Left out without a refusal: stopped APIs, APIs without a plan for this edge's tags, and APIs that
-/// are not served over HTTP.
+/// Omitted without a rejection: stopped APIs, APIs without a plan for this edge's tags, and APIs
+/// that are not served over HTTP.
 #[must_use]
 pub fn compile(
     snapshot: &ConfigSnapshot,
     previous: Option<&CompiledSnapshot>,
-    node: &NodeFacts,
+    node: &NodeInfo,
 ) -> Compilation {
-    let mut refused = Vec::new();
+    let mut rejected = Vec::new();
     let shared = Shared::read(
         snapshot,
         previous.map(|previous| &previous.shared),
         node,
-        &mut refused,
+        &mut rejected,
     );
     let mut subscriptions = by_api(&snapshot.subscriptions);
     let mut apis = Vec::with_capacity(snapshot.apis.len());
-    let mut served_before = Beside {
+    let mut cursor = ApiCursor {
         apis: previous.map(CompiledSnapshot::apis).unwrap_or_default(),
         next: 0,
     };
     for object in snapshot.apis.iter().filter(|object| object.started) {
-        let known = served_before.find(object);
-        let Some((api, source)) = compile_object(object, known, node, &shared, &mut refused) else {
+        let existing = cursor.find(object);
+        let Some((api, source)) = compile_object(object, existing, node, &shared, &mut rejected)
+        else {
             continue;
         };
         let sources = subscriptions.remove(object.id.as_str()).unwrap_or_default();
-        let subscriptions = index_subscriptions(sources, known, &mut refused);
-        let (facts, overlay) = facts_of(&api, known, &shared);
+        let subscriptions = index_subscriptions(sources, existing, &mut rejected);
+        let (info, overlay) = api_info(&api, existing, &shared);
         apis.push(ServedApi {
             api,
-            facts,
+            info,
             subscriptions,
             source,
             overlay,
         });
     }
     apis.sort_by(|left, right| left.api.id.cmp(&right.api.id));
-    let routes = Routes::of(&apis, previous);
-    refused.extend_from_slice(&routes.conflicts);
+    let routes = Routes::reuse_or_build(&apis, previous);
+    rejected.extend_from_slice(&routes.conflicts);
     let pepper = snapshot.api_key_pepper.expose();
     let pepper_digest = sha256(pepper);
     let hasher = match previous {
@@ -108,93 +110,96 @@ pub fn compile(
         pepper_digest,
         shared,
     };
-    Compilation { snapshot, refused }
+    Compilation { snapshot, rejected }
 }
 
-/// Compiles one API, takes it over if it is unchanged, or falls back to its last good version.
+/// Compiles one API, reuses it if it is unchanged, or falls back to its last good version.
 fn compile_object(
     object: &Arc<ApiObject>,
-    known: Option<&ServedApi>,
-    node: &NodeFacts,
+    existing: Option<&ServedApi>,
+    node: &NodeInfo,
     shared: &Shared,
-    refused: &mut Vec<ObjectRefusal>,
+    rejected: &mut Vec<ObjectRejection>,
 ) -> Option<(Arc<CompiledApi>, Source)> {
-    let current = known.filter(|known| {
-        let inputs = &known.source.inputs;
+    let current = existing.filter(|existing| {
+        let inputs = &existing.source.inputs;
         shared.is_current(object.id.as_str(), inputs)
     });
-    if let Some(known) = current
-        && known.source.is_same_object(object)
+    if let Some(existing) = current
+        && existing.source.is_same_object(object)
     {
-        return Some((Arc::clone(&known.api), known.source.clone()));
+        return Some((Arc::clone(&existing.api), existing.source.clone()));
     }
     let digest = digest_of(object);
     let definition = object.definition.parse();
     let inputs = shared.inputs_of(object, &definition);
-    if let Some(known) = current
-        && known.source.digest == digest
+    if let Some(existing) = current
+        && existing.source.digest == digest
     {
-        return Some((Arc::clone(&known.api), Source::new(object, digest, inputs)));
+        return Some((
+            Arc::clone(&existing.api),
+            Source::new(object, digest, inputs),
+        ));
     }
-    // One broken object must not take the others down, whatever part of the compiler gives in.
-    let previous = known.map(|known| &*known.api);
+    // A compiler panic on one object must not affect the others.
+    let previous = existing.map(|existing| &*existing.api);
     let compiled = catch_unwind(AssertUnwindSafe(|| {
         compile_api(object, &definition, node, shared, previous, None)
     }));
-    let refusal = match compiled {
+    let rejection = match compiled {
         Ok(Ok(Some(api))) => {
             return Some((Arc::new(api), Source::new(object, digest, inputs)));
         }
         Ok(Ok(None)) => return None,
-        Ok(Err(refusal)) => ("invalid-definition", refusal.path, refusal.message),
+        Ok(Err(rejection)) => ("invalid-definition", rejection.path, rejection.message),
         Err(_panic) => {
             let message = "the compiler failed on this definition".to_owned();
             ("compile-panic", String::new(), message)
         }
     };
-    let (code, path, message) = refusal;
+    let (code, path, message) = rejection;
     let id = object.id.as_str().to_owned();
-    refused.push(ObjectRefusal {
+    rejected.push(ObjectRejection {
         kind: ObjectKind::Api,
         id,
         code,
         path,
         message,
     });
-    known.map(|known| (Arc::clone(&known.api), known.source.clone()))
+    existing.map(|existing| (Arc::clone(&existing.api), existing.source.clone()))
 }
 
-/// The facts of an API as they are now, the same ones while nothing changed.
-pub(super) fn facts_of(
+/// Returns the current metadata of an API, reusing the previous value if nothing changed.
+pub(super) fn api_info(
     api: &Arc<CompiledApi>,
-    known: Option<&ServedApi>,
+    existing: Option<&ServedApi>,
     shared: &Shared,
-) -> (Arc<ApiFacts>, Overlay) {
+) -> (Arc<ApiInfo>, Overlay) {
     let overlay = shared.overlay_of(api.id.as_str());
-    match known {
-        Some(known) if Arc::ptr_eq(&known.api, api) && known.overlay.is_same(&overlay) => {
-            (Arc::clone(&known.facts), overlay)
+    match existing {
+        Some(existing) if Arc::ptr_eq(&existing.api, api) && existing.overlay.is_same(&overlay) => {
+            (Arc::clone(&existing.info), overlay)
         }
-        Some(_) | None => (overlay.over(&api.facts, &api.stale_properties), overlay),
+        Some(_) | None => (overlay.apply(&api.info, &api.stale_properties), overlay),
     }
 }
 
 pub(super) fn index_subscriptions(
     sources: Vec<Arc<SubscriptionObject>>,
-    known: Option<&ServedApi>,
-    refused: &mut Vec<ObjectRefusal>,
+    existing: Option<&ServedApi>,
+    rejected: &mut Vec<ObjectRejection>,
 ) -> Arc<ApiSubscriptions> {
-    if let Some(known) = known
-        && known.subscriptions.is_made_from(&sources)
+    if let Some(existing) = existing
+        && existing.subscriptions.is_built_from(&sources)
     {
-        return Arc::clone(&known.subscriptions);
+        return Arc::clone(&existing.subscriptions);
     }
-    let (subscriptions, refusals) = ApiSubscriptions::new(sources);
-    refused.extend(refusals.into_iter().map(|refusal| ObjectRefusal {
+    let (subscriptions, rejections) = ApiSubscriptions::new(sources);
+    rejected.extend(rejections.into_iter().map(|rejection| ObjectRejection {
         kind: ObjectKind::Subscription,
-        id: refusal.subscription,
+        id: rejection.subscription,
         code: "invalid-subscription",
-        path: refusal.path,
+        path: rejection.path,
         message: "expected 64 hexadecimal digits".to_owned(),
     }));
     Arc::new(subscriptions)

@@ -1,8 +1,8 @@
-//! From a verified configuration to what the request path runs: everything is parsed, compiled and
-//! checked here, once, so that no request can fail for a reason of configuration.
+//! Compiles a verified configuration for the request path. Everything is parsed, compiled and
+//! checked here, once, so that no request can fail because of configuration.
 //!
-//! Objects that did not change are taken over from the configuration before. One that cannot be used
-//! is refused alone, and its last good version goes on serving.
+//! Unchanged objects are reused from the previous configuration. An invalid object is rejected on
+//! its own, and its last good version keeps serving.
 
 mod api;
 mod draft;

@@ -1,25 +1,28 @@
-//! Which API answers what: made anew only when a host, path or server of some API changes.
+//! Routing tables, rebuilt only when an API's hosts, paths or servers change.
 
 use std::sync::Arc;
 
-use tidegate_edge_core::compile::ObjectRefusal;
+use tidegate_edge_core::compile::ObjectRejection;
 use tidegate_model::ObjectKind;
 
 use super::{CompiledSnapshot, ServedApi};
-use crate::routing::{self, Bound, Duplicate, Routers};
+use crate::routing::{self, BoundAcceptor, Duplicate, Routers};
 
 /// The routers of a configuration; their targets are positions of APIs.
 #[derive(Debug)]
 pub(super) struct Routes {
     pub(super) routers: Routers,
-    /// Acceptors that another API holds.
-    pub(super) conflicts: Vec<ObjectRefusal>,
+    /// Acceptors that conflict with another API's.
+    pub(super) conflicts: Vec<ObjectRejection>,
 }
 
 impl Routes {
-    /// Takes over the routes of `previous` if they are those of `apis` too.
-    pub(super) fn of(apis: &[ServedApi], previous: Option<&CompiledSnapshot>) -> Arc<Self> {
-        match previous.filter(|previous| accept_the_same(apis, previous.apis())) {
+    /// Reuses the routes of `previous` if `apis` have the same ones; otherwise builds them.
+    pub(super) fn reuse_or_build(
+        apis: &[ServedApi],
+        previous: Option<&CompiledSnapshot>,
+    ) -> Arc<Self> {
+        match previous.filter(|previous| have_same_acceptors(apis, previous.apis())) {
             Some(previous) => Arc::clone(&previous.routes),
             None => Arc::new(Self::build(apis)),
         }
@@ -28,7 +31,7 @@ impl Routes {
     fn build(apis: &[ServedApi]) -> Self {
         let acceptors = (0_u32..).zip(apis).flat_map(|(number, served)| {
             let acceptors = served.api.acceptors.iter();
-            acceptors.map(move |acceptor| Bound {
+            acceptors.map(move |acceptor| BoundAcceptor {
                 host: acceptor.host.as_deref(),
                 path: &acceptor.path,
                 servers: &acceptor.servers,
@@ -44,25 +47,25 @@ impl Routes {
     }
 }
 
-/// What the API that lost an acceptor is told.
-fn conflict(apis: &[ServedApi], lost: &Duplicate) -> Option<ObjectRefusal> {
+/// Returns the rejection for the API that lost a path conflict.
+fn conflict(apis: &[ServedApi], lost: &Duplicate) -> Option<ObjectRejection> {
     let api = |number: u32| apis.get(number as usize).map(|served| &served.api);
     let (loser, holder) = (api(lost.loser)?, api(lost.holder)?);
     let acceptor = loser.acceptors.iter().find(|acceptor| {
         let host = acceptor.host.as_deref().unwrap_or_default();
         acceptor.path == lost.path && host.eq_ignore_ascii_case(&lost.host)
     })?;
-    Some(ObjectRefusal {
+    Some(ObjectRejection {
         kind: ObjectKind::Api,
         id: loser.id.as_str().to_owned(),
         code: "path-conflict",
-        path: acceptor.place.clone(),
+        path: acceptor.definition_path.clone(),
         message: format!("path {} belongs to API {}", lost.path, holder.id.as_str()),
     })
 }
 
-/// Whether the same APIs answer at the same places.
-fn accept_the_same(apis: &[ServedApi], others: &[ServedApi]) -> bool {
+/// Whether both lists have the same APIs with the same acceptors.
+fn have_same_acceptors(apis: &[ServedApi], others: &[ServedApi]) -> bool {
     let is_same = |(one, other): (&ServedApi, &ServedApi)| {
         Arc::ptr_eq(&one.api, &other.api)
             || one.api.id == other.api.id && one.api.acceptors == other.api.acceptors

@@ -1,4 +1,4 @@
-//! What APIs share: what is compiled again for it, what is not, and what is refused.
+//! Tests of shared objects: recompilation, reuse and rejection.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tidegate_model::{
 
 use super::{CompiledSnapshot, ServedApi, compile, tests};
 
-fn user(id: &str, reference: &str) -> Arc<ApiObject> {
+fn api_using_group(id: &str, reference: &str) -> Arc<ApiObject> {
     let mut definition = tests::definition(id, &format!("/{id}"));
     definition["flows"] = json!([{"request": [{"policy": "shared-policy-group-policy",
         "configuration": {"sharedPolicyGroupId": reference}}]}]);
@@ -62,16 +62,16 @@ fn is_same(before: &CompiledSnapshot, after: &CompiledSnapshot, id: &str) -> boo
 }
 
 #[test]
-fn a_changed_group_is_compiled_into_the_apis_that_run_it_and_no_others() {
+fn changed_group_recompiles_only_its_apis() {
     let apis = [
-        user("a", "group"),
-        user("b", "cross"),
+        api_using_group("a", "group"),
+        api_using_group("b", "cross"),
         tests::object(tests::definition("c", "/c")),
     ];
     let mut first = snapshot(&apis);
     first.shared.groups = vec![group(1, &json!([{"policy": "mock"}]))];
     let before = compiled(&first, None);
-    assert_eq!(before.refused, []);
+    assert_eq!(before.rejected, []);
     let mut second = snapshot(&apis);
     second.shared.groups = vec![group(
         2,
@@ -91,27 +91,27 @@ fn a_changed_group_is_compiled_into_the_apis_that_run_it_and_no_others() {
 }
 
 #[test]
-fn a_broken_group_is_refused_alone_and_its_last_version_stays() {
-    let apis = [user("a", "group")];
+fn invalid_group_keeps_last_good_version() {
+    let apis = [api_using_group("a", "group")];
     let mut first = snapshot(&apis);
     first.shared.groups = vec![group(1, &json!([{"policy": "mock"}]))];
     let before = compiled(&first, None).snapshot;
     let mut second = snapshot(&apis);
     second.shared.groups = vec![group(2, &json!([{"policy": "unheard-of"}]))];
     let after = compiled(&second, Some(&before));
-    assert_eq!(after.refused.len(), 1);
-    let refusal = &after.refused[0];
-    assert_eq!(refusal.kind, ObjectKind::SharedPolicyGroup);
-    assert!(refusal.path.starts_with("steps[0]"), "{refusal:?}");
+    assert_eq!(after.rejected.len(), 1);
+    let rejection = &after.rejected[0];
+    assert_eq!(rejection.kind, ObjectKind::SharedPolicyGroup);
+    assert!(rejection.path.starts_with("steps[0]"), "{rejection:?}");
     assert!(is_same(&before, &after.snapshot, "a"));
 
     let missing = compiled(&snapshot(&apis), None);
-    assert_eq!(missing.refused[0].kind, ObjectKind::Api);
+    assert_eq!(missing.rejected[0].kind, ObjectKind::Api);
     assert!(missing.snapshot.apis().is_empty());
 }
 
 #[test]
-fn values_reach_the_facts_without_compiling_the_api() {
+fn values_update_without_recompiling() {
     let mut definition = tests::definition("a", "/a");
     definition["properties"] = json!([{"key": "given", "value": "yes"},
         {"key": "stale", "value": "old", "dynamic": true}]);
@@ -132,7 +132,7 @@ fn values_reach_the_facts_without_compiling_the_api() {
         assert_eq!(entry(api(&after, id)), "2");
     }
     let property = |key: &str| {
-        let value = api(&after, "a").facts.properties.get(key).cloned();
+        let value = api(&after, "a").info.properties.get(key).cloned();
         value
             .and_then(|value| value.to_text())
             .map(|text| text.to_string())
@@ -148,14 +148,11 @@ fn values_reach_the_facts_without_compiling_the_api() {
     let mut third = snapshot(&apis);
     third.shared = second.shared.clone();
     let again = compiled(&third, Some(&after)).snapshot;
-    assert!(Arc::ptr_eq(
-        &api(&after, "b").facts,
-        &api(&again, "b").facts
-    ));
+    assert!(Arc::ptr_eq(&api(&after, "b").info, &api(&again, "b").info));
 }
 
 fn entry(served: &ServedApi) -> String {
-    let Some(tidegate_expression::Value::Map(entries)) = served.facts.dictionaries.get("routing")
+    let Some(tidegate_expression::Value::Map(entries)) = served.info.dictionaries.get("routing")
     else {
         panic!("no dictionary");
     };
@@ -163,7 +160,7 @@ fn entry(served: &ServedApi) -> String {
 }
 
 #[test]
-fn endpoints_that_read_values_are_made_again() {
+fn endpoints_that_read_values_are_rebuilt() {
     let mut definition = tests::definition("a", "/a");
     definition["endpointGroups"][0]["endpoints"][0]["configuration"]["target"] =
         json!("http://127.0.0.1:{#dictionaries['routing']['DE']}");
@@ -171,7 +168,7 @@ fn endpoints_that_read_values_are_made_again() {
     let mut first = snapshot(&apis);
     first.shared.dictionaries = vec![dictionary("1")];
     let before = compiled(&first, None);
-    assert_eq!(before.refused, []);
+    assert_eq!(before.rejected, []);
     let mut second = snapshot(&apis);
     second.shared.dictionaries = vec![dictionary("2")];
     let after = compiled(&second, Some(&before.snapshot)).snapshot;
@@ -201,6 +198,6 @@ fn flows_of_the_organisation_are_for_edges_that_accept_their_tags() {
     let before = compiled(&snapshot, None).snapshot;
     snapshot.shared.organization = organization("unheard-of");
     let after = compiled(&snapshot, Some(&before));
-    assert_eq!(after.refused[0].kind, ObjectKind::Organization);
+    assert_eq!(after.rejected[0].kind, ObjectKind::Organization);
     assert!(!after.snapshot.platform().is_empty(), "the last one stays");
 }

@@ -8,7 +8,7 @@ use tidegate_edge_core::{
     plan::{ApiKeyHasher, ApiSubscriptions},
 };
 use tidegate_model::{ApiObject, Epoch, Revision};
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 
 use super::{api::CompiledApi, routes::Routes};
 use crate::routing::Routers;
@@ -36,8 +36,9 @@ pub struct CompiledSnapshot {
 pub struct ServedApi {
     /// The compiled API.
     pub api: Arc<CompiledApi>,
-    /// What expressions, policies and logs know of it now: values that were fetched or are shared are in here.
-    pub facts: Arc<ApiFacts>,
+    /// Current API metadata for expressions, policies and logs, including fetched and shared
+    /// values.
+    pub info: Arc<ApiInfo>,
     /// Its accepted subscriptions.
     pub subscriptions: Arc<ApiSubscriptions>,
     pub(super) source: Source,
@@ -61,14 +62,14 @@ impl Source {
         }
     }
 
-    /// A weak pointer keeps its address taken, so equal addresses are the same object.
+    /// A weak pointer keeps its allocation reserved, so equal addresses mean the same object.
     pub(super) fn is_same_object(&self, object: &Arc<ApiObject>) -> bool {
         std::ptr::eq(self.object.as_ptr(), Arc::as_ptr(object))
     }
 }
 
 impl CompiledSnapshot {
-    /// The APIs served, by the numbers the router gives.
+    /// The served APIs, indexed by router target.
     #[must_use]
     pub fn apis(&self) -> &[ServedApi] {
         &self.apis
@@ -80,7 +81,7 @@ impl CompiledSnapshot {
         &self.routes.routers
     }
 
-    /// The flows around those of every API.
+    /// The platform flows, which wrap every API's flows.
     #[must_use]
     pub fn platform(&self) -> &Flows {
         self.shared.platform()
@@ -92,7 +93,7 @@ impl CompiledSnapshot {
         &self.hasher
     }
 
-    /// Whether an API of this id is served.
+    /// Whether an API with this ID is served.
     #[must_use]
     pub fn serves(&self, id: &str) -> bool {
         position_of(&self.apis, id).is_some()
@@ -103,7 +104,7 @@ impl CompiledSnapshot {
     }
 }
 
-/// Where the API of an id is among sorted ones.
+/// Returns the index of an API in a list sorted by ID.
 pub(super) fn position_of(apis: &[ServedApi], id: &str) -> Option<usize> {
     apis.binary_search_by(|served| served.api.id.as_str().cmp(id))
         .ok()

@@ -1,9 +1,9 @@
-//! Reuse, refusals and what is left out.
+//! Tests of reuse, rejection and omission of objects.
 
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use tidegate_edge_core::compile::{NodeFacts, RefusedApi, ServerIds, contained};
+use tidegate_edge_core::compile::{ApiRejection, NodeInfo, ServerIds, catch_panic};
 use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
     SubscriptionId, SubscriptionObject, TagSelector,
@@ -11,8 +11,8 @@ use tidegate_model::{
 
 use super::{Compilation, CompiledSnapshot, compile};
 
-pub(super) fn node(tags: &[&str]) -> NodeFacts {
-    NodeFacts {
+pub(super) fn node(tags: &[&str]) -> NodeInfo {
+    NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse(tags).unwrap(),
         tenant: None,
@@ -97,7 +97,7 @@ pub(super) fn api_of<'s>(snapshot: &'s CompiledSnapshot, id: &str) -> &'s super:
 }
 
 #[test]
-fn unchanged_objects_are_taken_over_by_identity_or_content() {
+fn reuses_unchanged_objects() {
     let (first, second) = (object(definition("a", "/a")), object(definition("b", "/b")));
     let before = compile(
         &snapshot(vec![first.clone(), second], vec![]),
@@ -137,24 +137,24 @@ fn a_new_subscription_leaves_the_api_and_other_indexes_alone() {
 }
 
 #[test]
-fn an_unusable_key_is_refused_alone() {
+fn rejects_only_the_invalid_key() {
     let known = subscription("s", "nonsense");
     let compiled = compile(
         &snapshot(vec![object(definition("a", "/a"))], vec![known]),
         None,
         &node(&[]),
     );
-    assert_eq!(compiled.refused.len(), 1);
-    let refusal = &compiled.refused[0];
+    assert_eq!(compiled.rejected.len(), 1);
+    let rejection = &compiled.rejected[0];
     assert_eq!(
-        (refusal.code, refusal.path.as_str()),
+        (rejection.code, rejection.path.as_str()),
         ("invalid-subscription", "keys[0].hash")
     );
     assert_eq!(served(&compiled), ["a"]);
 }
 
 #[test]
-fn stopped_planless_and_foreign_apis_are_left_out_without_a_refusal() {
+fn omits_stopped_planless_and_non_http_apis() {
     let mut stopped = ApiObject::clone(&object(definition("stopped", "/1")));
     stopped.started = false;
     let mut planless = definition("planless", "/2");
@@ -169,7 +169,7 @@ fn stopped_planless_and_foreign_apis_are_left_out_without_a_refusal() {
     ];
     let compiled = compile(&snapshot(objects, vec![]), None, &node(&[]));
     assert_eq!(served(&compiled), ["served"]);
-    assert_eq!(compiled.refused, []);
+    assert_eq!(compiled.rejected, []);
 }
 
 #[test]
@@ -202,11 +202,14 @@ fn a_path_that_two_apis_claim_stays_with_one_and_is_reported() {
         object(definition("a", "/x/")),
     ];
     let compiled = compile(&snapshot(objects, vec![]), None, &node(&[]));
-    assert_eq!(compiled.refused.len(), 1);
-    let refusal = &compiled.refused[0];
-    assert_eq!((refusal.id.as_str(), refusal.code), ("b", "path-conflict"));
-    assert_eq!(refusal.path, "listeners[0].paths[0]");
-    assert!(refusal.message.contains("API a"), "{}", refusal.message);
+    assert_eq!(compiled.rejected.len(), 1);
+    let rejection = &compiled.rejected[0];
+    assert_eq!(
+        (rejection.id.as_str(), rejection.code),
+        ("b", "path-conflict")
+    );
+    assert_eq!(rejection.path, "listeners[0].paths[0]");
+    assert!(rejection.message.contains("API a"), "{}", rejection.message);
 }
 
 #[test]
@@ -223,7 +226,7 @@ fn a_target_may_depend_on_the_edge() {
 }
 
 #[test]
-fn what_cannot_be_compiled_is_refused_with_its_place() {
+fn rejection_includes_definition_path() {
     type Break = fn(&mut Value);
     let cases: [(&str, Break); 5] = [
         ("endpointGroups[0].endpoints[0]", |api| {
@@ -247,15 +250,15 @@ fn what_cannot_be_compiled_is_refused_with_its_place() {
         let mut broken = definition("a", "/a");
         change(&mut broken);
         let compiled = compile(&snapshot(vec![object(broken)], vec![]), None, &node(&[]));
-        assert_eq!(compiled.refused.len(), 1, "{place}");
-        let refusal = &compiled.refused[0];
-        assert!(refusal.path.starts_with(place), "{place}: {refusal:?}");
+        assert_eq!(compiled.rejected.len(), 1, "{place}");
+        let rejection = &compiled.rejected[0];
+        assert!(rejection.path.starts_with(place), "{place}: {rejection:?}");
         assert_eq!(served(&compiled), Vec::<&str>::new());
     }
 }
 
 #[test]
-fn servers_are_called_as_the_settings_of_the_edge_call_them() {
+fn server_ids_follow_edge_settings() {
     let mut node = node(&[]);
     node.servers.http = "internal".to_owned();
     for (wanted, on_http, on_https) in [
@@ -276,34 +279,38 @@ fn servers_are_called_as_the_settings_of_the_edge_call_them() {
             shared: tidegate_model::SharedObjects::default(),
             api_key_pepper: Secret::new(Vec::new()),
         };
-        let Compilation { snapshot, refused } = compile(&snapshot, None, &node);
-        assert_eq!(refused, []);
+        let Compilation { snapshot, rejected } = compile(&snapshot, None, &node);
+        assert_eq!(rejected, []);
         for (server, expected) in [("http", on_http), ("https", on_https)] {
-            let found = snapshot.routers().of(server).find(None, "/a/");
+            let found = snapshot.routers().for_server(server).find(None, "/a/");
             assert_eq!(found.is_some(), expected, "{wanted} on {server}");
         }
     }
 }
 
 #[test]
-fn routes_follow_every_change_and_conflicts_are_told_again() {
+fn routes_update_and_conflicts_are_reported_again() {
     let both = |path: &str| {
         let apis = vec![object(definition("a", "/a")), object(definition("b", path))];
         snapshot(apis, vec![])
     };
     let target = |compiled: &Compilation, path: &str| {
-        let found = compiled.snapshot.routers().of("http").find(None, path);
+        let found = compiled
+            .snapshot
+            .routers()
+            .for_server("http")
+            .find(None, path);
         found.map(|found| found.target)
     };
     let next = |configuration: &ConfigSnapshot, before: &Compilation| {
         compile(configuration, Some(&before.snapshot), &node(&[]))
     };
     let first = compile(&both("/a"), None, &node(&[]));
-    assert_eq!(first.refused.len(), 1);
+    assert_eq!(first.rejected.len(), 1);
     let again = next(&both("/a"), &first);
-    assert_eq!(again.refused, first.refused);
+    assert_eq!(again.rejected, first.rejected);
     let moved = next(&both("/b"), &again);
-    assert_eq!(moved.refused, []);
+    assert_eq!(moved.rejected, []);
     assert_eq!(
         (target(&moved, "/a/x"), target(&moved, "/b/x")),
         (Some(0), Some(1))
@@ -324,15 +331,15 @@ fn routes_follow_every_change_and_conflicts_are_told_again() {
 }
 
 #[test]
-fn a_compiler_that_gives_in_refuses_the_one_definition() {
+fn compiler_panic_rejects_only_that_api() {
     let compile = |is_defective: bool| {
-        contained(|| {
+        catch_panic(|| {
             assert!(!is_defective, "a defect");
             Ok(1)
         })
     };
     assert_eq!(compile(false), Ok(1));
-    let Err(RefusedApi { message, .. }) = compile(true) else {
+    let Err(ApiRejection { message, .. }) = compile(true) else {
         panic!("it is taken");
     };
     assert!(message.contains("the compiler failed"), "{message}");

@@ -1,5 +1,5 @@
-//! Cross-origin rules of an API: what a browser asks before a request, and what it reads on the answer.
-//! Source: Gravitee APIM 4.6.
+//! CORS rules of an API: preflight responses, and CORS headers on other responses. Source: Gravitee
+//! APIM 4.6.
 
 mod origins;
 mod rules;
@@ -7,4 +7,4 @@ mod rules;
 mod tests;
 
 pub use self::rules::{Cors, CorsError};
-pub(crate) use self::rules::{CorsRequest, take_without_security};
+pub(crate) use self::rules::{CorsRequest, skip_security};

@@ -1,4 +1,4 @@
-//! Which origins are allowed: names, patterns, or all.
+//! Allowed origins: exact names, patterns, or all.
 
 use tidegate_pattern::{Pattern, PatternError};
 
@@ -13,10 +13,11 @@ pub(super) struct Origins {
 }
 
 impl Origins {
-    /// Compiles the entries. One with `(`, `[` or `*` is a pattern of whole origins too.
+    /// Compiles the entries. An entry containing `(`, `[` or `*` is also used as a pattern for the
+    /// whole origin.
     ///
     /// # Errors
-    /// The position of an entry that is no regular expression.
+    /// Returns the index of an entry that is not a valid regular expression.
     pub(super) fn compile(entries: &[String]) -> Result<Self, (usize, PatternError)> {
         let is_pattern = |entry: &str| entry != ANY && entry.contains(['(', '[', '*']);
         let patterns = entries
@@ -24,7 +25,7 @@ impl Origins {
             .enumerate()
             .filter(|(_, entry)| is_pattern(entry));
         let patterns = patterns.map(|(index, entry)| {
-            Pattern::whole(&format!("(?i){entry}")).map_err(|error| (index, error))
+            Pattern::compile_whole(&format!("(?i){entry}")).map_err(|error| (index, error))
         });
         Ok(Self {
             is_any: entries.iter().any(|entry| entry == ANY),

@@ -13,7 +13,7 @@ use http::{
 };
 use tidegate_expression::Text;
 use tidegate_model::api::Cors as CorsRules;
-use tidegate_policy::{Exchange, Failure, Headers, PlanFacts, SubscriptionFacts};
+use tidegate_policy::{Exchange, Failure, Headers, PlanInfo, SubscriptionInfo};
 
 use super::origins::Origins;
 
@@ -23,8 +23,8 @@ const PREFLIGHT_FAILED: &str = "CORS_PREFLIGHT_FAILED";
 /// Stands for every origin, method or header.
 pub(super) const ANY: &str = "*";
 
-/// Plan and application of a request that no plan was asked for.
-const NOBODY: Text = Text::constant("1");
+/// Plan and application ID of a request that skips plan selection.
+const ANONYMOUS_ID: Text = Text::constant("1");
 
 const TRUE: HeaderValue = HeaderValue::from_static("true");
 const ORIGIN_VARIES: HeaderValue = HeaderValue::from_static("Origin");
@@ -44,10 +44,10 @@ pub struct Cors {
     run_policies: bool,
 }
 
-/// A rule that cannot be used.
+/// An invalid CORS rule.
 #[derive(Debug, thiserror::Error)]
 pub enum CorsError {
-    /// An origin with expression syntax is no regular expression.
+    /// An origin with pattern syntax is not a valid regular expression.
     #[error("expected an origin or a regular expression")]
     Origin(#[source] tidegate_pattern::PatternError),
     /// A header or method name has characters that no header field can carry.
@@ -55,10 +55,10 @@ pub enum CorsError {
     Name,
 }
 
-/// What a request is to the rules.
+/// Classification of a request for CORS.
 #[derive(Debug)]
 pub(crate) enum CorsRequest {
-    /// The question of a browser whether it may send a request.
+    /// A browser's preflight request.
     Preflight,
     /// Everything else, with its origin if that is allowed.
     Simple(Option<HeaderValue>),
@@ -68,7 +68,7 @@ impl Cors {
     /// Compiles the rules of a listener.
     ///
     /// # Errors
-    /// The first unusable rule with the member it stands in.
+    /// Returns the first invalid rule's error, with its field path.
     pub fn compile(rules: &CorsRules) -> Result<Self, (String, CorsError)> {
         let lowered =
             |names: &[String]| names.iter().map(|name| name.to_ascii_lowercase()).collect();
@@ -94,7 +94,7 @@ impl Cors {
         self.run_policies
     }
 
-    /// Tells what a request is. Call it before its headers are changed.
+    /// Classifies a request. Call it before its headers are changed.
     pub(crate) fn classify(&self, method: &Method, headers: &Headers) -> CorsRequest {
         let origin = headers.find_value(&ORIGIN);
         if *method == Method::OPTIONS
@@ -106,10 +106,10 @@ impl Cors {
         CorsRequest::Simple(origin.filter(|origin| self.allows_origin(origin)))
     }
 
-    /// Answers a preflight request: the fields that allow what it asks for.
+    /// Returns the response headers for a preflight request.
     ///
     /// # Errors
-    /// The failure for the client if origin, method or a header is not allowed.
+    /// The origin, the method or a header is not allowed.
     pub(crate) fn preflight(&self, request: &HeaderMap) -> Result<HeaderMap, Box<Failure>> {
         let origin = request
             .get(ORIGIN)
@@ -120,8 +120,8 @@ impl Cors {
             let failure = Failure::new(StatusCode::BAD_REQUEST);
             return Err(Box::new(failure.with_key(PREFLIGHT_FAILED)));
         };
-        let mut answer = HeaderMap::with_capacity(6);
-        self.write_origin(&mut answer, origin.clone());
+        let mut response = HeaderMap::with_capacity(6);
+        self.write_origin(&mut response, origin.clone());
         let fields = [
             (ACCESS_CONTROL_ALLOW_METHODS, &self.allow_methods),
             (ACCESS_CONTROL_ALLOW_HEADERS, &self.allow_headers),
@@ -129,15 +129,15 @@ impl Cors {
         ];
         for (name, value) in fields {
             if let Some(value) = value {
-                answer.insert(name, value.clone());
+                response.insert(name, value.clone());
             }
         }
-        vary(&mut answer);
-        Ok(answer)
+        vary(&mut response);
+        Ok(response)
     }
 
-    /// Makes the answer to another request say what these rules say, whatever the endpoint said.
-    pub(crate) fn finish(&self, origin: Option<HeaderValue>, response: &mut HeaderMap) {
+    /// Sets the CORS headers of a non-preflight response, replacing the endpoint's.
+    pub(crate) fn apply(&self, origin: Option<HeaderValue>, response: &mut HeaderMap) {
         for name in [
             ACCESS_CONTROL_ALLOW_ORIGIN,
             ACCESS_CONTROL_ALLOW_CREDENTIALS,
@@ -168,14 +168,14 @@ impl Cors {
     }
 
     fn allows_method(&self, request: &HeaderMap) -> bool {
-        let wanted = request.get(ACCESS_CONTROL_REQUEST_METHOD);
-        let Some(wanted) = wanted.and_then(|wanted| wanted.to_str().ok()) else {
+        let requested = request.get(ACCESS_CONTROL_REQUEST_METHOD);
+        let Some(requested) = requested.and_then(|requested| requested.to_str().ok()) else {
             return false;
         };
-        let wanted = wanted.trim();
+        let requested = requested.trim();
         self.methods
             .iter()
-            .any(|allowed| allowed == ANY || allowed == wanted)
+            .any(|allowed| allowed == ANY || allowed == requested)
     }
 
     fn allows_headers(&self, request: &HeaderMap) -> bool {
@@ -192,52 +192,52 @@ impl Cors {
                 .map(str::trim)
                 .filter(|name| !name.is_empty());
             names.into_iter().all(|name| {
-                let is_known = |allowed: &String| allowed.eq_ignore_ascii_case(name);
-                self.headers.iter().any(is_known)
+                let is_allowed = |allowed: &String| allowed.eq_ignore_ascii_case(name);
+                self.headers.iter().any(is_allowed)
             })
         })
     }
 }
 
-/// Notes that no plan was asked: a browser sends no credentials with its question. Plan and
-/// application are `1` then.
-pub(crate) fn take_without_security(exchange: &mut Exchange) {
-    exchange.plan = Some(Arc::new(PlanFacts {
-        id: NOBODY,
-        name: NOBODY,
+/// Records that plan selection was skipped, because browsers send no credentials in a preflight.
+/// The plan and application are `1`.
+pub(crate) fn skip_security(exchange: &mut Exchange) {
+    exchange.plan = Some(Arc::new(PlanInfo {
+        id: ANONYMOUS_ID,
+        name: ANONYMOUS_ID,
     }));
-    exchange.subscription = Some(Arc::new(SubscriptionFacts {
+    exchange.subscription = Some(Arc::new(SubscriptionInfo {
         id: exchange.request.remote_address.to_string().into(),
-        application: NOBODY,
+        application: ANONYMOUS_ID,
         client_id: None,
         metadata: BTreeMap::new(),
     }));
 }
 
-/// Tells caches that the answer depends on the origin.
+/// Adds `Vary: Origin`, unless it is already covered.
 fn vary(response: &mut HeaderMap) {
-    let mut known = response.get_all(VARY).iter();
-    let is_told = known.any(|value| {
+    let mut values = response.get_all(VARY).iter();
+    let has_origin = values.any(|value| {
         value.to_str().is_ok_and(|value| {
             let mut names = value.split(',').map(str::trim);
             names.any(|name| name == ANY || name.eq_ignore_ascii_case("origin"))
         })
     });
-    if !is_told {
+    if !has_origin {
         response.append(VARY, ORIGIN_VARIES);
     }
 }
 
-fn joined(member: &str, names: &[String]) -> Result<Option<HeaderValue>, (String, CorsError)> {
+fn joined(field: &str, names: &[String]) -> Result<Option<HeaderValue>, (String, CorsError)> {
     if names.is_empty() {
         return Ok(None);
     }
     let is_name = |name: &String| name == ANY || HeaderName::try_from(name.as_str()).is_ok();
     if let Some(index) = names.iter().position(|name| !is_name(name)) {
-        return Err((format!("{member}[{index}]"), CorsError::Name));
+        return Err((format!("{field}[{index}]"), CorsError::Name));
     }
     let value = HeaderValue::try_from(names.join(", "));
     value
         .map(Some)
-        .map_err(|_invalid| (member.to_owned(), CorsError::Name))
+        .map_err(|_invalid| (field.to_owned(), CorsError::Name))
 }

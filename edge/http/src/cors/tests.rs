@@ -28,18 +28,18 @@ fn headers(fields: &[(&'static str, &'static str)]) -> HeaderMap {
         .collect()
 }
 
-fn asked(origin: &'static str, method: &'static str, names: &'static str) -> HeaderMap {
-    let mut asked = headers(&[
+fn preflight(origin: &'static str, method: &'static str, names: &'static str) -> HeaderMap {
+    let mut preflight = headers(&[
         ("origin", origin),
         ("access-control-request-method", method),
     ]);
     if !names.is_empty() {
-        asked.insert(
+        preflight.insert(
             "access-control-request-headers",
             HeaderValue::from_static(names),
         );
     }
-    asked
+    preflight
 }
 
 #[test]
@@ -67,16 +67,16 @@ fn a_preflight_is_allowed_if_origin_method_and_all_headers_are() {
             false,
         ),
     ] {
-        let answer = cors.preflight(&asked(origin, method, names));
-        assert_eq!(answer.is_ok(), is_allowed, "{origin} {method} {names}");
+        let response = cors.preflight(&preflight(origin, method, names));
+        assert_eq!(response.is_ok(), is_allowed, "{origin} {method} {names}");
     }
 }
 
 #[test]
-fn a_preflight_answer_names_the_origin_and_what_is_allowed() {
+fn preflight_response_lists_what_is_allowed() {
     let cors = Cors::compile(&rules()).unwrap();
-    let answer = cors
-        .preflight(&asked("https://mydomain.com", "GET", ""))
+    let response = cors
+        .preflight(&preflight("https://mydomain.com", "GET", ""))
         .unwrap();
     for (name, value) in [
         ("access-control-allow-origin", "https://mydomain.com"),
@@ -86,7 +86,7 @@ fn a_preflight_answer_names_the_origin_and_what_is_allowed() {
         ("access-control-max-age", "60"),
         ("vary", "Origin"),
     ] {
-        assert_eq!(answer[name], value, "{name}");
+        assert_eq!(response[name], value, "{name}");
     }
     let rules = CorsRules {
         max_age_seconds: None,
@@ -94,15 +94,15 @@ fn a_preflight_answer_names_the_origin_and_what_is_allowed() {
         ..rules()
     };
     let cors = Cors::compile(&rules).unwrap();
-    let answer = cors
-        .preflight(&asked("https://mydomain.com", "GET", ""))
+    let response = cors
+        .preflight(&preflight("https://mydomain.com", "GET", ""))
         .unwrap();
-    assert!(!answer.contains_key("access-control-max-age"));
-    assert!(!answer.contains_key("access-control-allow-credentials"));
+    assert!(!response.contains_key("access-control-max-age"));
+    assert!(!response.contains_key("access-control-allow-credentials"));
 }
 
 #[test]
-fn wildcards_and_empty_lists_mean_what_the_reference_says() {
+fn wildcards_and_empty_lists_match_gravitee() {
     let any = vec!["*".to_owned()];
     let open = CorsRules {
         allow_origin: any.clone(),
@@ -110,9 +110,9 @@ fn wildcards_and_empty_lists_mean_what_the_reference_says() {
         allow_headers: any,
         ..rules()
     };
-    let request = asked("https://any.where", "PURGE", "x-anything");
-    let answer = Cors::compile(&open).unwrap().preflight(&request).unwrap();
-    assert_eq!(answer["access-control-allow-origin"], "https://any.where");
+    let request = preflight("https://any.where", "PURGE", "x-anything");
+    let response = Cors::compile(&open).unwrap().preflight(&request).unwrap();
+    assert_eq!(response["access-control-allow-origin"], "https://any.where");
     let every_header = CorsRules {
         allow_headers: Vec::new(),
         ..open.clone()
@@ -138,7 +138,7 @@ fn wildcards_and_empty_lists_mean_what_the_reference_says() {
 #[test]
 fn only_options_with_both_fields_is_a_preflight() {
     let cors = Cors::compile(&rules()).unwrap();
-    let full = asked("https://mydomain.com", "GET", "");
+    let full = preflight("https://mydomain.com", "GET", "");
     let origin = headers(&[("origin", "https://mydomain.com")]);
     for (method, fields, expected) in [
         (Method::OPTIONS, &full, None),
@@ -160,31 +160,31 @@ fn only_options_with_both_fields_is_a_preflight() {
 }
 
 #[test]
-fn an_answer_says_what_the_rules_say_whatever_the_endpoint_said() {
+fn rules_override_endpoint_cors_headers() {
     let cors = Cors::compile(&rules()).unwrap();
     let endpoint = headers(&[
         ("access-control-allow-origin", "*"),
         ("access-control-expose-headers", "x-secret"),
         ("vary", "accept, origin"),
     ]);
-    let mut answer = endpoint.clone();
-    cors.finish(
+    let mut response = endpoint.clone();
+    cors.apply(
         Some(HeaderValue::from_static("https://mydomain.com")),
-        &mut answer,
+        &mut response,
     );
     assert_eq!(
-        answer["access-control-allow-origin"],
+        response["access-control-allow-origin"],
         "https://mydomain.com"
     );
-    assert_eq!(answer["access-control-expose-headers"], "X-One, X-Two");
-    assert_eq!(answer.get_all("vary").iter().count(), 1);
-    let mut answer = endpoint;
-    cors.finish(None, &mut answer);
-    assert_eq!(answer.len(), 1, "{answer:?}");
+    assert_eq!(response["access-control-expose-headers"], "X-One, X-Two");
+    assert_eq!(response.get_all("vary").iter().count(), 1);
+    let mut response = endpoint;
+    cors.apply(None, &mut response);
+    assert_eq!(response.len(), 1, "{response:?}");
 }
 
 #[test]
-fn an_unusable_rule_is_refused_with_its_place() {
+fn rejects_invalid_rule_with_path() {
     let origin = CorsRules {
         allow_origin: vec!["*.example.com".to_owned()],
         ..rules()

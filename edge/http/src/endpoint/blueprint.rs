@@ -4,7 +4,7 @@ use std::fmt::Debug;
 
 use http::{HeaderName, HeaderValue};
 use tidegate_edge_core::{
-    discovery::{Blueprint, Instance},
+    discovery::{EndpointFactory, Instance},
     endpoint::BuildError,
     health::CheckTemplate,
     traffic::Traffic,
@@ -13,30 +13,30 @@ use tidegate_edge_transport::upstream::{
     TargetError, TargetOptions, TargetPath, TlsOptions, UpstreamTarget,
 };
 
-use super::compiled::{CompiledEndpoint, PassedFields};
+use super::compiled::{CompiledEndpoint, PropagatedHeaders};
 
-/// Makes HTTP endpoints.
+/// Builds HTTP endpoints.
 #[derive(Debug)]
-pub struct HttpBlueprint {
-    /// Place of the service in the definition, for errors.
-    pub(crate) place: String,
+pub struct HttpEndpointFactory {
+    /// Path of the service in the definition, for errors.
+    pub(crate) definition_path: String,
     /// Everything but host, port and TLS.
     pub(crate) options: TargetOptions,
-    /// TLS of those that speak it.
+    /// TLS options for instances that use TLS.
     pub(crate) tls: TlsOptions,
-    /// Whether they do, unless the source says so.
+    /// Whether instances use TLS, unless the source overrides it.
     pub(crate) secured: bool,
-    /// Base path, unless the source says so.
+    /// Base path, unless the source overrides it.
     pub(crate) path: Box<str>,
     /// Name in `Host` and in certificates.
     pub(crate) host: Option<Box<str>>,
     pub(crate) headers: Box<[(HeaderName, HeaderValue)]>,
-    pub(crate) passed: PassedFields,
+    pub(crate) passed: PropagatedHeaders,
     pub(crate) follows_redirects: bool,
     pub(crate) check: Option<CheckTemplate>,
 }
 
-impl Blueprint for HttpBlueprint {
+impl EndpointFactory for HttpEndpointFactory {
     type Endpoint = CompiledEndpoint;
 
     fn endpoint(
@@ -44,18 +44,18 @@ impl Blueprint for HttpBlueprint {
         instance: &Instance,
         name: Box<str>,
     ) -> Result<CompiledEndpoint, BuildError> {
-        let called = self.host.as_ref().or(instance.name.as_ref());
+        let server_name = self.host.as_ref().or(instance.name.as_ref());
         let mut options = TargetOptions {
             host: instance.host.to_string(),
             port: instance.port,
-            called: called.map(ToString::to_string),
+            virtual_host: server_name.map(ToString::to_string),
             ..self.options.clone()
         };
         if instance.secured.unwrap_or(self.secured) {
             options.tls = Some(self.tls.clone());
         }
         let failed = |source: TargetError| BuildError::Target {
-            path: self.place.clone(),
+            path: self.definition_path.clone(),
             source,
         };
         let target = UpstreamTarget::intern(options).map_err(failed)?;
@@ -68,7 +68,7 @@ impl Blueprint for HttpBlueprint {
             target,
             path,
             headers: self.headers.clone(),
-            passed: self.passed,
+            propagated: self.passed,
             follows_redirects: self.follows_redirects,
             traffic: Traffic::default(),
         })

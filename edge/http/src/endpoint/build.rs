@@ -1,14 +1,14 @@
-//! From the definition's endpoint groups to callable endpoints.
+//! Builds callable endpoints from a definition's endpoint groups.
 
 use std::sync::Arc;
 
 use http::{HeaderName, HeaderValue, Uri};
 use tidegate_edge_core::{
-    compile::NodeFacts,
-    discovery::{Discovery, GroupPlan},
+    compile::NodeInfo,
+    discovery::{Discovery, GroupSpec},
     endpoint::{
-        Balanced as _, BuildError, CompiledGroup, algorithm, deploy_text, first_violation, invalid,
-        proxy_options, time_limit,
+        BalancedEndpoint as _, BuildError, CompiledGroup, algorithm, deploy_text, first_violation,
+        invalid, proxy_options, time_limit,
     },
     health::CheckTemplate,
     traffic::Traffic,
@@ -23,20 +23,21 @@ use tidegate_model::api::{
 };
 
 use super::{
-    CompiledEndpoint, Endpoints, PassedFields, blueprint::HttpBlueprint, endpoints::Named,
+    CompiledEndpoint, Endpoints, PropagatedHeaders, blueprint::HttpEndpointFactory,
+    endpoints::Named,
 };
 
-/// Builds all groups. Endpoints of other tenants are left out.
+/// Builds all groups, omitting endpoints of other tenants.
 ///
-/// `scope` answers the expressions of targets and headers, which are evaluated here and never again;
-/// `seed` makes random cycles differ between edges; `previous` are the endpoints of the API before, whose
-/// discovered ones are used from the start, and whose health is known.
+/// `scope` evaluates the expressions in targets and headers, once. `seed` makes random cycles
+/// differ between edges. `previous` holds the API's previous endpoints, from which discovered
+/// endpoints and health state are carried over.
 ///
 /// # Errors
 /// The first endpoint that cannot be built.
 pub fn build(
     groups: &[EndpointGroup],
-    node: &NodeFacts,
+    node: &NodeInfo,
     scope: &dyn Scope,
     seed: u64,
     previous: Option<&Endpoints>,
@@ -54,10 +55,12 @@ pub fn build(
             }
             let path = format!("{path}.endpoints[{index}]");
             let built = Arc::new(build_endpoint(group, endpoint, &path, node, scope)?);
-            if let Some(before) = previous.and_then(|previous| previous.written(&endpoint.name)) {
-                built.recall(before);
+            if let Some(before) =
+                previous.and_then(|previous| previous.static_endpoint(&endpoint.name))
+            {
+                built.inherit_health(before);
             }
-            endpoints.need_exchange |= built.follows_redirects || built.passed.host;
+            endpoints.needs_exchange |= built.follows_redirects || built.propagated.host;
             let name = endpoint.name.as_str().into();
             endpoints
                 .names
@@ -69,7 +72,7 @@ pub fn build(
             };
             list.push((built, endpoint.weight));
         }
-        let plan = GroupPlan {
+        let spec = GroupSpec {
             algorithm: algorithm(group.load_balancer),
             seed,
             tenant: node.tenant.clone(),
@@ -77,20 +80,20 @@ pub fn build(
             secondaries,
         };
         compiled.push(match group.discovery() {
-            None => CompiledGroup::fixed(&group.name, &plan),
+            None => CompiledGroup::fixed(&group.name, &spec),
             Some(service) => {
                 let shared = group.discovered_http_configuration();
-                endpoints.need_exchange |= shared.is_ok_and(|shared| {
+                endpoints.needs_exchange |= shared.is_ok_and(|shared| {
                     shared.http.follow_redirects || shared.http.propagate_client_host
                 });
-                let known = previous.and_then(|previous| previous.group(&group.name));
-                let known = known.and_then(CompiledGroup::discovery);
-                let of = Discovered {
+                let existing = previous.and_then(|previous| previous.group(&group.name));
+                let existing = existing.and_then(CompiledGroup::discovery);
+                let discovered = Discovered {
                     group,
                     service,
                     path: &path,
                 };
-                let built = discovery(&of, node, scope, plan, known)?;
+                let built = discovery(&discovered, node, scope, spec, existing)?;
                 CompiledGroup::discovered(&group.name, built)
             }
         });
@@ -99,20 +102,20 @@ pub fn build(
     Ok(endpoints)
 }
 
-fn passed_fields(http: &HttpOptions) -> PassedFields {
-    PassedFields {
+fn propagated_headers(http: &HttpOptions) -> PropagatedHeaders {
+    PropagatedHeaders {
         host: http.propagate_client_host,
-        // Where the edge negotiates codings with an endpoint, the client has no say in it.
+        // If the edge negotiates compression with the endpoint, the client's preference is ignored.
         accept_encoding: http.propagate_client_accept_encoding && !http.use_compression,
     }
 }
 
 fn serves_tenant(endpoint: &Endpoint, tenant: Option<&str>) -> bool {
     endpoint.tenants.is_empty()
-        || tenant.is_none_or(|tenant| endpoint.tenants.iter().any(|known| known == tenant))
+        || tenant.is_none_or(|tenant| endpoint.tenants.iter().any(|existing| existing == tenant))
 }
 
-/// A group with its discovery and its place in the definition.
+/// A group with its discovery service and its path in the definition.
 #[derive(Clone, Copy)]
 struct Discovered<'d> {
     group: &'d EndpointGroup,
@@ -122,49 +125,49 @@ struct Discovered<'d> {
 
 /// The discovery of a group: its endpoints have the group's shared configuration and health check.
 fn discovery(
-    of: &Discovered<'_>,
-    node: &NodeFacts,
+    discovered: &Discovered<'_>,
+    node: &NodeInfo,
     scope: &dyn Scope,
-    plan: GroupPlan<CompiledEndpoint>,
-    previous: Option<&Arc<Discovery<HttpBlueprint>>>,
-) -> Result<Discovery<HttpBlueprint>, BuildError> {
+    spec: GroupSpec<CompiledEndpoint>,
+    previous: Option<&Arc<Discovery<HttpEndpointFactory>>>,
+) -> Result<Discovery<HttpEndpointFactory>, BuildError> {
     let Discovered {
         group,
         service,
         path,
-    } = *of;
-    let place = format!("{path}.services.discovery");
+    } = *discovered;
+    let location = format!("{path}.services.discovery");
     if group.kind != HTTP_PROXY {
         return Err(invalid(format!("{path}.type"), &group.kind, HTTP_PROXY));
     }
     let configuration = first_violation(group.discovered_http_configuration(), path)?;
-    let blueprint = |discovery: &DiscoveryConfiguration| {
+    let factory = |discovery: &DiscoveryConfiguration| {
         let any = Uri::from_static("http://discovered");
         let mut options = target_options(&configuration, &any, path)?;
         options.proxy = proxy_options(&configuration.proxy, node, path)?;
         let headers = headers(&configuration, path, scope)?;
         let check = group.health_check().map(|check| {
-            let place = format!("{path}.services.healthCheck");
-            CheckTemplate::compile(check, &headers, &place, scope)
+            let location = format!("{path}.services.healthCheck");
+            CheckTemplate::compile(check, &headers, &location, scope)
         });
-        Ok(HttpBlueprint {
-            place: place.clone(),
+        Ok(HttpEndpointFactory {
+            definition_path: location.clone(),
             options,
             tls: tls_options(&configuration.ssl, &format!("{path}.sharedConfiguration"))?,
             secured: discovery.secured,
             path: discovery.path.as_str().into(),
             host: discovery.host.as_deref().map(Into::into),
             check: check.transpose()?,
-            passed: passed_fields(&configuration.http),
+            passed: propagated_headers(&configuration.http),
             follows_redirects: configuration.http.follow_redirects,
             headers,
         })
     };
     let previous = previous.map(AsRef::as_ref);
-    Discovery::compile(service, &place, scope, blueprint, plan, previous)
+    Discovery::compile(service, &location, scope, factory, spec, previous)
 }
 
-/// The fields that are set on every request to an endpoint.
+/// Evaluates the headers that are set on every request to an endpoint.
 fn headers(
     configuration: &HttpEndpointConfiguration,
     path: &str,
@@ -172,14 +175,14 @@ fn headers(
 ) -> Result<Box<[(HeaderName, HeaderValue)]>, BuildError> {
     let headers = configuration.headers.iter().enumerate();
     let headers = headers.map(|(index, header)| {
-        let place = format!("{path}.headers[{index}]");
+        let location = format!("{path}.headers[{index}]");
         let name: HeaderName = header
             .name
             .parse()
-            .map_err(|_invalid| invalid(place.clone(), &header.name, "a header name"))?;
-        let value = deploy_text(&header.value, &place, scope)?;
+            .map_err(|_invalid| invalid(location.clone(), &header.name, "a header name"))?;
+        let value = deploy_text(&header.value, &location, scope)?;
         let value = HeaderValue::from_str(&value)
-            .map_err(|_invalid| invalid(place, "(not shown)", "a header value"))?;
+            .map_err(|_invalid| invalid(location, "(not shown)", "a header value"))?;
         Ok((name, value))
     });
     headers.collect()
@@ -189,7 +192,7 @@ fn build_endpoint(
     group: &EndpointGroup,
     endpoint: &Endpoint,
     path: &str,
-    node: &NodeFacts,
+    node: &NodeInfo,
     scope: &dyn Scope,
 ) -> Result<CompiledEndpoint, BuildError> {
     if endpoint.kind != HTTP_PROXY {
@@ -200,15 +203,15 @@ fn build_endpoint(
         ));
     }
     let configuration = first_violation(endpoint.http_configuration(group), path)?;
-    let place = format!("{path}.configuration.target");
-    let url = deploy_text(&configuration.target, &place, scope)?;
+    let location = format!("{path}.configuration.target");
+    let url = deploy_text(&configuration.target, &location, scope)?;
     let uri: Uri = url
         .parse()
-        .map_err(|_invalid| invalid(place.clone(), &url, "an absolute URL"))?;
+        .map_err(|_invalid| invalid(location.clone(), &url, "an absolute URL"))?;
     let mut target = target_options(&configuration, &uri, path)?;
     target.proxy = proxy_options(&configuration.proxy, node, path)?;
     let target = UpstreamTarget::intern(target).map_err(|source| BuildError::Target {
-        path: place,
+        path: location,
         source,
     })?;
     let headers = headers(&configuration, path, scope)?;
@@ -216,8 +219,9 @@ fn build_endpoint(
     let health = endpoint
         .health_check(group)
         .map(|service| {
-            let place = format!("{path}.services.healthCheck");
-            CheckTemplate::compile(service, &headers, &place, scope)?.for_endpoint(&target, &base)
+            let location = format!("{path}.services.healthCheck");
+            CheckTemplate::compile(service, &headers, &location, scope)?
+                .for_endpoint(&target, &base)
         })
         .transpose()?;
     Ok(CompiledEndpoint {
@@ -226,7 +230,7 @@ fn build_endpoint(
         path: base,
         headers,
         health: health.map(Arc::new),
-        passed: passed_fields(&configuration.http),
+        propagated: propagated_headers(&configuration.http),
         follows_redirects: configuration.http.follow_redirects,
         traffic: Traffic::default(),
     })
@@ -237,7 +241,7 @@ fn target_options(
     uri: &Uri,
     path: &str,
 ) -> Result<TargetOptions, BuildError> {
-    let place = || format!("{path}.configuration.target");
+    let location = || format!("{path}.configuration.target");
     let scheme = uri.scheme_str().unwrap_or("");
     let (is_tls, is_grpc) = match scheme {
         "http" | "ws" => (false, false),
@@ -246,14 +250,14 @@ fn target_options(
         "grpcs" => (true, true),
         other => {
             return Err(invalid(
-                place(),
+                location(),
                 other,
                 "http, https, ws, wss, grpc or grpcs",
             ));
         }
     };
     let Some(host) = uri.host() else {
-        return Err(invalid(place(), &uri.to_string(), "a URL with a host"));
+        return Err(invalid(location(), &uri.to_string(), "a URL with a host"));
     };
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let http = &configuration.http;

@@ -3,12 +3,12 @@
 use std::{fmt::Debug, sync::Arc};
 
 use http::{HeaderName, HeaderValue};
-use tidegate_edge_core::{endpoint::Balanced, health::CheckedHealth, traffic::Traffic};
+use tidegate_edge_core::{endpoint::BalancedEndpoint, health::EndpointHealth, traffic::Traffic};
 use tidegate_edge_transport::upstream::{TargetPath, UpstreamTarget};
 
-/// Which fields of the client an endpoint gets that are otherwise the edge's own.
+/// Client headers that are forwarded to an endpoint instead of being set by the edge.
 #[derive(Debug, Clone, Copy)]
-pub struct PassedFields {
+pub struct PropagatedHeaders {
     /// `Host`.
     pub host: bool,
     /// `Accept-Encoding`.
@@ -24,24 +24,24 @@ pub struct CompiledEndpoint {
     pub target: Arc<UpstreamTarget>,
     /// Base path and query of its URL.
     pub path: TargetPath,
-    /// Fields set on every request, after policies.
+    /// Headers set on every request, after policies.
     pub headers: Box<[(HeaderName, HeaderValue)]>,
-    /// What goes along of the client's fields.
-    pub passed: PassedFields,
-    /// Whether redirects it answers with are followed, in place of the client.
+    /// Which client headers are forwarded.
+    pub propagated: PropagatedHeaders,
+    /// Whether the edge follows its redirects instead of returning them to the client.
     pub follows_redirects: bool,
-    /// What is known of its health, if it is checked.
-    pub health: Option<Arc<CheckedHealth>>,
-    /// How it answered.
+    /// Its health state, if it is checked.
+    pub health: Option<Arc<EndpointHealth>>,
+    /// Its traffic statistics.
     pub traffic: Traffic,
 }
 
-impl Balanced for CompiledEndpoint {
+impl BalancedEndpoint for CompiledEndpoint {
     fn name(&self) -> &str {
         &self.name
     }
 
-    fn health(&self) -> Option<&Arc<CheckedHealth>> {
+    fn health(&self) -> Option<&Arc<EndpointHealth>> {
         self.health.as_ref()
     }
 }

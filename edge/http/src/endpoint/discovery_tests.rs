@@ -6,14 +6,14 @@ use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
     discovery::{Discovery, INSTANCES_MAX, Instance},
 };
 use tidegate_edge_transport::upstream::AddressRule;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::{Api, TagSelector};
 
-use super::HttpBlueprint;
+use super::HttpEndpointFactory;
 use crate::endpoint::{Endpoints, build};
 
 struct NoVariables(SystemAmbient);
@@ -41,7 +41,7 @@ fn compiled(name: &str, shared: &Value, previous: Option<&Endpoints>) -> Result<
         "plans": []
     });
     let api = Api::from_canonical(&definition).unwrap();
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: Some("eu".to_owned()),
@@ -59,7 +59,7 @@ fn group(name: &str) -> Endpoints {
     compiled(name, &json!({}), None).unwrap()
 }
 
-fn discovery(endpoints: &Endpoints) -> &Arc<Discovery<HttpBlueprint>> {
+fn discovery(endpoints: &Endpoints) -> &Arc<Discovery<HttpEndpointFactory>> {
     endpoints.groups()[0].discovery().unwrap()
 }
 
@@ -75,7 +75,7 @@ fn instance(id: &str) -> Instance {
 }
 
 #[test]
-fn what_is_found_joins_what_is_written() {
+fn merges_discovered_and_static_endpoints() {
     let endpoints = group("web.test");
     let mut random = SmallRng::seed_from_u64(1);
     assert_eq!(&*endpoints.next(&mut random).unwrap().name, "fixed");
@@ -92,21 +92,21 @@ fn what_is_found_joins_what_is_written() {
 }
 
 #[test]
-fn nothing_that_a_source_says_goes_beyond_the_limits() {
+fn source_cannot_exceed_limits() {
     let endpoints = group("web.test");
     let many = (0..INSTANCES_MAX + 7).map(|number| instance(&format!("i{number}")));
     let mut found: Vec<Instance> = many.collect();
     found.push(Instance::new("bad", "not a host", 80));
     found.push(Instance::new(&"é".repeat(5000), "long.test", 80));
     let change = discovery(&endpoints).publish(found);
-    assert!(change.left_out >= 8, "{change:?}");
+    assert!(change.omitted >= 8, "{change:?}");
     let all = endpoints.groups()[0].endpoints();
     assert!(all.len() <= INSTANCES_MAX + 1);
     assert!(all.iter().all(|endpoint| endpoint.name.len() <= 260));
 }
 
 #[test]
-fn a_new_definition_begins_with_what_the_one_before_knew_of_the_same_source() {
+fn redeploy_carries_over_discovered_endpoints() {
     let before = group("web.test");
     discovery(&before).publish(vec![instance("a")]);
     let shared = json!({"http": {"readTimeout": 50}});
@@ -122,7 +122,7 @@ fn a_new_definition_begins_with_what_the_one_before_knew_of_the_same_source() {
 }
 
 #[test]
-fn found_endpoints_are_called_by_the_name_they_were_found_under() {
+fn discovered_endpoints_use_their_dns_name() {
     let endpoints = group("web.test");
     let named = Instance {
         name: Some("web.test".into()),
@@ -139,7 +139,7 @@ fn found_endpoints_are_called_by_the_name_they_were_found_under() {
 }
 
 #[test]
-fn what_cannot_be_used_is_refused_with_its_place() {
+fn rejects_invalid_source_with_path() {
     assert_eq!(
         compiled("a..b", &json!({}), None).unwrap_err(),
         "endpointGroups[0].services.discovery.configuration.name"

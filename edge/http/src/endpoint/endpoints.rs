@@ -6,10 +6,10 @@ use ahash::RandomState;
 use http::Uri;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use rand::RngCore;
-use tidegate_edge_core::endpoint::{Balanced as _, CompiledGroup};
+use tidegate_edge_core::endpoint::{BalancedEndpoint as _, CompiledGroup};
 use tidegate_edge_transport::upstream::{AddressRule, TargetPath, UpstreamTarget, retarget};
 
-use super::{blueprint::HttpBlueprint, compiled::CompiledEndpoint};
+use super::{blueprint::HttpEndpointFactory, compiled::CompiledEndpoint};
 
 /// What a name stands for; endpoints win over groups.
 #[derive(Debug)]
@@ -21,31 +21,31 @@ pub(super) enum Named {
 /// All endpoints of an API. The first group is the default.
 #[derive(Debug, Default)]
 pub struct Endpoints {
-    pub(super) groups: Box<[CompiledGroup<HttpBlueprint>]>,
+    pub(super) groups: Box<[CompiledGroup<HttpEndpointFactory>]>,
     pub(super) names: HashMap<Box<str>, Named, RandomState>,
-    pub(super) need_exchange: bool,
+    pub(super) needs_exchange: bool,
 }
 
-/// The endpoint that answers a request. One that the definition names is borrowed from the configuration: workers that
-/// count references together wait for one another.
-pub type Chosen<'e> = Cow<'e, Arc<CompiledEndpoint>>;
+/// The endpoint selected for a request. Static endpoints are borrowed from the configuration, to
+/// avoid contention on a shared reference count.
+pub type SelectedEndpoint<'e> = Cow<'e, Arc<CompiledEndpoint>>;
 
 /// Where one request goes.
 #[derive(Debug)]
 pub struct Destination<'e> {
-    /// The endpoint whose settings hold.
-    pub endpoint: Chosen<'e>,
+    /// The endpoint whose settings apply.
+    pub endpoint: SelectedEndpoint<'e>,
     /// Target and base path instead of the endpoint's own.
-    pub elsewhere: Option<(Arc<UpstreamTarget>, TargetPath)>,
+    pub target_override: Option<(Arc<UpstreamTarget>, TargetPath)>,
     /// Path and query instead of the request's path; the request's query is kept.
     pub path: Option<(String, Option<String>)>,
 }
 
 impl Destination<'_> {
-    /// Whose connections the request goes over.
+    /// Returns the target whose connections carry the request.
     #[must_use]
     pub fn target(&self) -> &Arc<UpstreamTarget> {
-        match &self.elsewhere {
+        match &self.target_override {
             Some((target, _)) => target,
             None => &self.endpoint.target,
         }
@@ -55,24 +55,24 @@ impl Destination<'_> {
 impl Endpoints {
     /// The groups in the order of the definition.
     #[must_use]
-    pub fn groups(&self) -> &[CompiledGroup<HttpBlueprint>] {
+    pub fn groups(&self) -> &[CompiledGroup<HttpEndpointFactory>] {
         &self.groups
     }
 
-    /// Whether a call of any endpoint takes more than the client's message: to follow redirects, or to name the host
-    /// that the client named.
+    /// Whether any endpoint needs a full exchange: to follow redirects, or to forward the client's
+    /// `Host`.
     #[must_use]
-    pub fn need_exchange(&self) -> bool {
-        self.need_exchange
+    pub fn needs_exchange(&self) -> bool {
+        self.needs_exchange
     }
 
     /// The default group's next endpoint.
-    pub fn next(&self, random: &mut impl RngCore) -> Option<Chosen<'_>> {
+    pub fn next(&self, random: &mut impl RngCore) -> Option<SelectedEndpoint<'_>> {
         self.groups.first()?.next(random)
     }
 
-    /// The endpoint of the definition called `name`.
-    pub(super) fn written(&self, name: &str) -> Option<&CompiledEndpoint> {
+    /// Returns the static endpoint called `name`.
+    pub(super) fn static_endpoint(&self, name: &str) -> Option<&CompiledEndpoint> {
         match self.names.get(name)? {
             Named::Endpoint(endpoint) => Some(endpoint),
             Named::Group(_) => None,
@@ -80,11 +80,11 @@ impl Endpoints {
     }
 
     /// The group called `name`.
-    pub(crate) fn group(&self, name: &str) -> Option<&CompiledGroup<HttpBlueprint>> {
+    pub(crate) fn group(&self, name: &str) -> Option<&CompiledGroup<HttpEndpointFactory>> {
         self.groups.iter().find(|group| group.name() == name)
     }
 
-    /// A found endpoint called `name`.
+    /// Returns the discovered endpoint called `name`.
     fn discovered(&self, name: &str) -> Option<Arc<CompiledEndpoint>> {
         let mut groups = self.groups.iter().filter_map(CompiledGroup::discovery);
         groups.find_map(|discovery| discovery.active().find(name).cloned())
@@ -110,7 +110,7 @@ impl Endpoints {
             let path = TargetPath::new(uri.path(), uri.query());
             return Some(Destination {
                 endpoint,
-                elsewhere: Some((target, path)),
+                target_override: Some((target, path)),
                 path: Some((String::new(), None)),
             });
         }
@@ -119,30 +119,31 @@ impl Endpoints {
         {
             let endpoint = match self.names.get(name) {
                 Some(Named::Group(group)) => self.groups.get(*group)?.next(random)?,
-                // Whoever names an endpoint wants no other.
+                // An explicitly named endpoint has no fallback.
                 Some(Named::Endpoint(endpoint)) => available(Cow::Borrowed(endpoint))?,
                 None => available(Cow::Owned(self.discovered(name)?))?,
             };
             return Some(Destination {
                 endpoint,
-                elsewhere: None,
+                target_override: None,
                 path: Some(split_path(path)),
             });
         }
         let endpoint = self.next(random)?;
         Some(Destination {
             endpoint,
-            elsewhere: None,
+            target_override: None,
             path: Some(split_path(text)),
         })
     }
 }
 
-fn available(endpoint: Chosen<'_>) -> Option<Chosen<'_>> {
+fn available(endpoint: SelectedEndpoint<'_>) -> Option<SelectedEndpoint<'_>> {
     Some(endpoint).filter(|endpoint| endpoint.is_available())
 }
 
-/// Encodes spaces and other characters that cannot stand in a URL, which decoded path parameters may bring into a route.
+/// Percent-encodes spaces and other characters that are invalid in a URL, which decoded path
+/// parameters may bring into a route.
 fn encoded(text: &str) -> Cow<'_, str> {
     const INVALID: &AsciiSet = &AsciiSet::EMPTY.add(b' ').add(b'"').add(b'<').add(b'>');
     utf8_percent_encode(text, INVALID).into()

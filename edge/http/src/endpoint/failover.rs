@@ -1,5 +1,4 @@
-//! Failover of an API: how often a call is repeated, and the circuit breaker around it.
-//! Source: Gravitee APIM 4.6.
+//! Failover of an API: retries, and the circuit breaker around them. Source: Gravitee APIM 4.6.
 
 use std::{
     collections::HashMap,
@@ -11,12 +10,13 @@ use ahash::RandomState;
 use parking_lot::Mutex;
 use tidegate_model::api::Failover as Definition;
 
-/// Circuits of callers whose last call failed. Beyond this closed ones are forgotten, and further callers are not
-/// guarded while all are open, so that nobody can fill the memory with addresses.
+/// Maximum number of circuits, which exist only for callers whose last call failed. At the limit,
+/// closed circuits are evicted; if all are open, new callers get none. This bounds the memory that
+/// many addresses can consume.
 const CIRCUITS_MAX: usize = 10_000;
 
-/// How often room is made among them: it takes a look at all while others wait.
-const MAKE_ROOM_EVERY: Duration = Duration::from_secs(1);
+/// Minimum interval between sweeps, which scan all circuits under the lock.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Failover, shared by all workers.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl Failover {
         })
     }
 
-    /// Lets a call through; `None` while the caller's circuit is open.
+    /// Admits a call; `None` while the caller's circuit is open.
     pub(crate) fn admit<'a>(&'a self, caller: &'a str) -> Option<Permit<'a>> {
         self.breaker.admit(caller, Instant::now())
     }
@@ -75,21 +75,21 @@ struct Breaker {
 #[derive(Debug, Default)]
 struct Circuits {
     by_caller: HashMap<Box<str>, Circuit, RandomState>,
-    /// When room was made last.
+    /// Time of the last sweep.
     swept: Option<Instant>,
 }
 
 impl Circuits {
-    /// The circuit of a caller whose call failed; `None` if there is no room for it.
-    fn of_failed(&mut self, caller: &str, now: Instant) -> Option<&mut Circuit> {
+    /// Returns the circuit of a caller whose call failed; `None` if the table is full.
+    fn get_or_insert(&mut self, caller: &str, now: Instant) -> Option<&mut Circuit> {
         let is_full = self.by_caller.len() >= CIRCUITS_MAX;
         if is_full && !self.by_caller.contains_key(caller) {
-            let is_tried = self.swept.is_some_and(|at| now < at + MAKE_ROOM_EVERY);
-            if is_tried {
+            let swept_recently = self.swept.is_some_and(|at| now < at + SWEEP_INTERVAL);
+            if swept_recently {
                 return None;
             }
             self.swept = Some(now);
-            self.by_caller.retain(|_, circuit| circuit.guards(now));
+            self.by_caller.retain(|_, circuit| circuit.is_blocking(now));
             if self.by_caller.len() >= CIRCUITS_MAX {
                 return None;
             }
@@ -103,30 +103,30 @@ impl Circuits {
 enum Circuit {
     /// Failures in a row, fewer than the window.
     Closed(u32),
-    /// Nothing passes until then.
+    /// Calls are rejected until this time.
     Open(Instant),
-    /// One call is out to see whether it succeeds.
-    Trial,
+    /// Half-open: one trial call is in flight.
+    HalfOpen,
 }
 
 impl Circuit {
-    /// Whether it keeps calls away.
-    fn guards(&self, now: Instant) -> bool {
+    /// Whether it currently rejects calls.
+    fn is_blocking(&self, now: Instant) -> bool {
         match self {
             Circuit::Closed(_) => false,
             Circuit::Open(until) => *until > now,
-            Circuit::Trial => true,
+            Circuit::HalfOpen => true,
         }
     }
 }
 
-/// A call that was let through. Dropped without a verdict, it leaves the circuit as it found it.
+/// An admitted call. Dropping it without a result leaves the circuit unchanged.
 #[derive(Debug)]
 pub(crate) struct Permit<'a> {
     breaker: &'a Breaker,
     caller: &'a str,
     is_trial: bool,
-    is_settled: bool,
+    has_result: bool,
 }
 
 impl Breaker {
@@ -138,17 +138,17 @@ impl Breaker {
             match circuit {
                 Circuit::Closed(_) => {}
                 Circuit::Open(until) if *until <= now => {
-                    *circuit = Circuit::Trial;
+                    *circuit = Circuit::HalfOpen;
                     is_trial = true;
                 }
-                Circuit::Open(_) | Circuit::Trial => return None,
+                Circuit::Open(_) | Circuit::HalfOpen => return None,
             }
         }
         Some(Permit {
             breaker: self,
             caller,
             is_trial,
-            is_settled: false,
+            has_result: false,
         })
     }
 
@@ -165,7 +165,7 @@ impl Breaker {
 
     fn failed(&self, caller: &str, is_trial: bool, now: Instant) {
         let mut circuits = self.circuits.lock();
-        let Some(circuit) = circuits.of_failed(caller, now) else {
+        let Some(circuit) = circuits.get_or_insert(caller, now) else {
             return;
         };
         match circuit {
@@ -175,8 +175,8 @@ impl Breaker {
                     *circuit = Circuit::Open(now + self.open_for);
                 }
             }
-            Circuit::Trial if is_trial => *circuit = Circuit::Open(now + self.open_for),
-            Circuit::Open(_) | Circuit::Trial => {}
+            Circuit::HalfOpen if is_trial => *circuit = Circuit::Open(now + self.open_for),
+            Circuit::Open(_) | Circuit::HalfOpen => {}
         }
         self.failing
             .store(circuits.by_caller.len(), Ordering::Release);
@@ -184,9 +184,9 @@ impl Breaker {
 }
 
 impl Permit<'_> {
-    /// The call brought a response, whatever its status.
+    /// Records that the call got a response, whatever its status.
     pub(crate) fn succeeded(mut self) {
-        self.is_settled = true;
+        self.has_result = true;
         if self.is_trial {
             // The trial's own circuit is neither open nor another call's.
             self.breaker.circuits.lock().by_caller.remove(self.caller);
@@ -194,9 +194,9 @@ impl Permit<'_> {
         self.breaker.succeeded(self.caller);
     }
 
-    /// No attempt brought a response.
+    /// Records that no attempt got a response.
     pub(crate) fn failed(mut self) {
-        self.is_settled = true;
+        self.has_result = true;
         self.breaker
             .failed(self.caller, self.is_trial, Instant::now());
     }
@@ -204,8 +204,8 @@ impl Permit<'_> {
 
 impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        if self.is_trial && !self.is_settled {
-            // The client left before the trial had a result: the next call is the trial.
+        if self.is_trial && !self.has_result {
+            // The client disconnected before the trial finished: the next call becomes the trial.
             let mut circuits = self.breaker.circuits.lock();
             if let Some(circuit) = circuits.by_caller.get_mut(self.caller) {
                 *circuit = Circuit::Open(Instant::now());
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn callers_that_failed_once_do_not_keep_others_from_being_guarded() {
+    fn closed_circuits_are_evicted_when_full() {
         let breaker = breaker(2);
         let now = Instant::now();
         for caller in 0..CIRCUITS_MAX {

@@ -1,5 +1,4 @@
-//! Endpoint groups of an API, compiled, and the choice of where a request goes.
-//! Source: Gravitee APIM 4.6.
+//! Compiled endpoint groups of an API, and endpoint selection. Source: Gravitee APIM 4.6.
 
 mod blueprint;
 mod build;
@@ -12,9 +11,9 @@ mod failover;
 mod tests;
 
 pub use self::{
-    blueprint::HttpBlueprint,
+    blueprint::HttpEndpointFactory,
     build::build,
-    compiled::{CompiledEndpoint, PassedFields},
-    endpoints::{Chosen, Destination, Endpoints},
+    compiled::{CompiledEndpoint, PropagatedHeaders},
+    endpoints::{Destination, Endpoints, SelectedEndpoint},
     failover::Failover,
 };

@@ -1,4 +1,4 @@
-//! What endpoints are built, and where the routing attribute leads.
+//! Tests of endpoint building and the routing attribute.
 
 use std::borrow::Cow;
 
@@ -6,7 +6,7 @@ use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
 };
 use tidegate_edge_transport::upstream::{AddressRule, UpstreamVersion};
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
@@ -35,7 +35,7 @@ fn endpoints(members: &Value, tenant: Option<&str>) -> Result<Endpoints, String>
         "plans": []
     });
     let api = Api::from_canonical(&definition).unwrap();
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: tenant.map(str::to_owned),
@@ -101,7 +101,7 @@ fn the_routing_attribute_names_an_endpoint_a_group_a_path_or_a_url() {
 }
 
 #[test]
-fn requests_to_an_endpoint_of_the_definition_share_no_count_of_references() {
+fn static_endpoints_are_borrowed() {
     let built = endpoints(&json!([endpoint("one", "http://one.test")]), None).unwrap();
     let mut random = SmallRng::seed_from_u64(1);
     let named = built.route("one:/x", &mut random, AddressRule::Any);
@@ -122,14 +122,14 @@ fn a_url_of_grpc_is_called_over_http2() {
         ("http://two.test/s/m", UpstreamVersion::Http1),
     ] {
         let found = built.route(text, &mut random, AddressRule::NotLinkLocal);
-        let (target, _) = found.unwrap().elsewhere.unwrap();
+        let (target, _) = found.unwrap().target_override.unwrap();
         assert_eq!(target.options().version, version, "{text}");
         assert_eq!(target.options().addresses, AddressRule::NotLinkLocal);
     }
 }
 
 #[test]
-fn what_cannot_be_called_is_refused_with_its_place() {
+fn rejects_invalid_endpoint_with_path() {
     for target in ["ftp://x.test", "/path", "http://"] {
         let place = endpoints(&json!([endpoint("e", target)]), None).unwrap_err();
         assert!(
@@ -140,7 +140,7 @@ fn what_cannot_be_called_is_refused_with_its_place() {
 }
 
 #[test]
-fn a_store_that_is_no_file_of_fitting_size_is_refused_where_it_stands() {
+fn rejects_oversized_or_irregular_store_file() {
     let directory = tempfile::tempdir().unwrap();
     let large = directory.path().join("large.pem");
     let file = std::fs::File::create(&large).unwrap();
@@ -152,8 +152,8 @@ fn a_store_that_is_no_file_of_fitting_size_is_refused_where_it_stands() {
         member["sharedConfigurationOverride"] =
             json!({"ssl": {"trustStore": {"type": "PEM", "path": path}}});
         member["inheritConfiguration"] = json!(false);
-        let refused = endpoints(&json!([member]), None).unwrap_err();
+        let rejected = endpoints(&json!([member]), None).unwrap_err();
         let expected = "endpointGroups[0].endpoints[0].ssl.trustStore";
-        assert_eq!(refused, expected, "{}", path.display());
+        assert_eq!(rejected, expected, "{}", path.display());
     }
 }

@@ -1,5 +1,5 @@
-//! Phase 8: calling the endpoint, or giving the answer a policy put in its place.
-//! Source: Gravitee APIM 4.6.
+//! Phase 8: calls the endpoint, or produces the response that a policy substituted. Source:
+//! Gravitee APIM 4.6.
 
 use std::{
     net::IpAddr,
@@ -25,27 +25,28 @@ use tidegate_edge_transport::{
 };
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
-    BodyLimit, BoxFuture, Exchange, Failure, Headers, Interceptor, Invocation, Invoker,
-    MockResponse, ResponseFacts,
+    BodyLimit, BoxFuture, Exchange, ExchangeResponse, Failure, Headers, Interceptor, Invocation,
+    Invoker, MockResponse,
 };
 
 use super::{
-    Gateway, failover,
+    Gateway,
+    access_record::CLIENT_ABORTED,
+    failover,
     gateway::client_closed_request,
-    life::{Interruption, Life},
-    observed::CLIENT_ABORTED,
-    redirected::Sent,
+    pipeline::{Interruption, RequestPipeline},
+    redirect::SentRequest,
 };
 use crate::{
     analytics::Capture,
     compile::CompiledApi,
     endpoint::{CompiledEndpoint, Destination, Endpoints},
-    forwarding::{filter_trailers, remove_shadowing},
+    forwarded_headers::{filter_trailers, remove_shadowing},
 };
 
 /// A call that was made, for the access log.
 #[derive(Debug)]
-pub(super) struct Called<'s> {
+pub(super) struct EndpointCall<'s> {
     pub(super) destination: Destination<'s>,
     /// Path of the call, without its query.
     pub(super) path: Option<String>,
@@ -53,30 +54,33 @@ pub(super) struct Called<'s> {
     pub(super) duration: Duration,
 }
 
-/// What of an exchange is on the wire, beside the facts that policies see.
+/// Transport state of an exchange, which policies do not see.
 #[derive(Debug, Default)]
 pub(super) struct Transfer<'s> {
-    /// Whose connection the request came over.
+    /// Address of the connection's peer.
     pub(super) peer: Option<IpAddr>,
     pub(super) request_body: Body,
     /// Where the endpoint's interim responses go.
     pub(super) interim: InterimResponses,
     pub(super) response_body: Body,
-    /// What followed the response's body, once that is in the exchange. gRPC has its status there.
+    /// Trailers of a response whose body was buffered. gRPC carries its status there.
     pub(super) response_trailers: Option<HeaderMap>,
     pub(super) upgrade: Option<Box<UpgradedIo>>,
-    pub(super) called: Option<Called<'s>>,
-    /// Whether the response has the fields of whoever answered, beside those that request steps set.
-    pub(super) is_answered: bool,
+    pub(super) called: Option<EndpointCall<'s>>,
+    /// Whether the response holds the responder's headers, in addition to those that request steps
+    /// set.
+    pub(super) has_responded: bool,
     /// Present while the messages of the exchange are logged.
     pub(super) capture: Option<Box<Capture>>,
 }
 
 impl Transfer<'_> {
-    /// Sets the attribute `request.endpoint` to the name of the endpoint that was called last, unless a policy has set it.
+    /// Sets the attribute `request.endpoint` to the name of the endpoint that was called last,
+    /// unless a policy has set it.
     ///
-    /// Only for when no further attempt follows, which the attribute would route.
-    pub(super) fn name_endpoint(&self, exchange: &mut Exchange) {
+    /// Call it only when no further attempt follows, because the attribute would route that
+    /// attempt.
+    pub(super) fn set_endpoint_attribute(&self, exchange: &mut Exchange) {
         let attributes = &mut exchange.attributes;
         if let Some(called) = &self.called
             && attributes.get_platform("request.endpoint").is_none()
@@ -100,7 +104,7 @@ impl Transfer<'_> {
         let content = body
             .collect(bytes_max)
             .await
-            .map_err(|error| Box::new(unreadable(&error, limit).with_cause(error)))?;
+            .map_err(|error| Box::new(body_failure(&error, limit).with_cause(error)))?;
         exchange.request.content.set(content);
         Ok(())
     }
@@ -124,16 +128,16 @@ impl Transfer<'_> {
     }
 }
 
-/// Gets a response into the exchange: from the endpoint or what a policy put in its place, through what policies put
-/// around that.
+/// Obtains the response from the endpoint or a policy's substitute, through the interceptors that
+/// policies installed.
 pub(super) async fn invoke<'s>(
-    life: &mut Life<'s>,
+    pipeline: &mut RequestPipeline<'s>,
     gateway: &Gateway,
     api: &'s CompiledApi,
 ) -> Result<(), Interruption> {
-    let (exchange, transfer) = (&mut life.exchange, &mut life.transfer);
+    let (exchange, transfer) = (&mut pipeline.exchange, &mut pipeline.transfer);
     if exchange.interceptors.is_empty() {
-        answer(exchange, transfer, gateway, api).await?;
+        respond(exchange, transfer, gateway, api).await?;
     } else {
         let around = std::mem::take(&mut exchange.interceptors);
         let before = exchange.response.headers.clone();
@@ -146,15 +150,15 @@ pub(super) async fn invoke<'s>(
         };
         outermost.call(exchange).await?;
     }
-    // Also if no endpoint was called: a cache or a mock has answered.
-    life.transfer.is_answered = true;
+    // Set even if no endpoint was called: a cache or a mock has responded.
+    pipeline.transfer.has_responded = true;
     Ok(())
 }
 
 /// The invoker with the interceptors around it, innermost first.
 struct Layer<'a, 's> {
     around: &'a [Arc<dyn Interceptor>],
-    /// The response's fields that request steps had set before the first call.
+    /// The response headers that request steps had set before the first call.
     before: &'a Headers,
     transfer: &'a mut Transfer<'s>,
     gateway: &'a Gateway,
@@ -169,7 +173,7 @@ impl Invocation for Layer<'_, '_> {
         let (gateway, api) = (self.gateway, self.api);
         let transfer = &mut *self.transfer;
         match self.around.split_last() {
-            None => Box::pin(answer(exchange, transfer, gateway, api)),
+            None => Box::pin(respond(exchange, transfer, gateway, api)),
             Some((outermost, around)) => {
                 let before = self.before;
                 Box::pin(async move {
@@ -199,15 +203,15 @@ impl Invocation for Layer<'_, '_> {
         self.transfer.response_body = Body::Empty;
         self.transfer.response_trailers = None;
         self.transfer.upgrade = None;
-        self.transfer.is_answered = false;
-        exchange.response = ResponseFacts {
+        self.transfer.has_responded = false;
+        exchange.response = ExchangeResponse {
             headers: self.before.clone(),
-            ..ResponseFacts::default()
+            ..ExchangeResponse::default()
         };
     }
 }
 
-async fn answer<'s>(
+async fn respond<'s>(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'s>,
     gateway: &Gateway,
@@ -215,17 +219,18 @@ async fn answer<'s>(
 ) -> Result<(), Box<Failure>> {
     match (&exchange.invoker, &api.failover) {
         (Invoker::Mock(mock), _) => {
-            answer_mock(&mut exchange.response, mock);
+            respond_with_mock(&mut exchange.response, mock);
             Ok(())
         }
         (Invoker::Computed(responder), _) => {
             let (responder, services) = (Arc::clone(responder), &gateway.context.services);
             let effort = exchange.effort(responder.needs());
-            let computing = exchange.work(services, effort, &responder, |responder, exchange| {
-                responder.respond(exchange)
-            });
+            let computing =
+                exchange.run_or_offload(services, effort, &responder, |responder, exchange| {
+                    responder.respond(exchange)
+                });
             let mock = computing.await??;
-            answer_mock(&mut exchange.response, &mock);
+            respond_with_mock(&mut exchange.response, &mock);
             Ok(())
         }
         (Invoker::Endpoint, None) => {
@@ -234,7 +239,7 @@ async fn answer<'s>(
                 .await
                 .map_err(|error| error.into_failure(exchange))
         }
-        // Boxed: its room would otherwise be part of every exchange.
+        // Boxed to keep every exchange's future small.
         (Invoker::Endpoint, Some(failover)) => {
             let endpoints = &api.endpoints;
             Box::pin(failover::call(
@@ -245,7 +250,7 @@ async fn answer<'s>(
     }
 }
 
-fn answer_mock(response: &mut ResponseFacts, mock: &MockResponse) {
+fn respond_with_mock(response: &mut ExchangeResponse, mock: &MockResponse) {
     response.status = mock.status;
     // What request steps put on the response stays, as with a real endpoint.
     for (name, value) in &mock.headers {
@@ -254,13 +259,13 @@ fn answer_mock(response: &mut ResponseFacts, mock: &MockResponse) {
     response.content.set(mock.content.clone());
 }
 
-/// Why an attempt brought no response.
+/// Why an attempt got no response.
 pub(super) enum AttemptError {
-    /// No endpoint is alive, or none has the name that was asked for.
+    /// No endpoint is available, or none has the requested name.
     NoEndpoint,
     /// The request itself cannot be sent anywhere.
     Request(Box<Failure>),
-    /// The endpoint did not answer.
+    /// The endpoint did not respond.
     Upstream(UpstreamError),
     /// The endpoint responded with a redirect, whose target did not respond.
     Redirect(UpstreamError),
@@ -281,7 +286,7 @@ impl AttemptError {
     }
 }
 
-/// Calls the endpoint whose turn it is, with a `limit` on the time to the response head.
+/// Calls the next endpoint, with a `limit` on the time to the response head.
 pub(super) async fn attempt<'s>(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'s>,
@@ -294,36 +299,36 @@ pub(super) async fn attempt<'s>(
     let mut parts = build_head(exchange, &destination).map_err(AttemptError::Request)?;
     if let Some(peer) = transfer.peer {
         let forwarding = &gateway.context.settings.forwarding;
-        forwarding.tell(&exchange.request, peer, &mut parts.headers);
+        forwarding.add_headers(&exchange.request, peer, &mut parts.headers);
     }
     remove_shadowing(&mut parts.headers, &exchange.request.unusual_names);
     parts.interim = transfer.interim.clone();
     let body = build_body(exchange, &mut transfer.request_body);
     let mut body = filter_trailers(body, &parts.headers, target.options().version);
     if let Some(capture) = &mut transfer.capture {
-        let path = capture.shown(&parts.uri);
+        let path = capture.logged_uri(&parts.uri);
         body = capture.endpoint_request(&parts.method, path, &parts.headers, body);
     }
     let path = gateway
         .access_log
         .as_ref()
         .map(|_| parts.uri.path().to_owned());
-    let begun = Instant::now();
-    let sent_head = Sent::kept(&destination.endpoint, target, &exchange.request, &parts);
+    let started = Instant::now();
+    let sent_head = SentRequest::save(&destination.endpoint, target, &exchange.request, &parts);
     let sending = gateway.pools.send_parts(target, &mut parts, body);
     let sent = match limit {
         None => Some(sending.await),
         Some(limit) => tokio::time::timeout(limit, Box::pin(sending)).await.ok(),
     };
-    let duration = begun.elapsed();
-    let answered = sent.as_ref().and_then(|sent| sent.as_ref().ok());
+    let duration = started.elapsed();
+    let responded = sent.as_ref().and_then(|sent| sent.as_ref().ok());
     destination.endpoint.traffic.count(
         gateway.metrics.number(),
-        answered.map(|reply| reply.response.status),
+        responded.map(|reply| reply.response.status),
         duration,
     );
     let endpoint = destination.endpoint.clone();
-    transfer.called = Some(Called {
+    transfer.called = Some(EndpointCall {
         destination,
         path,
         duration,
@@ -356,9 +361,9 @@ fn store_reply(mut reply: UpstreamReply, exchange: &mut Exchange, transfer: &mut
         body,
     } = *reply.response;
     exchange.response.status = status;
-    // The endpoint's fields join those that request steps put on the response.
-    exchange.response.headers.join(headers);
-    transfer.is_answered = true;
+    // Merge the endpoint's headers with those that request steps set on the response.
+    exchange.response.headers.merge(headers);
+    transfer.has_responded = true;
     transfer.response_body = body;
     transfer.upgrade = reply.upgrade;
 }
@@ -373,13 +378,13 @@ fn destination<'s>(
             let endpoint = gateway.random(|random| endpoints.next(random))?;
             Some(Destination {
                 endpoint,
-                elsewhere: None,
+                target_override: None,
                 path: None,
             })
         }
         Some(routed) => {
             let text = text_of(routed)?;
-            // A policy has chosen it, perhaps by what the client says.
+            // A policy chose the target, possibly from client input.
             let allowed = gateway.context.settings.services.outbound.addresses;
             gateway.random(|random| endpoints.route(&text, random, allowed))
         }
@@ -399,7 +404,7 @@ fn build_head(
         .is_some_and(|text| text.as_str() == "true");
     let replaced = TargetPath::default();
     let base = match (
-        &destination.elsewhere,
+        &destination.target_override,
         is_overridden && destination.path.is_some(),
     ) {
         (Some((_, path)), _) => path,
@@ -412,16 +417,17 @@ fn build_head(
         Some((path, routed)) => (path.as_str(), joined(own_query, routed.as_deref())),
     };
     let (uri, raw_target) =
-        upstream_target(base, path, query.as_deref()).ok_or_else(unwritable_uri)?;
-    // The exchange keeps its own: a call may be repeated, and response steps and errors look at the request.
+        upstream_target(base, path, query.as_deref()).ok_or_else(invalid_uri)?;
+    // The exchange keeps its copy: a call may be retried, and response steps and errors read the
+    // request.
     let mut headers = exchange.request.headers.clone();
-    if destination.endpoint.passed.host
+    if destination.endpoint.propagated.host
         && let Ok(host) = HeaderValue::from_str(exchange.request.host())
         && !host.is_empty()
     {
         headers.set(HOST, host);
     }
-    for_endpoint(&mut headers, &destination.endpoint);
+    apply_endpoint_headers(&mut headers, &destination.endpoint);
     Ok(RequestParts {
         method,
         uri,
@@ -432,15 +438,15 @@ fn build_head(
     })
 }
 
-/// Takes out of a request's fields what is not for the endpoint, and sets what is configured for it.
-pub(super) fn for_endpoint(headers: &mut Headers, endpoint: &CompiledEndpoint) {
+/// Removes the request headers that must not reach the endpoint, and sets its configured ones.
+pub(super) fn apply_endpoint_headers(headers: &mut Headers, endpoint: &CompiledEndpoint) {
     headers.discard(&CONTENT_LENGTH);
     headers.discard(&PROXY_AUTHENTICATE);
     headers.discard(&PROXY_AUTHORIZATION);
     if headers.find(&UPGRADE).is_none() {
         headers.discard(&TRAILER);
     }
-    if !endpoint.passed.accept_encoding {
+    if !endpoint.propagated.accept_encoding {
         headers.discard(&ACCEPT_ENCODING);
     }
     for (name, value) in &endpoint.headers {
@@ -449,29 +455,29 @@ pub(super) fn for_endpoint(headers: &mut Headers, endpoint: &CompiledEndpoint) {
 }
 
 fn build_body(exchange: &Exchange, streamed: &mut Body) -> Body {
-    let facts = &exchange.request;
-    match facts.content.bytes() {
+    let info = &exchange.request;
+    match info.content.bytes() {
         Some(content) => Body::full(content.clone()),
-        None => limited(std::mem::take(streamed), facts.body_limit.as_deref()),
+        None => limited(std::mem::take(streamed), info.body_limit.as_deref()),
     }
 }
 
-/// Holds a streaming body to the limit that a policy set.
+/// Applies a policy's size limit to a streaming body.
 fn limited(body: Body, limit: Option<&BodyLimit>) -> Body {
     match limit {
         Some(limit) if !body.is_end_stream() => Body::stream(Limited {
             body,
-            left: limit.bytes_max,
+            remaining: limit.bytes_max,
             bytes_max: limit.bytes_max,
         }),
         _ => body,
     }
 }
 
-/// A body that fails when it turns out longer than it may be.
+/// A body that fails when it exceeds its size limit.
 struct Limited {
     body: Body,
-    left: u64,
+    remaining: u64,
     bytes_max: u64,
 }
 
@@ -486,11 +492,11 @@ impl http_body::Body for Limited {
         let frame = std::task::ready!(Pin::new(&mut self.body).poll_frame(cx));
         if let Some(Ok(frame)) = &frame {
             let length = frame.data_ref().map_or(0, Bytes::len) as u64;
-            let Some(left) = self.left.checked_sub(length) else {
+            let Some(remaining) = self.remaining.checked_sub(length) else {
                 let bytes_max = self.bytes_max;
                 return Poll::Ready(Some(Err(BodyError::TooLarge { bytes_max })));
             };
-            self.left = left;
+            self.remaining = remaining;
         }
         Poll::Ready(frame)
     }
@@ -531,10 +537,10 @@ fn text_of(value: &Value) -> Option<Text> {
     value.to_text()
 }
 
-/// The failure of a request whose target no URL can say.
-pub(super) fn unwritable_uri() -> Box<Failure> {
+/// The failure of a request whose target is not a valid URL.
+pub(super) fn invalid_uri() -> Box<Failure> {
     let failure = Failure::new(StatusCode::BAD_REQUEST);
-    Box::new(failure.with_cause("the endpoint's URL cannot be written"))
+    Box::new(failure.with_cause("cannot build a valid URL for the endpoint"))
 }
 
 /// The failure of a request whose response did not begin in time.
@@ -548,12 +554,12 @@ pub(super) fn no_endpoint() -> Box<Failure> {
     Box::new(failure.with_key("NO_ENDPOINT_FOUND"))
 }
 
-/// The failure of an endpoint that cannot be reached or broke off.
+/// The failure of an endpoint that is unreachable or disconnected.
 pub(super) fn connection_error() -> Failure {
     Failure::new(StatusCode::BAD_GATEWAY).with_key("GATEWAY_CLIENT_CONNECTION_ERROR")
 }
 
-/// The failure of a request body longer than it may be: what the policy that set the limit says.
+/// The failure of an oversized request body, as defined by the policy that set the limit.
 fn too_large(limit: Option<&BodyLimit>) -> Failure {
     limit.map_or_else(
         || Failure::new(StatusCode::PAYLOAD_TOO_LARGE),
@@ -561,10 +567,10 @@ fn too_large(limit: Option<&BodyLimit>) -> Failure {
     )
 }
 
-/// The failure of a request whose body does not arrive whole; `limit` is the one that a policy set for it.
+/// The failure of a request whose body cannot be read; `limit` is the size limit that a policy set.
 ///
-/// The status is one of clients, by which policies tell that the endpoint is not at fault.
-fn unreadable(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
+/// The status is 4xx, so that policies do not attribute it to the endpoint.
+fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
     match error {
         BodyError::TooLarge { .. } => too_large(limit),
         BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
@@ -576,10 +582,11 @@ fn unreadable(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
     }
 }
 
-/// What the client is told of a failed call; `limit` is the one that a policy set for the request's body.
+/// Maps a failed call to the failure that the client sees; `limit` is the body size limit that a
+/// policy set.
 pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
     let failure = match &error {
-        UpstreamError::RequestBody(error) => unreadable(error, limit),
+        UpstreamError::RequestBody(error) => body_failure(error, limit),
         error if error.is_timeout() => {
             Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT")
         }

@@ -5,37 +5,37 @@ use std::{net::IpAddr, sync::Arc};
 use aws_lc_rs::digest;
 use http::{HeaderName, HeaderValue};
 use tidegate_edge_core::plan::anonymous_subscription;
-use tidegate_policy::SubscriptionFacts;
+use tidegate_policy::SubscriptionInfo;
 
 /// Carries the identifier in both directions.
 pub(super) static CLIENT_IDENTIFIER: HeaderName =
     HeaderName::from_static("x-gravitee-client-identifier");
 
-/// Places of the cache; a power of two.
-const PLACES: usize = 256;
+/// Number of cache slots; a power of two.
+const SLOTS: usize = 256;
 
 const HEX: &[u8; 16] = b"0123456789abcdef";
 
-/// What is made of the address of a client that does not identify itself.
+/// The identity of an anonymous client, derived from its address.
 #[derive(Debug, Clone)]
 pub(super) struct AnonymousClient {
     /// The SHA-256 of the address in hexadecimal.
     pub(super) identifier: HeaderValue,
     /// The subscription it counts as.
-    pub(super) subscription: Arc<SubscriptionFacts>,
+    pub(super) subscription: Arc<SubscriptionInfo>,
 }
 
-/// The last anonymous clients, so that a busy one costs one comparison.
+/// Cache of recent anonymous clients, so that a busy one costs one comparison.
 #[derive(Debug)]
 pub(super) struct AnonymousClients {
-    places: Box<[Option<(IpAddr, AnonymousClient)>]>,
+    slots: Box<[Option<(IpAddr, AnonymousClient)>]>,
     hasher: ahash::RandomState,
 }
 
 impl Default for AnonymousClients {
     fn default() -> Self {
         Self {
-            places: vec![None; PLACES].into(),
+            slots: vec![None; SLOTS].into(),
             hasher: ahash::RandomState::new(),
         }
     }
@@ -43,13 +43,13 @@ impl Default for AnonymousClients {
 
 impl AnonymousClients {
     /// The client of an address.
-    pub(super) fn of_address(&mut self, address: IpAddr) -> &AnonymousClient {
+    pub(super) fn get(&mut self, address: IpAddr) -> &AnonymousClient {
         let hash = usize::try_from(self.hasher.hash_one(address) & 0xffff).unwrap_or(0);
-        let place = &mut self.places[hash % PLACES];
-        if place.as_ref().is_some_and(|(known, _)| *known != address) {
-            *place = None;
+        let slot = &mut self.slots[hash % SLOTS];
+        if slot.as_ref().is_some_and(|(cached, _)| *cached != address) {
+            *slot = None;
         }
-        &place
+        &slot
             .get_or_insert_with(|| (address, AnonymousClient::new(address)))
             .1
     }
@@ -71,21 +71,21 @@ impl AnonymousClient {
     }
 }
 
-/// The internal identifier: the computed one, behind what the client gave itself.
+/// Returns the internal identifier: the client's own value, if any, followed by the computed one.
 pub(super) fn combined(
-    given: Option<HeaderValue>,
+    supplied: Option<HeaderValue>,
     computed: HeaderValue,
     transaction: &HeaderValue,
 ) -> HeaderValue {
-    let Some(given) = given.filter(|given| !given.is_empty()) else {
+    let Some(supplied) = supplied.filter(|supplied| !supplied.is_empty()) else {
         return computed;
     };
-    let is_ours = given.as_bytes().ends_with(computed.as_bytes())
-        || given.as_bytes().ends_with(transaction.as_bytes());
+    let is_ours = supplied.as_bytes().ends_with(computed.as_bytes())
+        || supplied.as_bytes().ends_with(transaction.as_bytes());
     if is_ours {
-        return given;
+        return supplied;
     }
-    let joined = [given.as_bytes(), b"-", computed.as_bytes()].concat();
+    let joined = [supplied.as_bytes(), b"-", computed.as_bytes()].concat();
     HeaderValue::from_bytes(&joined).unwrap_or(computed)
 }
 
@@ -98,24 +98,24 @@ mod tests {
         let mut identifiers = AnonymousClients::default();
         let address: IpAddr = "127.0.0.1".parse().unwrap();
         let expected = "12ca17b49af2289436f303e0166030a21e525d266e209267433801a8fd4071a0";
-        assert_eq!(identifiers.of_address(address).identifier, expected);
-        assert_eq!(identifiers.of_address(address).identifier, expected);
-        let other = identifiers.of_address("127.0.0.2".parse().unwrap()).clone();
+        assert_eq!(identifiers.get(address).identifier, expected);
+        assert_eq!(identifiers.get(address).identifier, expected);
+        let other = identifiers.get("127.0.0.2".parse().unwrap()).clone();
         assert_ne!(other.identifier, expected);
         assert_eq!(other.subscription.id.as_str(), "127.0.0.2");
     }
 
     #[test]
-    fn a_given_identifier_gets_the_computed_one_as_its_end() {
+    fn appends_computed_identifier_to_supplied() {
         let text = HeaderValue::from_static;
-        for (given, expected) in [
+        for (supplied, expected) in [
             (None, "sub"),
             (Some(text("")), "sub"),
             (Some(text("me")), "me-sub"),
             (Some(text("me-sub")), "me-sub"),
             (Some(text("me-tx")), "me-tx"),
         ] {
-            assert_eq!(combined(given, text("sub"), &text("tx")), expected);
+            assert_eq!(combined(supplied, text("sub"), &text("tx")), expected);
         }
     }
 }

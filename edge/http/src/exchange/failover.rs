@@ -10,9 +10,9 @@ use super::{
 };
 use crate::endpoint::{Endpoints, Failover};
 
-/// Attempts until an endpoint answers, each on the endpoint whose turn it is then.
+/// Retries until an endpoint responds, picking the next endpoint for each attempt.
 ///
-/// Every status is an answer; only connections that fail and silence are not.
+/// Any status counts as a response; only connection failures and timeouts are retried.
 pub(super) async fn call<'s>(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'s>,
@@ -20,11 +20,11 @@ pub(super) async fn call<'s>(
     endpoints: &'s Endpoints,
     failover: &Failover,
 ) -> Result<(), Box<Failure>> {
-    // What was sent must be there to be sent again. Read first: a slow client must not hold the one call that decides
-    // whether the circuit closes.
+    // Buffer the body so that it can be replayed. Do it first: a slow client must not hold the
+    // circuit's one trial call.
     let bytes_max = gateway.context.settings.content_bytes_max;
     transfer.read_request(exchange, bytes_max).await?;
-    let may_repeat = !failover.is_idempotent_only || method(exchange)?.is_idempotent();
+    let may_retry = !failover.is_idempotent_only || method(exchange)?.is_idempotent();
     let caller = caller(exchange, failover);
     let Some(permit) = failover.admit(&caller) else {
         return Err(exhausted("the circuit is open"));
@@ -40,14 +40,14 @@ pub(super) async fn call<'s>(
             Err(AttemptError::Request(failure)) => return Err(failure),
             Err(error) => error,
         };
-        let cause = described(&error);
+        let cause = describe(&error);
         tracing::debug!(
             tidegate.api.id = exchange.api.id.as_str(),
             cause,
             attempt = attempts,
             "attempt failed"
         );
-        if attempts >= failover.retries_max || !may_repeat && may_be_processed(&error) {
+        if attempts >= failover.retries_max || !may_retry && may_be_processed(&error) {
             permit.failed();
             return Err(exhausted(&cause));
         }
@@ -64,7 +64,7 @@ fn may_be_processed(error: &AttemptError) -> bool {
     }
 }
 
-/// Whose circuit guards the call: the subscription's, which for a client without one is its address.
+/// Returns the circuit key: the subscription, or the client's address if there is none.
 fn caller(exchange: &Exchange, failover: &Failover) -> String {
     if !failover.is_per_caller {
         return String::new();
@@ -75,12 +75,12 @@ fn caller(exchange: &Exchange, failover: &Failover) -> String {
     }
 }
 
-/// The reference answers 502 without key and body.
+/// Gravitee responds with 502 and no key or body.
 fn exhausted(cause: &str) -> Box<Failure> {
     Box::new(Failure::new(StatusCode::BAD_GATEWAY).with_cause(cause))
 }
 
-fn described(error: &AttemptError) -> String {
+fn describe(error: &AttemptError) -> String {
     match error {
         AttemptError::NoEndpoint => "no endpoint is alive".to_owned(),
         AttemptError::Request(_) => "the request cannot be sent".to_owned(),

@@ -10,31 +10,31 @@ use rand::rngs::SmallRng;
 use tidegate_edge_core::{access_log::AccessLog, clock::now_ms, outbound::WorkerLane};
 use tidegate_edge_transport::{
     message::{Request, RequestParts},
-    server::{ConnectionFacts, Handler, Refusal, Reply},
+    server::{ConnectionInfo, Handler, Rejection, Reply},
     upstream::UpstreamPools,
 };
 use tidegate_policies::access::mtls;
-use tidegate_policy::{Headers, NodeFacts as PolicyNode, Services};
+use tidegate_policy::{Headers, NodeInfo as PolicyNode, Services};
 
 use super::{
+    access_record::{self, PendingRecord, RequestSummary},
     client::AnonymousClients,
-    direct::Passage,
-    forwarded,
-    life::Life,
-    observed::{self, Account, Head},
+    fast_path::FastPath,
+    pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
+    transaction_ids,
     worker_snapshot::{Route, WorkerSnapshot},
 };
 use crate::{
-    Live, error_response,
+    LiveConfig, error_response,
     metrics::{ApiCounters, WorkerMetrics},
     request_id::RequestIds,
 };
 
-/// Answers the requests of one worker.
+/// Handles the requests of one worker.
 #[derive(Debug)]
 pub struct Gateway {
-    live: Arc<Live>,
+    live: Arc<LiveConfig>,
     current: RefCell<Rc<WorkerSnapshot>>,
     pub(super) pools: UpstreamPools,
     pub(super) ids: RefCell<RequestIds>,
@@ -52,8 +52,8 @@ pub(super) struct Context {
     pub(super) services: Services,
     pub(super) node: Arc<PolicyNode>,
     pub(super) settings: GatewaySettings,
-    /// The field in which a proxy passes the client's certificate on.
-    pub(super) certificate_field: Option<HeaderName>,
+    /// The header in which a proxy forwards the client's certificate.
+    pub(super) certificate_header: Option<HeaderName>,
 }
 
 /// When a request arrived.
@@ -69,12 +69,12 @@ impl Gateway {
     pub fn new(parts: GatewayParts<'_>) -> Self {
         parts.metrics.watch_runtime();
         let worker = parts.metrics.number();
-        let pools = UpstreamPools::counted(parts.workers, worker, parts.metrics.pools());
-        let certificate_field = parts.settings.services.policy_settings.expose();
-        let certificate_field = certificate_field.get(mtls::HEADER_SETTING);
+        let pools = UpstreamPools::with_metrics(parts.workers, worker, parts.metrics.pools());
+        let certificate_header = parts.settings.services.policy_settings.expose();
+        let certificate_header = certificate_header.get(mtls::HEADER_SETTING);
         let lane = WorkerLane::new(parts.settings.services.clone(), parts.workers);
         let context = Context {
-            certificate_field: certificate_field.and_then(|name| name.parse().ok()),
+            certificate_header: certificate_header.and_then(|name| name.parse().ok()),
             services: Services {
                 slow_lane: Some(Rc::new(lane)),
                 ..parts.settings.services.services(&pools)
@@ -108,53 +108,53 @@ impl Gateway {
         choose(self.ids.borrow_mut().generator())
     }
 
-    /// The address of the client of a request that came from `peer`. What is said of the client and not believed is taken
-    /// out of the request.
+    /// Returns the client address of a request from `peer`, and removes untrusted forwarded
+    /// headers.
     pub(super) fn client(&self, request: &mut Headers, peer: IpAddr) -> IpAddr {
         let forwarding = &self.context.settings.forwarding;
-        if let Some(certificate) = &self.context.certificate_field
-            && !forwarding.trusts(peer)
+        if let Some(certificate) = &self.context.certificate_header
+            && !forwarding.is_trusted_proxy(peer)
         {
             request.discard(certificate);
         }
         forwarding.client(request, peer)
     }
 
-    /// Begins to answer for an API.
+    /// Starts handling a request for an API.
     #[inline]
     fn begin<'a>(
         &'a self,
         snapshot: &'a WorkerSnapshot,
         route: &Route<'a>,
         request: Request,
-        connection: &ConnectionFacts,
-    ) -> Unanswered<'a> {
+        connection: &ConnectionInfo,
+    ) -> InFlight<'a> {
         let arrival = Arrival {
             instant: Instant::now(),
             timestamp_ms: now_ms(),
         };
         let is_recorded = route.served.api.analytics.is_enabled;
         let log = self.access_log.as_ref().filter(|_| is_recorded);
-        Unanswered {
+        InFlight {
             gateway: self,
             counters: snapshot.counters(route, &self.metrics),
             arrival,
-            head: log.map(|_| Head::of(&request.parts)),
-            life: Life::begin(self, route, request, connection, arrival),
-            is_answered: false,
+            head: log.map(|_| RequestSummary::of(&request.parts)),
+            pipeline: RequestPipeline::begin(self, route, request, connection, arrival),
+            has_responded: false,
         }
     }
 
-    fn not_found(&self, request: &RequestParts, connection: &ConnectionFacts) -> Reply {
+    fn not_found(&self, request: &RequestParts, connection: &ConnectionInfo) -> Reply {
         let arrival = Arrival {
             instant: Instant::now(),
             timestamp_ms: now_ms(),
         };
         let mut response = error_response::no_context_path(&request.headers);
         let headers = &mut response.headers;
-        let ids = forwarded::TransactionIds::of(&request.headers, &self.ids);
+        let ids = transaction_ids::TransactionIds::of(&request.headers, &self.ids);
         ids.write(headers);
-        self.metrics.answered(
+        self.metrics.record_response(
             &self.no_api,
             StatusCode::NOT_FOUND,
             arrival.instant.elapsed(),
@@ -162,123 +162,134 @@ impl Gateway {
         let reply = Reply::Response(Box::new(response));
         match &self.access_log {
             Some(log) => {
-                let head = Head::of(request);
+                let head = RequestSummary::of(request);
                 let record = head.unrouted(&ids, connection, &self.context.node, arrival);
                 let is_head = request.method == Method::HEAD;
-                let account = Account::logged(record, log, &self.metrics);
-                observed::close_when_sent(reply, account, is_head)
+                let pending = PendingRecord::logged(record, log, &self.metrics);
+                access_record::emit_when_sent(reply, pending, is_head)
             }
             None => reply,
         }
     }
 }
 
-/// A request without an answer yet. Whoever drops it takes the client's place, which has left.
-struct Unanswered<'a> {
+/// A request that has no response yet. Dropping it records a client disconnect.
+struct InFlight<'a> {
     gateway: &'a Gateway,
     counters: &'a ApiCounters,
     arrival: Arrival,
-    /// Present if the access log hears of the request.
-    head: Option<Head>,
-    life: Life<'a>,
-    is_answered: bool,
+    /// Present if the request may be written to the access log.
+    head: Option<RequestSummary>,
+    pipeline: RequestPipeline<'a>,
+    has_responded: bool,
 }
 
-impl Unanswered<'_> {
-    /// The answer: the fields that every one carries, then the accounts.
+impl InFlight<'_> {
+    /// Finalises the response: adds the common headers, then records metrics and the access-log
+    /// record.
     fn finish(&mut self, is_head: bool) -> Reply {
-        let mut reply = self.life.finish();
-        let account = self.account(status(&reply));
-        self.life.report_grpc_failure(&mut reply);
-        match account {
-            Some(account) => observed::close_when_sent(reply, account, is_head),
+        let mut reply = self.pipeline.finish();
+        let pending = self.record_completion(status(&reply));
+        self.pipeline.report_grpc_failure(&mut reply);
+        match pending {
+            Some(pending) => access_record::emit_when_sent(reply, pending, is_head),
             None => reply,
         }
     }
 
-    /// Whether the request is one of those that the log wants: errors, also those that policies let pass, messages that the
-    /// API logs, and a share of the rest.
+    /// Whether to log the request: errors (including those that policies allowed), requests with
+    /// message logging, and a sample of the rest.
     fn is_logged(&self, log: &AccessLog, status: StatusCode) -> bool {
-        let is_remarkable = status.is_client_error()
+        let is_notable = status.is_client_error()
             || status.is_server_error()
-            || self.life.error.is_some()
-            || !self.life.faults().is_empty()
-            || self.life.transfer.capture.is_some();
-        is_remarkable || self.gateway.random(|random| log.share().takes(random))
+            || self.pipeline.error.is_some()
+            || !self.pipeline.tolerated_errors().is_empty()
+            || self.pipeline.transfer.capture.is_some();
+        is_notable
+            || self
+                .gateway
+                .random(|random| log.sample_rate().samples(random))
     }
 
-    /// Counts the request once, and makes its record if one is wanted.
-    fn account(&mut self, status: StatusCode) -> Option<Account> {
-        self.is_answered = true;
+    /// Records the request's metrics, once, and builds its access-log record if one is needed.
+    fn record_completion(&mut self, status: StatusCode) -> Option<PendingRecord> {
+        self.has_responded = true;
         let duration = self.arrival.instant.elapsed();
         let gateway = self.gateway;
-        gateway.metrics.answered(self.counters, status, duration);
-        let failed_conditions = self.life.exchange.take_failed_conditions();
+        gateway
+            .metrics
+            .record_response(self.counters, status, duration);
+        let failed_conditions = self.pipeline.exchange.take_failed_conditions();
         if let Some(failed) = &failed_conditions {
             self.counters.conditions_failed(failed.count);
         }
-        if let Some(plan) = self.life.plan {
+        if let Some(plan) = self.pipeline.plan {
             let worker = gateway.metrics.number();
             plan.traffic.count(worker, Some(status), duration);
         }
         let log = gateway.access_log.as_ref();
         let log = log.filter(|log| self.head.is_some() && self.is_logged(log, status));
-        // Policies that report hear of the request whether or not there is a log.
-        if log.is_none() && !self.life.is_reported() {
+        // Reporting policies receive the record even without an access log.
+        if log.is_none() && !self.pipeline.is_reported() {
             return None;
         }
         let head = self.head.take();
-        let head = head.unwrap_or_else(|| Head::of_exchange(&self.life.exchange));
-        let mut record = head.record(&self.life, status, self.arrival);
+        let head = head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
+        let mut record = head.record(&self.pipeline, status, self.arrival);
         if let Some(failed) = failed_conditions {
             record.set_failed_conditions(&failed);
         }
         let (metrics, services) = (&gateway.metrics, &gateway.context.services);
-        let life = &mut self.life;
-        Some(Account::of_exchange(record, life, log, metrics, services))
+        let pipeline = &mut self.pipeline;
+        Some(PendingRecord::from_exchange(
+            record, pipeline, log, metrics, services,
+        ))
     }
 }
 
-impl Drop for Unanswered<'_> {
+impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        if self.is_answered {
+        if self.has_responded {
             return;
         }
-        if let Some(account) = self.account(client_closed_request()) {
-            observed::close_abandoned(account);
+        if let Some(pending) = self.record_completion(client_closed_request()) {
+            access_record::emit_abandoned(pending);
         }
     }
 }
 
-/// The status in accounts of a request whose client did not wait for the answer; nobody receives it.
+/// The status recorded for a request whose client disconnected before the response. It is never
+/// sent.
 pub(super) fn client_closed_request() -> StatusCode {
     StatusCode::from_u16(499).unwrap_or(StatusCode::BAD_REQUEST)
 }
 
 impl Handler for Gateway {
-    async fn handle(&self, request: Request, connection: &Rc<ConnectionFacts>) -> Reply {
+    async fn handle(&self, request: Request, connection: &Rc<ConnectionInfo>) -> Reply {
         let snapshot = self.current();
         let Some(route) = snapshot.route(&request.parts, connection.server_id) else {
             return self.not_found(&request.parts, connection);
         };
-        if let Some(passage) = Passage::begin(self, &snapshot, &route, &request.parts, connection) {
-            return passage.run(request, connection).await;
+        if let Some(fast_path) =
+            FastPath::begin(self, &snapshot, &route, &request.parts, connection)
+        {
+            return fast_path.run(request, connection).await;
         }
         let is_head = request.parts.method == Method::HEAD;
-        let mut unanswered = self.begin(&snapshot, &route, request, connection);
-        let lived = {
-            // Pinned where it is made: it is large.
-            let running = pin!(unanswered.life.run(self));
+        let mut in_flight = self.begin(&snapshot, &route, request, connection);
+        let result = {
+            // Pinned in place because the future is large.
+            let running = pin!(in_flight.pipeline.run(self));
             AssertUnwindSafe(running).catch_unwind().await
         };
-        if lived.is_err() {
-            unanswered.life.abandon();
+        if result.is_err() {
+            in_flight.pipeline.handle_panic();
         }
-        unanswered.finish(is_head)
+        in_flight.finish(is_head)
     }
 
-    fn refused(&self, reason: Refusal) {
-        self.metrics.refused(reason);
+    fn rejected(&self, reason: Rejection) {
+        self.metrics.rejected(reason);
     }
 
     fn connection_changed(&self, opened: bool) {

@@ -3,11 +3,11 @@
 use http::StatusCode;
 use tidegate_edge_transport::server::Reply;
 
-use super::life::Life;
+use super::pipeline::RequestPipeline;
 
-impl Life<'_> {
-    /// Gives a gRPC client the gateway's failure as a `grpc-status`. Call it after the request is counted: metrics and
-    /// logs keep the HTTP status.
+impl RequestPipeline<'_> {
+    /// Reports the gateway's failure to a gRPC client as a `grpc-status`. Call it after the request
+    /// is counted: metrics and logs keep the HTTP status.
     #[inline]
     pub(super) fn report_grpc_failure(&self, reply: &mut Reply) {
         let (Some(grpc), Reply::Response(response)) = (self.grpc, reply) else {

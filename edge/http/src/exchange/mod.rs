@@ -1,23 +1,23 @@
-//! The life of one request on one worker.
+//! Request handling on one worker.
 
+mod access_record;
 mod call;
 mod client;
-mod coded;
-mod direct;
+mod content_coding;
 mod failover;
-mod forwarded;
+mod fast_path;
 mod gateway;
 mod grpc_failure;
-mod life;
-mod observed;
+mod pipeline;
 mod platform;
-mod redirected;
+mod redirect;
 mod settings;
 mod timeout;
 mod traced;
+mod transaction_ids;
 mod worker_snapshot;
 
-pub(crate) use self::traced::Ended;
+pub(crate) use self::traced::TraceOutcome;
 pub use self::{
     gateway::Gateway,
     settings::{GatewayParts, GatewaySettings},

@@ -8,13 +8,13 @@ use tidegate_policy::Failure;
 
 use super::{
     Gateway,
-    life::{Interruption, Life},
-    timeout::{Elapsed, within},
+    pipeline::{Interruption, RequestPipeline},
+    timeout::{Elapsed, with_timeout},
 };
 
-impl Life<'_> {
-    /// 1: runs the request steps of the organisation's flows. All are chosen first: they run on the response even if one of
-    /// them ends the request.
+impl RequestPipeline<'_> {
+    /// 1: runs the request steps of the organisation's flows. All are selected first: they run on
+    /// the response even if one of them interrupts the request.
     pub(super) async fn enter_platform(&mut self, gateway: &Gateway) -> Result<(), Interruption> {
         let flows = self.snapshot.platform();
         let context = &gateway.context;
@@ -23,36 +23,36 @@ impl Life<'_> {
         self.enter_chosen(context, flows, &chosen).await
     }
 
-    /// 12: runs the response steps of the organisation's flows, on errors too. A failure here is a bare 500: nothing
-    /// is left that could describe it.
+    /// 12: runs the response steps of the organisation's flows, also on errors. A failure here is a
+    /// bare 500, since no later stage can render it.
     pub(super) async fn leave_platform(&mut self, gateway: &Gateway) {
-        self.mark_response();
+        self.add_common_headers();
         let selection = std::mem::take(&mut self.platform);
         let limit = gateway.context.settings.request_timeout;
-        let left = {
+        let result = {
             let flows = self.snapshot.platform();
             let running = pin!(self.leave_flows(&gateway.context, flows, &selection));
-            within(limit, running).await
+            with_timeout(limit, running).await
         };
-        match left {
+        match result {
             Ok(Ok(())) => {}
-            Ok(Err(Interruption::Answered(response))) => {
+            Ok(Err(Interruption::Responded(response))) => {
                 self.exchange.response.status = response.status;
                 self.exchange.response.headers = response.headers.into();
                 self.replace_body(Body::full(response.body));
             }
-            Ok(Err(Interruption::Failed(failure))) => self.end_bare(failure),
+            Ok(Err(Interruption::Failed(failure))) => self.set_bare_error(failure),
             Err(Elapsed) => {
                 let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT);
-                self.end_bare(Box::new(failure.with_key("REQUEST_TIMEOUT")));
+                self.set_bare_error(Box::new(failure.with_key("REQUEST_TIMEOUT")));
             }
         }
     }
 
-    fn end_bare(&mut self, failure: Box<Failure>) {
+    fn set_bare_error(&mut self, failure: Box<Failure>) {
         self.exchange.response.status = StatusCode::INTERNAL_SERVER_ERROR;
         self.exchange.response.headers = http::HeaderMap::new().into();
-        self.is_marked = false;
+        self.has_common_headers = false;
         self.replace_body(Body::Empty);
         self.error = Some(failure);
     }

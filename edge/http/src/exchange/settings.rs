@@ -2,18 +2,18 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tidegate_edge_core::{access_log::AccessLog, compile::NodeFacts, outbound::ServiceSettings};
+use tidegate_edge_core::{access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings};
 
-use crate::{Live, forwarding::Forwarding, metrics::WorkerMetrics};
+use crate::{LiveConfig, forwarded_headers::Forwarding, metrics::WorkerMetrics};
 
-/// What holds for all requests of a worker.
+/// Settings for all requests of a worker.
 #[derive(Debug, Clone)]
 pub struct GatewaySettings {
     /// Time from arrival to the response head; `None` for no limit.
     pub request_timeout: Option<Duration>,
     /// Largest body kept in memory for a step that reads or changes it.
     pub content_bytes_max: u64,
-    /// What is believed and told of clients behind proxies.
+    /// Which forwarded headers are trusted and sent.
     pub forwarding: Forwarding,
     /// What policies may use.
     pub services: ServiceSettings,
@@ -22,7 +22,7 @@ pub struct GatewaySettings {
 impl Default for GatewaySettings {
     fn default() -> Self {
         Self {
-            // The reference's default for v4 APIs.
+            // Gravitee's default for v4 APIs.
             request_timeout: Some(Duration::from_millis(30_000)),
             // A worker holds hundreds of requests at once: this keeps the worst case in gigabytes.
             content_bytes_max: 10 * 1024 * 1024,
@@ -32,17 +32,17 @@ impl Default for GatewaySettings {
     }
 }
 
-/// What a worker's gateway is made of.
+/// Dependencies of a worker's gateway.
 #[derive(Debug)]
 pub struct GatewayParts<'a> {
-    /// Where the active configuration is found.
-    pub live: Arc<Live>,
+    /// The active configuration.
+    pub live: Arc<LiveConfig>,
     /// The worker's counters.
     pub metrics: Arc<WorkerMetrics>,
-    /// Where records go, if anywhere.
+    /// The access log, if enabled.
     pub access_log: Option<AccessLog>,
     /// The edge.
-    pub node: &'a NodeFacts,
+    pub node: &'a NodeInfo,
     /// Limits.
     pub settings: GatewaySettings,
     /// Number of workers, which share an endpoint's connections.

@@ -1,4 +1,4 @@
-//! A time limit for a future, on the worker's coarse timers.
+//! Timeout for a future, on the worker's coarse timers.
 
 use std::{
     future::{Future, poll_fn},
@@ -9,19 +9,19 @@ use std::{
 
 use tidegate_edge_transport::timers::Deadline;
 
-/// The limit passed before the future was done.
+/// The timeout expired.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Elapsed;
 
 /// Runs `future` for at most `limit`, give or take a tick of the timers.
-pub(super) async fn within<F: Future>(
+pub(super) async fn with_timeout<F: Future>(
     limit: Option<Duration>,
     mut future: Pin<&mut F>,
 ) -> Result<F::Output, Elapsed> {
     let Some(limit) = limit else {
         return Ok(future.await);
     };
-    // Made when the future first has to wait: many answers need no timer at all.
+    // Created on the first `Pending`: many responses need no timer at all.
     let mut deadline = None;
     poll_fn(|cx| match future.as_mut().poll(cx) {
         Poll::Ready(output) => Poll::Ready(Ok(output)),

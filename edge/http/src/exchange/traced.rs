@@ -1,5 +1,5 @@
-//! The life of a traced request: the same as any other's, but nobody counts, logs or reports it, and what the exchange
-//! knows at its end is kept.
+//! Runs a traced request. It is handled like any other, but is not counted, logged or reported, and
+//! the final state of its exchange is kept.
 
 use std::{panic::AssertUnwindSafe, pin::pin, sync::Arc, time::Duration};
 
@@ -8,21 +8,21 @@ use http::HeaderName;
 use tidegate_edge_core::{access_log::ExchangeLog, clock::now_ms};
 use tidegate_edge_transport::{
     message::Request,
-    server::{ConnectionFacts, Reply},
+    server::{ConnectionInfo, Reply},
 };
 use tidegate_policy::{Failure, LogMask};
 use tokio::time::{Instant as Deadline, timeout_at};
 
-use super::{Gateway, call::Called, gateway::Arrival, life::Life};
+use super::{Gateway, call::EndpointCall, gateway::Arrival, pipeline::RequestPipeline};
 use crate::analytics::Capture;
 
-/// Longest response that is read to its end; what is shown of it is less.
+/// Maximum response size that is read; less is shown.
 const RESPONSE_BYTES_MAX: u64 = 8 * 1024 * 1024;
 
-/// What an exchange knew at its end.
+/// The final state of a traced exchange.
 #[derive(Debug)]
-pub(crate) struct Ended {
-    /// The chosen plan, even if its own check refused the request.
+pub(crate) struct TraceOutcome {
+    /// The selected plan, even if its own check rejected the request.
     pub(crate) plan: Option<String>,
     /// Why the response is an error of the edge.
     pub(crate) failure: Option<Box<Failure>>,
@@ -39,44 +39,49 @@ pub(crate) struct Ended {
 }
 
 impl Gateway {
-    /// Answers one request and reads the answer itself, until `deadline`. `None` if no API has its host and path.
+    /// Handles one request and reads its response, until `deadline`. Returns `None` if no API
+    /// matches its host and path.
     ///
-    /// Header fields called `hidden` carry credentials of the API.
+    /// The `redacted` headers carry the API's credentials.
     pub(crate) async fn trace(
         &self,
         request: Request,
-        connection: &ConnectionFacts,
-        hidden: Arc<[HeaderName]>,
+        connection: &ConnectionInfo,
+        redacted: Arc<[HeaderName]>,
         deadline: Deadline,
-    ) -> Option<Ended> {
+    ) -> Option<TraceOutcome> {
         let snapshot = self.current();
         let route = snapshot.route(&request.parts, connection.server_id)?;
         let arrival = Arrival {
             instant: std::time::Instant::now(),
             timestamp_ms: now_ms(),
         };
-        let mut life = Life::begin(self, &route, request, connection, arrival);
-        life.transfer.capture = Some(Box::new(Capture::whole(hidden)));
-        let lived = {
-            let running = pin!(life.run(self));
+        let mut pipeline = RequestPipeline::begin(self, &route, request, connection, arrival);
+        pipeline.transfer.capture = Some(Box::new(Capture::full(redacted)));
+        let result = {
+            let running = pin!(pipeline.run(self));
             timeout_at(deadline, AssertUnwindSafe(running).catch_unwind()).await
         };
-        let is_in_time = match lived {
+        let is_in_time = match result {
             Err(_elapsed) => false,
-            Ok(lived) => {
-                if lived.is_err() {
-                    life.abandon();
+            Ok(result) => {
+                if result.is_err() {
+                    pipeline.handle_panic();
                 }
-                read(life.finish(), deadline).await
+                read(pipeline.finish(), deadline).await
             }
         };
-        let masks = life.exchange.reporting.take();
+        let masks = pipeline.exchange.reporting.take();
         let masks = masks.map(|reporting| reporting.masks).unwrap_or_default();
-        let capture = life.transfer.capture.take();
-        Some(Ended {
-            plan: life.exchange.plan.as_ref().map(|plan| plan.id.to_string()),
-            failure: life.error.take(),
-            called: life.transfer.called.as_ref().map(called),
+        let capture = pipeline.transfer.capture.take();
+        Some(TraceOutcome {
+            plan: pipeline
+                .exchange
+                .plan
+                .as_ref()
+                .map(|plan| plan.id.to_string()),
+            failure: pipeline.error.take(),
+            called: pipeline.transfer.called.as_ref().map(called),
             log: capture.map_or_else(ExchangeLog::default, |capture| capture.finish(&masks)),
             masks,
             duration: arrival.instant.elapsed(),
@@ -85,7 +90,7 @@ impl Gateway {
     }
 }
 
-/// Reads a response, which the capture watches, to its end; false if the time is over before.
+/// Reads a response to its end, so that the capture sees it; false if the deadline passes first.
 async fn read(reply: Reply, deadline: Deadline) -> bool {
     match reply {
         Reply::Response(response) => {
@@ -97,7 +102,7 @@ async fn read(reply: Reply, deadline: Deadline) -> bool {
     }
 }
 
-fn called(called: &Called<'_>) -> (String, Duration) {
+fn called(called: &EndpointCall<'_>) -> (String, Duration) {
     let target = called.destination.target();
     let scheme = if target.options().tls.is_some() {
         "https"

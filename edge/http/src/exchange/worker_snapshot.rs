@@ -4,15 +4,15 @@ use std::{cell::OnceCell, sync::Arc};
 
 use http::header::HOST;
 use tidegate_edge_transport::message::RequestParts;
-use tidegate_policy::{ApiFacts, other_readings};
+use tidegate_policy::{ApiInfo, alternative_interpretations};
 
 use crate::{
     compile::{CompiledSnapshot, ServedApi},
     metrics::{ApiCounters, WorkerMetrics},
 };
 
-/// The configuration with what the worker keeps for each API it has met: its counters and its own
-/// copies of shared facts.
+/// The configuration plus the worker's lazily created state for each API: its counters, and its own
+/// copies of shared metadata.
 #[derive(Debug, Default)]
 pub(super) struct WorkerSnapshot {
     snapshot: Option<Arc<CompiledSnapshot>>,
@@ -21,7 +21,7 @@ pub(super) struct WorkerSnapshot {
 
 #[derive(Debug)]
 struct WorkerApi {
-    facts: Arc<ApiFacts>,
+    info: Arc<ApiInfo>,
     context_paths: Box<[Arc<str>]>,
     counters: OnceCell<Arc<ApiCounters>>,
 }
@@ -31,17 +31,17 @@ struct WorkerApi {
 pub(super) struct Route<'s> {
     pub(super) served: &'s ServedApi,
     pub(super) snapshot: &'s CompiledSnapshot,
-    pub(super) facts: &'s Arc<ApiFacts>,
+    pub(super) info: &'s Arc<ApiInfo>,
     pub(super) context_path: &'s str,
-    mine: &'s WorkerApi,
+    local: &'s WorkerApi,
 }
 
 impl Route<'_> {
     /// The context path, shared by all exchanges of the worker.
     pub(super) fn shared_context_path(&self) -> Arc<str> {
-        let mut paths = self.mine.context_paths.iter();
-        let known = paths.find(|path| ***path == *self.context_path);
-        known.map_or_else(|| Arc::from(self.context_path), Arc::clone)
+        let mut paths = self.local.context_paths.iter();
+        let cached = paths.find(|path| ***path == *self.context_path);
+        cached.map_or_else(|| Arc::from(self.context_path), Arc::clone)
     }
 }
 
@@ -60,13 +60,13 @@ impl WorkerSnapshot {
         self.snapshot.as_ref()
     }
 
-    /// Finds the API for a request's host and path on the server that took its connection.
+    /// Finds the API for a request's host and path on the server that accepted its connection.
     ///
-    /// A path that belongs to another API in one of its readings has none: the endpoint of the one may serve the other's
-    /// paths, past the other's plan.
+    /// A path matches no API if another interpretation of it belongs to a different API: the first
+    /// API's endpoint might serve the other's paths, bypassing its plan.
     pub(super) fn route(&self, request: &RequestParts, server_id: &str) -> Option<Route<'_>> {
         let snapshot = self.snapshot.as_deref()?;
-        let router = snapshot.routers().of(server_id);
+        let router = snapshot.routers().for_server(server_id);
         let host = if router.has_hosts() {
             request.headers.find_text(&HOST)
         } else {
@@ -74,19 +74,19 @@ impl WorkerSnapshot {
         };
         let path = request.uri.path();
         let found = router.find(host, path)?;
-        for read in other_readings(path) {
+        for read in alternative_interpretations(path) {
             let other = router.find(host, &read);
             other.filter(|other| other.target == found.target)?;
         }
         let index = found.target as usize;
         let served = snapshot.apis().get(index)?;
-        let mine = self.apis.get(index)?.get_or_init(|| WorkerApi::new(served));
+        let local = self.apis.get(index)?.get_or_init(|| WorkerApi::new(served));
         Some(Route {
             served,
             snapshot,
-            facts: &mine.facts,
+            info: &local.info,
             context_path: found.context_path,
-            mine,
+            local,
         })
     }
 
@@ -96,7 +96,7 @@ impl WorkerSnapshot {
         route: &Route<'s>,
         metrics: &WorkerMetrics,
     ) -> &'s Arc<ApiCounters> {
-        route.mine.counters.get_or_init(|| {
+        route.local.counters.get_or_init(|| {
             metrics.api(&route.served.api.id, |id| {
                 self.snapshot
                     .as_ref()
@@ -114,7 +114,7 @@ impl WorkerApi {
             .iter()
             .map(|acceptor| Arc::from(acceptor.path.as_str()));
         Self {
-            facts: Arc::new(ApiFacts::clone(&served.facts)),
+            info: Arc::new(ApiInfo::clone(&served.info)),
             context_paths: paths.collect(),
             counters: OnceCell::new(),
         }

@@ -1,4 +1,4 @@
-//! Summing the workers up for a scrape.
+//! Sums the workers' counters for a scrape.
 
 use std::{collections::BTreeMap, fmt::Error, sync::Arc};
 
@@ -7,7 +7,7 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, NoLabelSet},
     metrics::MetricType,
 };
-use tidegate_edge_transport::tally::Tally;
+use tidegate_edge_transport::tally::LocalCounter;
 use tidegate_telemetry::names;
 use tokio::runtime::RuntimeMetrics;
 
@@ -25,7 +25,7 @@ impl Collector for Metrics {
         encode_failed_conditions(&mut encoder, &workers)?;
         encode_durations(&mut encoder, &workers)?;
         encode_connections(&mut encoder, &workers)?;
-        encode_refusals(&mut encoder, &workers)?;
+        encode_rejections(&mut encoder, &workers)?;
         encode_upstream_errors(&mut encoder, &workers)?;
         let dropped = total(&workers, |worker| &worker.access_log_dropped);
         let name = names::EDGE_ACCESS_LOG_DROPPED;
@@ -36,7 +36,7 @@ impl Collector for Metrics {
     }
 }
 
-fn total(workers: &[Arc<WorkerMetrics>], part: impl Fn(&WorkerMetrics) -> &Tally) -> u64 {
+fn total(workers: &[Arc<WorkerMetrics>], part: impl Fn(&WorkerMetrics) -> &LocalCounter) -> u64 {
     workers.iter().map(|worker| part(worker).get()).sum()
 }
 
@@ -48,14 +48,14 @@ fn encode_requests(
     for worker in workers {
         for (api, counters) in worker.apis.lock().iter() {
             let sum = sums.entry(api.clone()).or_default();
-            for (sum, tally) in sum.iter_mut().zip(&counters.requests) {
-                *sum += tally.get();
+            for (sum, counter) in sum.iter_mut().zip(&counters.requests) {
+                *sum += counter.get();
             }
         }
     }
     let mut family = encoder.encode_descriptor(
         names::EDGE_HTTP_REQUESTS,
-        "Requests answered, by API and status class",
+        "Completed requests, by API and status class",
         None,
         MetricType::Counter,
     )?;
@@ -134,7 +134,7 @@ fn encode_durations(
 }
 
 /// Connections that were opened, and those that were closed.
-type Side = fn(&WorkerMetrics) -> [&Tally; 2];
+type Side = fn(&WorkerMetrics) -> [&LocalCounter; 2];
 
 fn encode_connections(
     encoder: &mut DescriptorEncoder<'_>,
@@ -152,10 +152,10 @@ fn encode_connections(
             |worker| [&worker.pools.opened, &worker.pools.closed],
         ),
     ];
-    for (name, help, tallies) in sides {
+    for (name, help, counters) in sides {
         // Closed ones first: a connection that opens in between must not count as closed only.
-        let closed = total(workers, |worker| tallies(worker)[1]);
-        let opened = total(workers, |worker| tallies(worker)[0]);
+        let closed = total(workers, |worker| counters(worker)[1]);
+        let opened = total(workers, |worker| counters(worker)[0]);
         let open = i64::try_from(opened.saturating_sub(closed)).unwrap_or(i64::MAX);
         let mut gauge = encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
         gauge.encode_gauge(&open)?;
@@ -168,19 +168,19 @@ fn encode_connections(
     gauge.encode_gauge(&i64::try_from(tasks).unwrap_or(i64::MAX))
 }
 
-fn encode_refusals(
+fn encode_rejections(
     encoder: &mut DescriptorEncoder<'_>,
     workers: &[Arc<WorkerMetrics>],
 ) -> Result<(), Error> {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
     for worker in workers {
-        for (reason, count) in worker.refused.lock().iter() {
+        for (reason, count) in worker.rejected.lock().iter() {
             *sums.entry(reason).or_default() += count;
         }
     }
     let mut family = encoder.encode_descriptor(
         names::EDGE_HTTP_REJECTED,
-        "Requests refused before routing, by reason",
+        "Requests rejected before routing, by reason",
         None,
         MetricType::Counter,
     )?;

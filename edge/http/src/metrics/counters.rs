@@ -10,14 +10,14 @@ use http::StatusCode;
 use parking_lot::Mutex;
 use tidegate_edge_core::metrics::{APIS_COUNTED_MAX, OTHER_APIS};
 use tidegate_edge_transport::{
-    server::Refusal,
-    tally::Tally,
+    server::Rejection,
+    tally::LocalCounter,
     upstream::{PoolMetrics, UpstreamError},
 };
 use tidegate_model::ApiId;
 use tokio::runtime::RuntimeMetrics;
 
-/// The `api` label of requests that no API answers.
+/// The `api` label of requests that match no API.
 pub const NO_API: &str = "_none";
 
 /// Upper bounds of the duration buckets in microseconds: 0.5 ms to 30 s, the request timeout.
@@ -29,7 +29,7 @@ pub(super) const DURATION_BOUNDS_US: [u64; 14] = [
 /// Names of the status classes; the last is for statuses outside 100–599.
 pub(super) const STATUS_CLASSES: [&str; 6] = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
 
-/// All metrics of the edge. Register it as a collector; hand each worker a part of its own.
+/// All metrics of the edge. Register it as a collector; each worker records into its own part.
 #[derive(Debug, Clone, Default)]
 pub struct Metrics {
     pub(super) workers: Arc<Mutex<Vec<Arc<WorkerMetrics>>>>,
@@ -54,15 +54,15 @@ impl Metrics {
         worker
     }
 
-    /// Requests answered since the start, by all workers.
+    /// Returns the number of requests completed by all workers.
     #[must_use]
     pub fn requests_total(&self) -> u64 {
-        // Every answered request has one duration, so the buckets count them.
+        // Every completed request has one duration, so the buckets count them.
         let workers = self.workers.lock();
         workers
             .iter()
             .flat_map(|worker| &worker.durations.buckets)
-            .map(Tally::get)
+            .map(LocalCounter::get)
             .sum()
     }
 }
@@ -71,15 +71,15 @@ impl Metrics {
 #[derive(Debug, Default)]
 pub struct WorkerMetrics {
     number: usize,
-    /// Locked when an API is met for the first time after a change of configuration, and by scrapes.
+    /// Locked on an API's first request after a configuration change, and by scrapes.
     pub(super) apis: Mutex<HashMap<Box<str>, Arc<ApiCounters>>>,
     pub(super) durations: Durations,
-    pub(super) opened: Tally,
-    pub(super) closed: Tally,
-    pub(super) refused: Mutex<HashMap<&'static str, u64>>,
+    pub(super) opened: LocalCounter,
+    pub(super) closed: LocalCounter,
+    pub(super) rejected: Mutex<HashMap<&'static str, u64>>,
     pub(super) pools: Arc<PoolMetrics>,
-    pub(super) upstream_errors: [Tally; UPSTREAM_ERRORS.len()],
-    pub(super) access_log_dropped: Tally,
+    pub(super) upstream_errors: [LocalCounter; UPSTREAM_ERRORS.len()],
+    pub(super) access_log_dropped: LocalCounter,
     pub(super) runtime: OnceLock<RuntimeMetrics>,
 }
 
@@ -87,14 +87,14 @@ pub struct WorkerMetrics {
 #[derive(Debug, Default)]
 pub struct ApiCounters {
     /// Requests by status class.
-    pub(super) requests: [Tally; STATUS_CLASSES.len()],
-    pub(super) failed_conditions: Tally,
+    pub(super) requests: [LocalCounter; STATUS_CLASSES.len()],
+    pub(super) failed_conditions: LocalCounter,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Durations {
-    pub(super) buckets: [Tally; DURATION_BOUNDS_US.len() + 1],
-    pub(super) sum_us: Tally,
+    pub(super) buckets: [LocalCounter; DURATION_BOUNDS_US.len() + 1],
+    pub(super) sum_us: LocalCounter,
 }
 
 impl ApiCounters {
@@ -117,29 +117,30 @@ impl WorkerMetrics {
         }
     }
 
-    /// Which part of the whole this is, from 0.
+    /// Returns the worker's index.
     #[must_use]
     pub fn number(&self) -> usize {
         self.number
     }
 
-    /// The counters of an API; keep the result, the look-up takes a lock.
+    /// Returns the counters of an API. Cache the result: the lookup takes a lock.
     ///
-    /// `is_live` tells which APIs still exist: when all places are taken, those of others are freed.
+    /// `is_live` says which APIs still exist; the counters of the others are evicted when the table
+    /// is full.
     #[must_use]
     pub fn api(&self, id: &ApiId, is_live: impl Fn(&str) -> bool) -> Arc<ApiCounters> {
         self.counters(id.as_str(), is_live)
     }
 
-    /// The counters of requests that no API answers.
+    /// Returns the counters of requests that match no API.
     #[must_use]
     pub fn no_api(&self) -> Arc<ApiCounters> {
         let mut apis = self.apis.lock();
         Arc::clone(apis.entry(NO_API.into()).or_default())
     }
 
-    /// Counts one answered request, or one whose client left before its answer (status 499).
-    pub fn answered(&self, api: &ApiCounters, status: StatusCode, duration: Duration) {
+    /// Counts one completed request, or one whose client disconnected first (status 499).
+    pub fn record_response(&self, api: &ApiCounters, status: StatusCode, duration: Duration) {
         api.count(status);
         let micros = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
         let bucket = DURATION_BOUNDS_US.partition_point(|&bound| bound < micros);
@@ -152,9 +153,9 @@ impl WorkerMetrics {
         self.upstream_errors[upstream_error_index(error)].add(1);
     }
 
-    /// Counts a message or connection refused before it was routed.
-    pub fn refused(&self, reason: Refusal) {
-        *self.refused.lock().entry(reason.as_str()).or_default() += 1;
+    /// Counts a message or connection that was rejected before routing.
+    pub fn rejected(&self, reason: Rejection) {
+        *self.rejected.lock().entry(reason.as_str()).or_default() += 1;
     }
 
     /// Counts a connection that opened or closed.
@@ -167,15 +168,15 @@ impl WorkerMetrics {
         Arc::clone(&self.pools)
     }
 
-    /// Counts a record the access log had no room for.
+    /// Counts a record that the access log dropped.
     pub fn access_log_dropped(&self) {
         self.access_log_dropped.add(1);
     }
 
     fn counters(&self, id: &str, is_live: impl Fn(&str) -> bool) -> Arc<ApiCounters> {
         let mut apis = self.apis.lock();
-        if let Some(known) = apis.get(id) {
-            return Arc::clone(known);
+        if let Some(existing) = apis.get(id) {
+            return Arc::clone(existing);
         }
         if apis.len() >= APIS_COUNTED_MAX {
             apis.retain(|id, _| is_live(id) || matches!(&**id, OTHER_APIS | NO_API));

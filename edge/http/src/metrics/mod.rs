@@ -1,8 +1,8 @@
-//! Numbers about the traffic of one edge.
+//! Traffic metrics of one edge.
 //!
-//! Each worker counts into cells of its own, so that the request path touches no cache line another
-//! worker writes; a scrape sums the workers up. Labels come from the configuration or from closed
-//! sets, never from requests.
+//! Each worker has its own counters, so that the request path touches no cache line that another
+//! worker writes; a scrape sums them. Labels come from the configuration or from closed sets, never
+//! from requests.
 
 mod collect;
 mod counters;

@@ -5,7 +5,7 @@ use std::{io, time::Duration};
 use http::StatusCode;
 use prometheus_client::{encoding::text::encode, registry::Registry};
 use tidegate_edge_core::metrics::APIS_COUNTED_MAX;
-use tidegate_edge_transport::{server::Refusal, upstream::UpstreamError};
+use tidegate_edge_transport::{server::Rejection, upstream::UpstreamError};
 use tidegate_model::ApiId;
 
 use super::Metrics;
@@ -28,10 +28,10 @@ fn workers_are_summed_up() {
     for _ in 0..2 {
         let worker = metrics.worker();
         let api = worker.api(&id("a"), |_| true);
-        worker.answered(&api, StatusCode::OK, Duration::from_millis(2));
-        worker.answered(&api, StatusCode::BAD_GATEWAY, Duration::from_secs(60));
-        worker.answered(&worker.no_api(), StatusCode::NOT_FOUND, Duration::ZERO);
-        worker.refused(Refusal::Chunk);
+        worker.record_response(&api, StatusCode::OK, Duration::from_millis(2));
+        worker.record_response(&api, StatusCode::BAD_GATEWAY, Duration::from_secs(60));
+        worker.record_response(&worker.no_api(), StatusCode::NOT_FOUND, Duration::ZERO);
+        worker.rejected(Rejection::Chunk);
         worker.upstream_failed(&UpstreamError::Connect(
             io::ErrorKind::ConnectionRefused.into(),
         ));
@@ -58,17 +58,17 @@ fn workers_are_summed_up() {
 }
 
 #[test]
-fn apis_beyond_the_bound_share_one_label_and_dead_ones_make_room() {
+fn overflow_apis_share_label_and_removed_ones_are_evicted() {
     let metrics = Metrics::new();
     let worker = metrics.worker();
     let last = id(&format!("api-{}", APIS_COUNTED_MAX + 1));
     for number in 0..=APIS_COUNTED_MAX {
         let api = worker.api(&id(&format!("api-{number}")), |_| true);
-        worker.answered(&api, StatusCode::OK, Duration::ZERO);
+        worker.record_response(&api, StatusCode::OK, Duration::ZERO);
     }
     assert!(scrape(&metrics).contains(r#"{api="_other",status="2xx"} 1"#));
     let api = worker.api(&last, |_| false);
-    worker.answered(&api, StatusCode::OK, Duration::ZERO);
+    worker.record_response(&api, StatusCode::OK, Duration::ZERO);
     let text = scrape(&metrics);
     assert!(
         text.contains(&format!(r#"{{api="{last}",status="2xx"}} 1"#)),

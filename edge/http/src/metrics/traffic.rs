@@ -13,9 +13,9 @@ use tidegate_edge_core::{
 };
 use tidegate_telemetry::names;
 
-use crate::Live;
+use crate::LiveConfig;
 
-/// Plans, and endpoints, that are told apart; traffic of further ones is summed up as `_other`.
+/// Maximum series for plans, and for endpoints; further traffic is summed under `_other`.
 const SERIES_MAX: usize = 4096;
 
 const MICROS_PER_SECOND: f64 = 1_000_000.0;
@@ -23,7 +23,7 @@ const MICROS_PER_SECOND: f64 = 1_000_000.0;
 /// Reads the active configuration at every scrape.
 #[derive(Debug)]
 pub struct TrafficMetrics {
-    live: Arc<Live>,
+    live: Arc<LiveConfig>,
 }
 
 type Series<const LABELS: usize> = BTreeMap<[String; LABELS], Counts>;
@@ -31,7 +31,7 @@ type Series<const LABELS: usize> = BTreeMap<[String; LABELS], Counts>;
 impl TrafficMetrics {
     /// Makes a collector of what `live` holds.
     #[must_use]
-    pub fn new(live: Arc<Live>) -> Self {
+    pub fn new(live: Arc<LiveConfig>) -> Self {
         Self { live }
     }
 }
@@ -62,7 +62,7 @@ impl Collector for TrafficMetrics {
         for served in snapshot.apis() {
             let api = served.api.id.as_str();
             for plan in served.api.security.plans() {
-                let labels = [api, plan.facts.id.as_str()];
+                let labels = [api, plan.info.id.as_str()];
                 add(&mut plans, labels, plan.traffic.counts());
             }
             for group in served.api.endpoints.groups() {
@@ -76,14 +76,14 @@ impl Collector for TrafficMetrics {
         encode_outcomes(
             encoder,
             names::EDGE_PLAN_REQUESTS,
-            "Requests answered, by API, plan and status class",
+            "Completed requests, by API, plan and status class",
             ["api", "plan"],
             &plans,
         )?;
         encode_outcomes(
             encoder,
             names::EDGE_ENDPOINT_REQUESTS,
-            "Calls of endpoints, by API, group, endpoint and status class; none without an answer",
+            "Endpoint calls, by API, group, endpoint and status class; none if there was no response",
             ["api", "group", "endpoint"],
             &endpoints,
         )?;

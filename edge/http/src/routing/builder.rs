@@ -1,7 +1,7 @@
-//! From acceptors in any order to a [`Router`].
+//! Builds a [`Router`] from acceptors in any order.
 //!
-//! One changed path makes the whole router anew, so this is on the way of every such deployment: the acceptors are
-//! copied into one text and sorted there, without an allocation for each.
+//! One changed path rebuilds the whole router, so every such deployment waits for this: the
+//! acceptors are copied into one string and sorted there, without an allocation for each.
 
 use std::ops::Range;
 
@@ -10,13 +10,13 @@ use super::{Router, path_table::PathTable};
 /// An acceptor that two targets claim; the first keeps it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Duplicate {
-    /// Who came too late.
+    /// The target that claimed it later.
     pub loser: u32,
     /// Host of the acceptor, lower-case; empty for every host.
     pub host: String,
     /// Path of the acceptor, normalised.
     pub path: String,
-    /// Who holds it.
+    /// The target that keeps it.
     pub holder: u32,
 }
 
@@ -27,7 +27,7 @@ pub struct RouterBuilder {
     claims: Vec<Claim>,
 }
 
-/// An acceptor, by the places of its parts in the text.
+/// An acceptor, as ranges into the shared string.
 #[derive(Debug)]
 struct Claim {
     host: Range<usize>,
@@ -50,7 +50,7 @@ impl RouterBuilder {
         });
     }
 
-    /// Lays the tables out for lookup, and tells which acceptors were claimed by more than one target.
+    /// Builds the lookup tables, and returns the acceptors that more than one target claimed.
     #[must_use]
     pub fn build(self) -> (Router, Vec<Duplicate>) {
         let Self { text, mut claims } = self;
@@ -84,7 +84,7 @@ impl RouterBuilder {
     }
 }
 
-/// Gives a configured path its acceptor form: leading and trailing `/`, no repeated `/`.
+/// Normalises a configured path to its acceptor form: leading and trailing `/`, no repeated `/`.
 #[must_use]
 pub fn normalise(path: &str) -> String {
     let mut normalised = String::with_capacity(path.len() + 2);

@@ -1,4 +1,4 @@
-//! Which API answers a host and a path. Built once per configuration, read by every request.
+//! Routes a host and path to an API. Built once per configuration, read by every request.
 //!
 //! An acceptor is a path that ends in `/`, with or without a host. Acceptors of the request's host
 //! are tried before hostless ones; within a table the longest prefix wins. Paths compare as raw
@@ -15,5 +15,5 @@ mod tests;
 pub use self::{
     builder::{Duplicate, RouterBuilder, normalise},
     router::{Match, Router, path_info},
-    servers::{Bound, Routers, build},
+    servers::{BoundAcceptor, Routers, build},
 };

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use super::Match;
 
-/// Marks an entry with no shorter acceptor in front of it.
+/// Marks an entry that has no shorter acceptor as a prefix.
 const NO_PARENT: u32 = u32::MAX;
 
 /// Acceptor paths in byte order, in one allocation, each with a link to its longest proper prefix.
@@ -56,16 +56,16 @@ impl PathTable {
 
     /// Finds the longest acceptor that `path` starts with; `/a` also matches the acceptor `/a/`.
     pub(super) fn find(&self, path: &str) -> Option<Match<'_>> {
-        // Every acceptor ends in a slash, so it is a prefix of `path` or equal to it up to that
-        // slash exactly if it is a prefix of `path` with a slash behind it.
-        let wanted = Wanted::new(path);
+        // Every acceptor ends in a slash, so it matches `path` exactly if it is a prefix of `path`
+        // with a slash appended.
+        let key = LookupPath::new(path);
         let after = self
             .entries
-            .partition_point(|entry| wanted.compare(self.path(*entry)) != Ordering::Greater);
-        // Whatever sorts between a prefix of `wanted` and `wanted` starts with that prefix, so the
-        // longest prefix is the predecessor or one of the acceptors in front of it.
+            .partition_point(|entry| key.compare(self.path(*entry)) != Ordering::Greater);
+        // Whatever sorts between a prefix of `key` and `key` starts with that prefix, so the
+        // longest prefix is the predecessor or one of its parents.
         let mut entry = *self.entries.get(after.checked_sub(1)?)?;
-        while !wanted.starts_with(self.path(entry)) {
+        while !key.starts_with(self.path(entry)) {
             entry = *self.entries.get(entry.parent as usize)?;
         }
         Some(Match {
@@ -84,13 +84,13 @@ impl PathTable {
     }
 }
 
-/// The request path with the slash it may lack, never written out.
-struct Wanted<'p> {
+/// The request path with a virtual trailing slash, without copying.
+struct LookupPath<'p> {
     path: &'p [u8],
     slash: &'static [u8],
 }
 
-impl<'p> Wanted<'p> {
+impl<'p> LookupPath<'p> {
     fn new(path: &'p str) -> Self {
         Self {
             path: path.as_bytes(),
@@ -98,7 +98,7 @@ impl<'p> Wanted<'p> {
         }
     }
 
-    /// How `other` sorts against the wanted path.
+    /// Compares `other` with the lookup path.
     fn compare(&self, other: &[u8]) -> Ordering {
         if other.len() <= self.path.len() {
             // The slash can only matter behind the end of `path`.
@@ -113,7 +113,7 @@ impl<'p> Wanted<'p> {
         head.cmp(self.path).then_with(|| tail.cmp(self.slash))
     }
 
-    /// Whether an acceptor is a prefix of the wanted path.
+    /// Whether an acceptor is a prefix of the lookup path.
     fn starts_with(&self, acceptor: &[u8]) -> bool {
         self.path.starts_with(acceptor) || acceptor.strip_suffix(self.slash) == Some(self.path)
     }

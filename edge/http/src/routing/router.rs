@@ -77,8 +77,8 @@ impl Router {
     }
 }
 
-/// The part of a raw path behind the context path, starting with `/`; empty if the client left out
-/// the context path's last slash.
+/// Returns the part of a raw path after the context path, starting with `/`; empty if the client
+/// omitted the context path's trailing slash.
 #[must_use]
 pub fn path_info<'p>(context_path: &str, path: &'p str) -> &'p str {
     path.get(context_path.len() - 1..).unwrap_or("")

@@ -4,28 +4,29 @@ use tidegate_edge_core::compile::SERVER_IDS;
 
 use super::{Duplicate, Router, RouterBuilder};
 
-/// The acceptors of one configuration, by the server that took the connection.
+/// The acceptors of one configuration, by the server that accepted the connection.
 ///
-/// As long as no listener names a server, which is usual, there is one router for all.
+/// If no listener names a server, which is usual, all share one router.
 #[derive(Debug, Default)]
 pub struct Routers {
     all: Router,
-    own: Box<[(&'static str, Router)]>,
+    per_server: Box<[(&'static str, Router)]>,
 }
 
 impl Routers {
     /// The router of a server.
     #[must_use]
-    pub fn of(&self, server_id: &str) -> &Router {
-        let mut own = self.own.iter();
-        own.find(|(id, _)| *id == server_id)
+    pub fn for_server(&self, server_id: &str) -> &Router {
+        let mut per_server = self.per_server.iter();
+        per_server
+            .find(|(id, _)| *id == server_id)
             .map_or(&self.all, |(_, router)| router)
     }
 }
 
 /// An acceptor to be routed to.
 #[derive(Debug, Clone, Copy)]
-pub struct Bound<'a> {
+pub struct BoundAcceptor<'a> {
     /// Host, or every one.
     pub host: Option<&'a str>,
     /// Path.
@@ -36,17 +37,17 @@ pub struct Bound<'a> {
     pub target: u32,
 }
 
-impl Bound<'_> {
+impl BoundAcceptor<'_> {
     fn is_on(&self, server_id: &str) -> bool {
         self.servers.is_empty() || self.servers.iter().any(|id| id == server_id)
     }
 }
 
-/// Builds the routers. Each conflict is told once, in the order of the targets that lost.
+/// Builds the routers. Each conflict is reported once, ordered by the losing target.
 #[must_use]
-pub fn build(acceptors: &[Bound<'_>]) -> (Routers, Vec<Duplicate>) {
+pub fn build(acceptors: &[BoundAcceptor<'_>]) -> (Routers, Vec<Duplicate>) {
     let mut duplicates = Vec::new();
-    let mut router = |is_here: &dyn Fn(&Bound<'_>) -> bool| {
+    let mut router = |is_here: &dyn Fn(&BoundAcceptor<'_>) -> bool| {
         let mut builder = RouterBuilder::default();
         for acceptor in acceptors.iter().filter(|acceptor| is_here(acceptor)) {
             builder.add(acceptor.host, acceptor.path, acceptor.target);
@@ -59,8 +60,8 @@ pub fn build(acceptors: &[Bound<'_>]) -> (Routers, Vec<Duplicate>) {
     if acceptors.iter().all(|one| one.servers.is_empty()) {
         routers.all = router(&|_| true);
     } else {
-        let own = SERVER_IDS.map(|id| (id, router(&|acceptor| acceptor.is_on(id))));
-        routers.own = own.into();
+        let per_server = SERVER_IDS.map(|id| (id, router(&|acceptor| acceptor.is_on(id))));
+        routers.per_server = per_server.into();
     }
     duplicates.sort_unstable();
     duplicates.dedup();
@@ -71,8 +72,8 @@ pub fn build(acceptors: &[Bound<'_>]) -> (Routers, Vec<Duplicate>) {
 mod tests {
     use super::*;
 
-    fn bound<'a>(path: &'a str, servers: &'a [String], target: u32) -> Bound<'a> {
-        Bound {
+    fn bound<'a>(path: &'a str, servers: &'a [String], target: u32) -> BoundAcceptor<'a> {
+        BoundAcceptor {
             host: None,
             path,
             servers,
@@ -98,7 +99,7 @@ mod tests {
             ("http", "/foreign/x", None),
             ("https", "/foreign/x", None),
         ] {
-            let found = routers.of(server).find(None, path);
+            let found = routers.for_server(server).find(None, path);
             assert_eq!(found.map(|found| found.target), expected, "{server} {path}");
         }
     }
@@ -120,7 +121,7 @@ mod tests {
         assert_eq!(lost, [(3, 2)], "told once");
         let target = |server| {
             routers
-                .of(server)
+                .for_server(server)
                 .find(None, "/a/x")
                 .map(|found| found.target)
         };

@@ -1,10 +1,10 @@
-//! Hides what proves who somebody is, wherever it went during the request.
+//! Redacts credentials from a trace, wherever they were copied during the request.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
 use http::header::AUTHORIZATION;
 use tidegate_edge_core::{
-    plan::KeyPlace,
+    plan::ApiKeyLocation,
     trace::{FailureTrace, StepOutcome},
 };
 use tidegate_edge_transport::message::RequestParts;
@@ -13,11 +13,11 @@ use tidegate_policy::LogMask;
 
 use super::{Trace, TracedMessage};
 
-/// What stands for a secret.
-const HIDDEN: &str = "*****";
+/// Replacement for a secret.
+const REDACTED: &str = "*****";
 
 /// Words in the names of headers, parameters and attributes whose values are secrets.
-const TELLING: [&str; 10] = [
+const SENSITIVE_WORDS: [&str; 10] = [
     "authorization",
     "cookie",
     "token",
@@ -30,7 +30,7 @@ const TELLING: [&str; 10] = [
     "credential",
 ];
 
-/// Shorter texts are no secrets, and would be found everywhere.
+/// Shorter strings are not treated as secrets, since they would match everywhere.
 const SECRET_BYTES_MIN: usize = 4;
 
 /// Longest text that is shown, in bytes; bodies may be longer.
@@ -53,22 +53,22 @@ impl fmt::Debug for Secrets {
 
 impl Secrets {
     /// The credentials of a request, and the properties of its API that are marked as secrets.
-    pub(super) fn of(request: &RequestParts, api: &ApiObject, keys: &[&KeyPlace]) -> Self {
+    pub(super) fn of(request: &RequestParts, api: &ApiObject, keys: &[&ApiKeyLocation]) -> Self {
         let mut secrets = Self::default();
         if let Some(credentials) = request.headers.find_text(&AUTHORIZATION) {
             let scheme_and_value = credentials.split_once(' ');
-            secrets.learn(scheme_and_value.map_or(credentials, |(_, value)| value.trim()));
+            secrets.add(scheme_and_value.map_or(credentials, |(_, value)| value.trim()));
         }
-        for place in keys {
-            let header = place.header();
+        for location in keys {
+            let header = location.header();
             if let Some(key) = header.and_then(|header| request.headers.find_text(header)) {
-                secrets.learn(key);
+                secrets.add(key);
             }
         }
         let query = request.uri.query().unwrap_or_default();
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
-            if is_telling(name) {
-                secrets.learn(value);
+            if is_sensitive(name) {
+                secrets.add(value);
             }
         }
         let definition = api.definition.parse();
@@ -81,24 +81,25 @@ impl Secrets {
             let has = |flag: &str| property.get(flag).and_then(serde_json::Value::as_bool);
             if has("encrypted") == Some(true) || has("encryptable") == Some(true) {
                 let value = property.get("value").and_then(serde_json::Value::as_str);
-                secrets.learn(value.unwrap_or_default());
+                secrets.add(value.unwrap_or_default());
             }
         }
-        // A secret that is part of another one must not leave the rest of that readable.
+        // Longest first: a secret contained in another must not leave the rest of that one
+        // readable.
         secrets
             .values
             .sort_by_key(|value| std::cmp::Reverse(value.len()));
         secrets
     }
 
-    fn learn(&mut self, value: &str) {
+    fn add(&mut self, value: &str) {
         if value.len() >= SECRET_BYTES_MIN {
             self.values.push(value.to_owned());
         }
     }
 
     /// Masks and shortens everything in `trace`. `masks` are those that policies put on logged bodies.
-    pub(super) fn hide_in(&self, trace: &mut Trace, masks: &[Arc<dyn LogMask>]) {
+    pub(super) fn redact(&self, trace: &mut Trace, masks: &[Arc<dyn LogMask>]) {
         for plan in &mut trace.plans {
             self.option(&mut plan.reason);
         }
@@ -124,7 +125,7 @@ impl Secrets {
                             self.text(text, BODY_BYTES_MAX);
                             continue;
                         }
-                        _ if is_telling(name) => HIDDEN.clone_into(text),
+                        _ if is_sensitive(name) => REDACTED.clone_into(text),
                         _ => {}
                     }
                     self.text(text, TEXT_BYTES_MAX);
@@ -154,8 +155,8 @@ impl Secrets {
 
     fn message(&self, message: &mut TracedMessage) {
         for (name, value) in &mut message.headers {
-            if is_telling(name) {
-                HIDDEN.clone_into(value);
+            if is_sensitive(name) {
+                REDACTED.clone_into(value);
             } else {
                 self.text(value, TEXT_BYTES_MAX);
             }
@@ -177,7 +178,7 @@ impl Secrets {
     fn text(&self, text: &mut String, bytes_max: usize) {
         for secret in &self.values {
             if text.contains(secret.as_str()) {
-                *text = text.replace(secret.as_str(), HIDDEN);
+                *text = text.replace(secret.as_str(), REDACTED);
             }
         }
         if let Cow::Owned(short) = shortened(text, bytes_max) {
@@ -186,18 +187,18 @@ impl Secrets {
     }
 }
 
-/// Whether the value of something called so is a secret.
-fn is_telling(name: &str) -> bool {
+/// Whether a name indicates a secret value.
+fn is_sensitive(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
-    TELLING.iter().any(|word| name.contains(word))
+    SENSITIVE_WORDS.iter().any(|word| name.contains(word))
 }
 
-/// A query without the values of parameters whose names say that they are secrets.
+/// Redacts the values of query parameters with sensitive names.
 fn query(text: &str) -> String {
     let parameters = text
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
-            Some((name, _)) if is_telling(name) => Cow::Owned(format!("{name}={HIDDEN}")),
+            Some((name, _)) if is_sensitive(name) => Cow::Owned(format!("{name}={REDACTED}")),
             _ => Cow::Borrowed(parameter),
         });
     parameters.collect::<Vec<_>>().join("&")

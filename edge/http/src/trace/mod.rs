@@ -1,11 +1,12 @@
-//! One request through an API that is compiled for it alone, with a record of what every part did.
+//! Debug tracing: runs one request through a specially compiled API and records what every part
+//! did.
 //!
 //! ```text
-//!  draft ──compile──▶ steps, flows and plans that tell a Recorder ──Gateway::trace──▶ Trace
+//!  draft ──compile──▶ steps, flows and plans that report to a Recorder ──Gateway::trace──▶ Trace
 //! ```
-//! The recording parts exist only in what is compiled here: the requests of clients meet none of them. A traced
-//! request has a thread, connections, counters of limits and caches in memory of its own. Endpoints, and what
-//! policies call, are the real ones.
+//! The instrumentation exists only in what is compiled here; client requests never run it. A traced
+//! request has its own thread, connections, rate-limit counters and in-memory caches. Endpoints,
+//! and the systems that policies call, are the real ones.
 
 mod mask;
 mod report;

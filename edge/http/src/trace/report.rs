@@ -4,30 +4,30 @@ use std::time::Duration;
 
 use tidegate_edge_core::trace::{FailureTrace, FlowTrace, StepTrace};
 
-/// What became of one request.
+/// The trace of one request.
 #[derive(Debug, Clone, Default)]
 pub struct Trace {
     /// The plans in the order in which they are tried.
     pub plans: Vec<PlanTrace>,
-    /// Flows that were looked at, chosen or not.
+    /// Flows that were evaluated, selected or not.
     pub flows: Vec<FlowTrace>,
     /// Steps in the order in which they began.
     pub steps: Vec<StepTrace>,
-    /// Steps that did not fit.
-    pub steps_left_out: usize,
+    /// Number of steps omitted because of size limits.
+    pub steps_omitted: usize,
     /// The call of the endpoint, if there was one.
     pub endpoint: Option<EndpointTrace>,
-    /// What the client would have got; `None` if nothing came in time.
+    /// The response the client would have received; `None` on timeout.
     pub response: Option<TracedMessage>,
     /// Why the response is an error of the edge, if it is one.
     pub failure: Option<FailureTrace>,
     /// From the request's arrival to the end of the response.
     pub duration: Duration,
-    /// Whether the time was over before the response was.
+    /// Whether the request timed out before the response was complete.
     pub is_timed_out: bool,
 }
 
-/// What the security chain thought of one plan.
+/// The security chain's decision about one plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlanTrace {
     /// Id of the plan.
@@ -62,10 +62,10 @@ pub struct EndpointAttempts {
     pub group: String,
     /// Its name.
     pub endpoint: String,
-    /// Calls that it answered.
-    pub answered: u64,
-    /// Calls that it did not.
-    pub unanswered: u64,
+    /// Calls that got a response.
+    pub responded: u64,
+    /// Calls that got none.
+    pub failed: u64,
 }
 
 /// A message as it passed.
@@ -75,8 +75,8 @@ pub struct TracedMessage {
     pub method: Option<String>,
     /// Status of a response.
     pub status: Option<u16>,
-    /// Fields by name.
+    /// Headers by name.
     pub headers: Vec<(String, String)>,
-    /// The beginning of the body if it is text.
+    /// The start of the body, if it is text.
     pub body: String,
 }

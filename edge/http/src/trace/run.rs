@@ -1,4 +1,4 @@
-//! Runs one request through a draft, on a worker that is made for it.
+//! Runs one request through a draft, on a dedicated worker.
 
 use std::{
     io,
@@ -11,15 +11,15 @@ use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Request, Uri, header::CONTENT_LENGTH};
 use tidegate_edge_core::{
     access_log::LoggedMessage,
-    compile::{NodeFacts, RefusedApi, SERVER_IDS},
+    compile::{ApiRejection, NodeInfo, SERVER_IDS},
     discovery::DiscoveredGroup,
     outbound::ServiceSettings,
-    plan::{KeyPlace, Security},
+    plan::{ApiKeyLocation, Security},
     trace::{Change, Recorder},
-    watch::Watched as _,
+    watch::WatchSource as _,
 };
 use tidegate_edge_transport::{
-    body::Body, h1, message::Request as Message, server::ConnectionFacts,
+    body::Body, h1, message::Request as Message, server::ConnectionInfo,
 };
 use tidegate_model::{ApiObject, SubscriptionObject};
 use tidegate_policy::LocalLimiter;
@@ -27,22 +27,22 @@ use tokio::time::Instant;
 
 use super::{EndpointAttempts, EndpointTrace, PlanTrace, Trace, TracedMessage, mask::Secrets};
 use crate::{
-    Gateway, GatewayParts, GatewaySettings, Live,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig,
     compile::{self, CompiledApi, CompiledSnapshot},
-    exchange::Ended,
+    exchange::TraceOutcome,
     metrics::Metrics,
 };
 
-/// Time that the sources of discovered endpoints have for their first answer.
-const DISCOVERY_MAX: Duration = Duration::from_secs(3);
+/// Timeout for the first result of each discovery source.
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Text of all changes together that is told.
+/// Maximum total size of the reported changes.
 const CHANGES_BYTES_MAX: usize = 1024 * 1024;
 
-/// How often it is looked whether they have.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// Poll interval while waiting for discovery.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// An API that is to be tried.
+/// An API to trace.
 #[derive(Debug)]
 pub struct Draft {
     /// The API as it would be deployed.
@@ -51,44 +51,45 @@ pub struct Draft {
     pub subscriptions: Vec<Arc<SubscriptionObject>>,
 }
 
-/// The edge that tries it.
+/// Settings of the edge that runs the trace.
 #[derive(Debug, Clone)]
 pub struct TraceSettings {
     /// The edge.
-    pub node: NodeFacts,
-    /// As for clients; limits are counted apart.
+    pub node: NodeInfo,
+    /// The same as for clients, except that rate limits are counted separately.
     pub gateway: GatewaySettings,
 }
 
-/// Why there is no trace.
+/// Why a request could not be traced.
 #[derive(Debug, thiserror::Error)]
 pub enum TraceError {
-    /// The edge would refuse the draft.
+    /// The edge would reject the draft.
     #[error(transparent)]
-    Refused(#[from] RefusedApi),
+    Rejected(#[from] ApiRejection),
     /// The request is for none of the draft's hosts and paths.
-    #[error("the request is for none of the API's paths: {0}")]
+    #[error("the request matches none of the API's paths: {0}")]
     NotFound(String),
     /// Clients would get 400 before any API sees the request.
-    #[error("the target has a segment that may lead elsewhere")]
+    #[error("the request path has a dot segment or an invalid escape")]
     Target,
-    /// The worker cannot be made.
-    #[error("no worker for the request")]
+    /// The worker cannot be created.
+    #[error("cannot start a worker for the request")]
     Worker(#[from] io::Error),
 }
 
-/// Compiles `draft` beside the `active` configuration and sends `request` through it, for at most `time_max`.
+/// Compiles `draft` against the `active` configuration and sends `request` through it, for at most
+/// `timeout`.
 ///
-/// `request` has its target in origin form, and `Host`. Blocks: call it on a thread of its own.
+/// `request` has its target in origin form, and `Host`. Blocks: call it on a dedicated thread.
 ///
 /// # Errors
-/// Says why the request cannot be tried; whatever becomes of it when it can is a [`Trace`].
+/// The request cannot be run. Once it runs, any outcome is a [`Trace`].
 pub fn run(
     draft: Draft,
     request: Request<Bytes>,
     active: &CompiledSnapshot,
     settings: TraceSettings,
-    time_max: Duration,
+    timeout: Duration,
 ) -> Result<Trace, TraceError> {
     let TraceSettings { node, gateway } = settings;
     let recorder = Arc::new(Recorder::default());
@@ -103,8 +104,8 @@ pub fn run(
         .max_blocking_threads(2)
         .build_local(tokio::runtime::LocalOptions::default())?;
     let traced = runtime.block_on(async {
-        let deadline = Instant::now() + time_max;
-        let live = Arc::new(Live::new());
+        let deadline = Instant::now() + timeout;
+        let live = Arc::new(LiveConfig::new());
         live.store(Arc::clone(&snapshot));
         discover(&live, deadline).await;
         let gateway = Gateway::new(GatewayParts {
@@ -123,28 +124,28 @@ pub fn run(
         });
         trace(&gateway, &snapshot, &object, request, deadline).await
     });
-    // What policies left running, such as shadowed traffic, ends here.
+    // Cancels what policies left running, such as shadowed traffic.
     runtime.shutdown_background();
-    let (ended, secrets) = traced?;
-    Ok(finish(ended, &secrets, &recorder, &snapshot))
+    let (outcome, secrets) = traced?;
+    Ok(finish(outcome, &secrets, &recorder, &snapshot))
 }
 
-/// Asks for the endpoints that are discovered. After a deployment that goes on beside the requests; here the only request
-/// waits for it.
-async fn discover(live: &Live, deadline: Instant) {
-    let deadline = deadline.min(Instant::now() + DISCOVERY_MAX);
+/// Runs discovery and waits for its first result. After a deployment it runs in the background;
+/// here the only request must wait for it.
+async fn discover(live: &LiveConfig, deadline: Instant) {
+    let deadline = deadline.min(Instant::now() + DISCOVERY_TIMEOUT);
     let tried = |group: &DiscoveredGroup| {
         let report = group.report();
-        report.answers + report.failures
+        report.responses + report.failures
     };
     let groups = live.discovered();
     let before: Vec<u64> = groups.iter().map(tried).collect();
     for group in &groups {
         group.spawn_discovery();
     }
-    let is_open = |(group, before): (&DiscoveredGroup, &u64)| tried(group) == *before;
-    while groups.iter().zip(&before).any(is_open) && Instant::now() < deadline {
-        tokio::time::sleep(LOOK_EVERY).await;
+    let is_pending = |(group, before): (&DiscoveredGroup, &u64)| tried(group) == *before;
+    while groups.iter().zip(&before).any(is_pending) && Instant::now() < deadline {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -154,15 +155,15 @@ async fn trace(
     object: &ApiObject,
     request: Request<Bytes>,
     deadline: Instant,
-) -> Result<(Ended, Secrets), TraceError> {
-    let places = key_places(snapshot);
-    let hidden: Arc<[HeaderName]> = places
+) -> Result<(TraceOutcome, Secrets), TraceError> {
+    let locations = key_locations(snapshot);
+    let redacted: Arc<[HeaderName]> = locations
         .iter()
-        .filter_map(|place| place.header().cloned())
+        .filter_map(|location| location.header().cloned())
         .collect();
     let (mut parts, body) = request.into_parts();
     let target = parts.uri.path_and_query().cloned();
-    let target = target.map(h1::plainly_spelled).and_then(Result::ok);
+    let target = target.map(h1::normalize_target).and_then(Result::ok);
     parts.uri = Uri::from(target.ok_or(TraceError::Target)?);
     h1::strip_hop_by_hop(&mut parts.headers);
     parts.headers.remove(CONTENT_LENGTH);
@@ -174,18 +175,18 @@ async fn trace(
         let request = Request::from_parts(parts.clone(), Body::full(body.clone()));
         Message::from(request)
     };
-    let secrets = Secrets::of(&message().parts, object, &places);
+    let secrets = Secrets::of(&message().parts, object, &locations);
     let local = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
     for server_id in SERVER_IDS {
-        let connection = ConnectionFacts {
+        let connection = ConnectionInfo {
             remote: local,
             local,
             tls: None,
             server_id,
         };
-        let traced = gateway.trace(message(), &connection, Arc::clone(&hidden), deadline);
-        if let Some(ended) = traced.await {
-            return Ok((ended, secrets));
+        let traced = gateway.trace(message(), &connection, Arc::clone(&redacted), deadline);
+        if let Some(outcome) = traced.await {
+            return Ok((outcome, secrets));
         }
     }
     Err(TraceError::NotFound(addresses(snapshot)))
@@ -195,17 +196,17 @@ fn apis(snapshot: &CompiledSnapshot) -> impl Iterator<Item = &CompiledApi> {
     snapshot.apis().iter().map(|served| &*served.api)
 }
 
-fn key_places(snapshot: &CompiledSnapshot) -> Vec<&KeyPlace> {
+fn key_locations(snapshot: &CompiledSnapshot) -> Vec<&ApiKeyLocation> {
     let plans = apis(snapshot).flat_map(|api| api.security.plans());
     plans
         .filter_map(|plan| match &plan.security {
-            Security::ApiKey(place) => Some(place),
+            Security::ApiKey(location) => Some(location),
             _ => None,
         })
         .collect()
 }
 
-/// Where the draft answers, for people.
+/// Lists the draft's hosts and paths, for error messages.
 fn addresses(snapshot: &CompiledSnapshot) -> String {
     let acceptors = apis(snapshot).flat_map(|api| &api.acceptors);
     let addresses = acceptors.map(|acceptor| {
@@ -216,31 +217,34 @@ fn addresses(snapshot: &CompiledSnapshot) -> String {
 }
 
 fn finish(
-    ended: Ended,
+    outcome: TraceOutcome,
     secrets: &Secrets,
     recorder: &Recorder,
     snapshot: &CompiledSnapshot,
 ) -> Trace {
     let record = recorder.take();
     let reason = |id: &str| {
-        if ended.plan.as_deref() == Some(id) {
+        if outcome.plan.as_deref() == Some(id) {
             return None;
         }
-        let passed = record.passed_plans.iter().find(|(passed, _)| passed == id);
-        let reason = passed.map(|(_, reason)| reason.clone());
-        Some(reason.unwrap_or_else(|| "it was not looked at".to_owned()))
+        let skipped = record
+            .skipped_plans
+            .iter()
+            .find(|(skipped, _)| skipped == id);
+        let reason = skipped.map(|(_, reason)| reason.clone());
+        Some(reason.unwrap_or_else(|| "it was not evaluated".to_owned()))
     };
     let plans = apis(snapshot).flat_map(|api| api.security.plans());
     let plans = plans.map(|plan| PlanTrace {
-        id: plan.facts.id.to_string(),
-        name: plan.facts.name.to_string(),
+        id: plan.info.id.to_string(),
+        name: plan.info.name.to_string(),
         security: plan.security.kind(),
-        reason: reason(&plan.facts.id),
+        reason: reason(&plan.info.id),
     });
     let plans = plans.collect();
-    let log = ended.log;
-    // Without a call that has ended there may still be one that began.
-    let (authority, duration) = ended.called.unwrap_or_default();
+    let log = outcome.log;
+    // A call may have started even if none has finished.
+    let (authority, duration) = outcome.called.unwrap_or_default();
     let (sent, received) = (log.endpoint_request, log.endpoint_response);
     let endpoint = sent.map(|sent| EndpointTrace {
         url: format!("{authority}{}", sent.uri.as_deref().unwrap_or_default()),
@@ -253,20 +257,20 @@ fn finish(
         plans,
         flows: record.flows,
         steps: record.steps,
-        steps_left_out: record.steps_left_out,
+        steps_omitted: record.steps_omitted,
         endpoint,
         response: log.entrypoint_response.map(message),
-        failure: ended.failure.as_deref().map(Into::into),
-        duration: ended.duration,
-        is_timed_out: !ended.is_in_time,
+        failure: outcome.failure.as_deref().map(Into::into),
+        duration: outcome.duration,
+        is_timed_out: !outcome.is_in_time,
     };
-    secrets.hide_in(&mut trace, &ended.masks);
-    leave_out(&mut trace);
+    secrets.redact(&mut trace, &outcome.masks);
+    truncate_steps(&mut trace);
     trace
 }
 
-/// Keeps the first steps whose changes fit.
-fn leave_out(trace: &mut Trace) {
+/// Keeps the first steps whose changes fit the size limit.
+fn truncate_steps(trace: &mut Trace) {
     let mut bytes = 0;
     let texts = |change: &Change| {
         let texts = [&change.before, &change.after].into_iter().flatten();
@@ -277,11 +281,11 @@ fn leave_out(trace: &mut Trace) {
         bytes <= CHANGES_BYTES_MAX
     });
     let fit = fit.count();
-    trace.steps_left_out += trace.steps.len() - fit;
+    trace.steps_omitted += trace.steps.len() - fit;
     trace.steps.truncate(fit);
 }
 
-/// The endpoints of the draft count their calls, as all do.
+/// Reads the call counts from the traffic statistics of the draft's endpoints.
 fn attempts(snapshot: &CompiledSnapshot) -> Vec<EndpointAttempts> {
     let groups = apis(snapshot).flat_map(|api| api.endpoints.groups());
     let mut attempts = Vec::new();
@@ -291,8 +295,8 @@ fn attempts(snapshot: &CompiledSnapshot) -> Vec<EndpointAttempts> {
                 attempts.push(EndpointAttempts {
                     group: group.name().to_owned(),
                     endpoint: endpoint.name.to_string(),
-                    answered: counts.answered(),
-                    unanswered: counts.unanswered(),
+                    responded: counts.responded(),
+                    failed: counts.failed(),
                 });
             }
         }

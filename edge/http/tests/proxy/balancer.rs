@@ -16,7 +16,7 @@ use rustls_pki_types::{PrivateKeyDer, ServerName};
 use serde_json::json;
 use tidegate_edge_http::{
     GatewaySettings,
-    forwarding::{ForwardedField, Forwarding},
+    forwarded_headers::{ForwardedField, Forwarding},
 };
 use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 use tidegate_edge_transport::{
@@ -26,12 +26,12 @@ use tidegate_edge_transport::{
 };
 
 use crate::{
-    client::{Answer, connect, get, parse},
+    client::{TestResponse, connect, get, parse},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };
 
-/// An API for 198.51.100.7 alone, whose endpoint hears what policies know of the client.
+/// An API restricted to 198.51.100.7, whose endpoint receives the client address that policies see.
 fn edge(
     upstream: &Upstream,
     balancers: &str,
@@ -40,8 +40,8 @@ fn edge(
 ) -> (Edge, LogFile) {
     let filter = json!({"policy": "ip-filtering", "enabled": true,
                         "configuration": {"whitelistIps": ["198.51.100.7"]}});
-    let told = "{#request.remoteAddress} at {#request.localAddress}";
-    let steps = json!([filter, add_header("X-Client", told)]);
+    let expression = "{#request.remoteAddress} at {#request.localAddress}";
+    let steps = json!([filter, add_header("X-Client", expression)]);
     let mut definition = api("api", "/", &[&upstream.url()]);
     definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);
     let trusted: Option<TrustedProxies> = Some(balancers.parse().unwrap());
@@ -79,11 +79,11 @@ fn headers() -> [Vec<u8>; 2] {
 }
 
 /// Sends a request that claims to come from elsewhere.
-fn ask(mut stream: impl Read + Write) -> Answer {
+fn send_request(mut stream: impl Read + Write) -> TestResponse {
     let request = "GET / HTTP/1.1\r\nHost: shop.test\r\nX-Forwarded-For: 6.6.6.6\r\nConnection: close\r\n\r\n";
     stream.write_all(request.as_bytes()).unwrap();
     let mut bytes = Vec::new();
-    // The end of the response is told by its length, not by the end of TLS.
+    // The response is delimited by its length, not by TLS `close_notify`.
     let _ = stream.read_to_end(&mut bytes);
     parse(&bytes)
 }
@@ -116,14 +116,17 @@ fn clients_behind_a_load_balancer_have_their_own_addresses() {
         });
         let name = ServerName::try_from("localhost").unwrap();
         let session = ClientConnection::new(Arc::clone(&client), name).unwrap();
-        for answer in [ask(clear), ask(StreamOwned::new(session, encrypted))] {
-            let seen = answer.body.to_lowercase();
+        for response in [
+            send_request(clear),
+            send_request(StreamOwned::new(session, encrypted)),
+        ] {
+            let seen = response.body.to_lowercase();
             for line in [
                 "x-client: 198.51.100.7 at 203.0.113.1",
                 "x-forwarded-for: 198.51.100.7",
             ] {
                 let line = format!("\r\n{line}\r\n");
-                assert!(seen.contains(&line), "{line} in {answer:?}");
+                assert!(seen.contains(&line), "{line} in {response:?}");
             }
         }
     }
@@ -139,11 +142,11 @@ fn headers_are_accepted_from_trusted_balancers_only() {
     assert_eq!(get(edge.address, "/", &[]).status, 403);
     let mut liar = connect(edge.address);
     liar.write_all(&headers()[0]).unwrap();
-    assert_eq!(ask(liar).status, 400);
+    assert_eq!(send_request(liar).status, 400);
 }
 
 #[test]
-fn a_balancer_without_a_header_gets_no_answer() {
+fn balancer_without_header_gets_no_response() {
     let upstream = Upstream::echo("a");
     let limits = Limits {
         handshake_timeout: Duration::from_millis(200),
@@ -153,18 +156,18 @@ fn a_balancer_without_a_header_gets_no_answer() {
     let beginnings = [
         &b"GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n"[..],
         b"\r\n\r\n\0\r\nQUIT\n\x21\x11\xff\xff",
-        // It goes no further in time.
+        // The header is not completed in time.
         b"PROXY TCP4 198.51.100.7",
     ];
     for (count, beginning) in (1..).zip(beginnings) {
         let mut stream = connect(edge.address);
         stream.write_all(beginning).unwrap();
-        let refused =
+        let rejected =
             format!("tidegate_edge_http_rejected_total{{reason=\"no_proxy_header\"}} {count}");
-        edge.wait_for(&refused);
-        let mut answer = Vec::new();
+        edge.wait_for(&rejected);
+        let mut response = Vec::new();
         // Closing a socket with unread bytes resets the connection.
-        let _ = stream.read_to_end(&mut answer);
-        assert_eq!(answer, b"");
+        let _ = stream.read_to_end(&mut response);
+        assert_eq!(response, b"");
     }
 }

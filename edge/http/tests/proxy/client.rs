@@ -5,17 +5,17 @@ use std::{
     net::{SocketAddr, TcpStream},
 };
 
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
 /// A parsed response.
 #[derive(Debug, Clone)]
-pub struct Answer {
+pub struct TestResponse {
     pub status: u16,
     pub head: String,
     pub body: String,
 }
 
-impl Answer {
+impl TestResponse {
     pub fn header(&self, name: &str) -> Option<&str> {
         self.head.lines().find_map(|line| {
             let (known, value) = line.split_once(':')?;
@@ -26,12 +26,12 @@ impl Answer {
 
 pub fn connect(address: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(HANGING)).unwrap();
+    stream.set_read_timeout(Some(HANG_TIMEOUT)).unwrap();
     stream
 }
 
-/// Sends `GET path` with fields and reads the answer.
-pub fn get(address: SocketAddr, path: &str, fields: &[(&str, &str)]) -> Answer {
+/// Sends `GET path` with headers and reads the response.
+pub fn get(address: SocketAddr, path: &str, fields: &[(&str, &str)]) -> TestResponse {
     send(address, "GET", path, fields, "")
 }
 
@@ -41,7 +41,7 @@ pub fn send(
     path: &str,
     fields: &[(&str, &str)],
     body: &str,
-) -> Answer {
+) -> TestResponse {
     let mut text = format!("{method} {path} HTTP/1.1\r\nConnection: close\r\n");
     if !fields
         .iter()
@@ -62,7 +62,7 @@ pub fn send(
     read_response(&mut stream)
 }
 
-/// Reads a message head, and nothing behind it.
+/// Reads a message head, and nothing after it.
 pub fn read_head(stream: &mut TcpStream) -> String {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -74,14 +74,14 @@ pub fn read_head(stream: &mut TcpStream) -> String {
 }
 
 /// Reads the response on a connection that the edge closes after it.
-pub fn read_response(stream: &mut TcpStream) -> Answer {
+pub fn read_response(stream: &mut TcpStream) -> TestResponse {
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes).unwrap();
     parse(&bytes)
 }
 
 /// Parses a complete message.
-pub fn parse(bytes: &[u8]) -> Answer {
+pub fn parse(bytes: &[u8]) -> TestResponse {
     let text = String::from_utf8_lossy(bytes).into_owned();
     let (head, body) = text
         .split_once("\r\n\r\n")
@@ -91,15 +91,15 @@ pub fn parse(bytes: &[u8]) -> Answer {
         .nth(1)
         .and_then(|status| status.parse().ok())
         .unwrap();
-    let mut answer = Answer {
+    let mut response = TestResponse {
         status,
         head: head.to_owned(),
         body: body.to_owned(),
     };
-    if answer.header("transfer-encoding").is_some() {
-        answer.body = unchunk(&answer.body);
+    if response.header("transfer-encoding").is_some() {
+        response.body = unchunk(&response.body);
     }
-    answer
+    response
 }
 
 fn unchunk(mut text: &str) -> String {

@@ -1,4 +1,4 @@
-//! Bodies in content codings: steps read what was coded, and nobody hides anything in them.
+//! Content codings: steps see decoded bodies, so compression cannot hide anything from them.
 
 use std::{
     io::{Read as _, Write as _},
@@ -12,7 +12,7 @@ use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
 use crate::{
-    client::{Answer, connect, get, parse},
+    client::{TestResponse, connect, get, parse},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -23,7 +23,7 @@ fn gzip(text: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-fn post(edge: &Edge, coding: &str, body: &[u8]) -> Answer {
+fn post(edge: &Edge, coding: &str, body: &[u8]) -> TestResponse {
     let head = format!(
         "POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Type: application/json\r\n\
          Content-Encoding: {coding}\r\nContent-Length: {}\r\n\r\n",
@@ -31,9 +31,9 @@ fn post(edge: &Edge, coding: &str, body: &[u8]) -> Answer {
     );
     let mut stream = connect(edge.address);
     stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer).unwrap();
-    parse(&answer)
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).unwrap();
+    parse(&response)
 }
 
 /// An API with one step for each message.
@@ -46,7 +46,7 @@ fn with_steps(target: &str, request: Option<Value>, response: Option<Value>) -> 
 }
 
 #[test]
-fn a_coded_request_is_read_as_what_it_says() {
+fn steps_see_decoded_request() {
     let upstream = Upstream::echo("a");
     let step = add_header("X-Name", "{#request.jsonContent.name}");
     let edge = with_steps(&upstream.url(), Some(step), None);
@@ -72,12 +72,12 @@ fn a_threat_is_found_in_a_coded_body() {
 }
 
 #[test]
-fn a_body_that_cannot_be_read_is_refused_by_name() {
+fn undecodable_body_is_rejected_with_key() {
     let upstream = Upstream::echo("a");
     let step = add_header("X-Length", "{#request.content.length()}");
     let mut definition = api("api", "/", &[&upstream.url()]);
     definition["flows"] = json!([flow("/", "STARTS_WITH", &json!([step]), &json!([]))]);
-    // The key of the failure is what templates know it by.
+    // Templates select the failure by its key.
     let template = |key: &str| json!({"*/*": {"status": 422, "body": key}});
     let key = "REQUEST_CONTENT_DECODED_TOO_LARGE";
     definition["responseTemplates"] = json!({key: template(key)});
@@ -121,13 +121,13 @@ fn a_worker_does_not_decode_long_bodies() {
         ("gzip", gzip(&text), 500),
         ("gzip", gzip(&text[..1_000]), 200),
     ] {
-        let answer = post(&edge, coding, &body);
-        assert_eq!(answer.status, status, "{coding}, {} bytes", body.len());
+        let response = post(&edge, coding, &body);
+        assert_eq!(response.status, status, "{coding}, {} bytes", body.len());
     }
 }
 
 #[test]
-fn a_coded_body_that_no_step_reads_is_passed_on_as_it_came() {
+fn unread_encoded_body_is_forwarded_unchanged() {
     let upstream = Upstream::echo("a");
     let edge = with_steps(&upstream.url(), Some(add_header("X-Seen", "1")), None);
     let coded = gzip(b"some text");
@@ -138,7 +138,7 @@ fn a_coded_body_that_no_step_reads_is_passed_on_as_it_came() {
 }
 
 #[test]
-fn a_coded_response_is_read_as_what_it_says() {
+fn steps_see_decoded_response() {
     let body = gzip(br#"{"name": "Ada"}"#);
     let upstream = Upstream::scripted(move |_, stream| {
         let head = format!(
@@ -149,8 +149,8 @@ fn a_coded_response_is_read_as_what_it_says() {
     });
     let step = add_header("X-Name", "{#response.jsonContent.name}");
     let edge = with_steps(&upstream.url(), None, Some(step));
-    let answer = get(edge.address, "/", &[]);
-    assert_eq!(answer.header("x-name"), Some("Ada"));
-    assert_eq!(answer.header("content-encoding"), None);
-    assert_eq!(answer.body, r#"{"name": "Ada"}"#);
+    let response = get(edge.address, "/", &[]);
+    assert_eq!(response.header("x-name"), Some("Ada"));
+    assert_eq!(response.header("content-encoding"), None);
+    assert_eq!(response.body, r#"{"name": "Ada"}"#);
 }

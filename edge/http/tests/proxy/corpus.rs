@@ -1,15 +1,15 @@
-//! The seeds of the fuzz target `whole_chain`, and inputs made of them, through a whole edge.
+//! Runs the seeds of the fuzz target `whole_chain`, and mutations of them, through a whole edge.
 
 use std::{fs, path::Path};
 
 use rand::{Rng as _, SeedableRng as _, rngs::SmallRng, seq::IndexedRandom as _};
 use tidegate_edge_testkit::whole_chain;
 
-/// Inputs made of the seeds.
-const MADE: usize = 500;
+/// Number of mutated inputs.
+const MUTATIONS: usize = 500;
 
-/// What upsets parsers.
-const UPSETTING: &[&[u8]] = &[
+/// Byte sequences that tend to break parsers.
+const TRICKY_BYTES: &[&[u8]] = &[
     b"\0",
     b"\xff",
     b"%",
@@ -32,7 +32,7 @@ const UPSETTING: &[&[u8]] = &[
 ];
 
 #[test]
-fn every_input_gets_an_answer() {
+fn every_input_gets_a_response() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/seeds/whole_chain");
     let mut files: Vec<_> = fs::read_dir(folder)
         .unwrap()
@@ -44,25 +44,25 @@ fn every_input_gets_an_answer() {
     for seed in &seeds {
         whole_chain::check(seed);
     }
-    // The same every time: a failure shows its input.
+    // Deterministic: a failure shows its input.
     let mut random = SmallRng::seed_from_u64(1);
-    for _ in 0..MADE {
-        let input = made(&seeds, &mut random);
+    for _ in 0..MUTATIONS {
+        let input = mutate(&seeds, &mut random);
         let shown = String::from_utf8_lossy(&input).into_owned();
         let checked = std::panic::catch_unwind(|| whole_chain::check(&input));
         assert!(checked.is_ok(), "{shown:?}");
     }
 }
 
-/// One seed with a few changes.
-fn made(seeds: &[Vec<u8>], random: &mut SmallRng) -> Vec<u8> {
+/// Returns a seed with a few mutations.
+fn mutate(seeds: &[Vec<u8>], random: &mut SmallRng) -> Vec<u8> {
     let mut input = seeds.choose(random).unwrap().clone();
     for _ in 0..random.random_range(1..5) {
         let place = random.random_range(0..=input.len());
         match random.random_range(0..4) {
             0 => drop(input.splice(
                 place..place,
-                UPSETTING.choose(random).unwrap().iter().copied(),
+                TRICKY_BYTES.choose(random).unwrap().iter().copied(),
             )),
             1 if place < input.len() => input[place] = random.random(),
             2 => {

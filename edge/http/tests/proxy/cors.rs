@@ -7,7 +7,7 @@ use tidegate_edge_testkit::definition::{add_header, api, flow, key_plan, object,
 use tidegate_model::OrganizationObject;
 
 use crate::{
-    client::{Answer, get, send},
+    client::{TestResponse, get, send},
     edge::Edge,
     upstream::Upstream,
 };
@@ -27,7 +27,7 @@ fn definition(upstream: &Upstream, runs_policies: bool) -> Value {
     definition
 }
 
-fn preflight(edge: &Edge, method: &str, extra: &[(&str, &str)]) -> Answer {
+fn preflight(edge: &Edge, method: &str, extra: &[(&str, &str)]) -> TestResponse {
     let mut fields = vec![ORIGIN, ("Access-Control-Request-Method", method)];
     fields.extend_from_slice(extra);
     send(edge.address, "OPTIONS", "/x", &fields, "")
@@ -38,8 +38,8 @@ fn a_preflight_needs_no_plan_and_never_reaches_the_endpoint() {
     let upstream = Upstream::echo("a");
     for (runs_policies, flow) in [(false, None), (true, Some("ran"))] {
         let edge = Edge::serving(vec![definition(&upstream, runs_policies)]);
-        let answer = preflight(&edge, "GET", &[]);
-        assert_eq!(answer.status, 200, "{answer:?}");
+        let response = preflight(&edge, "GET", &[]);
+        assert_eq!(response.status, 200, "{response:?}");
         for (name, value) in [
             ("access-control-allow-origin", Some("https://mydomain.com")),
             ("access-control-allow-credentials", Some("true")),
@@ -50,13 +50,13 @@ fn a_preflight_needs_no_plan_and_never_reaches_the_endpoint() {
             ("x-flow", flow),
             ("x-upstream", None),
         ] {
-            assert_eq!(answer.header(name), value, "{name} {runs_policies}");
+            assert_eq!(response.header(name), value, "{name} {runs_policies}");
         }
     }
 }
 
 #[test]
-fn a_refused_preflight_has_its_key_for_templates() {
+fn rejected_preflight_has_error_key() {
     let upstream = Upstream::echo("a");
     let mut templated = definition(&upstream, true);
     let plain = Edge::serving(vec![templated.clone()]);
@@ -65,33 +65,40 @@ fn a_refused_preflight_has_its_key_for_templates() {
     let templated = Edge::serving(vec![templated]);
     for (method, headers) in [("PUT", "x-gravitee-test"), ("GET", "x-other")] {
         let extra = [("Access-Control-Request-Headers", headers)];
-        let answer = preflight(&plain, method, &extra);
-        assert_eq!((answer.status, answer.body.as_str()), (400, ""), "{method}");
-        assert_eq!(answer.header("access-control-allow-origin"), None);
-        let answer = preflight(&templated, method, &extra);
-        assert_eq!(answer.status, 412);
-        assert_eq!(answer.body, "Custom CORS error message");
+        let response = preflight(&plain, method, &extra);
+        assert_eq!(
+            (response.status, response.body.as_str()),
+            (400, ""),
+            "{method}"
+        );
+        assert_eq!(response.header("access-control-allow-origin"), None);
+        let response = preflight(&templated, method, &extra);
+        assert_eq!(response.status, 412);
+        assert_eq!(response.body, "Custom CORS error message");
     }
 }
 
 #[test]
-fn every_other_answer_tells_scripts_of_allowed_origins_that_they_may_read_it() {
+fn responses_to_allowed_origins_have_cors_headers() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![definition(&upstream, false)]);
     // 401: an error must be readable too.
-    let answer = get(edge.address, "/x", &[ORIGIN]);
-    assert_eq!(answer.status, 401);
-    assert_eq!(answer.header("access-control-allow-origin"), Some(ORIGIN.1));
+    let response = get(edge.address, "/x", &[ORIGIN]);
+    assert_eq!(response.status, 401);
     assert_eq!(
-        answer.header("access-control-expose-headers"),
+        response.header("access-control-allow-origin"),
+        Some(ORIGIN.1)
+    );
+    assert_eq!(
+        response.header("access-control-expose-headers"),
         Some("X-Seen")
     );
-    let answer = get(edge.address, "/x", &[("Origin", "https://evil.test")]);
-    assert_eq!(answer.header("access-control-allow-origin"), None);
+    let response = get(edge.address, "/x", &[("Origin", "https://evil.test")]);
+    assert_eq!(response.header("access-control-allow-origin"), None);
 }
 
 #[test]
-fn what_the_organisations_flows_refuse_can_be_read_too() {
+fn platform_flow_rejections_have_cors_headers() {
     let upstream = Upstream::echo("a");
     let mut configuration = snapshot(1, vec![object(definition(&upstream, false))], vec![]);
     let step = json!({"policy": "policy-interrupt", "enabled": true,
@@ -102,9 +109,12 @@ fn what_the_organisations_flows_refuse_can_be_read_too() {
         deployment_number: 1,
     }));
     let edge = Edge::start(&configuration);
-    let answer = get(edge.address, "/x", &[ORIGIN]);
-    assert_eq!((answer.status, answer.body.as_str()), (500, "Closed"));
-    assert_eq!(answer.header("access-control-allow-origin"), Some(ORIGIN.1));
+    let response = get(edge.address, "/x", &[ORIGIN]);
+    assert_eq!((response.status, response.body.as_str()), (500, "Closed"));
+    assert_eq!(
+        response.header("access-control-allow-origin"),
+        Some(ORIGIN.1)
+    );
 }
 
 #[test]

@@ -7,7 +7,7 @@ use tidegate_edge_testkit::definition::{self, object, snapshot, subscription};
 use tidegate_model::document::{ApiDocument, SourceDocument, parse_source};
 
 use crate::{
-    client::{Answer, get, send},
+    client::{TestResponse, get, send},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };
@@ -48,25 +48,25 @@ fn serve(text: &str, upstreams: &[&Upstream]) -> Edge {
 }
 
 /// The value of a field in what an echo received.
-fn received<'a>(answer: &'a Answer, name: &str) -> Option<&'a str> {
-    answer.body.lines().find_map(|line| {
+fn received<'a>(response: &'a TestResponse, name: &str) -> Option<&'a str> {
+    response.body.lines().find_map(|line| {
         let (known, value) = line.split_once(": ")?;
         known.eq_ignore_ascii_case(name).then_some(value)
     })
 }
 
-fn first_line(answer: &Answer) -> &str {
-    answer.body.lines().next().unwrap_or_default()
+fn first_line(response: &TestResponse) -> &str {
+    response.body.lines().next().unwrap_or_default()
 }
 
 #[test]
 fn flows_of_the_plan_run_before_those_of_the_api_on_both_messages() {
     let upstream = Upstream::echo("a");
     let edge = serve(include_str!("../documents/flows.json"), &[&upstream]);
-    let answer = get(edge.address, "/flows/products/7", &[]);
-    assert_eq!(first_line(&answer), "GET /base/products/7 HTTP/1.1");
-    assert_eq!(received(&answer, "x-trace"), Some("plan, products"));
-    assert_eq!(answer.header("x-trace"), Some("plan, products"));
+    let response = get(edge.address, "/flows/products/7", &[]);
+    assert_eq!(first_line(&response), "GET /base/products/7 HTTP/1.1");
+    assert_eq!(received(&response, "x-trace"), Some("plan, products"));
+    assert_eq!(response.header("x-trace"), Some("plan, products"));
 }
 
 #[test]
@@ -83,9 +83,9 @@ fn a_selector_that_starts_with_a_path_is_not_bound_to_a_segment() {
         ("/flows/Products", None, "plan"),
         ("/flows/old/products", None, "plan"),
     ] {
-        let answer = get(edge.address, path, &[]);
-        assert_eq!(answer.header("x-root"), root, "{path}");
-        assert_eq!(answer.header("x-trace"), Some(trace), "{path}");
+        let response = get(edge.address, path, &[]);
+        assert_eq!(response.header("x-root"), root, "{path}");
+        assert_eq!(response.header("x-trace"), Some(trace), "{path}");
     }
 }
 
@@ -93,14 +93,16 @@ fn a_selector_that_starts_with_a_path_is_not_bound_to_a_segment() {
 fn a_condition_is_evaluated_once_and_one_that_fails_is_false() {
     let upstream = Upstream::echo("a");
     let edge = serve(include_str!("../documents/flows.json"), &[&upstream]);
-    for (asked, chosen) in [(Some("yes"), Some("1")), (Some("no"), None), (None, None)] {
-        let fields: Vec<(&str, &str)> =
-            asked.map(|asked| ("X-Choose", asked)).into_iter().collect();
-        let answer = get(edge.address, "/flows/any", &fields);
-        assert_eq!(answer.status, 200, "{asked:?}");
+    for (requested, chosen) in [(Some("yes"), Some("1")), (Some("no"), None), (None, None)] {
+        let fields: Vec<(&str, &str)> = requested
+            .map(|requested| ("X-Choose", requested))
+            .into_iter()
+            .collect();
+        let response = get(edge.address, "/flows/any", &fields);
+        assert_eq!(response.status, 200, "{requested:?}");
         // The request steps removed the header; the response steps run nevertheless.
-        assert_eq!(answer.header("x-chosen"), chosen, "{asked:?}");
-        assert_eq!(answer.header("x-never"), None, "{asked:?}");
+        assert_eq!(response.header("x-chosen"), chosen, "{requested:?}");
+        assert_eq!(response.header("x-never"), None, "{requested:?}");
     }
 }
 
@@ -125,9 +127,9 @@ fn best_match_grades_segments_from_the_left_and_the_first_of_equals_wins() {
         ("/books/9/covers", "/books/:bookId", Some("/books")),
         ("/maps/3", "/", Some("first")),
     ] {
-        let answer = get(edge.address, &format!("/library{path}"), &[]);
-        assert_eq!(received(&answer, "x-plan-flow"), Some(of_plan), "{path}");
-        assert_eq!(received(&answer, "x-flow"), of_api, "{path}");
+        let response = get(edge.address, &format!("/library{path}"), &[]);
+        assert_eq!(received(&response, "x-plan-flow"), Some(of_plan), "{path}");
+        assert_eq!(received(&response, "x-flow"), of_api, "{path}");
     }
 }
 
@@ -139,10 +141,10 @@ fn a_slow_endpoint_is_replaced_by_the_next_and_routes_reach_endpoints_and_groups
     });
     let quick = Upstream::echo("quick");
     let edge = serve(include_str!("../documents/failover.json"), &[&slow, &quick]);
-    let answer = get(edge.address, "/failover/a?b=c", &[]);
-    assert_eq!(first_line(&answer), "GET /quick/a?b=c HTTP/1.1");
-    let answer = get(edge.address, "/failover/to-endpoint/x/y", &[]);
-    assert_eq!(first_line(&answer), "GET /second-1/x/y HTTP/1.1");
+    let response = get(edge.address, "/failover/a?b=c", &[]);
+    assert_eq!(first_line(&response), "GET /quick/a?b=c HTTP/1.1");
+    let response = get(edge.address, "/failover/to-endpoint/x/y", &[]);
+    assert_eq!(first_line(&response), "GET /second-1/x/y HTTP/1.1");
     let lines: Vec<String> = (0..4)
         .map(|_| first_line(&get(edge.address, "/failover/to-group/z?q", &[])).to_owned())
         .collect();
@@ -151,8 +153,8 @@ fn a_slow_endpoint_is_replaced_by_the_next_and_routes_reach_endpoints_and_groups
         let count = lines.iter().filter(|known| **known == line).count();
         assert_eq!(count, 2, "{line}: {lines:?}");
     }
-    let answer = get(edge.address, "/failover/to-nowhere", &[]);
-    assert_eq!(answer.status, 400, "no rule matches");
+    let response = get(edge.address, "/failover/to-nowhere", &[]);
+    assert_eq!(response.status, 400, "no rule matches");
 }
 
 #[test]
@@ -168,10 +170,10 @@ fn an_export_keeps_its_behaviour() {
         vec![],
     );
     let edge = Edge::with(&configuration, Default::default(), Some(log));
-    let answer = get(edge.address, "/shop/items/7", &[]);
-    assert_eq!(first_line(&answer), "GET /items/7 HTTP/1.1");
-    assert_eq!(received(&answer, "x-shop"), Some("north"));
-    assert_eq!(answer.header("x-mapped"), Some("/items/:id"));
+    let response = get(edge.address, "/shop/items/7", &[]);
+    assert_eq!(first_line(&response), "GET /items/7 HTTP/1.1");
+    assert_eq!(received(&response, "x-shop"), Some("north"));
+    assert_eq!(response.header("x-mapped"), Some("/items/:id"));
     let preflight = |origin| {
         let fields = [("Origin", origin), ("Access-Control-Request-Method", "GET")];
         send(edge.address, "OPTIONS", "/shop/items/7", &fields, "")
@@ -184,12 +186,12 @@ fn an_export_keeps_its_behaviour() {
         Some("/items/:id"),
         "policies run"
     );
-    let refused = preflight("https://elsewhere.example.com");
+    let rejected = preflight("https://elsewhere.example.com");
     assert_eq!(
-        (refused.status, refused.body.as_str()),
+        (rejected.status, rejected.body.as_str()),
         (412, "not from there")
     );
-    assert_eq!(refused.header("x-why"), Some("origin"));
+    assert_eq!(rejected.header("x-why"), Some("origin"));
     send(edge.address, "POST", "/shop/items", &[], "x");
     let records = file.records(edge);
     let logged = |record: &&Value| record.to_string().contains("entrypoint");
@@ -204,9 +206,9 @@ fn an_export_keeps_its_behaviour() {
 fn a_manifest_of_the_operator_is_served() {
     let upstream = Upstream::echo("a");
     let edge = serve(include_str!("../documents/operator.yaml"), &[&upstream]);
-    let answer = get(edge.address, "/stock/1", &[]);
-    assert_eq!(first_line(&answer), "GET /team/1 HTTP/1.1");
-    assert_eq!(answer.header("x-plan"), Some("free"));
+    let response = get(edge.address, "/stock/1", &[]);
+    assert_eq!(first_line(&response), "GET /team/1 HTTP/1.1");
+    assert_eq!(response.header("x-plan"), Some("free"));
 }
 
 #[test]
@@ -219,19 +221,19 @@ fn a_definition_of_the_second_version_is_converted_and_served() {
         "what changes is told: {notices:?}"
     );
     let edge = serve(text, &[&main, &spare]);
-    let answer = get(edge.address, "/legacy/items/7", &[("X-Ask", "1")]);
-    assert_eq!(answer.header("x-upstream"), Some("main"));
-    assert_eq!(first_line(&answer), "GET /old/items/7 HTTP/1.1");
-    assert_eq!(received(&answer, "x-item"), Some("7"));
-    assert_eq!(received(&answer, "x-group"), Some("legacy"));
-    assert_eq!(answer.header("x-post"), Some("1"));
-    assert_eq!(answer.header("x-asked"), Some("forty-two"));
-    let answer = get(edge.address, "/items/8", &[("Host", "legacy.example.com")]);
-    assert_eq!(first_line(&answer), "GET /old/items/8 HTTP/1.1");
-    assert_eq!(answer.header("x-asked"), None);
+    let response = get(edge.address, "/legacy/items/7", &[("X-Ask", "1")]);
+    assert_eq!(response.header("x-upstream"), Some("main"));
+    assert_eq!(first_line(&response), "GET /old/items/7 HTTP/1.1");
+    assert_eq!(received(&response, "x-item"), Some("7"));
+    assert_eq!(received(&response, "x-group"), Some("legacy"));
+    assert_eq!(response.header("x-post"), Some("1"));
+    assert_eq!(response.header("x-asked"), Some("forty-two"));
+    let response = get(edge.address, "/items/8", &[("Host", "legacy.example.com")]);
+    assert_eq!(first_line(&response), "GET /old/items/8 HTTP/1.1");
+    assert_eq!(response.header("x-asked"), None);
     // A method without flow passes too.
-    let answer = send(edge.address, "DELETE", "/legacy/items/7", &[], "");
-    assert_eq!((answer.status, answer.header("x-post")), (200, None));
+    let response = send(edge.address, "DELETE", "/legacy/items/7", &[], "");
+    assert_eq!((response.status, response.header("x-post")), (200, None));
 }
 
 #[test]
@@ -291,9 +293,9 @@ fn a_template_is_chosen_by_the_exact_media_type() {
             .map(|accept| ("Accept", accept))
             .into_iter()
             .collect();
-        let answer = get(edge.address, "/", &fields);
+        let response = get(edge.address, "/", &fields);
         assert_eq!(
-            (answer.status, answer.body.as_str()),
+            (response.status, response.body.as_str()),
             (status, body),
             "{accept:?}"
         );
@@ -301,7 +303,7 @@ fn a_template_is_chosen_by_the_exact_media_type() {
 }
 
 #[test]
-fn what_cannot_be_served_is_refused_by_the_name_of_the_construct() {
+fn rejection_names_unsupported_construct() {
     let base = include_str!("../documents/operator.yaml");
     let steps = "request:\n            - policy: ai-prompt-guard\n";
     let cases = [

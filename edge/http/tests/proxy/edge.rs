@@ -12,13 +12,13 @@ use prometheus_client::{encoding::text::encode, registry::Registry};
 use serde_json::Value;
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
     discovery::DiscoveryMetrics,
     health::HealthMetrics,
-    watch::Watch,
+    watch::EndpointWatcher,
 };
 use tidegate_edge_http::{
-    Gateway, GatewayParts, GatewaySettings, Live,
+    Gateway, GatewayParts, GatewaySettings, LiveConfig,
     compile::{Compilation, compile},
     metrics::{Metrics, TrafficMetrics},
 };
@@ -29,7 +29,7 @@ use tidegate_edge_transport::{
 };
 use tidegate_model::{ConfigSnapshot, TagSelector};
 use tidegate_policy::{Compute, Job, Overloaded};
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 use tokio_util::sync::CancellationToken;
 
 const WORKERS: usize = 2;
@@ -38,10 +38,10 @@ pub struct Edge {
     pub address: SocketAddr,
     /// Where clients with TLS connect, if there is a certificate.
     pub encrypted: Option<SocketAddr>,
-    pub live: Arc<Live>,
+    pub live: Arc<LiveConfig>,
     pub metrics: Metrics,
     workers: Option<Workers>,
-    _watch: Watch,
+    _watch: EndpointWatcher,
 }
 
 impl Edge {
@@ -73,7 +73,7 @@ impl Edge {
         )
     }
 
-    /// The same with more than an address for clients without TLS.
+    /// Like `with`, with custom listeners and limits.
     pub fn bound(
         binds: Binds,
         limits: &Limits,
@@ -81,7 +81,7 @@ impl Edge {
         settings: GatewaySettings,
         access_log: Option<AccessLog>,
     ) -> Self {
-        let live = Arc::new(Live::new());
+        let live = Arc::new(LiveConfig::new());
         let metrics = Metrics::new();
         let binds = Binds {
             http: Some((Ipv4Addr::LOCALHOST, 0).into()),
@@ -105,11 +105,11 @@ impl Edge {
             encrypted: workers.addresses().https,
             metrics,
             workers: Some(workers),
-            _watch: Watch::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
+            _watch: EndpointWatcher::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
             live,
         };
-        let refused = edge.swap(configuration).refused;
-        assert_eq!(refused, []);
+        let rejected = edge.swap(configuration).rejected;
+        assert_eq!(rejected, []);
         edge
     }
 
@@ -130,7 +130,7 @@ impl Edge {
 
     /// Waits until a scrape has `line`.
     pub fn wait_for(&self, line: &str) {
-        let deadline = Instant::now() + HANGING;
+        let deadline = Instant::now() + HANG_TIMEOUT;
         while !self.scrape().lines().any(|found| found == line) {
             assert!(Instant::now() < deadline, "{line} in\n{}", self.scrape());
             thread::sleep(Duration::from_millis(10));
@@ -140,19 +140,19 @@ impl Edge {
     /// Makes another configuration active.
     pub fn swap(&self, configuration: &ConfigSnapshot) -> Swapped {
         let previous = self.live.load();
-        let Compilation { snapshot, refused } =
+        let Compilation { snapshot, rejected } =
             compile(configuration, previous.as_deref(), &node());
         self.live.store(Arc::new(snapshot));
-        Swapped { refused }
+        Swapped { rejected }
     }
 }
 
-/// Threads for long work that have time for so many jobs.
+/// A compute pool that accepts a fixed number of jobs.
 #[derive(Debug, Default)]
 pub struct BusyThreads(Mutex<usize>);
 
 impl BusyThreads {
-    pub fn with_time_for(jobs: usize) -> Self {
+    pub fn with_capacity(jobs: usize) -> Self {
         Self(Mutex::new(jobs))
     }
 }
@@ -196,7 +196,7 @@ impl LogFile {
 }
 
 pub struct Swapped {
-    pub refused: Vec<tidegate_edge_core::compile::ObjectRefusal>,
+    pub rejected: Vec<tidegate_edge_core::compile::ObjectRejection>,
 }
 
 impl Drop for Edge {
@@ -207,8 +207,8 @@ impl Drop for Edge {
     }
 }
 
-pub fn node() -> NodeFacts {
-    NodeFacts {
+pub fn node() -> NodeInfo {
+    NodeInfo {
         id: "edge-1".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: None,

@@ -1,4 +1,4 @@
-//! Failover: another endpoint answers in place of one that is gone or slow, and a circuit that opens.
+//! Failover: retries on another endpoint when one is down or slow, and the circuit breaker.
 
 use std::{
     io::{Read as _, Write as _},
@@ -20,7 +20,7 @@ use crate::{
     upstream::Upstream,
 };
 
-/// A port on which nobody listens.
+/// Returns the URL of a closed port.
 fn closed() -> String {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     format!("http://{}", listener.local_addr().unwrap())
@@ -34,7 +34,7 @@ fn with_failover(targets: &[&str], settings: Value) -> Value {
 }
 
 #[test]
-fn the_next_endpoint_answers_for_one_that_is_gone() {
+fn fails_over_from_dead_endpoint() {
     let alive = Upstream::echo("alive");
     let edge = Edge::serving(vec![with_failover(&[&closed(), &alive.url()], json!({}))]);
     for _ in 0..4 {
@@ -44,21 +44,21 @@ fn the_next_endpoint_answers_for_one_that_is_gone() {
 }
 
 #[test]
-fn a_slow_endpoint_is_given_up_and_its_body_sent_again() {
+fn slow_call_is_retried_with_body() {
     let (slow, quick) = (Upstream::silent(), Upstream::echo("quick"));
     let settings = json!({"slowCallDuration": 1000});
     let mut definition = with_failover(&[&slow.url(), &quick.url()], settings);
     // No other limit ends the call in time for a second one.
     definition["endpointGroups"][0]["sharedConfiguration"] = json!({"http": {"readTimeout": 0}});
     let edge = Edge::serving(vec![definition]);
-    let answer = send(edge.address, "POST", "/a", &[], "precious");
-    assert_eq!(answer.status, 200);
-    assert!(answer.body.ends_with("precious"), "{}", answer.body);
+    let response = send(edge.address, "POST", "/a", &[], "precious");
+    assert_eq!(response.status, 200);
+    assert!(response.body.ends_with("precious"), "{}", response.body);
 }
 
 #[test]
-fn errors_of_the_backend_are_answers() {
-    let broken = Upstream::answering(|_| {
+fn error_statuses_are_not_retried() {
+    let broken = Upstream::responding(|_| {
         "HTTP/1.1 500 Internal Server Error\r\ncontent-length: 0\r\n\r\n".to_owned()
     });
     let edge = Edge::serving(vec![with_failover(&[&broken.url()], json!({}))]);
@@ -72,8 +72,8 @@ fn the_last_failure_is_a_502_without_a_body_and_opens_the_circuit() {
     let settings = json!({"maxRetries": 1, "maxFailures": 2, "openStateDuration": 60_000});
     let edge = Edge::serving(vec![with_failover(&[&dead.url()], settings)]);
     for attempts in [2, 4, 4, 4] {
-        let answer = get(edge.address, "/a", &[]);
-        assert_eq!((answer.status, answer.body.as_str()), (502, ""));
+        let response = get(edge.address, "/a", &[]);
+        assert_eq!((response.status, response.body.as_str()), (502, ""));
         assert_eq!(dead.served(), attempts);
     }
 }
@@ -83,8 +83,8 @@ fn a_slow_upload_does_not_hold_the_call_that_closes_the_circuit() {
     let is_alive = Arc::new(AtomicBool::new(false));
     let switch = Arc::clone(&is_alive);
     let recovering = Upstream::scripted(move |_, stream| {
-        let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
-        switch.load(Ordering::Relaxed) && stream.write_all(answer).is_ok()
+        let response = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+        switch.load(Ordering::Relaxed) && stream.write_all(response).is_ok()
     });
     let settings = json!({"maxRetries": 0, "maxFailures": 1, "openStateDuration": 1});
     let edge = Edge::serving(vec![with_failover(&[&recovering.url()], settings)]);
@@ -134,7 +134,7 @@ fn idempotent_only_repeats_a_post_that_was_never_sent() {
 #[test]
 fn idempotent_only_does_not_repeat_a_post_whose_redirect_fails() {
     let location = closed();
-    let redirecting = Upstream::answering(move |_| {
+    let redirecting = Upstream::responding(move |_| {
         format!("HTTP/1.1 303 See Other\r\nlocation: {location}\r\ncontent-length: 0\r\n\r\n")
     });
     let settings = json!({"idempotentOnly": true, "slowCallDuration": 60_000});

@@ -1,4 +1,4 @@
-//! What clients are told when something fails.
+//! Error responses that clients receive.
 
 use std::{
     io::Write as _,
@@ -35,11 +35,11 @@ fn the_body_of_an_error_follows_accept() {
             .map(|accept| ("Accept", accept))
             .into_iter()
             .collect();
-        let answer = get(edge.address, "/", &fields);
-        assert_eq!(answer.status, 401);
-        assert_eq!(answer.body, body, "{accept:?}");
+        let response = get(edge.address, "/", &fields);
+        assert_eq!(response.status, 401);
+        assert_eq!(response.body, body, "{accept:?}");
         assert_eq!(
-            answer.header("content-type"),
+            response.header("content-type"),
             Some(content_type),
             "{accept:?}"
         );
@@ -47,7 +47,7 @@ fn the_body_of_an_error_follows_accept() {
 }
 
 #[test]
-fn a_worker_does_not_parse_long_bodies_for_what_it_says_of_a_failure() {
+fn error_template_offloads_parsing_large_bodies() {
     let mut definition = api("api", "/", &["http://127.0.0.1:1"]);
     let step = json!({"policy": "policy-interrupt", "enabled": true, "configuration":
         {"scope": "REQUEST_CONTENT", "errorKey": "BROKEN", "message": "Broken"}});
@@ -57,17 +57,20 @@ fn a_worker_does_not_parse_long_bodies_for_what_it_says_of_a_failure() {
     let configuration = snapshot(1, vec![object(definition)], vec![]);
     let body = json!({"name": "Ada", "more": "x".repeat(100_000)}).to_string();
     // The step itself is the first job.
-    for (jobs, said) in [(1, ""), (2, "Ada")] {
+    for (jobs, expected_text) in [(1, ""), (2, "Ada")] {
         let settings = GatewaySettings {
             services: ServiceSettings {
-                compute: Arc::new(BusyThreads::with_time_for(jobs)),
+                compute: Arc::new(BusyThreads::with_capacity(jobs)),
                 ..ServiceSettings::default()
             },
             ..GatewaySettings::default()
         };
         let edge = Edge::with(&configuration, settings, None);
-        let answer = send(edge.address, "POST", "/", &[], &body);
-        assert_eq!((answer.status, answer.body.as_str()), (422, said));
+        let response = send(edge.address, "POST", "/", &[], &body);
+        assert_eq!(
+            (response.status, response.body.as_str()),
+            (422, expected_text)
+        );
     }
 }
 
@@ -108,7 +111,7 @@ fn the_body_of_an_error_after_the_call_follows_accept_too() {
             (418, "application/json", r#"{"path":"/x"}"#),
         ),
         ("/templated/x", Some("text/html"), (419, "text/html", "200")),
-        // As browsers ask.
+        // As browsers send it.
         (
             "/templated/x",
             Some("text/html,application/xml;q=0.9,*/*;q=0.8"),
@@ -120,11 +123,11 @@ fn the_body_of_an_error_after_the_call_follows_accept_too() {
             .map(|accept| ("Accept", accept))
             .into_iter()
             .collect();
-        let answer = get(edge.address, path, &fields);
+        let response = get(edge.address, path, &fields);
         let found = (
-            answer.status,
-            answer.header("content-type").unwrap_or_default(),
-            answer.body.as_str(),
+            response.status,
+            response.header("content-type").unwrap_or_default(),
+            response.body.as_str(),
         );
         assert_eq!(found, expected, "{path} {accept:?}");
     }
@@ -138,20 +141,20 @@ fn an_endpoint_that_refuses_connections_is_502_and_the_connection_closes() {
         .local_addr()
         .unwrap();
     let edge = Edge::serving(vec![api("api", "/", &[&format!("http://{free}")])]);
-    let answer = get(edge.address, "/", &[("Accept", "*/*")]);
-    assert_eq!((answer.status, answer.body.as_str()), (502, ""));
-    assert_eq!(answer.header("connection"), Some("close"));
+    let response = get(edge.address, "/", &[("Accept", "*/*")]);
+    assert_eq!((response.status, response.body.as_str()), (502, ""));
+    assert_eq!(response.header("connection"), Some("close"));
 }
 
 #[test]
-fn an_endpoint_that_closes_without_an_answer_is_502() {
+fn close_without_response_is_502() {
     let upstream = Upstream::scripted(|_, _| false);
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     assert_eq!(get(edge.address, "/", &[]).status, 502);
 }
 
 #[test]
-fn an_endpoint_that_does_not_answer_in_time_is_504() {
+fn endpoint_timeout_is_504() {
     let upstream = Upstream::silent();
     let mut slow = api("slow", "/read", &[&upstream.url()]);
     slow["endpointGroups"][0]["sharedConfiguration"] = json!({"http": {"readTimeout": 200}});
@@ -162,35 +165,35 @@ fn an_endpoint_that_does_not_answer_in_time_is_504() {
     };
     let objects = vec![object(slow), object(whole)];
     let edge = Edge::with(&snapshot(1, objects, vec![]), settings, None);
-    let answer = get(edge.address, "/read", &[]);
-    assert_eq!((answer.status, answer.body.as_str()), (504, ""));
-    let answer = get(edge.address, "/request", &[]);
+    let response = get(edge.address, "/read", &[]);
+    assert_eq!((response.status, response.body.as_str()), (504, ""));
+    let response = get(edge.address, "/request", &[]);
     assert_eq!(
-        (answer.status, answer.body.as_str()),
+        (response.status, response.body.as_str()),
         (504, "Request timeout")
     );
 }
 
 #[test]
-fn a_time_limit_of_0_is_none() {
+fn zero_timeout_means_none() {
     let upstream = Upstream::scripted(|_, stream| {
         // Longer than an edge needs to notice that a limit has passed.
         let pause = || thread::sleep(Duration::from_millis(500));
         pause();
-        let begun = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\n");
+        let started = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\n");
         pause();
-        begun.and_then(|()| stream.write_all(b"late")).is_ok()
+        started.and_then(|()| stream.write_all(b"late")).is_ok()
     });
     let mut definition = api("api", "/", &[&upstream.url()]);
     definition["endpointGroups"][0]["sharedConfiguration"] = json!({"http": {
         "connectTimeout": 0, "readTimeout": 0, "idleTimeout": 0, "keepAliveTimeout": 0}});
     let edge = Edge::serving(vec![definition]);
-    let answer = get(edge.address, "/", &[]);
-    assert_eq!((answer.status, answer.body.as_str()), (200, "late"));
+    let response = get(edge.address, "/", &[]);
+    assert_eq!((response.status, response.body.as_str()), (200, "late"));
 }
 
 #[test]
-fn what_request_steps_put_on_the_response_stays_whoever_answers() {
+fn request_step_headers_survive_any_response() {
     let upstream = Upstream::echo("a");
     let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
         .unwrap()
@@ -210,15 +213,15 @@ fn what_request_steps_put_on_the_response_stays_whoever_answers() {
         limited("dead", &format!("http://{free}")),
     ]);
     for (path, status) in [("/alive/x", 200), ("/alive/old", 301), ("/dead/x", 502)] {
-        let answer = get(edge.address, path, &[]);
-        let limit = answer.header("x-rate-limit-limit");
-        assert_eq!((answer.status, limit), (status, Some("5")), "{path}");
+        let response = get(edge.address, path, &[]);
+        let limit = response.header("x-rate-limit-limit");
+        assert_eq!((response.status, limit), (status, Some("5")), "{path}");
     }
 }
 
 #[test]
-fn an_error_has_no_fields_of_the_response_in_whose_place_it_comes() {
-    let upstream = Upstream::answering(|_| {
+fn error_drops_headers_of_replaced_response() {
+    let upstream = Upstream::responding(|_| {
         let head = "HTTP/1.1 200 OK\r\nCache-Control: max-age=60\r\nContent-Length: 2\r\n\r\n";
         format!("{head}ok")
     });
@@ -233,9 +236,9 @@ fn an_error_has_no_fields_of_the_response_in_whose_place_it_comes() {
         json!([{"name": "f", "enabled": true, "request": [cache], "response": [interrupt]}]);
     let edge = Edge::serving(vec![definition]);
     for source in ["endpoint", "cache"] {
-        let answer = get(edge.address, "/", &[]);
-        let age = answer.header("cache-control");
-        assert_eq!((answer.status, age), (500, None), "{source}");
+        let response = get(edge.address, "/", &[]);
+        let age = response.header("cache-control");
+        assert_eq!((response.status, age), (500, None), "{source}");
     }
     assert_eq!(upstream.served(), 1);
 }
@@ -243,8 +246,8 @@ fn an_error_has_no_fields_of_the_response_in_whose_place_it_comes() {
 #[test]
 fn an_api_whose_endpoints_belong_to_other_tenants_is_503() {
     let edge = Edge::serving(vec![api("api", "/", &[])]);
-    let answer = get(edge.address, "/", &[("Accept", "application/json")]);
-    assert_eq!((answer.status, answer.body.as_str()), (503, ""));
+    let response = get(edge.address, "/", &[("Accept", "application/json")]);
+    assert_eq!((response.status, response.body.as_str()), (503, ""));
 }
 
 #[test]
@@ -258,14 +261,14 @@ fn a_failing_step_is_rendered_by_the_apis_template() {
         "*/*": {"status": 419, "body": "any"},
     }});
     let edge = Edge::serving(vec![definition]);
-    let answer = get(
+    let response = get(
         edge.address,
         "/",
         &[("Accept", "text/html;q=0.9, application/json")],
     );
-    assert_eq!(answer.status, 418, "{answer:?}");
-    assert_eq!(answer.body, r#"{"k":"TRANSFORM_HEADERS_FAILURE"}"#);
-    assert_eq!(answer.header("x-t"), Some("1"));
+    assert_eq!(response.status, 418, "{response:?}");
+    assert_eq!(response.body, r#"{"k":"TRANSFORM_HEADERS_FAILURE"}"#);
+    assert_eq!(response.header("x-t"), Some("1"));
     assert_eq!(
         get(edge.address, "/", &[("Accept", "text/html")]).status,
         419

@@ -30,14 +30,14 @@ fn plan_flows_run_before_api_flows_on_both_messages() {
         flow("/other", "STARTS_WITH", &steps("other"), &steps("other")),
     ]);
     let edge = Edge::serving(vec![definition]);
-    let answer = get(edge.address, "/x", &[]);
-    assert!(answer.body.contains("x-plan: plan"), "{answer:?}");
-    assert!(!answer.body.contains("other"), "{answer:?}");
-    assert_eq!(answer.header("x-plan"), Some("plan"));
+    let response = get(edge.address, "/x", &[]);
+    assert!(response.body.contains("x-plan: plan"), "{response:?}");
+    assert!(!response.body.contains("other"), "{response:?}");
+    assert_eq!(response.header("x-plan"), Some("plan"));
 }
 
 #[test]
-fn other_stands_for_every_method_without_a_name_of_its_own() {
+fn other_matches_non_standard_methods() {
     let upstream = Upstream::echo("a");
     let mut definition = api("api", "/", &[&upstream.url()]);
     let steps = json!([add_header("X-Flow", "ran")]);
@@ -84,7 +84,7 @@ fn best_match_runs_one_flow_and_path_parameters_are_known() {
 }
 
 #[test]
-fn no_spelling_of_a_path_leads_past_its_flow() {
+fn path_encoding_cannot_bypass_flow() {
     let upstream = Upstream::echo("a");
     let tag = json!([add_header("X-Flow", "{#request.pathParams['id'][0]}")]);
     for mode in ["default", "best-match"] {
@@ -129,7 +129,8 @@ fn the_best_flows_are_chosen_before_one_of_them_runs() {
     definition["flowExecution"] = json!({"mode": "best-match"});
     definition["flows"] = json!([open, closed]);
     let edge = Edge::serving(vec![definition]);
-    // The second path stands for two, and the flow of the one must not lead past that of the other.
+    // The second path has two interpretations, and the flow of one must not bypass that of the
+    // other.
     for (path, is_open) in [("/a/admin", false), ("/a//admin", true)] {
         let seen = get(edge.address, path, &[]).body;
         assert!(seen.contains("x-closed: ran\r\n"), "{path}: {seen}");
@@ -180,15 +181,15 @@ fn a_condition_sees_what_the_flows_before_it_have_done() {
         conditional("{#request.headers['X-Tenant'] == null}", "X-Unknown"),
     ]);
     let edge = Edge::serving(vec![definition]);
-    let answer = get(edge.address, "/", &[]);
-    assert!(answer.body.contains("x-known: ran\r\n"), "{answer:?}");
-    assert!(!answer.body.contains("x-unknown"), "{answer:?}");
-    assert_eq!(answer.header("x-known"), Some("ran"));
-    assert_eq!(answer.header("x-unknown"), None);
+    let response = get(edge.address, "/", &[]);
+    assert!(response.body.contains("x-known: ran\r\n"), "{response:?}");
+    assert!(!response.body.contains("x-unknown"), "{response:?}");
+    assert_eq!(response.header("x-known"), Some("ran"));
+    assert_eq!(response.header("x-unknown"), None);
 }
 
 #[test]
-fn a_mock_answers_instead_of_the_endpoint() {
+fn mock_replaces_endpoint() {
     let upstream = Upstream::echo("a");
     let mut definition = api("api", "/", &[&upstream.url()]);
     let mock = json!({"policy": "mock", "enabled": true, "configuration": {
@@ -200,10 +201,10 @@ fn a_mock_answers_instead_of_the_endpoint() {
         &json!([add_header("X-After", "1")])
     )]);
     let edge = Edge::serving(vec![definition]);
-    let answer = get(edge.address, "/", &[]);
-    assert_eq!((answer.status, answer.body.as_str()), (201, "made up"));
+    let response = get(edge.address, "/", &[]);
+    assert_eq!((response.status, response.body.as_str()), (201, "made up"));
     assert_eq!(
-        (answer.header("x-mock"), answer.header("x-after")),
+        (response.header("x-mock"), response.header("x-after")),
         (Some("1"), Some("1"))
     );
     let head = send(edge.address, "HEAD", "/", &[], "");
@@ -230,37 +231,37 @@ fn a_step_that_reads_the_body_gets_it_and_the_endpoint_too() {
         settings,
         None,
     );
-    let answer = send(edge.address, "POST", "/", &[], "hello");
-    assert!(answer.body.contains("x-seen: hello\r\n"), "{answer:?}");
-    assert!(answer.body.ends_with("\r\n\r\nhello"), "{answer:?}");
+    let response = send(edge.address, "POST", "/", &[], "hello");
+    assert!(response.body.contains("x-seen: hello\r\n"), "{response:?}");
+    assert!(response.body.ends_with("\r\n\r\nhello"), "{response:?}");
     assert_eq!(
-        answer.header("x-length"),
-        Some(answer.body.len().to_string().as_str())
+        response.header("x-length"),
+        Some(response.body.len().to_string().as_str())
     );
-    let answer = send(edge.address, "POST", "/", &[], &"x".repeat(2000));
-    assert_eq!(answer.status, 413);
+    let response = send(edge.address, "POST", "/", &[], &"x".repeat(2000));
+    assert_eq!(response.status, 413);
 }
 
 #[test]
 fn response_steps_and_errors_after_the_call_still_know_the_request() {
     let upstream = Upstream::echo("a");
     let mut definition = api("api", "/", &[&upstream.url()]);
-    let asked = "{#request.headers['X-Asked'][0]} {#request.content}";
+    let requested = "{#request.headers['X-Asked'][0]} {#request.content}";
     definition["flows"] = json!([flow(
         "/",
         "STARTS_WITH",
         &json!([]),
-        &json!([add_header("X-Echo", asked)])
+        &json!([add_header("X-Echo", requested)])
     )]);
     let edge = Edge::serving(vec![definition]);
-    let answer = send(edge.address, "POST", "/x", &[("x-asked", "me")], "body");
-    assert_eq!(answer.header("x-echo"), Some("me body"), "{answer:?}");
+    let response = send(edge.address, "POST", "/x", &[("x-asked", "me")], "body");
+    assert_eq!(response.header("x-echo"), Some("me body"), "{response:?}");
 }
 
 #[test]
-fn a_step_that_waits_knows_a_long_body() {
+fn async_step_sees_large_body() {
     let upstream = Upstream::echo("a");
-    let users = Upstream::answering(|received| {
+    let users = Upstream::responding(|received| {
         let is_ada = received.head.contains("x-name: Ada\r\n");
         let body = if is_ada { "known" } else { "unknown" };
         format!(
@@ -279,10 +280,10 @@ fn a_step_that_waits_knows_a_long_body() {
     let edge = Edge::serving(vec![definition]);
     for length in [10, 100_000] {
         let body = json!({"name": "Ada", "more": "x".repeat(length)}).to_string();
-        let answer = send(edge.address, "POST", "/", &[], &body);
-        assert_eq!(answer.status, 200, "{length}");
-        assert!(answer.body.contains("x-user: known\r\n"), "{length}");
-        assert!(answer.body.ends_with(&body), "{length}");
+        let response = send(edge.address, "POST", "/", &[], &body);
+        assert_eq!(response.status, 200, "{length}");
+        assert!(response.body.contains("x-user: known\r\n"), "{length}");
+        assert!(response.body.ends_with(&body), "{length}");
     }
 }
 
@@ -306,8 +307,8 @@ fn a_worker_does_not_parse_long_bodies_to_choose_flows() {
     let edge = Edge::with(&configuration, settings, None);
     for (length, status) in [(10, 200), (100_000, 500)] {
         let body = json!({"name": "Ada", "more": "x".repeat(length)}).to_string();
-        let answer = send(edge.address, "POST", "/", &[], &body);
-        assert_eq!(answer.status, status, "{length}");
-        assert_eq!(answer.body.contains("x-flow: ran"), status == 200);
+        let response = send(edge.address, "POST", "/", &[], &body);
+        assert_eq!(response.status, status, "{length}");
+        assert_eq!(response.body.contains("x-flow: ran"), status == 200);
     }
 }

@@ -1,9 +1,9 @@
-//! Clients behind proxies, and what endpoints are told of them.
+//! Clients behind proxies, and the forwarded headers that endpoints receive.
 
 use serde_json::json;
 use tidegate_edge_http::{
     GatewaySettings,
-    forwarding::{EndpointIds, ForwardedField, Forwarding},
+    forwarded_headers::{EndpointIds, ForwardedField, Forwarding},
 };
 use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 
@@ -21,8 +21,8 @@ pub fn edge(definition: serde_json::Value, forwarding: Forwarding) -> Edge {
     )
 }
 
-/// An API whose endpoint hears the address that policies take for the client's.
-fn telling(upstream: &Upstream) -> serde_json::Value {
+/// An API whose endpoint receives the client address that policies see.
+fn api_reporting_client(upstream: &Upstream) -> serde_json::Value {
     let mut definition = api("api", "/shop", &[&upstream.url()]);
     let step = add_header("X-Client", "{#request.remoteAddress}");
     definition["flows"] = json!([flow("/", "STARTS_WITH", &json!([step]), &json!([]))]);
@@ -30,7 +30,7 @@ fn telling(upstream: &Upstream) -> serde_json::Value {
 }
 
 #[test]
-fn an_endpoint_gets_the_host_of_the_client_if_it_wants_that_or_a_policy_says_so() {
+fn client_host_is_forwarded_by_setting_or_policy() {
     let upstream = Upstream::echo("a");
     let own = upstream.address.to_string();
     let step = add_header("Host", "policy.test");
@@ -56,7 +56,7 @@ fn an_endpoint_gets_the_host_of_the_client_if_it_wants_that_or_a_policy_says_so(
 }
 
 #[test]
-fn only_trusted_proxies_are_believed_and_endpoints_hear_of_the_client() {
+fn forwarded_headers_need_trusted_proxy() {
     let upstream = Upstream::echo("a");
     let fields = [
         ("X-Forwarded-For", "6.6.6.6, 198.51.100.7"),
@@ -96,7 +96,7 @@ fn only_trusted_proxies_are_believed_and_endpoints_hear_of_the_client() {
             .into(),
             ..Forwarding::default()
         };
-        let edge = edge(telling(&upstream), forwarding);
+        let edge = edge(api_reporting_client(&upstream), forwarding);
         let seen = get(edge.address, "/shop/x", &fields).body.to_lowercase();
         for line in expected {
             assert!(
@@ -111,9 +111,9 @@ fn only_trusted_proxies_are_believed_and_endpoints_hear_of_the_client() {
 }
 
 #[test]
-fn endpoints_hear_nothing_of_the_client_unless_they_are_to() {
+fn no_forwarded_headers_by_default() {
     let upstream = Upstream::echo("a");
-    let edge = edge(telling(&upstream), Forwarding::default());
+    let edge = edge(api_reporting_client(&upstream), Forwarding::default());
     let seen = get(edge.address, "/shop/x", &[]).body.to_lowercase();
     assert!(
         !seen.contains("forwarded") && !seen.contains("via"),
@@ -122,8 +122,8 @@ fn endpoints_hear_nothing_of_the_client_unless_they_are_to() {
 }
 
 #[test]
-fn ids_that_an_endpoint_answers_with_can_be_kept() {
-    let upstream = Upstream::answering(|_| {
+fn endpoint_ids_can_be_kept() {
+    let upstream = Upstream::responding(|_| {
         "HTTP/1.1 200 OK\r\nx-gravitee-request-id: theirs\r\ncontent-length: 0\r\n\r\n".to_owned()
     });
     for (endpoint_ids, is_kept) in [(EndpointIds::Keep, true), (EndpointIds::Override, false)] {
@@ -132,9 +132,9 @@ fn ids_that_an_endpoint_answers_with_can_be_kept() {
             ..Forwarding::default()
         };
         let edge = edge(api("api", "/", &[&upstream.url()]), forwarding);
-        let answer = get(edge.address, "/", &[]);
-        let id = answer.header("x-gravitee-request-id").unwrap();
+        let response = get(edge.address, "/", &[]);
+        let id = response.header("x-gravitee-request-id").unwrap();
         assert_eq!(id == "theirs", is_kept, "{endpoint_ids:?}");
-        assert!(answer.header("x-gravitee-transaction-id").is_some());
+        assert!(response.header("x-gravitee-transaction-id").is_some());
     }
 }

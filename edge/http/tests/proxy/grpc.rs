@@ -19,9 +19,9 @@ use tonic_health::{
 use crate::{
     client::send,
     edge::Edge,
+    fast_path::both_paths,
     http2::{self, run},
     upstream::Upstream,
-    ways::both_ways,
 };
 
 /// The standard health service, which has a unary and a streaming method.
@@ -44,7 +44,7 @@ async fn client(edge: &Edge) -> HealthClient<Channel> {
     HealthClient::new(channel.unwrap().connect().await.unwrap())
 }
 
-fn asking(service: &str) -> HealthCheckRequest {
+fn check_request(service: &str) -> HealthCheckRequest {
     HealthCheckRequest {
         service: service.to_owned(),
     }
@@ -55,24 +55,24 @@ fn a_service_that_no_api_has_is_not_found() {
     let edge = Edge::serving(vec![api("a", "/elsewhere", &["grpc://127.0.0.1:1"])]);
     run(async {
         let mut client = client(&edge).await;
-        let status = client.check(asking("known")).await.unwrap_err();
+        let status = client.check(check_request("known")).await.unwrap_err();
         assert_eq!(status.code(), Code::NotFound, "{status:?}");
     });
 }
 
 #[test]
-fn answers_statuses_and_streams_of_a_grpc_target_reach_the_client() {
+fn proxies_grpc_responses_statuses_and_streams() {
     // Stopped outside: it blocks, and the client has to go on to end its stream.
     let _edge = run(async {
         let (address, reporter) = server().await;
         let edge = Edge::serving(vec![api("a", "/", &[&format!("grpc://{address}")])]);
         let mut client = client(&edge).await;
-        let answer = client.check(asking("known")).await.unwrap();
+        let response = client.check(check_request("known")).await.unwrap();
         let serving = health_check_response::ServingStatus::Serving as i32;
-        assert_eq!(answer.into_inner().status, serving);
-        let status = client.check(asking("unknown")).await.unwrap_err();
+        assert_eq!(response.into_inner().status, serving);
+        let status = client.check(check_request("unknown")).await.unwrap_err();
         assert_eq!(status.code(), Code::NotFound);
-        let watch = client.watch(asking("known")).await.unwrap();
+        let watch = client.watch(check_request("known")).await.unwrap();
         let mut updates = watch.into_inner();
         let first = updates.message().await.unwrap().unwrap();
         assert_eq!(first.status, serving);
@@ -101,7 +101,7 @@ fn call(edge: &Edge, path: &str) -> (http::response::Parts, Option<http::HeaderM
 fn failures_of_the_gateway_have_a_grpc_status() {
     let broken = Upstream::scripted(|_, _| false);
     let mut closed = api("a", "/", &[&broken.url()]);
-    let [fast, full] = both_ways(&closed);
+    let [fast, full] = both_paths(&closed);
     closed["plans"] = json!([key_plan("keys")]);
     let closed = Edge::serving(vec![closed]);
     for (edge, path, code) in [
@@ -115,7 +115,13 @@ fn failures_of_the_gateway_have_a_grpc_status() {
         assert_eq!(head.headers["content-type"], "application/grpc");
         assert_eq!(head.headers["grpc-status"], code);
     }
-    let status = run(async { client(&closed).await.check(asking("")).await.unwrap_err() });
+    let status = run(async {
+        client(&closed)
+            .await
+            .check(check_request(""))
+            .await
+            .unwrap_err()
+    });
     assert_eq!(status.code(), Code::Unauthenticated);
     assert_eq!(status.message(), "Unauthorized");
     // Metrics keep the HTTP status of the failure.

@@ -10,8 +10,8 @@ use tidegate_edge_testkit::definition::api;
 use crate::{
     client::{connect, read_head, read_response},
     edge::Edge,
+    fast_path::both_paths,
     upstream::{ManualUpstream, Upstream},
-    ways::both_ways,
 };
 
 const GET: &str = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -27,7 +27,7 @@ fn half_closed(edge: &Edge, request: &str) -> TcpStream {
 fn the_response_arrives_whole() {
     let upstream = Upstream::echo("a");
     let post = "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nhi";
-    for edge in both_ways(&api("api", "/", &[&upstream.url()])) {
+    for edge in both_paths(&api("api", "/", &[&upstream.url()])) {
         for (request, end) in [
             (GET, "\r\n\r\n"),
             ("GET / HTTP/1.0\r\n\r\n", "\r\n\r\n"),

@@ -11,16 +11,16 @@ use http_body::Frame;
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde_json::{Value, json};
-use tidegate_edge_http::forwarding::Forwarding;
+use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use crate::{
     client::{connect, get, read_head},
     edge::Edge,
+    fast_path::both_definitions,
     forwarding::edge,
     http2,
     upstream::{ManualUpstream, Upstream},
-    ways::both_definitions,
 };
 
 type Fields<'a> = &'a [(&'a str, &'a str)];

@@ -14,7 +14,7 @@ use crate::{client::get, edge::Edge, upstream::Upstream};
 fn switchable(name: &'static str) -> (Upstream, Arc<AtomicBool>) {
     let is_sick = Arc::new(AtomicBool::new(false));
     let switch = Arc::clone(&is_sick);
-    let upstream = Upstream::answering(move |received| {
+    let upstream = Upstream::responding(move |received| {
         let is_check = received.head.starts_with("GET /health?deep=1 ");
         let status = if is_check && switch.load(Ordering::Relaxed) {
             "503 Service Unavailable"
@@ -50,25 +50,26 @@ fn an_endpoint_that_is_down_gets_no_requests_until_it_recovers() {
     edge.wait_for(&up("e0", 0));
     edge.wait_for(&up("e1", 1));
     for _ in 0..4 {
-        let answer = get(edge.address, "/a", &[]);
-        assert_eq!(answer.header("x-upstream"), Some("sound"));
+        let response = get(edge.address, "/a", &[]);
+        assert_eq!(response.header("x-upstream"), Some("sound"));
     }
     let named = get(edge.address, "/a", &[]);
     assert_eq!(named.status, 200);
     is_sick.store(false, Ordering::Relaxed);
     edge.wait_for(&up("e0", 1));
-    let answers: Vec<_> = (0..2).map(|_| get(edge.address, "/a", &[])).collect();
-    let from_sick = |answer: &&crate::client::Answer| answer.header("x-upstream") == Some("sick");
-    assert_eq!(answers.iter().filter(from_sick).count(), 1);
+    let responses: Vec<_> = (0..2).map(|_| get(edge.address, "/a", &[])).collect();
+    let from_sick =
+        |response: &&crate::client::TestResponse| response.header("x-upstream") == Some("sick");
+    assert_eq!(responses.iter().filter(from_sick).count(), 1);
 }
 
 #[test]
-fn a_check_sends_its_body_and_asserts_what_json_says() {
+fn check_sends_body_and_asserts_on_json() {
     let is_sick = Arc::new(AtomicBool::new(true));
     let switch = Arc::clone(&is_sick);
-    let upstream = Upstream::answering(move |received| {
-        let is_asked = received.head.starts_with("POST ") && received.body == "ping";
-        let is_up = is_asked && !switch.load(Ordering::Relaxed);
+    let upstream = Upstream::responding(move |received| {
+        let is_expected_probe = received.head.starts_with("POST ") && received.body == "ping";
+        let is_up = is_expected_probe && !switch.load(Ordering::Relaxed);
         let body = json!({"status": if is_up { "UP" } else { "DOWN" }}).to_string();
         let length = body.len();
         format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n{body}")
@@ -98,26 +99,26 @@ fn a_deployment_does_not_revive_an_endpoint_that_is_down() {
     api["name"] = json!("renamed");
     deploy(2, api.clone());
     assert!(is_up(&up("e0", 0)));
-    let answer = get(edge.address, "/a", &[]);
-    assert_eq!(answer.header("x-upstream"), Some("sound"));
+    let response = get(edge.address, "/a", &[]);
+    assert_eq!(response.header("x-upstream"), Some("sound"));
     api["endpointGroups"][0]["endpoints"][0]["configuration"]["target"] = json!(sound_url);
     deploy(3, api);
     assert!(is_up(&up("e0", 1)), "it is elsewhere now");
 }
 
 #[test]
-fn secondaries_take_over_and_nobody_left_is_a_503() {
+fn falls_back_to_secondaries_then_503() {
     let (primary, is_primary_sick) = switchable("primary");
     let (secondary, is_secondary_sick) = switchable("secondary");
     let mut api = checked(&[&primary.url(), &secondary.url()]);
     api["endpointGroups"][0]["endpoints"][1]["secondary"] = json!(true);
     let edge = Edge::serving(vec![api]);
-    let answered = || get(edge.address, "/a", &[]);
-    assert_eq!(answered().header("x-upstream"), Some("primary"));
+    let responded = || get(edge.address, "/a", &[]);
+    assert_eq!(responded().header("x-upstream"), Some("primary"));
     is_primary_sick.store(true, Ordering::Relaxed);
     edge.wait_for(&up("e0", 0));
-    assert_eq!(answered().header("x-upstream"), Some("secondary"));
+    assert_eq!(responded().header("x-upstream"), Some("secondary"));
     is_secondary_sick.store(true, Ordering::Relaxed);
     edge.wait_for(&up("e1", 0));
-    assert_eq!(answered().status, 503);
+    assert_eq!(responded().status, 503);
 }

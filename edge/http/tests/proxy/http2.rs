@@ -83,26 +83,26 @@ fn requests_of_one_connection_pass_through_the_flows_to_an_http1_endpoint() {
         );
     });
     let records = file.records(edge);
-    let told: Vec<_> = records
+    let logged: Vec<_> = records
         .iter()
         .map(|record| (&record["http-version"], &record["status"], &record["host"]))
         .collect();
     let (version, host) = (json!("HTTP/2"), json!("gateway.test"));
     let (found, unknown) = (json!(200), json!(404));
     let expected = [&found, &found, &unknown].map(|status| (&version, status, &host));
-    assert_eq!(told, expected);
+    assert_eq!(logged, expected);
 }
 
 #[test]
-fn requests_of_one_connection_are_answered_side_by_side() {
+fn streams_are_served_concurrently() {
     let (go_on, gate) = std::sync::mpsc::channel::<()>();
     let gate = std::sync::Mutex::new(gate);
     let upstream = Upstream::scripted(move |received, stream| {
         if received.head.starts_with("POST /slow ") {
             gate.lock().unwrap().recv().unwrap();
         }
-        let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
-        std::io::Write::write_all(stream, answer).is_ok()
+        let response = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+        std::io::Write::write_all(stream, response).is_ok()
     });
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     run(async {

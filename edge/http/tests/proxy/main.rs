@@ -8,17 +8,19 @@
     reason = "a test fails by panicking"
 )]
 
-mod accounts;
 mod balancer;
 mod client;
+mod client_disconnect;
 mod codings;
 mod corpus;
 mod cors;
 mod discovery;
 mod documents;
 mod edge;
+mod external_auth;
 mod failover;
 mod failures;
+mod fast_path;
 mod flows;
 mod forwarding;
 mod grpc;
@@ -27,7 +29,7 @@ mod header_spoofing;
 mod health;
 mod http2;
 mod keep_alive;
-mod left;
+mod observability;
 mod outbound_proxy;
 mod plans;
 mod protocol;
@@ -39,7 +41,5 @@ mod swap;
 mod tls;
 mod tokens;
 mod traces;
-mod trusted;
 mod uploads;
 mod upstream;
-mod ways;

@@ -12,10 +12,10 @@ use tidegate_edge_testkit::definition::api;
 
 use crate::{client::get, edge::Edge, upstream::Upstream};
 
-/// A proxy that tells where it was asked to connect to.
+/// A proxy that reports each requested target.
 fn proxy(
     handshake: impl Fn(&mut TcpStream) -> Option<String> + Send + 'static,
-    asked: Sender<String>,
+    requested_targets: Sender<String>,
 ) -> SocketAddr {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = listener.local_addr().unwrap();
@@ -26,7 +26,7 @@ fn proxy(
                 continue;
             };
             let mut server = TcpStream::connect(&target).unwrap();
-            let _ = asked.send(target);
+            let _ = requested_targets.send(target);
             let (mut from_client, mut to_server) =
                 (client.try_clone().unwrap(), server.try_clone().unwrap());
             thread::spawn(move || io::copy(&mut from_client, &mut to_server));
@@ -93,7 +93,7 @@ fn through(target: &str, proxy: Value) -> Value {
     api
 }
 
-fn asked(receiver: &Receiver<String>) -> Vec<String> {
+fn requested_targets(receiver: &Receiver<String>) -> Vec<String> {
     receiver.try_iter().collect()
 }
 
@@ -113,15 +113,15 @@ fn requests_go_through_the_proxy_of_their_endpoint() {
             settings["password"] = json!("secret");
         }
         let edge = Edge::serving(vec![through(&target, settings)]);
-        let answer = get(edge.address, "/a/x", &[]);
-        assert_eq!(answer.header("x-upstream"), Some("behind"), "{kind}");
-        assert!(answer.body.contains(&format!("host: {name}")) || answer.body.contains(&name));
-        assert_eq!(asked(&receiver), [name.as_str()], "{kind}");
+        let response = get(edge.address, "/a/x", &[]);
+        assert_eq!(response.header("x-upstream"), Some("behind"), "{kind}");
+        assert!(response.body.contains(&format!("host: {name}")) || response.body.contains(&name));
+        assert_eq!(requested_targets(&receiver), [name.as_str()], "{kind}");
     }
 }
 
 #[test]
-fn a_proxy_that_refuses_is_a_502() {
+fn proxy_rejection_is_502() {
     let upstream = Upstream::echo("behind");
     let (sender, _receiver) = channel();
     let address = proxy(http_connect, sender);

@@ -11,7 +11,7 @@ use tidegate_edge_testkit::definition::{
 use tidegate_model::SubscriptionObject;
 
 use crate::{
-    client::{Answer, get, send},
+    client::{TestResponse, get, send},
     edge::{BusyThreads, Edge},
     upstream::Upstream,
 };
@@ -31,20 +31,20 @@ fn edge_with_key(change: impl Fn(&mut SubscriptionObject)) -> (Edge, Upstream) {
     )
 }
 
-fn with_key(edge: &Edge, key: &str) -> Answer {
+fn with_key(edge: &Edge, key: &str) -> TestResponse {
     get(edge.address, "/", &[("X-Gravitee-Api-Key", key)])
 }
 
 #[test]
 fn a_key_is_taken_from_header_or_query_and_does_not_reach_the_endpoint() {
     let (edge, _upstream) = edge_with_key(|_| {});
-    for answer in [
+    for response in [
         with_key(&edge, "secret"),
         get(edge.address, "/?a=1&api-key=secret", &[]),
     ] {
-        assert_eq!(answer.status, 200, "{answer:?}");
-        assert!(!answer.body.contains("secret"), "{answer:?}");
-        assert_eq!(answer.header("x-gravitee-client-identifier"), Some("sub"));
+        assert_eq!(response.status, 200, "{response:?}");
+        assert!(!response.body.contains("secret"), "{response:?}");
+        assert_eq!(response.header("x-gravitee-client-identifier"), Some("sub"));
     }
 }
 
@@ -52,9 +52,9 @@ fn a_key_is_taken_from_header_or_query_and_does_not_reach_the_endpoint() {
 fn a_wrong_key_never_falls_back_to_the_key_less_plan() {
     let (edge, upstream) = edge_with_key(|_| {});
     for key in ["wrong", "", "SECRET"] {
-        let answer = with_key(&edge, key);
+        let response = with_key(&edge, key);
         assert_eq!(
-            (answer.status, answer.body.as_str()),
+            (response.status, response.body.as_str()),
             (401, "Unauthorized"),
             "{key:?}"
         );
@@ -93,9 +93,9 @@ fn an_expired_key_and_an_unknown_one_have_different_error_keys() {
     let mut expired = subscription("sub", "api", "gold", "old");
     expired.keys[0].expires_ms = Some(LONG_AGO_MS);
     let edge = Edge::start(&snapshot(1, vec![object(definition)], vec![expired]));
-    let answer = with_key(&edge, "old");
+    let response = with_key(&edge, "old");
     assert_eq!(
-        (answer.status, answer.body.as_str()),
+        (response.status, response.body.as_str()),
         (403, "expired API_KEY_INVALID")
     );
     assert_eq!(with_key(&edge, "new").body, "unknown 401");
@@ -103,7 +103,7 @@ fn an_expired_key_and_an_unknown_one_have_different_error_keys() {
 }
 
 #[test]
-fn a_revoked_key_is_refused_after_the_swap() {
+fn rejects_revoked_key_after_swap() {
     let (edge, upstream) = edge_with_key(|_| {});
     assert_eq!(with_key(&edge, "secret").status, 200);
     let mut definition = api("api", "/", &[&upstream.url()]);
@@ -135,8 +135,8 @@ fn a_key_of_another_plan_or_api_does_not_open_this_one() {
         ("/b", "k2", 200),
         ("/b", "k1", 401),
     ] {
-        let answer = get(edge.address, path, &[("X-Gravitee-Api-Key", key)]);
-        assert_eq!(answer.status, status, "{path} {key}");
+        let response = get(edge.address, path, &[("X-Gravitee-Api-Key", key)]);
+        assert_eq!(response.status, status, "{path} {key}");
     }
 }
 
@@ -158,7 +158,7 @@ fn a_selection_rule_that_does_not_hold_passes_to_the_next_plan() {
 }
 
 #[test]
-fn a_rule_about_a_long_body_that_nobody_has_time_for_is_no_verdict() {
+fn overloaded_selection_rule_is_undecided() {
     let upstream = Upstream::echo("a");
     let mut definition = api("api", "/", &[&upstream.url()]);
     let mut open = keyless_plan();
@@ -175,13 +175,13 @@ fn a_rule_about_a_long_body_that_nobody_has_time_for_is_no_verdict() {
     let edge = Edge::with(&configuration, settings, None);
     for (length, status) in [(10, 200), (100_000, 503)] {
         let body = json!({"name": "Ada", "more": "x".repeat(length)}).to_string();
-        let answer = send(edge.address, "POST", "/", &[], &body);
-        assert_eq!(answer.status, status, "{length}");
+        let response = send(edge.address, "POST", "/", &[], &body);
+        assert_eq!(response.status, status, "{length}");
     }
 }
 
 #[test]
-fn answers_are_counted_by_plan_and_by_endpoint() {
+fn counts_responses_by_plan_and_endpoint() {
     let upstream = Upstream::echo("alive");
     let edge = Edge::serving(vec![api(
         "a",

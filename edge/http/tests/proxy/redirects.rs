@@ -1,4 +1,4 @@
-//! Redirects of endpoints: for the client, or followed in its place.
+//! Endpoint redirects: returned to the client, or followed by the edge.
 
 use serde_json::{Value, json};
 use tidegate_edge_testkit::definition::api;
@@ -11,7 +11,7 @@ use crate::{
 
 /// An upstream that redirects everything but `/new`.
 fn redirecting(status: u16, location: String) -> Upstream {
-    Upstream::answering(move |Received { head, body }| {
+    Upstream::responding(move |Received { head, body }| {
         if head.contains(" /new HTTP/1.1") {
             let length = head.len() + body.len();
             return format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n{head}{body}");
@@ -35,15 +35,15 @@ fn following(target: &str) -> Value {
 fn a_redirect_is_the_clients_unless_it_is_followed() {
     let upstream = redirecting(302, "/new".to_owned());
     let passing = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
-    let answer = get(passing.address, "/old", &[]);
+    let response = get(passing.address, "/old", &[]);
     assert_eq!(
-        (answer.status, answer.header("location")),
+        (response.status, response.header("location")),
         (302, Some("/new"))
     );
     let edge = Edge::serving(vec![following(&upstream.url())]);
-    let answer = get(edge.address, "/old", &[("Cookie", "a=1")]);
-    assert_eq!(answer.status, 200, "{answer:?}");
-    let seen = answer.body.to_ascii_lowercase();
+    let response = get(edge.address, "/old", &[("Cookie", "a=1")]);
+    assert_eq!(response.status, 200, "{response:?}");
+    let seen = response.body.to_ascii_lowercase();
     for field in [
         "cookie: a=1",
         "x-backend-key: secret",
@@ -64,9 +64,9 @@ fn another_origin_gets_no_credentials() {
         ("Authorization", "Bearer x"),
         ("X-Mine", "1"),
     ];
-    let answer = get(edge.address, "/old", &fields);
-    assert_eq!((answer.status, elsewhere.served()), (200, 1));
-    let seen = answer.body.to_ascii_lowercase();
+    let response = get(edge.address, "/old", &fields);
+    assert_eq!((response.status, elsewhere.served()), (200, 1));
+    let seen = response.body.to_ascii_lowercase();
     assert!(seen.contains("x-mine: 1"), "{seen}");
     for credential in ["cookie", "authorization", "x-backend-key"] {
         assert!(!seen.contains(credential), "{credential} in {seen}");
@@ -74,13 +74,13 @@ fn another_origin_gets_no_credentials() {
 }
 
 #[test]
-fn a_client_cannot_say_where_the_edge_goes() {
+fn client_cannot_choose_redirect_target() {
     let inner = Upstream::echo("inner");
     // As many servers do that lack a slash.
-    let upstream = Upstream::answering(|Received { head, .. }| {
+    let upstream = Upstream::responding(|Received { head, .. }| {
         let head = head.to_ascii_lowercase();
-        let told = |name: &str| head.lines().find_map(|line| line.strip_prefix(name));
-        let host = told("x-forwarded-host: ").or_else(|| told("host: "));
+        let header_value = |name: &str| head.lines().find_map(|line| line.strip_prefix(name));
+        let host = header_value("x-forwarded-host: ").or_else(|| header_value("host: "));
         let location = format!("http://{}/x/", host.unwrap());
         format!("HTTP/1.1 301 Moved\r\nLocation: {location}\r\nContent-Length: 0\r\n\r\n")
     });
@@ -90,28 +90,28 @@ fn a_client_cannot_say_where_the_edge_goes() {
     let edge = Edge::serving(vec![definition]);
     let host = inner.address.to_string();
     for name in ["Host", "X-Forwarded-Host"] {
-        let answer = get(edge.address, "/x", &[(name, host.as_str())]);
-        assert_eq!(answer.status, 301, "{name}: {answer:?}");
+        let response = get(edge.address, "/x", &[(name, host.as_str())]);
+        assert_eq!(response.status, 301, "{name}: {response:?}");
     }
     assert_eq!(inner.served(), 0);
 }
 
 #[test]
-fn only_what_can_be_sent_again_is_followed() {
+fn follows_only_replayable_requests() {
     for (status, expected) in [(302, 302), (307, 307), (303, 200)] {
         let upstream = redirecting(status, "/new".to_owned());
         let edge = Edge::serving(vec![following(&upstream.url())]);
-        let answer = send(edge.address, "POST", "/old", &[], "body");
-        assert_eq!(answer.status, expected, "{status}");
+        let response = send(edge.address, "POST", "/old", &[], "body");
+        assert_eq!(response.status, expected, "{status}");
         if expected == 200 {
-            assert!(answer.body.starts_with("GET /new "), "{answer:?}");
-            assert!(!answer.body.contains("body"), "{answer:?}");
+            assert!(response.body.starts_with("GET /new "), "{response:?}");
+            assert!(!response.body.contains("body"), "{response:?}");
         }
     }
 }
 
 #[test]
-fn a_circle_ends() {
+fn redirect_loop_terminates() {
     let upstream = redirecting(302, "/old".to_owned());
     let edge = Edge::serving(vec![following(&upstream.url())]);
     assert_eq!(get(edge.address, "/old", &[]).status, 302);
@@ -119,7 +119,7 @@ fn a_circle_ends() {
 }
 
 #[test]
-fn the_edges_own_surroundings_are_not_reached() {
+fn link_local_redirect_is_blocked() {
     let upstream = redirecting(302, "http://169.254.169.254/latest/meta-data".to_owned());
     let edge = Edge::serving(vec![following(&upstream.url())]);
     assert_eq!(get(edge.address, "/old", &[]).status, 502);

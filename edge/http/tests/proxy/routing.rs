@@ -6,7 +6,7 @@ use tidegate_edge_testkit::definition::{self, api, snapshot};
 use crate::{client::get, edge::Edge, upstream::Upstream};
 
 #[test]
-fn the_longest_prefix_answers_and_the_context_path_is_cut() {
+fn longest_prefix_wins_and_context_path_is_stripped() {
     let (short, long) = (Upstream::echo("short"), Upstream::echo("long"));
     let edge = Edge::serving(vec![
         api("short", "/shop", &[&format!("{}/base/", short.url())]),
@@ -23,20 +23,20 @@ fn the_longest_prefix_answers_and_the_context_path_is_cut() {
         ("/shop/eu/1?a=2", "long", "GET /1?a=2&k=v HTTP/1.1"),
         ("/shop/europe", "short", "GET /base/europe HTTP/1.1"),
     ] {
-        let answer = get(edge.address, path, &[]);
-        assert_eq!(answer.status, 200, "{path}: {answer:?}");
-        assert_eq!(answer.header("x-upstream"), Some(name), "{path}");
-        assert_eq!(answer.body.lines().next(), Some(line), "{path}");
+        let response = get(edge.address, path, &[]);
+        assert_eq!(response.status, 200, "{path}: {response:?}");
+        assert_eq!(response.header("x-upstream"), Some(name), "{path}");
+        assert_eq!(response.body.lines().next(), Some(line), "{path}");
     }
 }
 
 #[test]
-fn a_path_of_no_api_is_told_in_plain_text() {
+fn unrouted_path_gets_plain_text_404() {
     let edge = Edge::serving(vec![]);
-    let answer = get(edge.address, "/x", &[("Accept", "application/json")]);
-    assert_eq!(answer.status, 404);
-    assert_eq!(answer.body, "No context-path matches the request URI.");
-    assert_eq!(answer.header("content-type"), Some("text/plain"));
+    let response = get(edge.address, "/x", &[("Accept", "application/json")]);
+    assert_eq!(response.status, 404);
+    assert_eq!(response.body, "No context-path matches the request URI.");
+    assert_eq!(response.header("content-type"), Some("text/plain"));
 }
 
 #[test]
@@ -50,8 +50,12 @@ fn a_virtual_host_wins_over_a_hostless_path() {
         ("shop.test", "/b", "any"),
         ("other", "/a/b", "any"),
     ] {
-        let answer = get(edge.address, path, &[("Host", name)]);
-        assert_eq!(answer.header("x-upstream"), Some(expected), "{name} {path}");
+        let response = get(edge.address, path, &[("Host", name)]);
+        assert_eq!(
+            response.header("x-upstream"),
+            Some(expected),
+            "{name} {path}"
+        );
     }
 }
 
@@ -119,8 +123,8 @@ fn the_endpoint_sees_its_own_host_ids_and_configured_headers() {
         ("X-Hop", "1"),
         ("X-Stays", "1"),
     ];
-    let answer = get(edge.address, "/", &fields);
-    let seen = answer.body.to_ascii_lowercase();
+    let response = get(edge.address, "/", &fields);
+    let seen = response.body.to_ascii_lowercase();
     assert!(
         seen.contains(&format!("host: {}\r\n", upstream.address)),
         "{seen}"
@@ -135,13 +139,13 @@ fn the_endpoint_sees_its_own_host_ids_and_configured_headers() {
         !seen.contains("accept-encoding") && !seen.contains("x-hop"),
         "{seen}"
     );
-    let id = answer.header("x-gravitee-request-id").unwrap();
+    let id = response.header("x-gravitee-request-id").unwrap();
     assert!(
         seen.contains(&format!("x-gravitee-request-id: {id}\r\n")),
         "{seen}"
     );
-    assert_eq!(answer.header("x-gravitee-transaction-id"), Some("tx-1"));
-    let client = answer.header("x-gravitee-client-identifier").unwrap();
+    assert_eq!(response.header("x-gravitee-transaction-id"), Some("tx-1"));
+    let client = response.header("x-gravitee-client-identifier").unwrap();
     assert_eq!(
         client,
         "12ca17b49af2289436f303e0166030a21e525d266e209267433801a8fd4071a0"
@@ -164,20 +168,20 @@ fn a_policy_routes_to_a_named_endpoint_a_path_or_a_url() {
         ("e0:", "a", "GET /base?c=1 HTTP/1.1"),
         (url.as_str(), "b", "GET /direct/?c=1&q=1 HTTP/1.1"),
     ] {
-        let answer = get(edge.address, "/in?c=1", &[("To", to)]);
+        let response = get(edge.address, "/in?c=1", &[("To", to)]);
         assert_eq!(
-            answer.header("x-upstream"),
+            response.header("x-upstream"),
             Some(upstream),
-            "{to}: {answer:?}"
+            "{to}: {response:?}"
         );
-        assert_eq!(answer.body.lines().next(), Some(line), "{to}");
+        assert_eq!(response.body.lines().next(), Some(line), "{to}");
     }
     for (to, status) in [
         ("unknown:/x", 503),
         ("http://169.254.169.254/latest/meta-data", 502),
     ] {
-        let answer = get(edge.address, "/in", &[("To", to)]);
-        assert_eq!(answer.status, status, "{to}");
+        let response = get(edge.address, "/in", &[("To", to)]);
+        assert_eq!(response.status, status, "{to}");
     }
 }
 
@@ -196,7 +200,7 @@ fn a_soap_service_is_called_at_its_target() {
         definition["flows"] =
             json!([{"name": "f", "enabled": true, "request": [step(strips_path)]}]);
         let edge = Edge::serving(vec![definition.clone()]);
-        let answer = get(edge.address, "/items/7?page=2", &[]);
-        assert_eq!(answer.body.lines().next(), Some(line), "{answer:?}");
+        let response = get(edge.address, "/items/7?page=2", &[]);
+        assert_eq!(response.body.lines().next(), Some(line), "{response:?}");
     }
 }

@@ -170,7 +170,7 @@ fn dynamic_routing_finds_an_endpoint_whose_name_has_spaces() {
 #[test]
 fn a_shadow_is_found_by_the_name_of_an_endpoint_or_group() {
     let (sender, copies) = mpsc::channel();
-    let shadow = Upstream::answering(move |received| {
+    let shadow = Upstream::responding(move |received| {
         sender.send(received.head).unwrap();
         "HTTP/1.1 204 No Content\r\n\r\n".to_owned()
     });

@@ -1,4 +1,4 @@
-//! Bodies pass while they are made, and protocols can be switched.
+//! Streaming bodies and protocol upgrades.
 
 use std::{
     io::{BufReader, Read as _, Write as _},
@@ -9,7 +9,7 @@ use std::{
 
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_testkit::definition::{api, object, snapshot};
-use tidegate_testkit::{HANGING, PATIENCE};
+use tidegate_testkit::{HANG_TIMEOUT, TEST_TIMEOUT};
 
 use crate::{
     client::connect,
@@ -36,11 +36,11 @@ fn the_first_bytes_of_a_request_arrive_before_the_last_are_sent() {
         read_head(&mut reader);
         first_seen.send(chunk(&mut reader).unwrap()).unwrap();
         let last = chunk(&mut reader).unwrap();
-        let answer = format!(
+        let response = format!(
             "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{last}",
             last.len()
         );
-        stream.write_all(answer.as_bytes()).unwrap();
+        stream.write_all(response.as_bytes()).unwrap();
     });
     let edge = Edge::serving(vec![api("api", "/", &[&url])]);
     let mut client = connect(edge.address);
@@ -48,7 +48,7 @@ fn the_first_bytes_of_a_request_arrive_before_the_last_are_sent() {
     client
         .write_all(format!("{head}5\r\nfirst\r\n").as_bytes())
         .unwrap();
-    assert_eq!(first.recv_timeout(PATIENCE).unwrap(), "first");
+    assert_eq!(first.recv_timeout(TEST_TIMEOUT).unwrap(), "first");
     client.write_all(b"4\r\nlast\r\n0\r\n\r\n").unwrap();
     let mut reader = BufReader::new(client);
     read_head(&mut reader);
@@ -84,15 +84,15 @@ fn the_first_bytes_of_a_response_arrive_before_the_last_are_made() {
 }
 
 #[test]
-fn early_hints_arrive_before_the_answer_is_made() {
+fn early_hints_precede_final_response() {
     let (go_on, gate) = mpsc::channel::<()>();
     let gate = std::sync::Mutex::new(gate);
     let upstream = Upstream::scripted(move |_, stream| {
         let hints = b"HTTP/1.1 103 Early Hints\r\nLink: </a.css>; rel=preload\r\n\r\n";
         stream.write_all(hints).unwrap();
         gate.lock().unwrap().recv().unwrap();
-        let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
-        stream.write_all(answer).is_ok()
+        let response = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+        stream.write_all(response).is_ok()
     });
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let mut client = connect(edge.address);
@@ -139,7 +139,7 @@ fn a_client_that_reads_nothing_until_it_has_sent_everything_is_served_with_and_w
             is_logged.then_some(log),
         );
         let mut client = connect(edge.address);
-        client.set_write_timeout(Some(HANGING)).unwrap();
+        client.set_write_timeout(Some(HANG_TIMEOUT)).unwrap();
         let head = format!("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: {LARGE}\r\n\r\n");
         client.write_all(head.as_bytes()).unwrap();
         let sent = client.write_all(&vec![b'u'; LARGE]);
@@ -160,9 +160,9 @@ fn a_switch_of_protocols_reaches_the_endpoint_and_bytes_pass_both_ways() {
                 .to_ascii_lowercase()
                 .contains("upgrade: websocket")
         );
-        let answer = "HTTP/1.1 101 Switching Protocols\r\n\
+        let response = "HTTP/1.1 101 Switching Protocols\r\n\
             connection: upgrade\r\nupgrade: websocket\r\n\r\nhello";
-        stream.write_all(answer.as_bytes()).unwrap();
+        stream.write_all(response.as_bytes()).unwrap();
         let mut ping = [0; 4];
         stream.read_exact(&mut ping).unwrap();
         stream.write_all(b"pong").unwrap();

@@ -1,4 +1,4 @@
-//! Endpoints behind TLS: whom the edge trusts, and what it shows of itself.
+//! Upstream TLS: trust stores and client certificates.
 
 use std::{
     fs,
@@ -18,7 +18,7 @@ use tidegate_edge_testkit::definition::api;
 
 use crate::{client::get, edge::Edge};
 
-/// An authority with a server's and a client's certificate.
+/// A CA that issues server and client certificates.
 struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
 }
@@ -39,7 +39,7 @@ impl Authority {
         (certificate.pem(), key.serialize_pem())
     }
 
-    /// Answers over TLS as `name`, to clients with a certificate of this authority only.
+    /// Serves TLS as `name`, requiring a client certificate from this CA.
     fn upstream(&self, name: &str) -> String {
         let (chain, key) = self.issue(name);
         let mut roots = RootCertStore::empty();
@@ -62,7 +62,7 @@ impl Authority {
     }
 }
 
-/// Answers one request per connection; handshakes that fail end their connection.
+/// Serves one request per connection; a failed handshake closes the connection.
 fn serve(config: Arc<ServerConfig>) -> String {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = listener.local_addr().unwrap();
@@ -78,8 +78,9 @@ fn serve(config: Arc<ServerConfig>) -> String {
                     _ => break,
                 }
             }
-            let answer = "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 6\r\n\r\nsecret";
-            let _ = stream.write_all(answer.as_bytes());
+            let response =
+                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 6\r\n\r\nsecret";
+            let _ = stream.write_all(response.as_bytes());
         }
     });
     format!("https://localhost:{}", address.port())
@@ -90,9 +91,13 @@ fn status(target: &str, ssl: &Value) -> u16 {
     let mut definition = api("api", "/", &[target]);
     definition["endpointGroups"][0]["sharedConfiguration"] = json!({"ssl": ssl});
     let edge = Edge::serving(vec![definition]);
-    let answer = get(edge.address, "/", &[]);
-    assert_eq!(answer.body == "secret", answer.status == 200, "{answer:?}");
-    answer.status
+    let response = get(edge.address, "/", &[]);
+    assert_eq!(
+        response.body == "secret",
+        response.status == 200,
+        "{response:?}"
+    );
+    response.status
 }
 
 fn trust_store(authority: &Authority) -> Value {
@@ -105,7 +110,7 @@ fn key_store(authority: &Authority) -> Value {
 }
 
 #[test]
-fn stores_decide_who_may_be_at_both_ends() {
+fn stores_authenticate_both_sides() {
     let (known, other) = (Authority::new(), Authority::new());
     let (trusted, shown) = (trust_store(&known), key_store(&known));
     let target = known.upstream("localhost");
@@ -126,7 +131,7 @@ fn stores_decide_who_may_be_at_both_ends() {
             502,
         ),
         (
-            "whoever trusts all needs no trust store",
+            "trustAll needs no trust store",
             json!({"trustAll": true, "keyStore": shown}),
             200,
         ),

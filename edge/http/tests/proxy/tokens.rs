@@ -14,7 +14,7 @@ use tidegate_model::{Secret, SubscriptionObject};
 use tidegate_policy::{Compute, Job, Overloaded};
 
 use crate::{
-    client::{Answer, get},
+    client::{TestResponse, get},
     edge::{Edge, LogFile},
     upstream::Upstream,
 };
@@ -45,7 +45,7 @@ fn token(secret: &str, claims: &Value) -> String {
     format!("{text}.{signature}")
 }
 
-fn with_token(edge: &Edge, token: &str) -> Answer {
+fn with_token(edge: &Edge, token: &str) -> TestResponse {
     get(
         edge.address,
         "/",
@@ -75,8 +75,8 @@ fn the_client_of_a_token_needs_a_subscription_to_the_plan() {
     let good = with_token(&edge, &token(SECRET, &json!({"azp": "app"})));
     assert_eq!(good.status, 200, "{good:?}");
     assert_eq!(good.header("x-gravitee-client-identifier"), Some("s1"));
-    let told = good.body.to_lowercase();
-    assert!(told.contains("authorization: bearer"), "{good:?}");
+    let echoed = good.body.to_lowercase();
+    assert!(echoed.contains("authorization: bearer"), "{good:?}");
     for (claims, secret, key) in [
         (
             json!({"azp": "stranger"}),
@@ -91,22 +91,22 @@ fn the_client_of_a_token_needs_a_subscription_to_the_plan() {
         ),
         (json!({"azp": "app", "exp": 1}), SECRET, "JWT_INVALID_TOKEN"),
     ] {
-        let answer = with_token(&edge, &token(secret, &claims));
+        let response = with_token(&edge, &token(secret, &claims));
         assert_eq!(
-            (answer.status, answer.body.as_str()),
+            (response.status, response.body.as_str()),
             (401, key),
             "{claims}"
         );
     }
     for token in ["", "no.token", "a.b.c"] {
-        let answer = with_token(&edge, token);
-        assert_eq!(answer.body, "GATEWAY_PLAN_UNRESOLVABLE", "{token:?}");
+        let response = with_token(&edge, token);
+        assert_eq!(response.body, "GATEWAY_PLAN_UNRESOLVABLE", "{token:?}");
     }
     assert_eq!(get(edge.address, "/", &[]).status, 200);
 }
 
 #[test]
-fn a_node_may_take_tokens_without_subscriptions_and_still_tells_clients_apart() {
+fn unsubscribed_token_clients_stay_distinct() {
     let upstream = Upstream::echo("a");
     let mut definition = api("api", "/", &[&upstream.url()]);
     let limit = json!({"rate": {"limit": 1, "periodTime": 60}});
@@ -137,8 +137,8 @@ fn a_node_may_take_tokens_without_subscriptions_and_still_tells_clients_apart() 
         .map(|(client, secret)| with_token(&edge, &token(secret, &json!({"azp": client}))).status);
         assert_eq!(found, statuses, "{setting}");
         // A key always needs its subscription.
-        let answer = get(edge.address, "/", &[("X-Gravitee-Api-Key", "unknown")]);
-        assert_eq!(answer.status, 401);
+        let response = get(edge.address, "/", &[("X-Gravitee-Api-Key", "unknown")]);
+        assert_eq!(response.status, 401);
     }
 }
 
@@ -154,9 +154,9 @@ fn rules_see_claims_before_they_are_checked_and_the_next_plan_gets_its_chance() 
     let subscriptions = vec![client("s1", "first", "app"), client("s2", "second", "app")];
     let (edge, _upstream) = edge(&plans, subscriptions);
     for (issuer, secret, subscription) in [("one", SECRET, "s1"), ("two", other, "s2")] {
-        let answer = with_token(&edge, &token(secret, &json!({"iss": issuer, "azp": "app"})));
+        let response = with_token(&edge, &token(secret, &json!({"iss": issuer, "azp": "app"})));
         assert_eq!(
-            answer.header("x-gravitee-client-identifier"),
+            response.header("x-gravitee-client-identifier"),
             Some(subscription)
         );
     }
@@ -185,8 +185,8 @@ fn dates_of_a_subscription_count_for_tokens_too() {
             ..client("s1", "gold", "app")
         };
         let (edge, _upstream) = edge(&json!([token_plan("gold", &json!({}))]), vec![known]);
-        let answer = with_token(&edge, &token(SECRET, &json!({"azp": "app"})));
-        assert_eq!(answer.status, status);
+        let response = with_token(&edge, &token(SECRET, &json!({"azp": "app"})));
+        assert_eq!(response.status, status);
     }
 }
 
@@ -206,7 +206,7 @@ fn a_record_names_the_client_of_a_token_and_not_the_token() {
     assert!(!records[0].to_string().contains(&token), "{}", records[0]);
 }
 
-/// Threads for long work that never begin, and never say so.
+/// A compute pool that accepts jobs and never runs them.
 #[derive(Debug)]
 struct Stuck;
 
@@ -218,7 +218,7 @@ impl Compute for Stuck {
 }
 
 #[test]
-fn what_was_not_checked_of_a_token_is_for_rules_alone() {
+fn unverified_claims_are_visible_only_to_rules() {
     let mut definition = api("api", "/", &["http://127.0.0.1:1"]);
     let mut plan = token_plan("gold", &json!({}));
     // The expression may backtrack, so it is evaluated on another thread.
@@ -236,6 +236,6 @@ fn what_was_not_checked_of_a_token_is_for_rules_alone() {
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);
     let edge = Edge::with(&configuration, settings, None);
-    let answer = with_token(&edge, &token(SECRET, &json!({"azp": "app"})));
-    assert_eq!((answer.status, answer.body.as_str()), (504, "true"));
+    let response = with_token(&edge, &token(SECRET, &json!({"azp": "app"})));
+    assert_eq!((response.status, response.body.as_str()), (504, "true"));
 }

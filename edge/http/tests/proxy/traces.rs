@@ -1,4 +1,4 @@
-//! Traced requests: what is told about them, and that they touch nothing of the API that is served.
+//! Traced requests: what they report, and their isolation from the deployed API.
 
 use std::{net::TcpListener, sync::Arc, time::Duration};
 
@@ -75,16 +75,16 @@ fn greeter(upstream: &Upstream) -> Value {
 }
 
 #[test]
-fn every_flow_and_step_tells_what_it_did() {
+fn records_every_flow_and_step() {
     let upstream = Upstream::echo("real");
     let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url()])]);
     let trace = trace(&edge, greeter(&upstream), request("GET", "/a/shop?q=1")).unwrap();
     let flows = trace.flows.iter();
-    let flows: Vec<_> = flows.map(|flow| (&*flow.place, flow.reason)).collect();
+    let flows: Vec<_> = flows.map(|flow| (&*flow.path, flow.reason)).collect();
     let other = Some("it is for another path");
     assert_eq!(flows, [("flows[0]", None), ("flows[1]", other)]);
     let steps = trace.steps.iter().map(|step| {
-        let (place, name, outcome) = (&step.place, &step.name, &step.outcome);
+        let (place, name, outcome) = (&step.path, &step.name, &step.outcome);
         format!("{place} {name} {outcome:?} {:?}", step.condition)
     });
     assert_eq!(
@@ -108,7 +108,7 @@ fn every_flow_and_step_tells_what_it_did() {
 }
 
 #[test]
-fn flows_tell_how_they_fit_a_path_that_stands_for_several() {
+fn records_flow_matches_for_ambiguous_path() {
     let upstream = Upstream::echo("real");
     let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url()])]);
     let mut draft = api("a", "/a", &[&upstream.url()]);
@@ -149,7 +149,7 @@ fn step(policy: &str, configuration: &Value) -> Value {
 }
 
 #[test]
-fn what_steps_do_to_the_record_is_told_too() {
+fn records_access_log_changes() {
     let upstream = Upstream::echo("real");
     let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url()])]);
     let on_request = json!([
@@ -162,7 +162,7 @@ fn what_steps_do_to_the_record_is_told_too() {
             &json!({"headerRules": [{"path": "x-one"}]})
         ),
     ]);
-    // The upstream's answer is no JSON.
+    // The upstream's response is not JSON.
     let lenient = json!({"schema": "{}", "straightRespondMode": true});
     let on_response = json!([step("json-validation", &lenient)]);
     let mut draft = api("a", "/a", &[&upstream.url()]);
@@ -181,7 +181,7 @@ fn what_steps_do_to_the_record_is_told_too() {
 }
 
 #[test]
-fn plans_say_why_they_were_passed_over_and_keys_are_never_shown() {
+fn records_skipped_plans_and_redacts_keys() {
     const KEY: &str = "my-secret-key";
     let upstream = Upstream::echo("real");
     let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url()])]);
@@ -190,7 +190,7 @@ fn plans_say_why_they_were_passed_over_and_keys_are_never_shown() {
         let mut propagated = key_plan("keyed");
         propagated["security"]["configuration"] = json!({"propagateApiKey": true});
         draft["plans"].as_array_mut().unwrap().push(propagated);
-        // A copy under a name that says nothing.
+        // A copy under a name that does not look sensitive.
         let copy = add_header("x-copy", "{#request.headers['X-Gravitee-Api-Key'][0]}");
         draft["flows"] = json!([flow("/", "STARTS_WITH", &json!([copy]), &json!([]))]);
         draft
@@ -260,28 +260,28 @@ fn limits_of_clients_are_not_used_up() {
 }
 
 #[test]
-fn a_draft_that_cannot_be_tried_says_why() {
+fn untraceable_draft_reports_cause() {
     let upstream = Upstream::echo("real");
     let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url()])]);
     let mut broken = api("a", "/a", &[&upstream.url()]);
     let step = json!({"policy": "nobody-has-this", "enabled": true});
     broken["flows"] = json!([flow("/", "STARTS_WITH", &json!([step]), &json!([]))]);
-    let Err(TraceError::Refused(refused)) = trace(&edge, broken, request("GET", "/a")) else {
-        panic!("a policy that nobody has was compiled");
+    let Err(TraceError::Rejected(rejected)) = trace(&edge, broken, request("GET", "/a")) else {
+        panic!("an unknown policy was compiled");
     };
-    assert_eq!(refused.path, "flows[0].request[0].policy");
+    assert_eq!(rejected.path, "flows[0].request[0].policy");
     let draft = api("a", "/a", &[&upstream.url()]);
     let dots = trace(&edge, draft.clone(), request("GET", "/a/../b")).unwrap_err();
     assert!(matches!(dots, TraceError::Target), "{dots}");
     let missed = trace(&edge, draft, request("GET", "/b")).unwrap_err();
     assert_eq!(
         missed.to_string(),
-        "the request is for none of the API's paths: /a/"
+        "the request matches none of the API's paths: /a/"
     );
 }
 
 #[test]
-fn a_silent_endpoint_ends_with_the_time() {
+fn unresponsive_endpoint_times_out() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let target = format!("http://{}", silent.local_addr().unwrap());
     let edge = Edge::serving(vec![api("a", "/a", &[&target])]);

@@ -9,13 +9,13 @@ use std::{
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_testkit::definition::{api, object, snapshot};
 use tidegate_edge_transport::{bind::Binds, server::Limits};
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
 use crate::{
     client::{connect, read_head},
     edge::Edge,
+    fast_path::{both_definitions, both_paths},
     upstream::ManualUpstream,
-    ways::{both_definitions, both_ways},
 };
 
 const CONTINUE: &str = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -59,7 +59,7 @@ fn respond(upstream: &mut TcpStream, status: &str) {
 #[test]
 fn no_100_continue_precedes_the_upstreams_rejection() {
     let upstream = ManualUpstream::bind();
-    for edge in edges(&upstream, HANGING) {
+    for edge in edges(&upstream, HANG_TIMEOUT) {
         let mut client = expecting(&edge);
         let (mut stream, head) = upstream.accept();
         respond(&mut stream, "413 Content Too Large");
@@ -72,7 +72,7 @@ fn no_100_continue_precedes_the_upstreams_rejection() {
 #[test]
 fn the_upstreams_100_continue_is_passed_on() {
     let upstream = ManualUpstream::bind();
-    for edge in edges(&upstream, HANGING) {
+    for edge in edges(&upstream, HANG_TIMEOUT) {
         let mut client = expecting(&edge);
         let (mut stream, _) = upstream.accept();
         stream.write_all(CONTINUE.as_bytes()).unwrap();
@@ -84,7 +84,7 @@ fn the_upstreams_100_continue_is_passed_on() {
 #[test]
 fn a_client_that_does_not_wait_is_not_delayed() {
     let upstream = ManualUpstream::bind();
-    for edge in edges(&upstream, HANGING) {
+    for edge in edges(&upstream, HANG_TIMEOUT) {
         let mut client = expecting(&edge);
         complete(&mut client, &mut upstream.accept().0);
     }
@@ -104,7 +104,7 @@ fn an_upstream_that_ignores_the_expectation_gets_the_body() {
 #[test]
 fn an_upstream_that_rejects_the_expectation_gets_the_request_without_it() {
     let upstream = ManualUpstream::bind();
-    for edge in edges(&upstream, HANGING) {
+    for edge in edges(&upstream, HANG_TIMEOUT) {
         let mut client = expecting(&edge);
         respond(&mut upstream.accept().0, "417 Expectation Failed");
         assert_eq!(read_head(&mut client), CONTINUE);
@@ -118,7 +118,7 @@ fn an_upstream_that_rejects_the_expectation_gets_the_request_without_it() {
 fn little_of_an_upload_is_read_after_an_early_response() {
     const MEBIBYTE: usize = 1 << 20;
     let upstream = ManualUpstream::bind();
-    for edge in both_ways(&api("api", "/", &[&upstream.url()])) {
+    for edge in both_paths(&api("api", "/", &[&upstream.url()])) {
         let mut client = connect(edge.address);
         let head = b"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000000\r\n\r\n";
         client.write_all(head).unwrap();
@@ -157,7 +157,9 @@ fn an_http2_upstream_that_reads_on_after_its_response_sees_the_upload_fail() {
             .send_response(http::Response::new(()), true)
             .unwrap();
         // The rest of the upload is discarded, so the upstream must not take its part for the whole.
-        let rest = tokio::time::timeout(HANGING, body.data()).await.unwrap();
+        let rest = tokio::time::timeout(HANG_TIMEOUT, body.data())
+            .await
+            .unwrap();
         assert!(matches!(rest, Some(Err(_))), "{rest:?}");
         assert!(read_head(&mut client).starts_with("HTTP/1.1 200 "));
     });

@@ -1,4 +1,4 @@
-//! Upstreams: a thread per connection, one scripted answer per request.
+//! Test upstreams: a thread per connection, one scripted response per request.
 
 use std::{
     io::{BufRead as _, BufReader, Read as _, Write as _},
@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
 /// What an upstream received.
 #[derive(Debug, Clone)]
@@ -36,9 +36,9 @@ impl Drop for Open {
 }
 
 impl Upstream {
-    /// Answers 200 with its name in `x-upstream` and the received request as body.
+    /// Responds 200 with its name in `x-upstream` and the received request as the body.
     pub fn echo(name: &'static str) -> Self {
-        Self::answering(move |received| {
+        Self::responding(move |received| {
             let body = format!("{}{}", received.head, received.body);
             let length = body.len();
             format!(
@@ -47,14 +47,14 @@ impl Upstream {
         })
     }
 
-    /// Answers every request with the text `answer` gives.
-    pub fn answering(answer: impl Fn(Received) -> String + Send + Sync + 'static) -> Self {
+    /// Responds to every request with the text that `respond` returns.
+    pub fn responding(respond: impl Fn(Received) -> String + Send + Sync + 'static) -> Self {
         Self::scripted(move |received, stream| {
-            stream.write_all(answer(received).as_bytes()).is_ok()
+            stream.write_all(respond(received).as_bytes()).is_ok()
         })
     }
 
-    /// Never answers; a connection ends with the edge's side of it.
+    /// Never responds; a connection stays open until the edge closes it.
     pub fn silent() -> Self {
         Self::scripted(|_, stream| {
             let _ = stream.read(&mut [0]);
@@ -62,7 +62,7 @@ impl Upstream {
         })
     }
 
-    /// Hands each request and its connection to `script`, which tells whether to go on.
+    /// Passes each request and its connection to `script`, which returns whether to continue.
     pub fn scripted(
         script: impl Fn(Received, &mut TcpStream) -> bool + Send + Sync + 'static,
     ) -> Self {
@@ -103,8 +103,8 @@ impl Upstream {
     }
 
     /// Waits until the edge has no connection to it any more.
-    pub fn wait_until_left(&self) {
-        let deadline = Instant::now() + HANGING;
+    pub fn wait_until_disconnected(&self) {
+        let deadline = Instant::now() + HANG_TIMEOUT;
         while self.open.load(Ordering::Acquire) > 0 {
             let open = self.open.load(Ordering::Acquire);
             assert!(Instant::now() < deadline, "{open} connections leaked");
@@ -178,9 +178,9 @@ impl ManualUpstream {
     /// Accepts a connection and reads the head of its first request, in lower case.
     pub fn accept(&self) -> (TcpStream, String) {
         let listener = socket2::SockRef::from(&self.0);
-        listener.set_read_timeout(Some(HANGING)).unwrap();
+        listener.set_read_timeout(Some(HANG_TIMEOUT)).unwrap();
         let (mut stream, _) = self.0.accept().unwrap();
-        stream.set_read_timeout(Some(HANGING)).unwrap();
+        stream.set_read_timeout(Some(HANG_TIMEOUT)).unwrap();
         let head = crate::client::read_head(&mut stream).to_ascii_lowercase();
         (stream, head)
     }

@@ -1,25 +1,25 @@
-//! Who may connect to one API.
+//! Access configuration of one API.
 
 use std::sync::Arc;
 
 use tidegate_edge_core::{
-    compile::Terms,
+    compile::AccessConfig,
     plan::{ApiKeyHasher, ApiSubscriptions, Security, SecurityChain},
 };
 use tidegate_model::Secret;
-use tidegate_policy::ApiFacts;
+use tidegate_policy::ApiInfo;
 use tidegate_sasl::{Mechanism, accounts::Accounts, scram::Hash};
 
 use super::accounts::ApiAccounts;
 
-/// How clients prove that they have an API key.
-const OF_KEYS: &[Mechanism] = &[
+/// SASL mechanisms for API keys.
+const API_KEY_MECHANISMS: &[Mechanism] = &[
     Mechanism::Plain,
     Mechanism::Scram(Hash::Sha256),
     Mechanism::Scram(Hash::Sha512),
 ];
 
-/// What API keys of an environment are recognised by.
+/// Verifies the API keys of an environment.
 #[derive(Debug)]
 pub(crate) struct ApiKeys {
     pepper: Secret<Vec<u8>>,
@@ -38,10 +38,10 @@ impl ApiKeys {
     }
 }
 
-/// The plans of an API and the subscriptions to it, as they are now.
+/// The current plans and subscriptions of an API.
 #[derive(Debug)]
 pub(crate) struct Access {
-    terms: Arc<Terms>,
+    config: Arc<AccessConfig>,
     pub(crate) subscriptions: Arc<ApiSubscriptions>,
     pub(super) keys: Arc<ApiKeys>,
     pub(super) accounts: Arc<ApiAccounts>,
@@ -50,54 +50,54 @@ pub(crate) struct Access {
 }
 
 impl Access {
-    /// Joins plans and subscriptions, taking over what `known` has made of the same subscriptions. `is_delegated` says that
-    /// clients log in to the brokers.
+    /// Combines plans and subscriptions, reusing the accounts of `previous` if the subscriptions
+    /// are unchanged. `is_delegated` means that clients log in to the brokers.
     pub(crate) fn new(
-        terms: Arc<Terms>,
+        config: Arc<AccessConfig>,
         subscriptions: Arc<ApiSubscriptions>,
         keys: &Arc<ApiKeys>,
-        known: Option<&Self>,
+        previous: Option<&Self>,
         is_delegated: bool,
     ) -> Self {
-        let is_same = |known: &&Self| {
-            let is_same_pepper = known.keys.pepper == keys.pepper;
-            Arc::ptr_eq(&known.subscriptions, &subscriptions) && is_same_pepper
+        let is_same = |previous: &&Self| {
+            let is_same_pepper = previous.keys.pepper == keys.pepper;
+            Arc::ptr_eq(&previous.subscriptions, &subscriptions) && is_same_pepper
         };
-        let accounts = match known.filter(is_same) {
-            Some(known) => Arc::clone(&known.accounts),
+        let accounts = match previous.filter(is_same) {
+            Some(previous) => Arc::clone(&previous.accounts),
             None => Arc::new(ApiAccounts::open(&subscriptions, &keys.accounts)),
         };
         let mechanisms = if is_delegated {
             Mechanism::ALL.into()
         } else {
-            mechanisms(&terms.security)
+            mechanisms(&config.security)
         };
         Self {
             mechanisms,
             is_delegated,
-            terms,
+            config,
             subscriptions,
             keys: Arc::clone(keys),
             accounts,
         }
     }
 
-    /// Whether brokers decide who clients are.
+    /// Whether brokers authenticate the clients.
     pub(crate) fn is_delegated(&self) -> bool {
         self.is_delegated
     }
 
-    /// What clients may authenticate by; empty if nobody asks them to.
+    /// Returns the SASL mechanisms on offer; empty if SASL is not required.
     pub(crate) fn mechanisms(&self) -> &[Mechanism] {
         &self.mechanisms
     }
 
-    pub(crate) fn facts(&self) -> &Arc<ApiFacts> {
-        &self.terms.facts
+    pub(crate) fn api_info(&self) -> &Arc<ApiInfo> {
+        &self.config.info
     }
 
     pub(crate) fn plans(&self) -> &SecurityChain {
-        &self.terms.security
+        &self.config.security
     }
 }
 
@@ -105,7 +105,7 @@ fn mechanisms(plans: &SecurityChain) -> Box<[Mechanism]> {
     let mut mechanisms: Vec<Mechanism> = Vec::new();
     for plan in plans.plans() {
         let offered = match plan.security {
-            Security::ApiKey(_) => OF_KEYS,
+            Security::ApiKey(_) => API_KEY_MECHANISMS,
             Security::Jwt(_) | Security::OAuth2(_) => &[Mechanism::OAuthBearer],
             Security::KeyLess | Security::Mtls => &[],
         };

@@ -1,4 +1,4 @@
-//! The API keys of one API by the names of the users they stand for.
+//! SCRAM accounts of one API's keys, indexed by user name.
 
 use std::collections::HashMap;
 
@@ -16,28 +16,29 @@ pub(super) struct ApiAccounts(HashMap<Box<str>, Entry, RandomState>);
 struct Entry {
     key: KeyHash,
     account: KeyAccount,
-    ends_ms: u64,
+    expires_ms: u64,
 }
 
 impl ApiAccounts {
-    /// Opens the accounts of all keys. Of two keys for one user the one that lasts longer counts: SCRAM cannot try both.
+    /// Decrypts the accounts of all keys. If two keys have the same user, the one that expires
+    /// later wins: SCRAM cannot try both.
     pub(super) fn open(subscriptions: &ApiSubscriptions, accounts: &Accounts) -> Self {
-        let mut known = Self::default();
+        let mut by_user = Self::default();
         for source in subscriptions.sources() {
             for key in &source.keys {
                 let Some((user, entry)) = open(key, accounts) else {
                     continue;
                 };
-                let is_shorter = |other: &Entry| other.ends_ms <= entry.ends_ms;
-                if known.0.get(&user).is_none_or(is_shorter) {
-                    known.0.insert(user, entry);
+                let expires_sooner = |other: &Entry| other.expires_ms <= entry.expires_ms;
+                if by_user.0.get(&user).is_none_or(expires_sooner) {
+                    by_user.0.insert(user, entry);
                 }
             }
         }
-        known
+        by_user
     }
 
-    /// The key of a user, and how its password is checked.
+    /// Returns the key hash and SCRAM account of a user.
     pub(super) fn find(&self, user: &str) -> Option<(&KeyHash, &KeyAccount)> {
         self.0.get(user).map(|entry| (&entry.key, &entry.account))
     }
@@ -49,7 +50,7 @@ fn open(key: &KeyObject, accounts: &Accounts) -> Option<(Box<str>, Entry)> {
         Ok(account) => {
             let entry = Entry {
                 key: hash,
-                ends_ms: key.expires_ms.unwrap_or(u64::MAX),
+                expires_ms: key.expires_ms.unwrap_or(u64::MAX),
                 account,
             };
             Some((entry.account.user.as_str().into(), entry))

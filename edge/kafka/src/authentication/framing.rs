@@ -15,20 +15,20 @@ use tidegate_kafka_codec::{
 
 use super::{
     access::Access,
-    handshake::{AGAIN_LATER, HANDSHAKES},
-    step::{Refusal, Step},
+    handshake::{HANDSHAKE_VERSIONS, RETRY_DELAY},
+    step::{AuthError, AuthStep},
 };
 
-/// How a reply is wrapped.
+/// Framing of a SASL response.
 #[derive(Clone, Copy)]
-pub(super) enum Form {
+pub(super) enum Framing {
     Raw,
     Response { version: i16, correlation: i32 },
 }
 
-impl Form {
-    /// A token of the server; `lifetime_ms` is how long the client is known now.
-    pub(super) fn answer(self, token: Vec<u8>, lifetime_ms: Option<i64>) -> Option<Frame> {
+impl Framing {
+    /// Frames a server token; `lifetime_ms` is the remaining session lifetime.
+    pub(super) fn token_response(self, token: Vec<u8>, lifetime_ms: Option<i64>) -> Option<Frame> {
         match self {
             Self::Raw => Some(Frame::unchanged(token.into())),
             Self::Response { .. } => {
@@ -38,7 +38,8 @@ impl Form {
         }
     }
 
-    /// The end of an authentication that failed. Tokens without heads have no place for it: the connection just ends.
+    /// Builds the response to a failed authentication. Raw framing cannot carry an error, so the
+    /// connection just closes.
     pub(super) fn failure(self, error: ResponseError) -> Option<Frame> {
         let message = KafkaText::from_static_str(match error {
             ResponseError::SaslAuthenticationFailed => "Authentication failed",
@@ -65,23 +66,25 @@ impl Form {
     }
 }
 
-/// The answer to a handshake: what a client may ask for. It looks the same in all versions.
-pub(super) fn offer(head: &RequestHead, access: &Access, error: i16) -> Option<Frame> {
+/// Builds the handshake response with the supported mechanisms. It is the same in all versions.
+pub(super) fn handshake_response(head: &RequestHead, access: &Access, error: i16) -> Option<Frame> {
     let mechanisms = access.mechanisms().iter();
     let mechanisms = mechanisms.map(|mechanism| KafkaText::from_static_str(mechanism.name()));
     let response = SaslHandshakeResponse::default()
         .with_error_code(error)
         .with_mechanisms(mechanisms.collect());
-    let version = head.version.clamp(*HANDSHAKES.start(), *HANDSHAKES.end());
+    let version = head
+        .version
+        .clamp(*HANDSHAKE_VERSIONS.start(), *HANDSHAKE_VERSIONS.end());
     typed::response::<SaslHandshakeRequest>(version, head.correlation, &response).ok()
 }
 
-pub(super) fn refused(reason: Refusal) -> Step {
-    let is_welcome = reason == Refusal::Undecided;
-    Step::Refused {
-        answer: None,
-        delay: if is_welcome {
-            AGAIN_LATER
+pub(super) fn rejected(reason: AuthError) -> AuthStep {
+    let is_retryable = reason == AuthError::Unavailable;
+    AuthStep::Rejected {
+        response: None,
+        delay: if is_retryable {
+            RETRY_DELAY
         } else {
             Duration::ZERO
         },

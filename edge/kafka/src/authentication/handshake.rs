@@ -11,62 +11,63 @@ use tidegate_kafka_codec::{
         messages::{SaslAuthenticateRequest, SaslHandshakeRequest},
     },
 };
-use tidegate_policy::{KafkaClient, KafkaConnection, NodeFacts, Services};
+use tidegate_policy::{KafkaClient, KafkaConnection, NodeInfo, Services};
 use tidegate_sasl::{Mechanism, oauthbearer};
 
 use super::{
     access::Access,
-    conversation::{Conversation, Turn},
-    framing::{Form, offer, refused},
-    grounds::has_same_grounds,
-    judge::{self, Client, Denied, judge},
-    step::{Refusal, Step},
+    auth_context::has_same_auth_context,
+    framing::{Framing, handshake_response, rejected},
+    plan_resolver::{self, AuthenticatedClient, ResolveError, resolve},
+    sasl_state::{SaslState, SaslStep},
+    step::{AuthError, AuthStep},
 };
-use crate::{login::Ask, peer::Peer};
+use crate::{login::RoundTrip, peer::Peer};
 
-/// The least time between two authentications of a connection (KIP-368).
-const AGAIN_MS_MIN: u64 = 1000;
+/// Minimum interval between two authentications of a connection (KIP-368).
+const REAUTH_INTERVAL_MS_MIN: u64 = 1000;
 
 /// Versions of `SaslHandshake`.
-pub(super) const HANDSHAKES: std::ops::RangeInclusive<i16> = 0..=1;
+pub(super) const HANDSHAKE_VERSIONS: std::ops::RangeInclusive<i16> = 0..=1;
 
-/// How long a client is held that may come again: thousands of them must not come at once.
-pub(super) const AGAIN_LATER: Duration = Duration::from_millis(500);
+/// Delay before closing on a retryable failure, so that thousands of clients do not reconnect at
+/// once.
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// What a thread has for the connections that it serves.
+/// Per-thread services for connections.
 #[derive(Debug)]
 pub(crate) struct Worker {
     pub(crate) services: Services,
-    pub(crate) node: Arc<NodeFacts>,
-    /// Time after which clients have to authenticate again, beside what their tokens say.
+    pub(crate) node: Arc<NodeInfo>,
+    /// Time after which clients must re-authenticate, in addition to their tokens' expiry.
     pub(crate) session_lifetime: Option<Duration>,
 }
 
-/// One client's way to being known, from the first frame to every renewal.
+/// Authentication state of one connection, including re-authentication.
 #[derive(Debug)]
 pub(crate) struct Authentication {
     pub(super) peer: Peer,
     pub(super) state: State,
-    known: Option<Known>,
-    /// Whether a broker decides about the client.
+    identity: Option<Identity>,
+    /// Whether a broker authenticates the client.
     pub(super) is_delegated: bool,
 }
 
 #[derive(Debug)]
 pub(super) enum State {
-    /// Nothing is under way.
+    /// No exchange is in progress.
     Idle,
-    /// Tokens go back and forth.
-    Talking {
-        conversation: Conversation,
-        /// Whether tokens come without the head of a request (`SaslHandshake` version 0).
+    /// A SASL exchange is in progress.
+    InProgress {
+        sasl_state: SaslState,
+        /// Whether tokens are sent without a request header (`SaslHandshake` version 0).
         is_raw: bool,
     },
 }
 
-/// What a renewal is compared with.
+/// The current identity, which a re-authentication is compared with.
 #[derive(Debug)]
-pub(super) struct Known {
+pub(super) struct Identity {
     principal: Text,
     mechanism: Option<Mechanism>,
     connection: Arc<KafkaConnection>,
@@ -75,24 +76,25 @@ pub(super) struct Known {
 }
 
 impl Authentication {
-    /// `access` is what the API has when the client comes.
+    /// Creates the state; `access` is the API's configuration at connect time.
     pub(crate) fn new(peer: Peer, access: &Access) -> Self {
         Self {
             peer,
             state: State::Idle,
-            known: None,
+            identity: None,
             is_delegated: access.is_delegated(),
         }
     }
 
-    /// Notes what library is at the other end.
-    pub(crate) fn introduce(&mut self, software: KafkaClient) {
+    /// Records the client's software name and version.
+    pub(crate) fn set_software(&mut self, software: KafkaClient) {
         let id = self.peer.client.id.take();
         self.peer.client = KafkaClient { id, ..software };
     }
 
-    /// The connection of a client that does not have to say who it is, before it is served; `None` for all others.
-    pub(crate) async fn foresee(
+    /// Returns the connection context of an anonymous client ahead of its first request; `None` if
+    /// the client must authenticate or will be rejected.
+    pub(crate) async fn pre_evaluate(
         &self,
         access: &Access,
         worker: &Worker,
@@ -100,243 +102,272 @@ impl Authentication {
         if !access.mechanisms().is_empty() {
             return None;
         }
-        let client = judge(None, &self.peer, access, worker).await.ok()?;
+        let client = resolve(None, &self.peer, access, worker).await.ok()?;
         Some(client.connection)
     }
 
-    /// Whether tokens are expected and nothing else.
-    pub(crate) fn is_under_way(&self) -> bool {
-        matches!(self.state, State::Talking { .. })
+    /// Returns true while only SASL tokens are expected.
+    pub(crate) fn is_in_progress(&self) -> bool {
+        matches!(self.state, State::InProgress { .. })
     }
 
-    /// Whether a frame that begins so has to be here as a whole: it says who the client is, or asks for versions. Of all others the
-    /// head is enough.
-    pub(crate) fn needs_all(&self, beginning: &[u8]) -> bool {
-        const ABOUT_CLIENTS: [ApiKey; 3] = [
+    /// Returns true if a frame with this prefix must be buffered in full: SASL and `ApiVersions`
+    /// frames. For all others the header is enough.
+    pub(crate) fn needs_full_frame(&self, prefix: &[u8]) -> bool {
+        const AUTH_KEYS: [ApiKey; 3] = [
             ApiKey::API_VERSIONS,
             ApiKey::SASL_HANDSHAKE,
             ApiKey::SASL_AUTHENTICATE,
         ];
-        let key = beginning.first_chunk().copied().map(i16::from_be_bytes);
-        let is_raw = matches!(self.state, State::Talking { is_raw: true, .. });
-        is_raw || key.is_some_and(|key| ABOUT_CLIENTS.contains(&ApiKey(key)))
+        let key = prefix.first_chunk().copied().map(i16::from_be_bytes);
+        let is_raw = matches!(self.state, State::InProgress { is_raw: true, .. });
+        is_raw || key.is_some_and(|key| AUTH_KEYS.contains(&ApiKey(key)))
     }
 
-    /// Whether a request may be served: the client's session has not ended, and it is not authenticating again.
+    /// Returns true if requests may be served: the session has not expired, and no
+    /// re-authentication is in progress.
     pub(crate) fn admits(&self, now_ms: u64) -> bool {
-        let known = self.known.as_ref();
-        let is_current = |known: &Known| known.until_ms.is_none_or(|until| now_ms < until);
-        !self.is_under_way() && known.is_some_and(is_current)
+        let identity = self.identity.as_ref();
+        let is_current = |identity: &Identity| identity.until_ms.is_none_or(|until| now_ms < until);
+        !self.is_in_progress() && identity.is_some_and(is_current)
     }
 
-    /// Takes a frame: every one of a client that is not known yet, later only handshakes and tokens. It may be a head alone
-    /// unless [`Self::needs_all`] says otherwise. Where logins are delegated, `broker` is asked.
-    pub(crate) async fn take(
+    /// Processes a frame: every frame until the client is authenticated, then only handshakes and
+    /// tokens. It may be just a header unless [`Self::needs_full_frame`] returns true. Delegated
+    /// logins are forwarded to `broker`.
+    pub(crate) async fn handle_frame(
         &mut self,
         frame: &Bytes,
         access: &Access,
         worker: &Worker,
-        broker: &mut impl Ask,
-    ) -> Step {
+        broker: &mut impl RoundTrip,
+    ) -> AuthStep {
         if self.is_delegated != access.is_delegated() {
-            return refused(Refusal::Replaced);
+            return rejected(AuthError::PermissionsChanged);
         }
         if self.is_delegated {
-            // On the heap, since most connections never need room for it.
+            // Boxed to keep this future small: most connections never need it.
             return Box::pin(self.relay(frame, access, worker, broker)).await;
         }
-        self.consider(frame, access, worker).await
+        self.handle_locally(frame, access, worker).await
     }
 
-    /// Decides on a frame without a broker.
-    pub(super) async fn consider(
+    /// Processes a frame without a broker.
+    pub(super) async fn handle_locally(
         &mut self,
         frame: &Bytes,
         access: &Access,
         worker: &Worker,
-    ) -> Step {
-        if let State::Talking { is_raw: true, .. } = self.state {
-            return self.hear(frame, Form::Raw, access, worker).await;
+    ) -> AuthStep {
+        if let State::InProgress { is_raw: true, .. } = self.state {
+            return self.handle_token(frame, Framing::Raw, access, worker).await;
         }
         let Ok(head) = RequestHead::read(frame) else {
-            return refused(Refusal::Protocol);
+            return rejected(AuthError::Protocol);
         };
         if let Some(id) = &head.client_id {
             self.peer.client.id = Some((&**id).into());
         }
-        let form = Form::Response {
+        let framing = Framing::Response {
             version: head.version,
             correlation: head.correlation,
         };
         match head.key {
-            ApiKey::API_VERSIONS => Step::Versions(head),
-            ApiKey::SASL_HANDSHAKE if !self.is_under_way() => {
-                self.shake_hands(&head, frame, access, worker)
+            ApiKey::API_VERSIONS => AuthStep::Versions(head),
+            ApiKey::SASL_HANDSHAKE if !self.is_in_progress() => {
+                self.handle_handshake(&head, frame, access, worker)
             }
-            ApiKey::SASL_AUTHENTICATE if self.is_under_way() => {
+            ApiKey::SASL_AUTHENTICATE if self.is_in_progress() => {
                 match typed::read_request::<SaslAuthenticateRequest>(&head, frame) {
-                    Ok(request) => self.hear(&request.auth_bytes, form, access, worker).await,
-                    Err(_unreadable) => refused(Refusal::Protocol),
+                    Ok(request) => {
+                        self.handle_token(&request.auth_bytes, framing, access, worker)
+                            .await
+                    }
+                    Err(_unreadable) => rejected(AuthError::Protocol),
                 }
             }
-            ApiKey::SASL_AUTHENTICATE => Step::Refused {
-                answer: form.failure(ResponseError::IllegalSaslState),
+            ApiKey::SASL_AUTHENTICATE => AuthStep::Rejected {
+                response: framing.failure(ResponseError::IllegalSaslState),
                 delay: Duration::ZERO,
-                reason: Refusal::Protocol,
+                reason: AuthError::Protocol,
             },
-            _ if self.is_under_way() || self.known.is_some() => refused(Refusal::Protocol),
+            _ if self.is_in_progress() || self.identity.is_some() => rejected(AuthError::Protocol),
             _ => self.without_sasl(access, worker).await,
         }
     }
 
-    /// Lets in a client that says nothing about itself: its certificate does, or the API has a key-less plan.
-    async fn without_sasl(&mut self, access: &Access, worker: &Worker) -> Step {
+    /// Authenticates a client that skips SASL, by its certificate or a key-less plan.
+    async fn without_sasl(&mut self, access: &Access, worker: &Worker) -> AuthStep {
         if self.is_delegated {
-            return refused(Refusal::Protocol);
+            return rejected(AuthError::Protocol);
         }
-        match judge(None, &self.peer, access, worker).await {
-            Ok(client) => self.know(None, client, None),
-            Err(denied) => refused(match denied {
-                Denied::Undecided => Refusal::Undecided,
-                Denied::Credentials => Refusal::Credentials,
+        match resolve(None, &self.peer, access, worker).await {
+            Ok(client) => self.set_authenticated(None, client, None),
+            Err(error) => rejected(match error {
+                ResolveError::Unavailable => AuthError::Unavailable,
+                ResolveError::Credentials => AuthError::Credentials,
             }),
         }
     }
 
-    fn shake_hands(
+    fn handle_handshake(
         &mut self,
         head: &RequestHead,
         frame: &Bytes,
         access: &Access,
         worker: &Worker,
-    ) -> Step {
-        let end = |error: ResponseError, reason| Step::Refused {
-            answer: offer(head, access, error.code()),
+    ) -> AuthStep {
+        let fail = |error: ResponseError, reason| AuthStep::Rejected {
+            response: handshake_response(head, access, error.code()),
             delay: Duration::ZERO,
             reason,
         };
-        if !HANDSHAKES.contains(&head.version) {
-            return end(ResponseError::UnsupportedVersion, Refusal::Protocol);
+        if !HANDSHAKE_VERSIONS.contains(&head.version) {
+            return fail(ResponseError::UnsupportedVersion, AuthError::Protocol);
         }
         let Ok(request) = typed::read_request::<SaslHandshakeRequest>(head, frame) else {
-            return refused(Refusal::Protocol);
+            return rejected(AuthError::Protocol);
         };
         let now_ms = worker.services.ambient.now_ms();
-        let is_too_soon = |known: &Known| now_ms < known.since_ms.saturating_add(AGAIN_MS_MIN);
-        let error = if self.known.as_ref().is_some_and(is_too_soon) {
+        let is_too_soon =
+            |identity: &Identity| now_ms < identity.since_ms.saturating_add(REAUTH_INTERVAL_MS_MIN);
+        let error = if self.identity.as_ref().is_some_and(is_too_soon) {
             ResponseError::IllegalSaslState.code()
         } else {
-            let asked = Mechanism::named(&request.mechanism);
-            let Some(mechanism) = asked.filter(|asked| access.mechanisms().contains(asked)) else {
-                return end(ResponseError::UnsupportedSaslMechanism, Refusal::Mechanism);
+            let requested = Mechanism::from_name(&request.mechanism);
+            let Some(mechanism) =
+                requested.filter(|requested| access.mechanisms().contains(requested))
+            else {
+                return fail(
+                    ResponseError::UnsupportedSaslMechanism,
+                    AuthError::Mechanism,
+                );
             };
-            self.state = State::Talking {
-                conversation: Conversation::new(mechanism),
+            self.state = State::InProgress {
+                sasl_state: SaslState::new(mechanism),
                 is_raw: head.version == 0,
             };
             0
         };
-        offer(head, access, error).map_or_else(|| refused(Refusal::Protocol), Step::Answer)
+        handshake_response(head, access, error)
+            .map_or_else(|| rejected(AuthError::Protocol), AuthStep::Respond)
     }
 
-    /// Takes a token.
-    async fn hear(&mut self, token: &[u8], form: Form, access: &Access, worker: &Worker) -> Step {
+    /// Processes a SASL token.
+    async fn handle_token(
+        &mut self,
+        token: &[u8],
+        framing: Framing,
+        access: &Access,
+        worker: &Worker,
+    ) -> AuthStep {
         let state = std::mem::replace(&mut self.state, State::Idle);
-        let State::Talking {
-            conversation,
-            is_raw,
-        } = state
-        else {
-            return refused(Refusal::Protocol);
+        let State::InProgress { sasl_state, is_raw } = state else {
+            return rejected(AuthError::Protocol);
         };
-        let mechanism = conversation.mechanism();
-        let (proof, last) = match conversation.hear(token, access) {
-            Turn::Ask(question, next) => return self.ask(question, next, is_raw, form),
-            Turn::Refused => return self.refuse(form, worker).await,
-            Turn::Proven(proof, last) => (proof, last),
+        let mechanism = sasl_state.mechanism();
+        let (proof, last) = match sasl_state.step(token, access) {
+            SaslStep::Continue(server_token, next) => {
+                return self.challenge(server_token, next, is_raw, framing);
+            }
+            SaslStep::Failed => return self.reject(framing, worker).await,
+            SaslStep::Complete(proof, last) => (proof, last),
         };
-        match judge(Some((mechanism, &proof)), &self.peer, access, worker).await {
+        match resolve(Some((mechanism, &proof)), &self.peer, access, worker).await {
             Ok(client) => {
                 let lifetime = client.lifetime_ms(worker.services.ambient.now_ms());
-                self.let_in(mechanism, client, form, form.answer(last, lifetime))
+                self.admit(
+                    mechanism,
+                    client,
+                    framing,
+                    framing.token_response(last, lifetime),
+                )
             }
-            Err(Denied::Undecided) => refused(Refusal::Undecided),
-            // The client hears why, and has to say that it has heard (RFC 7628 §3.2.3).
-            Err(Denied::Credentials) if mechanism == Mechanism::OAuthBearer => {
+            Err(ResolveError::Unavailable) => rejected(AuthError::Unavailable),
+            // The client receives the error and must acknowledge it (RFC 7628 §3.2.3).
+            Err(ResolveError::Credentials) if mechanism == Mechanism::OAuthBearer => {
                 let reason = oauthbearer::INVALID_TOKEN.to_vec();
-                self.ask(reason, Conversation::TokenRefused, is_raw, form)
+                self.challenge(reason, SaslState::TokenRejected, is_raw, framing)
             }
-            Err(Denied::Credentials) => self.refuse(form, worker).await,
+            Err(ResolveError::Credentials) => self.reject(framing, worker).await,
         }
     }
 
-    /// Serves a client that has proven who it is, if it is still the one that the connection belongs to.
-    pub(super) fn let_in(
+    /// Admits an authenticated client, unless re-authentication has changed its identity.
+    pub(super) fn admit(
         &mut self,
         mechanism: Mechanism,
-        client: Client,
-        form: Form,
-        answer: Option<Frame>,
-    ) -> Step {
-        if self.was_another(mechanism, &client) {
-            return Step::Refused {
-                answer: form.failure(ResponseError::SaslAuthenticationFailed),
+        client: AuthenticatedClient,
+        framing: Framing,
+        response: Option<Frame>,
+    ) -> AuthStep {
+        if self.is_other_identity(mechanism, &client) {
+            return AuthStep::Rejected {
+                response: framing.failure(ResponseError::SaslAuthenticationFailed),
                 delay: Duration::ZERO,
-                reason: Refusal::Changed,
+                reason: AuthError::PrincipalChanged,
             };
         }
-        let known = self.known.as_ref();
-        if known.is_none_or(|known| has_same_grounds(&known.connection, &client.connection)) {
-            return self.know(Some(mechanism), client, answer);
+        let identity = self.identity.as_ref();
+        if identity
+            .is_none_or(|identity| has_same_auth_context(&identity.connection, &client.connection))
+        {
+            return self.set_authenticated(Some(mechanism), client, response);
         }
-        Step::Refused {
-            answer,
+        AuthStep::Rejected {
+            response,
             delay: Duration::ZERO,
-            reason: Refusal::Replaced,
+            reason: AuthError::PermissionsChanged,
         }
     }
 
-    /// Sends a token that the client has to answer.
-    fn ask(&mut self, token: Vec<u8>, next: Conversation, is_raw: bool, form: Form) -> Step {
-        self.state = State::Talking {
-            conversation: next,
+    /// Sends a challenge to the client.
+    fn challenge(
+        &mut self,
+        token: Vec<u8>,
+        next: SaslState,
+        is_raw: bool,
+        framing: Framing,
+    ) -> AuthStep {
+        self.state = State::InProgress {
+            sasl_state: next,
             is_raw,
         };
-        let question = form.answer(token, None);
-        question.map_or_else(|| refused(Refusal::Protocol), Step::Answer)
+        let challenge_frame = framing.token_response(token, None);
+        challenge_frame.map_or_else(|| rejected(AuthError::Protocol), AuthStep::Respond)
     }
 
-    pub(super) async fn refuse(&self, form: Form, worker: &Worker) -> Step {
-        Step::Refused {
-            answer: form.failure(ResponseError::SaslAuthenticationFailed),
-            delay: judge::delay(&self.peer, worker).await,
-            reason: Refusal::Credentials,
+    pub(super) async fn reject(&self, framing: Framing, worker: &Worker) -> AuthStep {
+        AuthStep::Rejected {
+            response: framing.failure(ResponseError::SaslAuthenticationFailed),
+            delay: plan_resolver::failure_delay(&self.peer, worker).await,
+            reason: AuthError::Credentials,
         }
     }
 
-    /// Whether the connection belongs to somebody else already.
-    fn was_another(&self, mechanism: Mechanism, client: &Client) -> bool {
-        self.known.as_ref().is_some_and(|known| {
-            known.principal != client.principal || known.mechanism != Some(mechanism)
+    /// Returns true if the connection is already authenticated with another principal or mechanism.
+    fn is_other_identity(&self, mechanism: Mechanism, client: &AuthenticatedClient) -> bool {
+        self.identity.as_ref().is_some_and(|identity| {
+            identity.principal != client.principal || identity.mechanism != Some(mechanism)
         })
     }
 
-    /// Serves a client from now on, or goes on serving it.
-    fn know(
+    /// Records the client as authenticated.
+    fn set_authenticated(
         &mut self,
         mechanism: Option<Mechanism>,
-        client: Client,
-        answer: Option<Frame>,
-    ) -> Step {
-        self.known = Some(Known {
+        client: AuthenticatedClient,
+        response: Option<Frame>,
+    ) -> AuthStep {
+        self.identity = Some(Identity {
             principal: client.principal.clone(),
             mechanism,
             connection: Arc::clone(&client.connection),
             since_ms: client.since_ms,
             until_ms: client.until_ms,
         });
-        Step::Known {
-            answer,
+        AuthStep::Authenticated {
+            response,
             client: Box::new(client),
         }
     }

@@ -1,30 +1,25 @@
-//! Who a client is, by the plans of its API.
+//! Client authentication against the plans of an API.
 //!
-//! ```text
-//!            ApiVersions           SaslAuthenticate
-//!              ┌──┐                     ┌──┐
-//!              ▼  │   SaslHandshake     ▼  │   proven
-//!   accepted ─► Start ─────────────► Talking ─────────► known ─┐
-//!                 │                     ▲                 ▲    │ its requests
-//!                 │ any other request   │  SaslHandshake  │    │
-//!                 └─────────────────────┼────────────────►└────┘
-//!                   (certificate or     └───── again ──────┘
-//!                    key-less plan)
-//! ```
+//! A connection starts unauthenticated and may send `ApiVersions`. `SaslHandshake` starts a SASL
+//! exchange, which `SaslAuthenticate` requests continue until the client is authenticated. Any
+//! other first request authenticates the client by its certificate or a key-less plan. An
+//! authenticated client re-authenticates with another `SaslHandshake`.
 //!
-//! What SASL proves is judged as the credential of an HTTP request is, by the same security chain. A client that authenticates
-//! again has to stay who it was (KIP-368). If it has got other rights, it is let in by a new connection.
+//! A SASL credential is checked by the same security chain as that of an HTTP request. A client
+//! that re-authenticates must keep its principal (KIP-368). If its permissions have changed, it has
+//! to reconnect.
 //!
-//! Where logins are delegated, a broker is asked at every step, and the edge only reads along: `relay`.
+//! With delegated logins, every step is forwarded to a broker and the edge only observes: see
+//! `relay`.
 
 mod access;
 mod accounts;
-mod conversation;
+mod auth_context;
 mod framing;
-mod grounds;
 mod handshake;
-mod judge;
+mod plan_resolver;
 mod relay;
+mod sasl_state;
 mod step;
 #[cfg(test)]
 mod tests;
@@ -32,6 +27,6 @@ mod tests;
 pub(crate) use self::{
     access::{Access, ApiKeys},
     handshake::{Authentication, Worker},
-    judge::{Client, Entitlement},
-    step::{Refusal, Step},
+    plan_resolver::{AuthenticatedClient, Entitlement},
+    step::{AuthError, AuthStep},
 };

@@ -1,5 +1,5 @@
-//! Clients that log in to a broker. What they say goes there as it came, and so do the answers; the edge reads along, to know
-//! when the client is let in, and as whom.
+//! Delegated logins. SASL frames are forwarded unchanged between client and broker; the edge
+//! observes them to learn when, and as whom, the client is authenticated.
 
 use std::{fmt, io, mem, time::Duration};
 
@@ -15,21 +15,21 @@ use tidegate_sasl::Mechanism;
 
 use super::{
     Access,
-    conversation::{Conversation, Proof},
-    framing::{Form, refused},
+    framing::{Framing, rejected},
     handshake::{Authentication, State, Worker},
-    judge::{self, Denied, judge},
-    step::{Refusal, Step},
+    plan_resolver::{self, ResolveError, resolve},
+    sasl_state::{SaslCredential, SaslState},
+    step::{AuthError, AuthStep},
 };
-use crate::login::Ask;
+use crate::login::RoundTrip;
 
-/// What a broker makes of a token.
+/// The broker's result for a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
-    Refused,
-    /// The client has to say more.
-    Asked,
-    /// The client is in, for this time if it is limited.
+enum BrokerResult {
+    Rejected,
+    /// The exchange continues.
+    Continue,
+    /// The client is authenticated, with its session lifetime if limited.
     Accepted(Option<Duration>),
 }
 
@@ -37,26 +37,26 @@ enum Verdict {
 #[derive(Clone, Copy)]
 struct SaslToken<'a> {
     bytes: &'a [u8],
-    form: Form,
+    form: Framing,
 }
 
 impl Authentication {
-    /// Takes a frame, as [`Self::take`] does.
+    /// Processes a frame, as [`Self::handle_frame`] does.
     pub(super) async fn relay(
         &mut self,
         frame: &Bytes,
         access: &Access,
         worker: &Worker,
-        broker: &mut impl Ask,
-    ) -> Step {
-        let was_under_way = self.is_under_way();
-        if was_under_way && let Some((token, form)) = self.token(frame) {
+        broker: &mut impl RoundTrip,
+    ) -> AuthStep {
+        let was_in_progress = self.is_in_progress();
+        if was_in_progress && let Some((token, framing)) = self.token(frame) {
             return self
                 .relay_token(
                     frame,
                     SaslToken {
                         bytes: &token,
-                        form,
+                        form: framing,
                     },
                     access,
                     worker,
@@ -64,29 +64,29 @@ impl Authentication {
                 )
                 .await;
         }
-        // The edge keeps the order, and takes no mechanism that it could not follow.
-        let step = self.consider(frame, access, worker).await;
-        if was_under_way || !self.is_under_way() {
+        // The edge still enforces the SASL order, and rejects mechanisms that it cannot observe.
+        let step = self.handle_locally(frame, access, worker).await;
+        if was_in_progress || !self.is_in_progress() {
             return step;
         }
         relay_handshake(frame, broker).await
     }
 
-    /// The token that a frame holds, and how it is wrapped.
-    fn token(&self, frame: &Bytes) -> Option<(Bytes, Form)> {
-        if let State::Talking { is_raw: true, .. } = self.state {
-            return Some((frame.clone(), Form::Raw));
+    /// Extracts the SASL token of a frame, and its framing.
+    fn token(&self, frame: &Bytes) -> Option<(Bytes, Framing)> {
+        if let State::InProgress { is_raw: true, .. } = self.state {
+            return Some((frame.clone(), Framing::Raw));
         }
         let head = RequestHead::read(frame).ok()?;
         if head.key != ApiKey::SASL_AUTHENTICATE {
             return None;
         }
         let request = typed::read_request::<SaslAuthenticateRequest>(&head, frame).ok()?;
-        let form = Form::Response {
+        let framing = Framing::Response {
             version: head.version,
             correlation: head.correlation,
         };
-        Some((request.auth_bytes, form))
+        Some((request.auth_bytes, framing))
     }
 
     async fn relay_token(
@@ -95,103 +95,101 @@ impl Authentication {
         token: SaslToken<'_>,
         access: &Access,
         worker: &Worker,
-        broker: &mut impl Ask,
-    ) -> Step {
-        let SaslToken { bytes: token, form } = token;
-        let State::Talking {
-            conversation,
-            is_raw,
-        } = mem::replace(&mut self.state, State::Idle)
+        broker: &mut impl RoundTrip,
+    ) -> AuthStep {
+        let SaslToken {
+            bytes: token,
+            form: framing,
+        } = token;
+        let State::InProgress { sasl_state, is_raw } = mem::replace(&mut self.state, State::Idle)
         else {
-            return refused(Refusal::Protocol);
+            return rejected(AuthError::Protocol);
         };
-        let mechanism = conversation.mechanism();
-        let Ok(user) = conversation.overhear(token) else {
-            return self.refuse(form, worker).await;
+        let mechanism = sasl_state.mechanism();
+        let Ok(user) = sasl_state.relayed_user(token) else {
+            return self.reject(framing, worker).await;
         };
-        let answer = match broker.ask(Frame::unchanged(frame.clone())).await {
-            Ok(answer) => answer,
-            // Tokens without heads are refused by the end of the connection.
+        let response = match broker.round_trip(Frame::unchanged(frame.clone())).await {
+            Ok(response) => response,
+            // With raw framing, the broker rejects a token by closing the connection.
             Err(error) if is_raw && error.kind() == io::ErrorKind::UnexpectedEof => {
-                return self.refuse(form, worker).await;
+                return self.reject(framing, worker).await;
             }
-            Err(error) => return unheard(&error),
+            Err(error) => return broker_unavailable(&error),
         };
-        let verdict = Verdict::read(&answer, form, mechanism);
-        let answer = Frame::unchanged(answer);
-        let lifetime = match verdict {
-            Ok(Verdict::Accepted(lifetime)) => lifetime,
-            Ok(Verdict::Asked) => {
-                let conversation = Conversation::Relayed { mechanism, user };
-                self.state = State::Talking {
-                    conversation,
-                    is_raw,
-                };
-                return Step::Answer(answer);
+        let result = BrokerResult::read(&response, framing, mechanism);
+        let response = Frame::unchanged(response);
+        let lifetime = match result {
+            Ok(BrokerResult::Accepted(lifetime)) => lifetime,
+            Ok(BrokerResult::Continue) => {
+                let sasl_state = SaslState::Relayed { mechanism, user };
+                self.state = State::InProgress { sasl_state, is_raw };
+                return AuthStep::Respond(response);
             }
-            Ok(Verdict::Refused) => {
-                return Step::Refused {
-                    answer: Some(answer),
-                    delay: judge::delay(&self.peer, worker).await,
-                    reason: Refusal::Credentials,
+            Ok(BrokerResult::Rejected) => {
+                return AuthStep::Rejected {
+                    response: Some(response),
+                    delay: plan_resolver::failure_delay(&self.peer, worker).await,
+                    reason: AuthError::Credentials,
                 };
             }
-            Err(error) => return unheard(&error),
+            Err(error) => return broker_unavailable(&error),
         };
-        let proof = Proof::Accepted { user, lifetime };
-        match judge(Some((mechanism, &proof)), &self.peer, access, worker).await {
-            Ok(client) => self.let_in(mechanism, client, form, Some(answer)),
-            Err(Denied::Undecided) => refused(Refusal::Undecided),
-            Err(Denied::Credentials) => self.refuse(form, worker).await,
+        let proof = SaslCredential::Accepted { user, lifetime };
+        match resolve(Some((mechanism, &proof)), &self.peer, access, worker).await {
+            Ok(client) => self.admit(mechanism, client, framing, Some(response)),
+            Err(ResolveError::Unavailable) => rejected(AuthError::Unavailable),
+            Err(ResolveError::Credentials) => self.reject(framing, worker).await,
         }
     }
 }
 
-/// Asks whether the broker has the mechanism, too.
-async fn relay_handshake(frame: &Bytes, broker: &mut impl Ask) -> Step {
-    let answer = match broker.ask(Frame::unchanged(frame.clone())).await {
-        Ok(answer) => answer,
-        Err(error) => return unheard(&error),
+/// Forwards the handshake to check that the broker supports the mechanism too.
+async fn relay_handshake(frame: &Bytes, broker: &mut impl RoundTrip) -> AuthStep {
+    let response = match broker.round_trip(Frame::unchanged(frame.clone())).await {
+        Ok(response) => response,
+        Err(error) => return broker_unavailable(&error),
     };
-    // It looks the same in all versions.
-    match typed::read_response::<SaslHandshakeRequest>(0, &answer) {
-        Ok(agreed) if agreed.error_code == 0 => Step::Answer(Frame::unchanged(answer)),
-        Ok(_refused) => Step::Refused {
-            answer: Some(Frame::unchanged(answer)),
+    // The response is the same in all versions.
+    match typed::read_response::<SaslHandshakeRequest>(0, &response) {
+        Ok(handshake) if handshake.error_code == 0 => AuthStep::Respond(Frame::unchanged(response)),
+        Ok(_rejected) => AuthStep::Rejected {
+            response: Some(Frame::unchanged(response)),
             delay: Duration::ZERO,
-            reason: Refusal::Mechanism,
+            reason: AuthError::Mechanism,
         },
-        Err(error) => unheard(&error),
+        Err(error) => broker_unavailable(&error),
     }
 }
 
-/// The client hears nothing that would make it give up, and comes again.
-fn unheard(error: &dyn fmt::Display) -> Step {
-    tracing::debug!(%error, "no broker says whether a Kafka client may come in");
-    refused(Refusal::Undecided)
+/// Closes without an error response, so that the client retries.
+fn broker_unavailable(error: &dyn fmt::Display) -> AuthStep {
+    tracing::debug!(%error, "delegated Kafka login failed: no usable response from a broker");
+    rejected(AuthError::Unavailable)
 }
 
-impl Verdict {
-    fn read(answer: &Bytes, form: Form, mechanism: Mechanism) -> Result<Self, ReadError> {
-        let (token, lifetime_ms) = match form {
-            Form::Raw => (answer.clone(), 0),
-            Form::Response { version, .. } => {
-                let answer = typed::read_response::<SaslAuthenticateRequest>(version, answer)?;
-                if answer.error_code != 0 {
-                    return Ok(Self::Refused);
+impl BrokerResult {
+    fn read(response: &Bytes, framing: Framing, mechanism: Mechanism) -> Result<Self, ReadError> {
+        let (token, lifetime_ms) = match framing {
+            Framing::Raw => (response.clone(), 0),
+            Framing::Response { version, .. } => {
+                let response = typed::read_response::<SaslAuthenticateRequest>(version, response)?;
+                if response.error_code != 0 {
+                    return Ok(Self::Rejected);
                 }
-                (answer.auth_bytes, answer.session_lifetime_ms)
+                (response.auth_bytes, response.session_lifetime_ms)
             }
         };
         let is_last = match mechanism {
             Mechanism::Plain | Mechanism::AwsMskIam => true,
-            // Now the broker proves that it knows the password (RFC 5802 §7).
+            // The server-final message, in which the broker proves that it knows the password (RFC
+            // 5802 §7).
             Mechanism::Scram(_) => token.starts_with(b"v="),
-            // Anything else says what is wrong, and has to be answered (RFC 7628 §3.2.3).
+            // Anything else is an error that the client must acknowledge (RFC 7628 §3.2.3).
             Mechanism::OAuthBearer => token.is_empty(),
         };
         if !is_last {
-            return Ok(Self::Asked);
+            return Ok(Self::Continue);
         }
         let lifetime_ms = u64::try_from(lifetime_ms).unwrap_or(0);
         let lifetime = (lifetime_ms > 0).then(|| Duration::from_millis(lifetime_ms));
@@ -214,7 +212,8 @@ mod tests {
         login::{SaltedPasswords, log_in},
     };
 
-    /// An edge that has a broker decide. The broker is a gateway, too: it speaks the other side of every mechanism.
+    /// An edge that delegates logins. The broker is another gateway, which implements the server
+    /// side of every mechanism.
     struct Relay {
         edge: Gateway,
         broker: Gateway,
@@ -239,14 +238,14 @@ mod tests {
             outcome.map_err(|error| error.to_string())
         }
 
-        fn later(&self, ms: u64) {
-            self.edge.later(ms);
-            self.broker.later(ms);
+        fn advance_clock(&self, ms: u64) {
+            self.edge.advance_clock(ms);
+            self.broker.advance_clock(ms);
         }
     }
 
-    impl Ask for Relay {
-        async fn ask(&mut self, request: Frame) -> io::Result<Bytes> {
+    impl RoundTrip for Relay {
+        async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
             let Gateway {
                 authentication,
                 access,
@@ -254,9 +253,9 @@ mod tests {
                 ..
             } = &mut self.edge;
             let frame = request.content();
-            let step = authentication.take(&frame, access, worker, &mut self.broker);
+            let step = authentication.handle_frame(&frame, access, worker, &mut self.broker);
             let step = step.await;
-            self.edge.tell(step)
+            self.edge.respond(step)
         }
     }
 
@@ -269,7 +268,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_is_who_the_broker_has_let_in() {
+    async fn principal_is_the_user_accepted_by_broker() {
         for (good, bad) in [
             (plain(&user(), KEY), plain(&user(), "another-key")),
             (scram(KEY), scram("another-key")),
@@ -280,19 +279,19 @@ mod tests {
             let client = relay.edge.client();
             assert_eq!(client.principal.as_str(), user());
             assert_eq!(client.mechanism, Some(good.mechanism()));
-            // The broker knows it by another name, which the edge does not hear of.
+            // The broker knows it by another name, which the edge never sees.
             assert_eq!(relay.broker.client().principal.as_str(), "shop");
 
             let mut relay = Relay::to(keys());
-            let refused = relay.log_in(&bad).await.unwrap_err();
-            assert!(refused.contains("SaslAuthenticationFailed"), "{refused}");
-            assert_eq!(relay.edge.refusal(), Some(Refusal::Credentials));
+            let rejected = relay.log_in(&bad).await.unwrap_err();
+            assert!(rejected.contains("SaslAuthenticationFailed"), "{rejected}");
+            assert_eq!(relay.edge.rejection(), Some(AuthError::Credentials));
             assert!(!relay.edge.authentication.admits(START_MS));
         }
     }
 
     #[tokio::test]
-    async fn sessions_last_as_long_as_the_broker_says() {
+    async fn session_lifetime_comes_from_broker() {
         let mut relay = Relay::to(vec![jwt_with_secret()]);
         relay.edge.worker.session_lifetime = Some(Duration::from_secs(1));
         let shown = |ends_ms| bearer(token("shop-client", START_MS + ends_ms));
@@ -302,50 +301,50 @@ mod tests {
         assert!(relay.edge.authentication.admits(START_MS + 59_999));
         assert!(!relay.edge.authentication.admits(START_MS + 60_000));
 
-        relay.later(61_000);
+        relay.advance_clock(61_000);
         let lifetime = relay.log_in(&shown(121_000)).await;
         assert_eq!(lifetime, Ok(Some(Duration::from_secs(60))));
         assert!(relay.edge.authentication.admits(START_MS + 61_000));
 
-        // The broker refuses an old token.
-        relay.later(200_000);
-        let refused = relay.log_in(&shown(0)).await.unwrap_err();
-        assert!(refused.contains("invalid_token"), "{refused}");
-        assert_eq!(relay.edge.refusal(), Some(Refusal::Credentials));
+        // The broker rejects an expired token.
+        relay.advance_clock(200_000);
+        let rejected = relay.log_in(&shown(0)).await.unwrap_err();
+        assert!(rejected.contains("invalid_token"), "{rejected}");
+        assert_eq!(relay.edge.rejection(), Some(AuthError::Credentials));
     }
 
     #[tokio::test]
-    async fn the_broker_says_which_mechanisms_it_has() {
+    async fn mechanisms_come_from_broker() {
         let mut relay = Relay::to(vec![jwt_with_secret()]);
-        let refused = relay.log_in(&plain("a", "b")).await.unwrap_err();
-        assert_eq!(refused, "the broker does not offer PLAIN, but OAUTHBEARER");
-        assert_eq!(relay.edge.refusal(), Some(Refusal::Mechanism));
+        let rejected = relay.log_in(&plain("a", "b")).await.unwrap_err();
+        assert_eq!(rejected, "the broker does not offer PLAIN, but OAUTHBEARER");
+        assert_eq!(relay.edge.rejection(), Some(AuthError::Mechanism));
     }
 
     #[tokio::test]
-    async fn nobody_gets_past_the_login() {
+    async fn login_cannot_be_bypassed() {
         let mut relay = Relay::to(keys());
-        relay.ask(request(1)).await.unwrap_err();
-        assert_eq!(relay.edge.refusal(), Some(Refusal::Protocol));
+        relay.round_trip(request(1)).await.unwrap_err();
+        assert_eq!(relay.edge.rejection(), Some(AuthError::Protocol));
 
-        // What brokers decide now was up to plans when the client came.
+        // The API used plans when the client connected, and delegates now.
         let mut relay = Relay::to(keys());
         relay.edge.authentication.is_delegated = false;
-        relay.ask(request(1)).await.unwrap_err();
-        assert_eq!(relay.edge.refusal(), Some(Refusal::Replaced));
+        relay.round_trip(request(1)).await.unwrap_err();
+        assert_eq!(relay.edge.rejection(), Some(AuthError::PermissionsChanged));
     }
 
     #[tokio::test]
-    async fn tokens_without_heads_pass_as_well() {
+    async fn relays_raw_tokens() {
         let hello = SaslHandshakeRequest::default().with_mechanism(Text::from_static_str("PLAIN"));
         let hello = typed::request(0, 1, "old", &hello).unwrap();
-        for (password, refusal) in [(KEY, None), ("wrong", Some(Refusal::Credentials))] {
+        for (password, rejection) in [(KEY, None), ("wrong", Some(AuthError::Credentials))] {
             let mut relay = Relay::to(keys());
-            relay.ask(hello.clone()).await.unwrap();
+            relay.round_trip(hello.clone()).await.unwrap();
             let raw = Frame::unchanged(format!("\0{}\0{password}", user()).into());
-            let answer = relay.ask(raw).await;
-            assert_eq!(answer.is_err(), refusal.is_some(), "{answer:?}");
-            assert_eq!(relay.edge.refusal(), refusal);
+            let response = relay.round_trip(raw).await;
+            assert_eq!(response.is_err(), rejection.is_some(), "{response:?}");
+            assert_eq!(relay.edge.rejection(), rejection);
         }
     }
 }

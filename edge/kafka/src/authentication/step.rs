@@ -4,43 +4,44 @@ use std::time::Duration;
 
 use tidegate_kafka_codec::{Frame, RequestHead};
 
-use super::judge::Client;
+use super::plan_resolver::AuthenticatedClient;
 
-/// What follows from a frame of a client.
+/// Result of processing one client frame.
 #[derive(Debug)]
-pub(crate) enum Step {
-    /// The client asks for versions: that has nothing to do with who it is.
+pub(crate) enum AuthStep {
+    /// An `ApiVersions` request, which is independent of authentication.
     Versions(RequestHead),
-    /// The client has to say more.
-    Answer(Frame),
-    /// The client is known.
-    Known {
-        answer: Option<Frame>,
-        client: Box<Client>,
+    /// Send this response; the exchange continues.
+    Respond(Frame),
+    /// The client is authenticated.
+    Authenticated {
+        response: Option<Frame>,
+        client: Box<AuthenticatedClient>,
     },
-    /// The connection ends: after `delay` it gets the answer and is closed.
-    Refused {
-        answer: Option<Frame>,
+    /// The client is rejected: after `delay`, send the response and close.
+    Rejected {
+        response: Option<Frame>,
         delay: Duration,
-        reason: Refusal,
+        reason: AuthError,
     },
 }
 
-/// Why a client is not let in.
+/// Why a client is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Refusal {
-    #[error("what the client shows fits no plan")]
+pub(crate) enum AuthError {
+    #[error("the client's credentials match no plan")]
     Credentials,
-    #[error("the client asks for a mechanism that no plan has")]
+    #[error("the client requested a SASL mechanism that no plan supports")]
     Mechanism,
-    #[error("the client does not keep to the order of SASL")]
+    #[error("the client violated the SASL protocol")]
     Protocol,
-    /// The client may come again: it hears nothing that would make it give up.
-    #[error("whoever knows the client cannot be asked now")]
-    Undecided,
-    #[error("the client authenticates again as somebody else")]
-    Changed,
-    /// The client is welcome, but what was decided about its connection holds no more: it comes again and gets its rights.
-    #[error("the client has other rights than before")]
-    Replaced,
+    /// Retryable: the client gets no error that would make it give up.
+    #[error("authentication backend unavailable")]
+    Unavailable,
+    #[error("the client re-authenticated as a different principal")]
+    PrincipalChanged,
+    /// The client is valid, but the policy decisions for its connection are stale; it gets its new
+    /// permissions when it reconnects.
+    #[error("the client's permissions have changed")]
+    PermissionsChanged,
 }

@@ -1,4 +1,5 @@
-//! Clients of every kind against the plans of an API. The client's side is what the edge uses towards clusters.
+//! Tests of every kind of client against the plans of an API. The client side is the edge's own
+//! broker login.
 
 use std::{
     collections::BTreeMap,
@@ -15,9 +16,9 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_edge_core::{
-    compile::Terms,
+    compile::AccessConfig,
     flow::Flows,
-    plan::{ApiSubscriptions, CompiledPlan, KeyPlace, Security, SecurityChain},
+    plan::{ApiKeyLocation, ApiSubscriptions, CompiledPlan, Security, SecurityChain},
     traffic::Traffic,
 };
 use tidegate_expression::Ambient;
@@ -33,17 +34,17 @@ use tidegate_kafka_codec::{
 };
 use tidegate_model::{ApiId, ApplicationId, KeyObject, PlanId, SubscriptionId, SubscriptionObject};
 use tidegate_policies::access::jwt::{JwtConfig, JwtVerifier};
-use tidegate_policy::{ApiFacts, KafkaClient, NodeFacts, PlanFacts, Services, TlsFacts};
+use tidegate_policy::{ApiInfo, KafkaClient, NodeInfo, PlanInfo, Services, TlsInfo};
 use tidegate_sasl::Login as Credentials;
 
 use super::{
     access::{Access, ApiKeys},
     handshake::{Authentication, Worker},
-    judge::{self, Client, Entitlement},
-    step::{Refusal, Step},
+    plan_resolver::{self, AuthenticatedClient, Entitlement},
+    step::{AuthError, AuthStep},
 };
 use crate::{
-    login::{Ask, SaltedPasswords, log_in},
+    login::{RoundTrip, SaltedPasswords, log_in},
     peer::Peer,
 };
 
@@ -75,14 +76,14 @@ pub(super) struct Gateway {
     pub(super) worker: Worker,
     pub(super) access: Access,
     pub(super) authentication: Authentication,
-    last: Option<Step>,
+    last: Option<AuthStep>,
 }
 
-/// No broker is asked.
-struct Nobody;
+/// A broker that must not be contacted.
+struct NoBroker;
 
-impl Ask for Nobody {
-    async fn ask(&mut self, _request: Frame) -> io::Result<Bytes> {
+impl RoundTrip for NoBroker {
+    async fn round_trip(&mut self, _request: Frame) -> io::Result<Bytes> {
         Err(io::ErrorKind::NotConnected.into())
     }
 }
@@ -90,7 +91,7 @@ impl Ask for Nobody {
 pub(super) fn plan(security: Security) -> CompiledPlan {
     let id = security.kind();
     CompiledPlan {
-        facts: Arc::new(PlanFacts {
+        info: Arc::new(PlanInfo {
             id: id.into(),
             name: id.into(),
         }),
@@ -110,15 +111,15 @@ pub(super) fn jwt_with_secret() -> Security {
     jwt(&json!({"signature": "HMAC_HS256", "resolverParameter": SECRET}))
 }
 
-/// A token that ends at a time.
-pub(super) fn token(client: &str, ends_ms: u64) -> String {
-    token_with(client, ends_ms, &json!({}))
+/// A token that expires at `expires_ms`.
+pub(super) fn token(client: &str, expires_ms: u64) -> String {
+    token_with(client, expires_ms, &json!({}))
 }
 
 /// The same with more claims.
-fn token_with(client: &str, ends_ms: u64, more: &Value) -> String {
+fn token_with(client: &str, expires_ms: u64, more: &Value) -> String {
     let part = |value: Value| URL_SAFE_NO_PAD.encode(value.to_string());
-    let mut claims = json!({"sub": "ada", "client_id": client, "exp": ends_ms / 1000});
+    let mut claims = json!({"sub": "ada", "client_id": client, "exp": expires_ms / 1000});
     for (name, claim) in more.as_object().unwrap() {
         claims[name] = claim.clone();
     }
@@ -165,7 +166,7 @@ pub(super) fn access_by(
     subscriptions: Vec<SubscriptionObject>,
     is_delegated: bool,
 ) -> Access {
-    let facts = ApiFacts {
+    let api_info = ApiInfo {
         id: "orders".into(),
         name: "Orders".into(),
         version: "1".into(),
@@ -177,13 +178,13 @@ pub(super) fn access_by(
         dictionaries: Arc::default(),
         resources: Arc::default(),
     };
-    let terms = Terms {
-        facts: Arc::new(facts),
+    let terms = AccessConfig {
+        info: Arc::new(api_info),
         security: SecurityChain::new(plans),
     };
-    let (subscriptions, refused) =
+    let (subscriptions, rejected) =
         ApiSubscriptions::new(subscriptions.into_iter().map(Arc::new).collect());
-    assert_eq!(refused, []);
+    assert_eq!(rejected, []);
     let keys = Arc::new(ApiKeys::new(PEPPER));
     let (terms, subscriptions) = (Arc::new(terms), Arc::new(subscriptions));
     Access::new(terms, subscriptions, &keys, None, is_delegated)
@@ -194,7 +195,7 @@ impl Gateway {
         let subscriptions = plans.iter().map(|plan| subscription(plan.kind(), KEY));
         let subscriptions = subscriptions.take(1).collect();
         let clock = Arc::new(Clock(AtomicU64::new(START_MS)));
-        let node = NodeFacts {
+        let node = NodeInfo {
             id: "edge".into(),
             version: "1".into(),
             tenant: None,
@@ -223,14 +224,14 @@ impl Gateway {
         }
     }
 
-    pub(super) fn later(&self, ms: u64) {
+    pub(super) fn advance_clock(&self, ms: u64) {
         self.clock.0.fetch_add(ms, Ordering::Relaxed);
     }
 
-    async fn take(&mut self, frame: &Frame) -> Step {
+    async fn take(&mut self, frame: &Frame) -> AuthStep {
         let content = frame.content();
         self.authentication
-            .take(&content, &self.access, &self.worker, &mut Nobody)
+            .handle_frame(&content, &self.access, &self.worker, &mut NoBroker)
             .await
     }
 
@@ -240,37 +241,39 @@ impl Gateway {
         outcome.map_err(|error| error.to_string())
     }
 
-    /// What the client hears.
-    pub(super) fn tell(&mut self, mut step: Step) -> io::Result<Bytes> {
-        let answer = match &mut step {
-            Step::Answer(answer) => Some(answer.clone()),
-            Step::Known { answer, .. } | Step::Refused { answer, .. } => answer.take(),
-            Step::Versions(_) => None,
+    /// Returns the response that the client receives.
+    pub(super) fn respond(&mut self, mut step: AuthStep) -> io::Result<Bytes> {
+        let response = match &mut step {
+            AuthStep::Respond(response) => Some(response.clone()),
+            AuthStep::Authenticated { response, .. } | AuthStep::Rejected { response, .. } => {
+                response.take()
+            }
+            AuthStep::Versions(_) => None,
         };
         self.last = Some(step);
-        Ok(answer.ok_or(io::ErrorKind::UnexpectedEof)?.content())
+        Ok(response.ok_or(io::ErrorKind::UnexpectedEof)?.content())
     }
 
-    /// The client, after it was let in.
-    pub(super) fn client(&mut self) -> Box<Client> {
+    /// Returns the authenticated client.
+    pub(super) fn client(&mut self) -> Box<AuthenticatedClient> {
         match self.last.take() {
-            Some(Step::Known { client, .. }) => client,
+            Some(AuthStep::Authenticated { client, .. }) => client,
             other => panic!("not known: {other:?}"),
         }
     }
 
-    pub(super) fn refusal(&self) -> Option<Refusal> {
+    pub(super) fn rejection(&self) -> Option<AuthError> {
         match self.last {
-            Some(Step::Refused { reason, .. }) => Some(reason),
+            Some(AuthStep::Rejected { reason, .. }) => Some(reason),
             _ => None,
         }
     }
 }
 
-impl Ask for Gateway {
-    async fn ask(&mut self, request: Frame) -> io::Result<Bytes> {
+impl RoundTrip for Gateway {
+    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
         let step = self.take(&request).await;
-        self.tell(step)
+        self.respond(step)
     }
 }
 
@@ -287,7 +290,7 @@ pub(super) fn bearer(token: String) -> Credentials {
 }
 
 pub(super) fn keys() -> Vec<Security> {
-    vec![Security::ApiKey(KeyPlace::default())]
+    vec![Security::ApiKey(ApiKeyLocation::default())]
 }
 
 /// The user that the key of the tests stands for.
@@ -296,7 +299,7 @@ pub(super) fn user() -> String {
 }
 
 #[tokio::test]
-async fn an_api_key_is_a_password_for_every_mechanism_of_passwords() {
+async fn api_key_works_with_plain_and_scram() {
     let scram = |hash, password: &str| Credentials::Scram {
         hash,
         user: user(),
@@ -321,9 +324,9 @@ async fn an_api_key_is_a_password_for_every_mechanism_of_passwords() {
         assert!(gateway.authentication.admits(START_MS));
 
         let mut gateway = Gateway::new(keys());
-        let refused = gateway.log_in(&bad).await.unwrap_err();
-        assert!(refused.contains("SaslAuthenticationFailed"), "{refused}");
-        assert_eq!(gateway.refusal(), Some(Refusal::Credentials));
+        let rejected = gateway.log_in(&bad).await.unwrap_err();
+        assert!(rejected.contains("SaslAuthenticationFailed"), "{rejected}");
+        assert_eq!(gateway.rejection(), Some(AuthError::Credentials));
         assert!(!gateway.authentication.admits(START_MS));
     }
 }
@@ -345,7 +348,7 @@ async fn a_key_may_hold_its_own_user() {
 }
 
 #[tokio::test]
-async fn a_token_gives_a_session_that_ends_with_it() {
+async fn session_expires_with_token() {
     let mut gateway = Gateway::new(vec![jwt_with_secret()]);
     let good = bearer(token("shop-client", START_MS + 60_000));
     let lifetime = gateway.log_in(&good).await.unwrap();
@@ -356,8 +359,8 @@ async fn a_token_gives_a_session_that_ends_with_it() {
     assert!(gateway.authentication.admits(START_MS + 59_999));
     assert!(!gateway.authentication.admits(START_MS + 60_000));
 
-    // The client authenticates again on the same connection, also after the end.
-    gateway.later(61_000);
+    // The client re-authenticates on the same connection, even after expiry.
+    gateway.advance_clock(61_000);
     let next = bearer(token("shop-client", START_MS + 120_000));
     assert_eq!(
         gateway.log_in(&next).await,
@@ -367,7 +370,7 @@ async fn a_token_gives_a_session_that_ends_with_it() {
 }
 
 #[tokio::test]
-async fn sessions_may_be_shorter_than_tokens_and_keys_last() {
+async fn session_lifetime_caps_tokens_and_keys() {
     let lifetime = Some(Duration::from_secs(30));
     for (plans, good) in [
         (
@@ -384,61 +387,61 @@ async fn sessions_may_be_shorter_than_tokens_and_keys_last() {
 }
 
 #[tokio::test]
-async fn a_bad_token_is_refused_in_two_steps() {
+async fn rejects_bad_token_in_two_steps() {
     let mut gateway = Gateway::new(vec![jwt_with_secret()]);
     let expired = bearer(token("shop-client", START_MS - 120_000));
-    let refused = gateway.log_in(&expired).await.unwrap_err();
-    assert!(refused.contains("invalid_token"), "{refused}");
-    assert_eq!(gateway.refusal(), Some(Refusal::Credentials));
+    let rejected = gateway.log_in(&expired).await.unwrap_err();
+    assert!(rejected.contains("invalid_token"), "{rejected}");
+    assert_eq!(gateway.rejection(), Some(AuthError::Credentials));
 }
 
 #[tokio::test]
-async fn whoever_cannot_be_asked_refuses_nobody() {
+async fn unavailable_backend_is_retryable() {
     let keys = json!({"publicKeyResolver": "JWKS_URL", "resolverParameter": "http://idp/keys",
         "signature": "HMAC_HS256"});
     let mut gateway = Gateway::new(vec![jwt(&keys)]);
     let good = bearer(token("shop-client", START_MS + 60_000));
-    let refused = gateway.log_in(&good).await.unwrap_err();
-    assert_eq!(refused, "the connection broke");
-    assert_eq!(gateway.refusal(), Some(Refusal::Undecided));
+    let rejected = gateway.log_in(&good).await.unwrap_err();
+    assert_eq!(rejected, "the connection failed");
+    assert_eq!(gateway.rejection(), Some(AuthError::Unavailable));
 }
 
 #[tokio::test]
 async fn only_mechanisms_of_plans_are_offered() {
     let mut gateway = Gateway::new(vec![jwt_with_secret()]);
-    let refused = gateway.log_in(&plain("a", "b")).await.unwrap_err();
-    assert_eq!(refused, "the broker does not offer PLAIN, but OAUTHBEARER");
-    assert_eq!(gateway.refusal(), Some(Refusal::Mechanism));
+    let rejected = gateway.log_in(&plain("a", "b")).await.unwrap_err();
+    assert_eq!(rejected, "the broker does not offer PLAIN, but OAUTHBEARER");
+    assert_eq!(gateway.rejection(), Some(AuthError::Mechanism));
 }
 
 #[tokio::test]
-async fn a_client_stays_who_it_was() {
+async fn reauthentication_cannot_change_principal() {
     let mut gateway = Gateway::new(keys());
     assert_eq!(gateway.log_in(&plain(&user(), KEY)).await, Ok(None));
-    // Too soon after the last time nothing happens.
+    // A re-authentication that comes too soon has no effect.
     let early = gateway.log_in(&plain(&user(), KEY)).await.unwrap_err();
     assert!(early.contains("IllegalSaslState"), "{early}");
     assert!(gateway.authentication.admits(START_MS));
 
-    gateway.later(2000);
+    gateway.advance_clock(2000);
     let mut other = subscription("API_KEY", "another-key");
     other.application = ApplicationId::parse("other").unwrap();
     gateway.access = access(keys(), vec![other]);
     let (user, password) = tidegate_sasl::accounts::user_and_password("another-key");
     let changed = gateway.log_in(&plain(&user, password)).await;
     assert!(changed.is_err());
-    assert_eq!(gateway.refusal(), Some(Refusal::Changed));
+    assert_eq!(gateway.rejection(), Some(AuthError::PrincipalChanged));
 }
 
 #[tokio::test]
-async fn a_client_that_comes_back_by_another_subscription_gets_its_rights_on_a_new_connection() {
+async fn changed_subscription_requires_reconnect() {
     let plans = || {
         let plan = |id: &'static str| CompiledPlan {
-            facts: Arc::new(PlanFacts {
+            info: Arc::new(PlanInfo {
                 id: id.into(),
                 name: id.into(),
             }),
-            ..plan(Security::ApiKey(KeyPlace::default()))
+            ..plan(Security::ApiKey(ApiKeyLocation::default()))
         };
         vec![plan("gold"), plan("free")]
     };
@@ -451,44 +454,44 @@ async fn a_client_that_comes_back_by_another_subscription_gets_its_rights_on_a_n
         plain(&user, password)
     };
     assert_eq!(gateway.log_in(&login("gold-key")).await, Ok(None));
-    gateway.later(2000);
+    gateway.advance_clock(2000);
     assert_eq!(gateway.log_in(&login("gold-key")).await, Ok(None));
-    assert_eq!(gateway.refusal(), None);
-    gateway.later(2000);
-    // The client hears nothing that would make it give up.
+    assert_eq!(gateway.rejection(), None);
+    gateway.advance_clock(2000);
+    // The client gets no error that would make it give up.
     assert_eq!(gateway.log_in(&login("free-key")).await, Ok(None));
-    assert_eq!(gateway.refusal(), Some(Refusal::Replaced));
+    assert_eq!(gateway.rejection(), Some(AuthError::PermissionsChanged));
 }
 
 #[tokio::test]
-async fn a_subscription_that_says_something_else_does_so_on_a_new_connection() {
+async fn changed_subscription_metadata_requires_reconnect() {
     let mut gateway = Gateway::new(keys());
     assert_eq!(gateway.log_in(&plain(&user(), KEY)).await, Ok(None));
-    gateway.later(2000);
+    gateway.advance_clock(2000);
     let mut changed = subscription("API_KEY", KEY);
     let role = ("role".to_owned(), "guest".to_owned());
     changed.metadata.extend([role]);
     gateway.access = access(keys(), vec![changed]);
     assert_eq!(gateway.log_in(&plain(&user(), KEY)).await, Ok(None));
-    assert_eq!(gateway.refusal(), Some(Refusal::Replaced));
+    assert_eq!(gateway.rejection(), Some(AuthError::PermissionsChanged));
 }
 
 #[tokio::test]
-async fn a_token_that_says_something_else_of_its_owner_ends_the_connection() {
+async fn changed_token_claims_close_connection() {
     let mut gateway = Gateway::new(vec![jwt(
         &json!({"signature": "HMAC_HS256", "resolverParameter": SECRET, "extractClaims": true}),
     )]);
     for (number, role, replaced) in [
         (1, "admin", None),
         (2, "admin", None),
-        (3, "guest", Some(Refusal::Replaced)),
+        (3, "guest", Some(AuthError::PermissionsChanged)),
     ] {
-        let ends_ms = START_MS + 60_000 * number;
+        let expires_ms = START_MS + 60_000 * number;
         let more = json!({"role": role, "jti": number, "iat": number});
-        let token = token_with("shop-client", ends_ms, &more);
+        let token = token_with("shop-client", expires_ms, &more);
         gateway.log_in(&bearer(token)).await.unwrap();
-        assert_eq!(gateway.refusal(), replaced, "{number}");
-        gateway.later(2000);
+        assert_eq!(gateway.rejection(), replaced, "{number}");
+        gateway.advance_clock(2000);
     }
 }
 
@@ -500,64 +503,64 @@ pub(super) fn request(correlation: i32) -> Frame {
 async fn key_less_clients_are_served_at_once_and_others_are_not() {
     let mut gateway = Gateway::new(vec![Security::KeyLess]);
     let step = gateway.take(&request(1)).await;
-    let Step::Known { client, .. } = step else {
+    let AuthStep::Authenticated { client, .. } = step else {
         panic!("{step:?}");
     };
     assert_eq!(client.principal.as_str(), "ANONYMOUS");
     assert_eq!(client.connection.client.id.as_deref(), Some("test"));
 
     let mut gateway = Gateway::new(keys());
-    gateway.ask(request(1)).await.unwrap_err();
-    assert_eq!(gateway.refusal(), Some(Refusal::Credentials));
+    gateway.round_trip(request(1)).await.unwrap_err();
+    assert_eq!(gateway.rejection(), Some(AuthError::Credentials));
 }
 
 #[tokio::test]
 async fn a_certificate_is_enough_for_its_plan() {
     let mut gateway = Gateway::new(vec![Security::Mtls]);
-    gateway.authentication.peer.tls = Some(Arc::new(TlsFacts {
+    gateway.authentication.peer.tls = Some(Arc::new(TlsInfo {
         client_certificates: vec![Bytes::from_static(b"certificate")],
-        ..TlsFacts::default()
+        ..TlsInfo::default()
     }));
     let step = gateway.take(&request(1)).await;
-    let Step::Known { client, .. } = step else {
+    let AuthStep::Authenticated { client, .. } = step else {
         panic!("{step:?}");
     };
     let entitlement = |access: &Access| client.entitlement(access, START_MS);
-    assert_eq!(entitlement(&gateway.access), Entitlement::Same);
+    assert_eq!(entitlement(&gateway.access), Entitlement::Unchanged);
     let without = access(vec![Security::Mtls], Vec::new());
-    assert_eq!(entitlement(&without), Entitlement::Gone);
+    assert_eq!(entitlement(&without), Entitlement::Revoked);
 }
 
 #[tokio::test]
 async fn a_pinned_certificate_stands_for_its_application_and_admits_to_no_other_plan() {
-    let pinned = Arc::new(TlsFacts {
+    let pinned = Arc::new(TlsInfo {
         pinned_certificate: Some(Bytes::from_static(b"certificate")),
         is_restricted: true,
-        ..TlsFacts::default()
+        ..TlsInfo::default()
     });
     let mut gateway = Gateway::new(vec![Security::Mtls]);
     gateway.authentication.peer.tls = Some(Arc::clone(&pinned));
     let step = gateway.take(&request(1)).await;
-    let Step::Known { client, .. } = step else {
+    let AuthStep::Authenticated { client, .. } = step else {
         panic!("{step:?}");
     };
     assert_eq!(client.principal.as_str(), "shop");
     let without = access(vec![Security::Mtls], Vec::new());
-    assert_eq!(client.entitlement(&without, START_MS), Entitlement::Gone);
+    assert_eq!(client.entitlement(&without, START_MS), Entitlement::Revoked);
 
     let mut gateway = Gateway::new(vec![Security::KeyLess]);
     gateway.authentication.peer.tls = Some(pinned);
-    gateway.ask(request(1)).await.unwrap_err();
-    assert_eq!(gateway.refusal(), Some(Refusal::Credentials));
+    gateway.round_trip(request(1)).await.unwrap_err();
+    assert_eq!(gateway.rejection(), Some(AuthError::Credentials));
 }
 
 #[tokio::test]
-async fn what_is_taken_away_ends_sessions() {
+async fn revocation_closes_sessions() {
     let mut gateway = Gateway::new(keys());
     gateway.log_in(&plain(&user(), KEY)).await.unwrap();
     let client = gateway.client();
     let entitlement = |access: &Access| client.entitlement(access, START_MS);
-    assert_eq!(entitlement(&gateway.access), Entitlement::Same);
+    assert_eq!(entitlement(&gateway.access), Entitlement::Unchanged);
 
     let of_key = |change: &dyn Fn(&mut SubscriptionObject)| {
         let mut changed = subscription("API_KEY", KEY);
@@ -580,7 +583,7 @@ async fn what_is_taken_away_ends_sessions() {
             of_key(&|changed| changed.ending_ms = Some(START_MS)),
         ),
     ] {
-        assert_eq!(entitlement(&now), Entitlement::Gone, "{what}");
+        assert_eq!(entitlement(&now), Entitlement::Revoked, "{what}");
     }
     let user = ("user".to_owned(), "alice".to_owned());
     let other_user = of_key(&|changed| changed.metadata.extend([user.clone()]));
@@ -588,64 +591,64 @@ async fn what_is_taken_away_ends_sessions() {
 }
 
 #[tokio::test]
-async fn tokens_may_come_without_heads() {
+async fn accepts_raw_tokens() {
     let mut gateway = Gateway::new(keys());
     let hello = SaslHandshakeRequest::default().with_mechanism(KafkaText::from_static_str("PLAIN"));
     let hello = typed::request(0, 1, "old", &hello).unwrap();
-    assert!(matches!(gateway.take(&hello).await, Step::Answer(_)));
+    assert!(matches!(gateway.take(&hello).await, AuthStep::Respond(_)));
     let raw = Frame::unchanged(format!("\0{}\0{KEY}", user()).into());
     let step = gateway.take(&raw).await;
-    let Step::Known { answer, .. } = step else {
+    let AuthStep::Authenticated { response, .. } = step else {
         panic!("{step:?}");
     };
-    assert_eq!(answer.unwrap().pieces().concat(), [0; 4]);
+    assert_eq!(response.unwrap().pieces().concat(), [0; 4]);
 }
 
 #[tokio::test]
-async fn nothing_else_is_said_while_a_client_authenticates() {
+async fn rejects_other_requests_during_sasl() {
     let mut gateway = Gateway::new(keys());
     let early = SaslAuthenticateRequest::default();
     let early = typed::request(1, 7, "test", &early).unwrap();
-    let Step::Refused { answer, .. } = gateway.take(&early).await else {
+    let AuthStep::Rejected { response, .. } = gateway.take(&early).await else {
         panic!("a token before a handshake");
     };
-    let answer = answer.unwrap().content();
-    let answer: SaslAuthenticateResponse =
-        typed::read_response::<SaslAuthenticateRequest>(1, &answer).unwrap();
-    assert_eq!(answer.error_code, ResponseError::IllegalSaslState.code());
+    let response = response.unwrap().content();
+    let response: SaslAuthenticateResponse =
+        typed::read_response::<SaslAuthenticateRequest>(1, &response).unwrap();
+    assert_eq!(response.error_code, ResponseError::IllegalSaslState.code());
 
     let mut gateway = Gateway::new(keys());
     let hello = SaslHandshakeRequest::default().with_mechanism(KafkaText::from_static_str("PLAIN"));
     let hello = typed::request(1, 1, "test", &hello).unwrap();
-    assert!(matches!(gateway.take(&hello).await, Step::Answer(_)));
-    gateway.ask(request(2)).await.unwrap_err();
-    assert_eq!(gateway.refusal(), Some(Refusal::Protocol));
+    assert!(matches!(gateway.take(&hello).await, AuthStep::Respond(_)));
+    gateway.round_trip(request(2)).await.unwrap_err();
+    assert_eq!(gateway.rejection(), Some(AuthError::Protocol));
 }
 
 #[tokio::test]
-async fn a_newer_handshake_is_refused_by_name() {
+async fn rejects_unsupported_handshake_version() {
     let mut gateway = Gateway::new(keys());
     // Kind 17, version 9, number 5, no client id.
     let newer = Frame::unchanged(Bytes::from_static(&[0, 17, 0, 9, 0, 0, 0, 5, 255, 255]));
-    let Step::Refused { answer, .. } = gateway.take(&newer).await else {
+    let AuthStep::Rejected { response, .. } = gateway.take(&newer).await else {
         panic!("a version that does not exist");
     };
-    let answer = typed::read_response::<SaslHandshakeRequest>(1, &answer.unwrap().content());
+    let response = typed::read_response::<SaslHandshakeRequest>(1, &response.unwrap().content());
     assert_eq!(
-        answer.unwrap().error_code,
+        response.unwrap().error_code,
         ResponseError::UnsupportedVersion.code()
     );
 }
 
 #[tokio::test]
-async fn guessing_becomes_slow() {
+async fn repeated_failures_are_delayed() {
     let gateway = Gateway::new(keys());
     let peer = &gateway.authentication.peer;
-    let first = judge::delay(peer, &gateway.worker).await;
+    let first = plan_resolver::failure_delay(peer, &gateway.worker).await;
     for _ in 0..30 {
-        judge::delay(peer, &gateway.worker).await;
+        plan_resolver::failure_delay(peer, &gateway.worker).await;
     }
-    let later = judge::delay(peer, &gateway.worker).await;
+    let later = plan_resolver::failure_delay(peer, &gateway.worker).await;
     assert!(first < Duration::from_secs(1), "{first:?}");
     assert!(later > Duration::from_secs(2), "{later:?}");
 }

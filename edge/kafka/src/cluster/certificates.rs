@@ -1,12 +1,12 @@
-//! The certificates that the edge trusts and shows towards brokers. Their files are looked at again together with the cluster, so that
-//! renewed ones need no deployment.
+//! Trust store and client certificate for broker connections. The files are re-read with each
+//! metadata refresh, so that renewal needs no deployment.
 
 use std::{fs, io, sync::Arc};
 
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rustls::ClientConfig;
-use tidegate_edge_core::compile::RefusedApi;
+use tidegate_edge_core::compile::ApiRejection;
 use tidegate_edge_transport::upstream::{plain_client_config, tls_options};
 use tidegate_model::{
     Secret,
@@ -17,30 +17,31 @@ use tidegate_model::{
 #[derive(Debug)]
 pub(super) struct Certificates {
     ssl: SslOptions,
-    /// Where the definition says so.
+    /// Path of the endpoint in the definition.
     path: Box<str>,
-    /// What the files held last, be it of use or not.
+    /// Last contents of the files, valid or not.
     content: Mutex<Secret<Vec<Vec<u8>>>>,
-    shown: ArcSwap<ClientConfig>,
+    client_config: ArcSwap<ClientConfig>,
 }
 
 impl Certificates {
-    /// Reads what the endpoint at `path` names.
-    pub(super) fn load(ssl: &SslOptions, path: &str) -> Result<Self, RefusedApi> {
+    /// Loads the files that the endpoint at `path` references.
+    pub(super) fn load(ssl: &SslOptions, path: &str) -> Result<Self, ApiRejection> {
         Ok(Self {
             content: Mutex::new(Secret::new(read(ssl).unwrap_or_default())),
-            shown: ArcSwap::new(compile(ssl, path)?),
+            client_config: ArcSwap::new(compile(ssl, path)?),
             ssl: ssl.clone(),
             path: path.into(),
         })
     }
 
-    /// What new connections use.
-    pub(super) fn shown(&self) -> Arc<ClientConfig> {
-        self.shown.load_full()
+    /// Returns the TLS configuration for new connections.
+    pub(super) fn client_config(&self) -> Arc<ClientConfig> {
+        self.client_config.load_full()
     }
 
-    /// Reads the files again. What cannot be used changes nothing: a certificate may have been written and its key not yet.
+    /// Reloads the files. Unusable files are ignored: a certificate may have been written before
+    /// its key.
     pub(super) fn refresh(&self) {
         let Ok(content) = read(&self.ssl).map(Secret::new) else {
             return;
@@ -50,29 +51,29 @@ impl Certificates {
         }
         match compile(&self.ssl, &self.path) {
             Ok(config) => {
-                self.shown.store(config);
-                tracing::info!("certificates towards a cluster replaced");
+                self.client_config.store(config);
+                tracing::info!("broker TLS certificates reloaded");
             }
-            Err(RefusedApi { path, message }) => {
-                tracing::warn!(%path, error = %message, "new certificates towards a cluster cannot be used");
+            Err(ApiRejection { path, message }) => {
+                tracing::warn!(%path, error = %message, "new broker TLS certificates are invalid");
             }
         }
         *self.content.lock() = content;
     }
 }
 
-fn compile(ssl: &SslOptions, path: &str) -> Result<Arc<ClientConfig>, RefusedApi> {
-    let refused = |path: &str, message: String| RefusedApi {
+fn compile(ssl: &SslOptions, path: &str) -> Result<Arc<ClientConfig>, ApiRejection> {
+    let invalid = |path: &str, message: String| ApiRejection {
         path: path.to_owned(),
         message,
     };
     let options = tls_options(ssl, path);
-    let options = options.map_err(|error| refused(error.path(), error.to_string()))?;
+    let options = options.map_err(|error| invalid(error.path(), error.to_string()))?;
     plain_client_config(&options)
-        .map_err(|error| refused(&format!("{path}.ssl"), error.to_string()))
+        .map_err(|error| invalid(&format!("{path}.ssl"), error.to_string()))
 }
 
-/// What the files hold that are named.
+/// Reads the contents of all referenced files.
 fn read(ssl: &SslOptions) -> io::Result<Vec<Vec<u8>>> {
     let trusted = ssl.trust_store.iter().map(|store| &store.source);
     let own = match &ssl.key_store {

@@ -8,12 +8,12 @@ use std::{
 use tidegate_policy::Services;
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};
 
-use super::{look::look, state::Cluster};
+use super::{metadata_refresh::refresh, state::Cluster};
 
 /// Longest time for which an activation waits for new clusters.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Hands clusters from the thread that compiles to the one that connects to them.
+/// Passes clusters from the compiling thread to the thread that connects to them.
 #[derive(Debug)]
 pub(crate) struct BrokerDiscovery(mpsc::Sender<DiscoveryRequest>);
 
@@ -25,7 +25,8 @@ pub(crate) struct DiscoveryRequest {
 }
 
 impl BrokerDiscovery {
-    /// Returns it with the requests that have to be [run](DiscoveryRequest::run).
+    /// Returns the handle and the receiver of requests that have to be
+    /// [run](DiscoveryRequest::run).
     pub(crate) fn new() -> (Self, mpsc::Receiver<DiscoveryRequest>) {
         // Compilations run one at a time.
         let (sender, requests) = mpsc::channel(1);
@@ -34,7 +35,7 @@ impl BrokerDiscovery {
 
     /// Blocks until those of `clusters` that were never contacted have named their brokers, have failed or have timed out.
     pub(crate) fn discover<'a>(&self, clusters: impl Iterator<Item = &'a Arc<Cluster>>) {
-        let new = clusters.filter(|cluster| *cluster.looked.borrow() == 0);
+        let new = clusters.filter(|cluster| *cluster.refreshes.borrow() == 0);
         let clusters: Vec<_> = new.cloned().collect();
         let (done, finished) = blocking::sync_channel(1);
         if !clusters.is_empty() && self.0.try_send(DiscoveryRequest { clusters, done }).is_ok() {
@@ -51,14 +52,14 @@ impl DiscoveryRequest {
         for cluster in self.clusters {
             let services = services.clone();
             lookups.spawn_local(async move {
-                let mut looked = cluster.looked.subscribe();
+                let mut refreshes = cluster.refreshes.subscribe();
                 // The first signal comes when the brokers are known. Errors are logged once the API is active.
                 tokio::select! {
-                    _ = timeout(DISCOVERY_TIMEOUT, look(&cluster, &services)) => {}
-                    _ = looked.changed() => return,
+                    _ = timeout(DISCOVERY_TIMEOUT, refresh(&cluster, &services)) => {}
+                    _ = refreshes.changed() => return,
                 }
                 // Later compilations do not wait for this cluster again.
-                cluster.looked.send_modify(|count| *count += 1);
+                cluster.refreshes.send_modify(|count| *count += 1);
             });
         }
         while lookups.join_next().await.is_some() {}

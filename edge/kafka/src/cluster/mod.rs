@@ -1,18 +1,18 @@
-//! The Kafka cluster behind an API: what is known of it, and how its brokers are reached. All connections of an API share it,
-//! so that nothing is asked twice.
+//! The Kafka cluster behind an API: its cached metadata and connections to its brokers. All
+//! connections of an API share it, so that metadata is fetched only once.
 
+mod api_versions;
 mod brokers;
 mod certificates;
+mod connection;
 mod discovery;
-mod link;
-mod look;
-mod offer;
+mod metadata_refresh;
 mod state;
 
 pub(crate) use self::{
+    api_versions::{ApiVersions, ClientInfo},
+    connection::{BrokerConnection, ConnectError, LazyConnection},
     discovery::{BrokerDiscovery, DiscoveryRequest},
-    link::{ConnectError, Dial, Link},
-    look::{find_brokers, keep_looking, resolve},
-    offer::{Identity, Offer},
+    metadata_refresh::{find_brokers, refresh_loop, resolve_topic_ids},
     state::Cluster,
 };

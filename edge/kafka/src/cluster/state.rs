@@ -11,69 +11,74 @@ use std::{
 
 use ahash::RandomState;
 use parking_lot::Mutex;
-use tidegate_edge_core::{compile::RefusedApi, endpoint::deploy_text};
+use tidegate_edge_core::{compile::ApiRejection, endpoint::deploy_text};
 use tidegate_expression::Scope;
 use tidegate_kafka_codec::Text;
 use tidegate_model::api::{KafkaEndpointConfiguration, bootstrap_servers};
 use tokio::sync::{Notify, watch};
 
-use super::{brokers::Brokers, certificates::Certificates, offer::Offer};
+use super::{api_versions::ApiVersions, brokers::Brokers, certificates::Certificates};
 use crate::login::Login;
 
-/// Most topics whose ids are remembered; beyond that they are asked for again.
+/// Maximum number of cached topic IDs; beyond it they are looked up again.
 const TOPICS_MAX: usize = 100_000;
-/// How long a client waits for news of a cluster that nobody has reached yet.
-const NEWS_WAIT: Duration = Duration::from_secs(5);
-/// How long a client waits for a broker that the cluster does not name: it is away, or so new that the next look finds it.
-const MISSING_WAIT: Duration = Duration::from_secs(1);
+/// How long a client waits for the first metadata of a cluster.
+const METADATA_WAIT: Duration = Duration::from_secs(5);
+/// How long a client waits for a broker missing from the metadata: it is offline, or so new that
+/// the next refresh finds it.
+const UNKNOWN_BROKER_WAIT: Duration = Duration::from_secs(1);
 
 /// Host and port of a broker.
 pub(crate) type Address = (Arc<str>, u16);
 
-/// A cluster as the edge knows it.
+/// Configuration and cached metadata of a cluster.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     configuration: KafkaEndpointConfiguration,
     /// `None` without TLS.
     pub(super) certificates: Option<Arc<Certificates>>,
     pub(super) login: Login,
-    /// Counts connections to any broker, to take them in turn.
-    turn: AtomicUsize,
+    /// Round-robin counter for connections to any broker.
+    round_robin: AtomicUsize,
     pub(super) brokers: Mutex<Brokers>,
     topics: Mutex<HashMap<[u8; 16], Text, RandomState>>,
-    /// Whether brokers create topics that somebody asks for.
-    pub(super) creates_topics: AtomicBool,
-    /// Somebody needs to know more than is known.
-    pub(super) wanted: Notify,
-    /// Counts how often somebody has looked.
-    pub(super) looked: watch::Sender<u64>,
+    /// Whether brokers auto-create topics.
+    pub(super) auto_creates_topics: AtomicBool,
+    /// Notified to request a metadata refresh.
+    pub(super) refresh_requested: Notify,
+    /// Number of completed refreshes.
+    pub(super) refreshes: watch::Sender<u64>,
 }
 
 impl Cluster {
-    /// Compiles the endpoint at `path`. Returns one of `known`, with what it has found out, if that is the same cluster.
+    /// Compiles the endpoint at `path`. Reuses one of `existing`, with its cached metadata, if it
+    /// is the same cluster.
     pub(crate) fn compile(
         mut configuration: KafkaEndpointConfiguration,
         path: &str,
         scope: &dyn Scope,
-        known: &[&Arc<Self>],
-    ) -> Result<Arc<Self>, RefusedApi> {
-        let place = format!("{path}.configuration.bootstrapServers");
-        let refused = |path: &str, message: String| RefusedApi {
+        existing: &[&Arc<Self>],
+    ) -> Result<Arc<Self>, ApiRejection> {
+        let field_path = format!("{path}.configuration.bootstrapServers");
+        let invalid = |path: &str, message: String| ApiRejection {
             path: path.to_owned(),
             message,
         };
-        let servers = deploy_text(&configuration.bootstrap_servers, &place, scope)
-            .map_err(|error| refused(error.path(), error.to_string()))?;
+        let servers = deploy_text(&configuration.bootstrap_servers, &field_path, scope)
+            .map_err(|error| invalid(error.path(), error.to_string()))?;
         let bootstrap = bootstrap_servers(&servers).map_err(|expected| {
-            refused(&place, format!("found {servers:?}, expected {expected}"))
+            invalid(
+                &field_path,
+                format!("found {servers:?}, expected {expected}"),
+            )
         })?;
         configuration.bootstrap_servers = servers;
         let login = Login::compile(&configuration.sasl, path, scope)?;
-        let is_same = |known: &&Arc<Self>| {
-            known.configuration == configuration && known.login.is_same(&login)
+        let is_same = |existing: &&Arc<Self>| {
+            existing.configuration == configuration && existing.login.is_same(&login)
         };
-        if let Some(known) = known.iter().copied().find(is_same) {
-            return Ok(Arc::clone(known));
+        if let Some(existing) = existing.iter().copied().find(is_same) {
+            return Ok(Arc::clone(existing));
         }
         let certificates = configuration.tls.as_ref();
         let certificates = certificates.map(|ssl| Certificates::load(ssl, path).map(Arc::new));
@@ -84,11 +89,11 @@ impl Cluster {
             certificates: certificates.transpose()?,
             configuration,
             brokers: Mutex::new(Brokers::new(bootstrap.collect())),
-            turn: AtomicUsize::new(rand::random_range(0..1024)),
+            round_robin: AtomicUsize::new(rand::random_range(0..1024)),
             topics: Mutex::default(),
-            creates_topics: AtomicBool::default(),
-            wanted: Notify::new(),
-            looked: watch::Sender::new(0),
+            auto_creates_topics: AtomicBool::default(),
+            refresh_requested: Notify::new(),
+            refreshes: watch::Sender::new(0),
         }))
     }
 
@@ -97,61 +102,67 @@ impl Cluster {
         &self.login
     }
 
-    /// What a broker can do, or what all can do. Waits a little for a cluster that nobody has reached yet.
-    pub(crate) async fn offer(&self, node: Option<i32>) -> Option<Arc<Offer>> {
-        self.known(|| self.brokers.lock().offer(node)).await
+    /// Returns the API versions of a broker, or those common to all. Waits briefly if the cluster
+    /// has not been reached yet.
+    pub(crate) async fn api_versions(&self, node: Option<i32>) -> Option<Arc<ApiVersions>> {
+        self.find_or_refresh(|| self.brokers.lock().versions(node))
+            .await
     }
 
-    /// Addresses to try for a connection, in order: that of one broker, or of all for any. Where only clients are let in, any
-    /// stands in for one that is not known: see [`Self::is_at`].
+    /// Returns the addresses to try, in order: that of `node`, or all for any broker. If the edge
+    /// has no login of its own, any broker stands in for an unknown one: see [`Self::is_at`].
     pub(super) async fn addresses(&self, node: Option<i32>) -> Vec<Address> {
-        let known = node.and_then(|node| self.brokers.lock().address(node));
-        if let Some(known) = known {
-            return vec![known];
+        let address = node.and_then(|node| self.brokers.lock().address(node));
+        if let Some(address) = address {
+            return vec![address];
         }
-        if let Some(node) = node.filter(|_| self.login.is_own()) {
-            let known = self.known(|| self.brokers.lock().address(node));
+        if let Some(node) = node.filter(|_| self.login.has_own_credentials()) {
+            let address = self.find_or_refresh(|| self.brokers.lock().address(node));
             let wait = if self.nodes().is_empty() {
-                NEWS_WAIT
+                METADATA_WAIT
             } else {
-                MISSING_WAIT
+                UNKNOWN_BROKER_WAIT
             };
-            let known = tokio::time::timeout(wait, known).await;
-            return known.ok().flatten().into_iter().collect();
+            let address = tokio::time::timeout(wait, address).await;
+            return address.ok().flatten().into_iter().collect();
         }
-        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
-        self.brokers.lock().addresses(turn)
+        let round_robin = self.round_robin.fetch_add(1, Ordering::Relaxed);
+        self.brokers.lock().addresses(round_robin)
     }
 
-    /// Whether a broker is at an address, as far as anybody knows.
+    /// Returns true if the cached address of `node` is `address`.
     pub(crate) fn is_at(&self, node: i32, address: &Address) -> bool {
         self.brokers.lock().address(node).as_ref() == Some(address)
     }
 
-    /// Notes that a broker has ended a connection, as it does before it is upgraded.
-    pub(crate) fn left(&self, address: &Address) {
-        self.brokers.lock().left(address);
+    /// Records that a broker closed a connection, as it does before an upgrade.
+    pub(crate) fn record_disconnect(&self, address: &Address) {
+        self.brokers.lock().record_disconnect(address);
     }
 
-    /// The value, if need be after somebody has looked again: one look serves all who wait.
-    async fn known<T>(&self, find: impl Fn() -> Option<T>) -> Option<T> {
-        let mut looked = self.looked.subscribe();
+    /// Returns the value, waiting for a metadata refresh if it is missing. One refresh serves all
+    /// waiters.
+    async fn find_or_refresh<T>(&self, find: impl Fn() -> Option<T>) -> Option<T> {
+        let mut refreshes = self.refreshes.subscribe();
         if let Some(found) = find() {
             return Some(found);
         }
-        self.wanted.notify_one();
-        let news = async {
-            while looked.changed().await.is_ok() {
+        self.refresh_requested.notify_one();
+        let refreshed = async {
+            while refreshes.changed().await.is_ok() {
                 if let Some(found) = find() {
                     return Some(found);
                 }
             }
             None
         };
-        tokio::time::timeout(NEWS_WAIT, news).await.ok().flatten()
+        tokio::time::timeout(METADATA_WAIT, refreshed)
+            .await
+            .ok()
+            .flatten()
     }
 
-    /// What the cluster calls the topic with an id.
+    /// Returns the cluster-side name of a topic ID.
     pub(crate) fn topic(&self, id: &[u8; 16]) -> Option<Text> {
         self.topics.lock().get(id).cloned()
     }
@@ -165,16 +176,16 @@ impl Cluster {
         if topics.len() >= TOPICS_MAX {
             topics.clear();
         }
-        // A copy of its own: the text is a part of the frame it came in, and would keep all of that.
+        // Copied: the text is a slice of its frame, and would keep the whole frame alive.
         topics.insert(id, Text::from_string(name.as_str().to_owned()));
     }
 
-    /// Whether brokers create topics that somebody asks for; `false` if they do not say.
-    pub(crate) fn creates_topics(&self) -> bool {
-        self.creates_topics.load(Ordering::Relaxed)
+    /// Whether brokers auto-create topics; `false` if unknown.
+    pub(crate) fn auto_creates_topics(&self) -> bool {
+        self.auto_creates_topics.load(Ordering::Relaxed)
     }
 
-    /// Remembers where a broker is.
+    /// Caches the address of a broker.
     pub(crate) fn learn_broker(&self, node: i32, host: &str, port: u16) {
         self.brokers.lock().learn(node, host, port);
     }

@@ -1,62 +1,62 @@
-//! `AWS_MSK_IAM`, for the managed clusters of AWS: a request to connect, signed as every request to AWS is, and shown instead of
-//! sent. Source: "Details" in the README of aws/aws-msk-iam-auth.
+//! `AWS_MSK_IAM` for Amazon MSK: the SASL token is a connect request signed with SigV4. Source:
+//! "Details" in the README of aws/aws-msk-iam-auth.
 
 use std::fmt::{self, Write as _};
 
 use tidegate_policies::integration::aws_signature::{ALGORITHM, Signer, encoded, sha256};
 
 const SERVICE: &str = "kafka-cluster";
-/// Seconds for which a token is good. It is shown at once.
-const LIFE_SECONDS: &str = "300";
+/// Lifetime of a token, which is used immediately.
+const EXPIRES_SECONDS: &str = "300";
 
-/// An account of AWS.
-pub(super) struct Account {
-    /// Id of its key.
+/// AWS credentials.
+pub(super) struct AwsCredentials {
+    /// Access key ID.
     pub(super) access_key: String,
-    /// The key.
+    /// Secret access key.
     pub(super) secret_key: String,
-    /// What makes a temporary key good.
+    /// Session token of temporary credentials.
     pub(super) session_token: Option<String>,
-    /// Where the cluster is; without it, where the name of the broker says.
+    /// Region of the cluster; by default taken from the broker's host name.
     pub(super) region: Option<String>,
 }
 
-/// Why nothing is signed.
+/// Error signing the connect request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Unsigned {
-    /// Neither the login nor the name of the broker says it.
-    #[error("nothing says in which region the broker is")]
+pub(crate) enum SigningError {
+    /// Neither the login nor the broker's host name specifies the region.
+    #[error("cannot determine the AWS region of the broker")]
     Region,
     #[error("the clock of the edge is wrong")]
     Time,
-    /// It would be another token.
-    #[error("a key or a name holds characters that none has")]
+    /// The characters would change the structure of the JSON token.
+    #[error("a key or name contains invalid characters")]
     Characters,
 }
 
-impl fmt::Debug for Account {
+impl fmt::Debug for AwsCredentials {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Account")
+            .debug_struct("AwsCredentials")
             .field("access_key", &self.access_key)
             .finish_non_exhaustive()
     }
 }
 
-impl Account {
-    /// The only token of a client that logs in at the broker `host`, now.
+impl AwsCredentials {
+    /// Builds the single SASL token for a login to the broker `host`.
     ///
     /// # Errors
-    /// There is no region, or the token cannot hold what it has to.
-    pub(super) fn sign(&self, host: &str, now_ms: u64) -> Result<Vec<u8>, Unsigned> {
+    /// The region is unknown, or a value contains invalid characters.
+    pub(super) fn sign(&self, host: &str, now_ms: u64) -> Result<Vec<u8>, SigningError> {
         let region = self.region.as_deref().or_else(|| region_of(host));
         let signer = Signer {
             access_key: &self.access_key,
             secret_key: &self.secret_key,
-            region: region.ok_or(Unsigned::Region)?,
+            region: region.ok_or(SigningError::Region)?,
             service: SERVICE,
         };
-        let signing = signer.at(now_ms).ok_or(Unsigned::Time)?;
+        let signing = signer.at(now_ms).ok_or(SigningError::Time)?;
         let credential = signing.credential();
         // Sorted, as they are signed.
         let parameters = [
@@ -64,7 +64,7 @@ impl Account {
             ("X-Amz-Algorithm", Some(ALGORITHM)),
             ("X-Amz-Credential", Some(credential.as_str())),
             ("X-Amz-Date", Some(signing.instant.as_str())),
-            ("X-Amz-Expires", Some(LIFE_SECONDS)),
+            ("X-Amz-Expires", Some(EXPIRES_SECONDS)),
             ("X-Amz-Security-Token", self.session_token.as_deref()),
             ("X-Amz-SignedHeaders", Some("host")),
         ];
@@ -86,13 +86,13 @@ impl Account {
     }
 }
 
-/// The members of a token as JSON. None of them needs an escape.
-fn token<'a>(members: impl Iterator<Item = (&'a str, &'a str)>) -> Result<Vec<u8>, Unsigned> {
+/// Encodes the fields of a token as JSON, rejecting any that would need escaping.
+fn token<'a>(fields: impl Iterator<Item = (&'a str, &'a str)>) -> Result<Vec<u8>, SigningError> {
     let is_plain = |byte: u8| byte.is_ascii_graphic() && !b"\"\\".contains(&byte);
     let mut token = String::new();
-    for (name, value) in members {
+    for (name, value) in fields {
         if !value.bytes().all(is_plain) {
-            return Err(Unsigned::Characters);
+            return Err(SigningError::Characters);
         }
         let separator = if token.is_empty() { '{' } else { ',' };
         let name = name.to_ascii_lowercase();
@@ -116,8 +116,8 @@ mod tests {
     /// 2021-10-14T13:05:00Z.
     const NOW_MS: u64 = 1_634_216_700_000;
 
-    fn account() -> Account {
-        Account {
+    fn account() -> AwsCredentials {
+        AwsCredentials {
             access_key: "ACCESS_KEY".to_owned(),
             secret_key: "SECRET_KEY".to_owned(),
             session_token: None,
@@ -125,9 +125,9 @@ mod tests {
         }
     }
 
-    /// Source: the test of segmentio/kafka-go, whose tokens brokers take.
+    /// Source: the test of segmentio/kafka-go, whose tokens brokers accept.
     #[test]
-    fn a_token_has_the_signature_that_other_clients_give_it() {
+    fn signature_matches_reference_client() {
         let token = account().sign("localhost", NOW_MS).unwrap();
         let token = String::from_utf8(token).unwrap();
         for member in [
@@ -143,8 +143,8 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_says_by_its_name_in_which_region_it_is() {
-        let account = Account {
+    fn region_defaults_from_broker_host() {
+        let account = AwsCredentials {
             session_token: Some("a/token+with=signs".to_owned()),
             region: None,
             ..account()
@@ -155,16 +155,19 @@ mod tests {
         assert!(token.contains(signature), "{token}");
         assert_eq!(
             account.sign("kafka-1.internal", NOW_MS),
-            Err(Unsigned::Region)
+            Err(SigningError::Region)
         );
     }
 
     #[test]
-    fn what_would_be_another_token_is_refused() {
-        let account = Account {
+    fn rejects_characters_that_need_escaping() {
+        let account = AwsCredentials {
             access_key: "\",\"host\":\"other".to_owned(),
             ..account()
         };
-        assert_eq!(account.sign("localhost", NOW_MS), Err(Unsigned::Characters));
+        assert_eq!(
+            account.sign("localhost", NOW_MS),
+            Err(SigningError::Characters)
+        );
     }
 }

@@ -3,77 +3,80 @@
 use std::{io, sync::Arc, time::Duration};
 
 use tidegate_kafka_codec::{ReadError, typed::WriteError};
-use tidegate_policy::{Services, Unfinished};
-use tidegate_sasl::{Login as Credentials, Malformed, Rejected};
+use tidegate_policy::{OffloadError, Services};
+use tidegate_sasl::{ClientError, Login as Credentials, Malformed};
 
 use super::{
-    aws::{Account, Unsigned},
-    compile::Ask,
+    aws::{AwsCredentials, SigningError},
+    compile::RoundTrip,
     salted::SaltedPasswords,
-    talk::log_in,
+    sasl_exchange::log_in,
     token::{TokenError, TokenSource},
 };
 
 /// The login of one connection.
 #[derive(Debug)]
 pub(crate) struct BoundLogin {
-    pub(super) bound: Bound,
-    /// The broker at the other end.
+    pub(super) bound: BoundCredentials,
+    /// Host name of the broker.
     pub(crate) host: Arc<str>,
     pub(super) passwords: Arc<SaltedPasswords>,
 }
 
 #[derive(Debug)]
-pub(super) enum Bound {
+pub(super) enum BoundCredentials {
     None,
-    Given(Credentials),
-    Issued(Arc<TokenSource>, Vec<(String, String)>),
-    Signed(Account),
+    Static(Credentials),
+    ClientCredentials(Arc<TokenSource>, Vec<(String, String)>),
+    AwsMskIam(AwsCredentials),
 }
 
-/// Why a broker does not let the edge in.
+/// Error logging in to a broker.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LoginError {
-    #[error("the connection broke")]
+    #[error("the connection failed")]
     Io(#[from] io::Error),
-    #[error("no token")]
+    #[error("cannot obtain a token")]
     Token(#[from] TokenError),
-    #[error("the password cannot be proven: {0}")]
-    Password(#[from] Unfinished),
+    #[error("cannot derive the SCRAM password: {0}")]
+    Password(#[from] OffloadError),
     #[error("the credentials cannot be sent")]
     Credentials(#[from] Malformed),
-    #[error("the request to connect cannot be signed: {0}")]
-    Unsigned(#[from] Unsigned),
+    #[error("cannot sign the connect request: {0}")]
+    Signing(#[from] SigningError),
     #[error("the broker does not offer {mechanism}, but {offered}")]
     Mechanism {
         mechanism: &'static str,
         offered: String,
     },
-    #[error("the broker refuses: {0}")]
-    Refused(String),
-    #[error("the broker is not believed")]
-    Broker(#[from] Rejected),
-    #[error("the broker's answer cannot be read")]
+    #[error("the broker rejected the login: {0}")]
+    Rejected(String),
+    #[error("the broker failed mutual authentication")]
+    Broker(#[from] ClientError),
+    #[error("cannot parse the broker's response")]
     Unreadable(#[from] ReadError),
-    #[error("the question cannot be written")]
+    #[error("cannot encode the request")]
     Unwritable(#[from] WriteError),
 }
 
 impl BoundLogin {
-    /// Logs in on a new connection, or again on a used one. Says after what time the broker ends the session, if it does.
+    /// Logs in, or re-authenticates an existing connection. Returns the session lifetime, if the
+    /// broker limits it.
     ///
     /// # Errors
-    /// The edge is not let in, or there is no token to show.
+    /// The broker rejects the login, or no token is available.
     pub(crate) async fn log_in(
         &self,
-        broker: &mut impl Ask,
+        broker: &mut impl RoundTrip,
         services: &Services,
     ) -> Result<Option<Duration>, LoginError> {
         let passwords = &*self.passwords;
         match &self.bound {
-            Bound::None => Ok(None),
-            Bound::Given(credentials) => log_in(credentials, broker, passwords, services).await,
-            Bound::Issued(source, extensions) => {
+            BoundCredentials::None => Ok(None),
+            BoundCredentials::Static(credentials) => {
+                log_in(credentials, broker, passwords, services).await
+            }
+            BoundCredentials::ClientCredentials(source, extensions) => {
                 let (token, extensions) = (source.token(services).await?, extensions.clone());
                 log_in(
                     &Credentials::OAuthBearer { token, extensions },
@@ -83,7 +86,7 @@ impl BoundLogin {
                 )
                 .await
             }
-            Bound::Signed(account) => {
+            BoundCredentials::AwsMskIam(account) => {
                 let signed = account.sign(&self.host, services.ambient.now_ms())?;
                 log_in(
                     &Credentials::AwsMskIam { signed },

@@ -3,89 +3,91 @@
 use std::{io, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_edge_core::compile::RefusedApi;
+use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::Scope;
 use tidegate_kafka_codec::Frame;
 use tidegate_model::api::{KafkaSasl, PasswordMechanism, SaslExtension};
-use tidegate_policy::{KafkaConnection, Unbound};
+use tidegate_policy::{BindError, KafkaConnection};
 use tidegate_sasl::{Login as Credentials, scram::Hash};
 
 use super::{
-    aws::Account,
-    bound::{Bound, BoundLogin},
-    phrase::Phrase,
+    aws::AwsCredentials,
+    bound::{BoundCredentials, BoundLogin},
+    credential_template::CredentialTemplate,
     salted::SaltedPasswords,
-    token::{Request, TokenSources, scope_parameter},
+    token::{TokenRequest, TokenSources, scope_parameter},
 };
 
-/// A connection to a broker on which requests can be made one by one. While a client uses it, its own requests wait.
-pub(crate) trait Ask {
-    /// Sends a request and waits for its response; frames are without their length.
-    async fn ask(&mut self, request: Frame) -> io::Result<Bytes>;
+/// A broker connection for sequential request-response exchanges. If a client owns it, the client's
+/// requests wait meanwhile.
+pub(crate) trait RoundTrip {
+    /// Sends a request and waits for its response; frames have no length prefix.
+    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes>;
 }
 
 /// The login of one endpoint, compiled.
 #[derive(Debug)]
 pub(crate) struct Login {
-    way: Way,
+    method: LoginMethod,
     /// SASL extensions of OAUTHBEARER, by key.
-    extensions: Vec<(String, Phrase)>,
-    /// Tokens are asked for once, whatever number of connections need them.
+    extensions: Vec<(String, CredentialTemplate)>,
+    /// Token caches, shared by all connections.
     tokens: TokenSources,
     passwords: Arc<SaltedPasswords>,
 }
 
 #[derive(Debug, PartialEq)]
-enum Way {
+enum LoginMethod {
     None,
-    /// Clients do it, each on its connection.
+    /// Each client logs in on its own connection.
     Delegated,
     Password {
         mechanism: PasswordMechanism,
-        user: Phrase,
-        password: Phrase,
+        user: CredentialTemplate,
+        password: CredentialTemplate,
     },
-    Token(Phrase),
-    Issued {
-        url: Phrase,
-        client: Phrase,
-        secret: Phrase,
-        scope: Option<Phrase>,
-        scopes: Option<Phrase>,
+    Token(CredentialTemplate),
+    ClientCredentials {
+        url: CredentialTemplate,
+        client: CredentialTemplate,
+        secret: CredentialTemplate,
+        scope: Option<CredentialTemplate>,
+        scopes: Option<CredentialTemplate>,
     },
-    Signed {
-        access_key: Phrase,
-        secret_key: Phrase,
-        session_token: Option<Phrase>,
-        region: Option<Phrase>,
+    AwsMskIam {
+        access_key: CredentialTemplate,
+        secret_key: CredentialTemplate,
+        session_token: Option<CredentialTemplate>,
+        region: Option<CredentialTemplate>,
     },
 }
 
 impl Login {
-    /// Compiles the login of the endpoint at `path`. What depends on no client is evaluated now, with `scope`.
+    /// Compiles the login of the endpoint at `path`. Templates that depend on no client are
+    /// evaluated now, with `scope`.
     pub(crate) fn compile(
         sasl: &KafkaSasl,
         path: &str,
         scope: &dyn Scope,
-    ) -> Result<Self, RefusedApi> {
+    ) -> Result<Self, ApiRejection> {
         let path = format!("{path}.security.sasl.mechanism");
-        let phrase = |member: &str, text: &str| compile_field(&path, member, text, scope);
+        let template = |field: &str, text: &str| compile_field(&path, field, text, scope);
         let optional =
-            |member: &str, text: Option<&str>| text.map(|text| phrase(member, text)).transpose();
-        let way = match sasl {
-            KafkaSasl::None => Way::None,
-            KafkaSasl::DelegateToBroker => Way::Delegated,
+            |field: &str, text: Option<&str>| text.map(|text| template(field, text)).transpose();
+        let method = match sasl {
+            KafkaSasl::None => LoginMethod::None,
+            KafkaSasl::DelegateToBroker => LoginMethod::Delegated,
             KafkaSasl::Password {
                 mechanism,
                 username,
                 password,
-            } => Way::Password {
+            } => LoginMethod::Password {
                 mechanism: *mechanism,
-                user: phrase("username", username)?,
-                password: phrase("password", password.expose())?,
+                user: template("username", username)?,
+                password: template("password", password.expose())?,
             },
             KafkaSasl::OAuthBearerToken { token, .. } => {
-                Way::Token(phrase("token", token.expose())?)
+                LoginMethod::Token(template("token", token.expose())?)
             }
             KafkaSasl::OAuthBearer {
                 token_url,
@@ -94,10 +96,10 @@ impl Login {
                 scope,
                 scopes,
                 ..
-            } => Way::Issued {
-                url: phrase("tokenUrl", token_url)?,
-                client: phrase("clientId", client_id)?,
-                secret: phrase("clientSecret", client_secret.expose())?,
+            } => LoginMethod::ClientCredentials {
+                url: template("tokenUrl", token_url)?,
+                client: template("clientId", client_id)?,
+                secret: template("clientSecret", client_secret.expose())?,
                 scope: optional("scope", scope.as_deref())?,
                 scopes: optional("scopes", scopes.as_deref())?,
             },
@@ -106,9 +108,9 @@ impl Login {
                 secret_key,
                 session_token,
                 region,
-            } => Way::Signed {
-                access_key: phrase("accessKey", access_key)?,
-                secret_key: phrase("secretKey", secret_key.expose())?,
+            } => LoginMethod::AwsMskIam {
+                access_key: template("accessKey", access_key)?,
+                secret_key: template("secretKey", secret_key.expose())?,
                 session_token: optional(
                     "sessionToken",
                     session_token.as_ref().map(|token| token.expose().as_str()),
@@ -116,7 +118,7 @@ impl Login {
                 region: optional("region", region.as_deref())?,
             },
             KafkaSasl::Other(mechanism) => {
-                return Err(RefusedApi {
+                return Err(ApiRejection {
                     path: format!("{path}.type"),
                     message: format!(
                         "found {}, expected NONE, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, OAUTHBEARER_TOKEN, \
@@ -127,64 +129,66 @@ impl Login {
             }
         };
         Ok(Self {
-            way,
+            method,
             extensions: compile_extensions(sasl, &path, scope)?,
             tokens: TokenSources::default(),
             passwords: Arc::default(),
         })
     }
 
-    /// Whether both log in alike, now and for every client.
+    /// Returns true if both log in the same way for every client.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
-        self.way == other.way && self.extensions == other.extensions
+        self.method == other.method && self.extensions == other.extensions
     }
 
     /// Whether clients log in to the brokers themselves.
     pub(crate) fn is_delegated(&self) -> bool {
-        matches!(self.way, Way::Delegated)
+        matches!(self.method, LoginMethod::Delegated)
     }
 
-    /// Whether the edge can log in when no client is there.
-    pub(crate) fn is_own(&self) -> bool {
+    /// Returns true if the edge can log in without a client.
+    pub(crate) fn has_own_credentials(&self) -> bool {
         self.bind(&Arc::from(""), None).is_ok()
     }
 
-    /// Finds the credentials for a connection to the broker `host`: `client` is who it is for, nobody when the edge itself looks
-    /// at the cluster.
+    /// Resolves the credentials for a connection to the broker `host`. `client` is `None` for the
+    /// edge's own metadata refresh.
     ///
     /// # Errors
-    /// An expression gives nothing, or needs a client.
+    /// An expression yields no value, or needs a client.
     pub(crate) fn bind(
         &self,
         host: &Arc<str>,
         client: Option<&KafkaConnection>,
-    ) -> Result<BoundLogin, Unbound> {
-        let text = |member: &str, phrase: &Phrase| phrase.text(member, client);
-        let optional = |member: &str, phrase: Option<&Phrase>| {
-            phrase.map(|phrase| text(member, phrase)).transpose()
+    ) -> Result<BoundLogin, BindError> {
+        let text = |field: &str, template: &CredentialTemplate| template.text(field, client);
+        let optional = |field: &str, template: Option<&CredentialTemplate>| {
+            template.map(|template| text(field, template)).transpose()
         };
         let extensions = self.extensions.iter();
         let extensions =
             extensions.map(|(key, value)| Ok((key.clone(), text("saslExtensions", value)?)));
-        let extensions = extensions.collect::<Result<_, Unbound>>()?;
-        let bound = match &self.way {
-            Way::None => Bound::None,
-            // Its client has logged in already.
-            Way::Delegated if client.is_some() => Bound::None,
-            Way::Delegated => return Err(Unbound::new("type", "no client", "one that logs in")),
-            Way::Password {
+        let extensions = extensions.collect::<Result<_, BindError>>()?;
+        let bound = match &self.method {
+            LoginMethod::None => BoundCredentials::None,
+            // The client has already logged in.
+            LoginMethod::Delegated if client.is_some() => BoundCredentials::None,
+            LoginMethod::Delegated => {
+                return Err(BindError::new("type", "no client", "one that logs in"));
+            }
+            LoginMethod::Password {
                 mechanism,
                 user,
                 password,
             } => {
                 let (user, password) = (text("username", user)?, text("password", password)?);
-                Bound::Given(with_password(*mechanism, user, password))
+                BoundCredentials::Static(with_password(*mechanism, user, password))
             }
-            Way::Token(token) => Bound::Given(Credentials::OAuthBearer {
+            LoginMethod::Token(token) => BoundCredentials::Static(Credentials::OAuthBearer {
                 token: text("token", token)?,
                 extensions,
             }),
-            Way::Issued {
+            LoginMethod::ClientCredentials {
                 url,
                 client,
                 secret,
@@ -192,21 +196,21 @@ impl Login {
                 scopes,
             } => {
                 let scopes = optional("scopes", scopes.as_ref())?;
-                let request = Request {
+                let request = TokenRequest {
                     url: text("tokenUrl", url)?,
                     client: text("clientId", client)?,
                     secret: text("clientSecret", secret)?,
                     scope: optional("scope", scope.as_ref())?
                         .or(scopes.as_deref().map(scope_parameter)),
                 };
-                Bound::Issued(self.tokens.source(request), extensions)
+                BoundCredentials::ClientCredentials(self.tokens.source(request), extensions)
             }
-            Way::Signed {
+            LoginMethod::AwsMskIam {
                 access_key,
                 secret_key,
                 session_token,
                 region,
-            } => Bound::Signed(Account {
+            } => BoundCredentials::AwsMskIam(AwsCredentials {
                 access_key: text("accessKey", access_key)?,
                 secret_key: text("secretKey", secret_key)?,
                 session_token: optional("sessionToken", session_token.as_ref())?,
@@ -226,8 +230,8 @@ fn compile_field(
     field: &str,
     text: &str,
     scope: &dyn Scope,
-) -> Result<Phrase, RefusedApi> {
-    Phrase::compile(text, scope).map_err(|message| RefusedApi {
+) -> Result<CredentialTemplate, ApiRejection> {
+    CredentialTemplate::compile(text, scope).map_err(|message| ApiRejection {
         path: format!("{path}.{field}"),
         message,
     })
@@ -237,7 +241,7 @@ fn compile_extensions(
     sasl: &KafkaSasl,
     path: &str,
     scope: &dyn Scope,
-) -> Result<Vec<(String, Phrase)>, RefusedApi> {
+) -> Result<Vec<(String, CredentialTemplate)>, ApiRejection> {
     let (KafkaSasl::OAuthBearer { extensions, .. }
     | KafkaSasl::OAuthBearerToken { extensions, .. }) = sasl
     else {

@@ -1,21 +1,23 @@
-//! How the edge logs in to a cluster: with credentials of its own, or with those that expressions give for a client.
+//! Broker login of the edge: with its own credentials, or with credentials that expressions compute
+//! for each client.
 //!
-//! Expressions about clients are evaluated once per connection: what one client's connection uses never reaches another's.
+//! Expressions about clients are evaluated once per connection, so one client's credentials never
+//! reach another's connection.
 
 mod aws;
 mod bound;
 mod compile;
-mod phrase;
+mod credential_template;
 mod salted;
-mod talk;
+mod sasl_exchange;
 #[cfg(test)]
 mod tests;
 mod token;
 
 #[cfg(test)]
-pub(crate) use self::talk::log_in;
+pub(crate) use self::sasl_exchange::log_in;
 pub(crate) use self::{
     bound::{BoundLogin, LoginError},
-    compile::{Ask, Login},
+    compile::{Login, RoundTrip},
     salted::SaltedPasswords,
 };

@@ -1,41 +1,41 @@
-//! Passwords as SCRAM needs them. One is derived once, whatever number of connections log in with it, and away from the thread
-//! that serves them all.
+//! Cache of SCRAM salted passwords. Each is derived once for all connections, off the serving
+//! thread.
 
 use std::{collections::HashMap, sync::Arc};
 
 use ahash::RandomState;
 use parking_lot::Mutex;
-use tidegate_policy::{Services, Unfinished};
+use tidegate_policy::{OffloadError, Services};
 use tidegate_sasl::scram::{SaltedPassword, Salting};
 use tokio::sync::OnceCell;
 
-/// Most passwords that are kept; beyond that they are derived again.
+/// Maximum number of cached passwords; beyond it they are derived again.
 const PASSWORDS_MAX: usize = 1024;
 
 /// The salted passwords of one endpoint.
 #[derive(Debug, Default)]
-pub(crate) struct SaltedPasswords(Mutex<Known>);
+pub(crate) struct SaltedPasswords(Mutex<Cache>);
 
-type Known = HashMap<Salting, Arc<OnceCell<SaltedPassword>>, RandomState>;
+type Cache = HashMap<Salting, Arc<OnceCell<SaltedPassword>>, RandomState>;
 
 impl SaltedPasswords {
-    /// The password that `salting` derives; all who need it at a time wait for the same work.
-    pub(super) async fn of(
+    /// Returns the password derived from `salting`; concurrent callers share one derivation.
+    pub(super) async fn get_or_derive(
         &self,
         salting: &Salting,
         services: &Services,
-    ) -> Result<SaltedPassword, Unfinished> {
-        let place = {
-            let mut known = self.0.lock();
-            if known.len() >= PASSWORDS_MAX && !known.contains_key(salting) {
-                known.clear();
+    ) -> Result<SaltedPassword, OffloadError> {
+        let cell = {
+            let mut cache = self.0.lock();
+            if cache.len() >= PASSWORDS_MAX && !cache.contains_key(salting) {
+                cache.clear();
             }
-            Arc::clone(known.entry(salting.clone()).or_default())
+            Arc::clone(cache.entry(salting.clone()).or_default())
         };
         let derive = || {
             let salting = salting.clone();
             services.compute(move || salting.derive())
         };
-        place.get_or_try_init(derive).await.cloned()
+        cell.get_or_try_init(derive).await.cloned()
     }
 }

@@ -1,4 +1,4 @@
-//! Credentials for clients, and tokens that are kept as long as they are good.
+//! Tests of per-client credentials and token caching.
 
 use std::{
     cell::{Cell, RefCell},
@@ -11,15 +11,15 @@ use std::{
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
-use tidegate_edge_core::compile::RefusedApi;
+use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, ValueMap};
 use tidegate_model::{
     Secret,
     api::{KafkaSasl, PasswordMechanism, UnsupportedMechanism},
 };
 use tidegate_policy::{
-    ApiFacts, BoxFuture, CallError, Compute, HttpClient, Job, KafkaConnection, NodeFacts,
-    OutboundCall, Overloaded, Services, SubscriptionFacts, Unbound,
+    ApiInfo, BindError, BoxFuture, CallError, Compute, HttpClient, Job, KafkaConnection, NodeInfo,
+    OutboundCall, Overloaded, Services, SubscriptionInfo,
 };
 use tidegate_sasl::{
     Login as Credentials,
@@ -27,7 +27,7 @@ use tidegate_sasl::{
 };
 
 use super::{
-    bound::{Bound, BoundLogin},
+    bound::{BoundCredentials, BoundLogin},
     compile::{Login, with_password},
     salted::SaltedPasswords,
     token::TokenError,
@@ -75,13 +75,13 @@ fn password(username: &str, password: &str) -> KafkaSasl {
     }
 }
 
-fn compile(sasl: &KafkaSasl) -> Result<Login, RefusedApi> {
+fn compile(sasl: &KafkaSasl) -> Result<Login, ApiRejection> {
     Login::compile(sasl, "endpointGroups[0]", &Deployment::default())
 }
 
-/// The connection of a client whose subscription says which user it is in the cluster.
+/// Returns the connection of a client whose subscription specifies its cluster user.
 fn client(user: &str) -> KafkaConnection {
-    let facts = ApiFacts {
+    let api_info = ApiInfo {
         id: "orders".into(),
         name: "Orders".into(),
         version: "1".into(),
@@ -93,7 +93,7 @@ fn client(user: &str) -> KafkaConnection {
         dictionaries: Arc::default(),
         resources: Arc::default(),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge".into(),
         version: "1".into(),
         tenant: None,
@@ -102,8 +102,8 @@ fn client(user: &str) -> KafkaConnection {
     };
     let metadata = [("user".to_owned(), user.to_owned())];
     let clock = Arc::new(Clock::default());
-    let mut client = KafkaConnection::new(Arc::new(facts), Arc::new(node), clock);
-    client.subscription = Some(Arc::new(SubscriptionFacts {
+    let mut client = KafkaConnection::new(Arc::new(api_info), Arc::new(node), clock);
+    client.subscription = Some(Arc::new(SubscriptionInfo {
         id: Text::constant("s"),
         application: Text::constant("a"),
         client_id: None,
@@ -112,13 +112,13 @@ fn client(user: &str) -> KafkaConnection {
     client
 }
 
-fn bind(login: &Login, client: Option<&KafkaConnection>) -> Result<BoundLogin, Unbound> {
+fn bind(login: &Login, client: Option<&KafkaConnection>) -> Result<BoundLogin, BindError> {
     login.bind(&"kafka-1".into(), client)
 }
 
 fn given(login: BoundLogin) -> Credentials {
     match login.bound {
-        Bound::Given(credentials) => credentials,
+        BoundCredentials::Static(credentials) => credentials,
         other => panic!("{other:?}"),
     }
 }
@@ -139,7 +139,8 @@ fn every_client_has_the_credentials_that_its_subscription_names() {
         );
         assert_eq!(credentials, expected);
     }
-    // The edge itself is no client, and a client without the text is not let in as somebody else.
+    // Binding fails without a client, and for a client without the value: it must not log in as
+    // another user.
     assert_eq!(bind(&login, None).unwrap_err().found, "no client");
     assert_eq!(
         bind(&login, Some(&client(""))).unwrap_err().found,
@@ -148,30 +149,30 @@ fn every_client_has_the_credentials_that_its_subscription_names() {
 }
 
 #[test]
-fn a_delegated_login_is_up_to_clients() {
+fn delegated_login_needs_a_client() {
     let login = compile(&KafkaSasl::DelegateToBroker).unwrap();
-    assert!(login.is_delegated() && !login.is_own());
+    assert!(login.is_delegated() && !login.has_own_credentials());
     let bound = bind(&login, Some(&client("ada"))).unwrap().bound;
-    assert!(matches!(bound, Bound::None), "{bound:?}");
+    assert!(matches!(bound, BoundCredentials::None), "{bound:?}");
 }
 
 #[test]
-fn mechanisms_that_edges_do_not_speak_are_refused_by_name() {
-    let refused = compile(&KafkaSasl::Other(UnsupportedMechanism::Gssapi)).unwrap_err();
+fn rejects_unsupported_mechanisms() {
+    let rejected = compile(&KafkaSasl::Other(UnsupportedMechanism::Gssapi)).unwrap_err();
     assert_eq!(
-        refused.path,
+        rejected.path,
         "endpointGroups[0].security.sasl.mechanism.type"
     );
-    assert!(refused.message.contains("GSSAPI"), "{}", refused.message);
-    let refused = compile(&password("", "secret")).unwrap_err();
+    assert!(rejected.message.contains("GSSAPI"), "{}", rejected.message);
+    let rejected = compile(&password("", "secret")).unwrap_err();
     assert_eq!(
-        refused.path,
+        rejected.path,
         "endpointGroups[0].security.sasl.mechanism.username"
     );
 }
 
 #[test]
-fn a_cluster_is_another_one_if_its_login_changes() {
+fn changed_login_is_not_the_same() {
     let one = compile(&password("a", "b")).unwrap();
     assert!(one.is_same(&compile(&password("a", "b")).unwrap()));
     assert!(!one.is_same(&compile(&password("a", "c")).unwrap()));
@@ -180,7 +181,7 @@ fn a_cluster_is_another_one_if_its_login_changes() {
 /// An authorisation server that numbers its tokens.
 #[derive(Debug, Default)]
 struct Server {
-    asked: Cell<u32>,
+    request_count: Cell<u32>,
     state: Cell<State>,
     last: RefCell<String>,
     /// The only Basic credentials that it accepts; any if `None`.
@@ -192,17 +193,17 @@ struct Server {
 #[derive(Clone, Copy, Debug, Default)]
 enum State {
     #[default]
-    Well,
+    Healthy,
     Down,
-    /// It takes questions and never answers.
+    /// Accepts requests and never responds.
     Hangs,
 }
 
 impl HttpClient for Server {
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
-        self.asked.set(self.asked.get() + 1);
+        self.request_count.set(self.request_count.get() + 1);
         match self.state.get() {
-            State::Well => {}
+            State::Healthy => {}
             State::Down => return Box::pin(std::future::ready(Err(CallError::Timeout))),
             State::Hangs => return Box::pin(std::future::pending()),
         }
@@ -216,14 +217,14 @@ impl HttpClient for Server {
             let response = http::Response::builder().status(401).body(Bytes::new());
             return Box::pin(std::future::ready(Ok(response.unwrap())));
         }
-        let asked = String::from_utf8_lossy(call.request.body()).into_owned();
-        *self.last.borrow_mut() = asked;
-        let answer = format!(
+        let form = String::from_utf8_lossy(call.request.body()).into_owned();
+        *self.last.borrow_mut() = form;
+        let body = format!(
             r#"{{"access_token":"t{}","expires_in":{}}}"#,
-            self.asked.get(),
+            self.request_count.get(),
             self.expires_in.get().unwrap_or("100")
         );
-        Box::pin(std::future::ready(Ok(http::Response::new(answer.into()))))
+        Box::pin(std::future::ready(Ok(http::Response::new(body.into()))))
     }
 }
 
@@ -266,14 +267,14 @@ impl Issuer {
     async fn token(&self, now_ms: u64) -> Result<String, TokenError> {
         self.clock.0.store(now_ms, Ordering::Relaxed);
         match bind(&self.login, None).unwrap().bound {
-            Bound::Issued(source, _) => source.token(&self.services).await,
+            BoundCredentials::ClientCredentials(source, _) => source.token(&self.services).await,
             other => panic!("{other:?}"),
         }
     }
 }
 
 #[tokio::test]
-async fn a_token_is_fetched_again_before_it_ends() {
+async fn renews_token_before_expiry() {
     let issuer = Issuer::new();
     assert_eq!(issuer.token(0).await.unwrap(), "t1");
     assert_eq!(
@@ -285,7 +286,7 @@ async fn a_token_is_fetched_again_before_it_ends() {
 }
 
 #[tokio::test]
-async fn scopes_are_requested_with_blanks_between_them() {
+async fn scopes_are_space_separated() {
     for ((scope, scopes), requested) in [
         ((None, Some("read,write")), "read+write"),
         ((None, Some(" read, write admin,")), "read+write+admin"),
@@ -323,29 +324,29 @@ async fn a_client_secret_is_form_encoded_and_sent_verbatim_only_after_a_rejectio
         let issuer = Issuer::with(secret, None, None);
         issuer.server.credentials.set(Some(accepted));
         assert_eq!(issuer.token(0).await.is_ok(), result, "{accepted}");
-        assert_eq!(issuer.server.asked.get(), requests, "{accepted}");
+        assert_eq!(issuer.server.request_count.get(), requests, "{accepted}");
     }
 }
 
 #[tokio::test]
-async fn a_server_that_is_down_harms_nobody_until_the_token_ends_and_is_not_asked_at_once_again() {
+async fn server_outage_uses_cached_token_and_backs_off() {
     let issuer = Issuer::new();
     issuer.token(0).await.unwrap();
     issuer.server.state.set(State::Down);
     for now_ms in [90_000, 94_999] {
         assert_eq!(issuer.token(now_ms).await.unwrap(), "t1");
-        assert_eq!(issuer.server.asked.get(), 2);
+        assert_eq!(issuer.server.request_count.get(), 2);
     }
     assert!(issuer.token(100_000).await.is_err());
-    assert_eq!(issuer.server.asked.get(), 3);
-    issuer.server.state.set(State::Well);
+    assert_eq!(issuer.server.request_count.get(), 3);
+    issuer.server.state.set(State::Healthy);
     let resting = issuer.token(104_999).await;
-    assert!(matches!(resting, Err(TokenError::Resting)));
+    assert!(matches!(resting, Err(TokenError::BackingOff)));
     assert_eq!(issuer.token(105_000).await.unwrap(), "t4");
 }
 
 #[tokio::test]
-async fn a_server_that_hangs_holds_up_nobody_else_while_the_token_is_good() {
+async fn hung_server_does_not_block_other_callers() {
     let issuer = Issuer::new();
     issuer.token(0).await.unwrap();
     issuer.server.state.set(State::Hangs);
@@ -356,11 +357,11 @@ async fn a_server_that_hangs_holds_up_nobody_else_while_the_token_is_good() {
     }
 }
 
-/// Threads that count what they are given.
+/// A compute pool that counts its jobs.
 #[derive(Debug, Default)]
-struct Counted(AtomicU64);
+struct CountingPool(AtomicU64);
 
-impl Compute for Counted {
+impl Compute for CountingPool {
     fn run(&self, job: Job) -> Result<(), Overloaded> {
         self.0.fetch_add(1, Ordering::Relaxed);
         job();
@@ -369,8 +370,8 @@ impl Compute for Counted {
 }
 
 #[tokio::test]
-async fn a_password_is_salted_once_and_not_by_the_thread_that_serves() {
-    let compute = Arc::new(Counted::default());
+async fn password_is_derived_once_off_thread() {
+    let compute = Arc::new(CountingPool::default());
     let services = Services {
         compute: Arc::clone(&compute) as _,
         ..Services::isolated(Arc::new(Clock::default()))
@@ -381,11 +382,14 @@ async fn a_password_is_salted_once_and_not_by_the_thread_that_serves() {
         let nonce = String::from_utf8(first).unwrap();
         let nonce = nonce.split_once("r=").unwrap().1.to_owned();
         let question = format!("r={nonce}x,s={salt},i=4096");
-        client.hear(question.as_bytes()).unwrap()
+        client.read_server_first(question.as_bytes()).unwrap()
     };
     for (salt, derived) in [("YQ==", 1), ("YQ==", 1), ("Yg==", 2)] {
         let question = question(salt);
-        passwords.of(question.salting(), &services).await.unwrap();
+        passwords
+            .get_or_derive(question.salting(), &services)
+            .await
+            .unwrap();
         assert_eq!(compute.0.load(Ordering::Relaxed), derived);
     }
 }

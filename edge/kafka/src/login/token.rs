@@ -1,4 +1,4 @@
-//! Tokens that the edge gets for itself, by client credentials (RFC 6749 §4.4).
+//! OAuth tokens that the edge obtains with client credentials (RFC 6749 §4.4).
 
 use std::{
     collections::HashMap,
@@ -23,30 +23,30 @@ use tidegate_policy::{CallError, CallOptions, OutboundCall, Services};
 use tokio::sync::Semaphore;
 use url::form_urlencoded::{Serializer, byte_serialize};
 
-/// Most different credentials of one API that tokens are kept for; those of connected clients are never dropped.
+/// Maximum number of cached token sources per API; those of connected clients are never evicted.
 const SOURCES_MAX: usize = 1024;
-/// Longest answer of a server, in bytes.
-const ANSWER_BYTES_MAX: u64 = 128 * 1024;
-/// Life of a token whose server does not say how long it lasts.
-const LIFE_SECONDS: u64 = 300;
-/// How long a server is left alone that gave no token.
-const REST_MS: u64 = 5_000;
-/// The share of a token's life after which a new one is fetched, in percent.
-const RENEWED_AFTER: u64 = 80;
+/// Maximum size of a token response, in bytes.
+const RESPONSE_BYTES_MAX: u64 = 128 * 1024;
+/// Token lifetime if the response has none.
+const DEFAULT_LIFETIME_SECONDS: u64 = 300;
+/// Backoff after a failed token request.
+const RETRY_BACKOFF_MS: u64 = 5_000;
+/// Percentage of a token's lifetime after which it is renewed.
+const RENEW_AFTER_PERCENT: u64 = 80;
 
-/// What is sent to an authorisation server.
+/// Parameters of a token request.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Request {
+pub(super) struct TokenRequest {
     pub(super) url: String,
     pub(super) client: String,
     pub(super) secret: String,
     pub(super) scope: Option<String>,
 }
 
-impl fmt::Debug for Request {
+impl fmt::Debug for TokenRequest {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Request")
+            .debug_struct("TokenRequest")
             .field("url", &self.url)
             .field("client", &self.client)
             .finish_non_exhaustive()
@@ -55,16 +55,16 @@ impl fmt::Debug for Request {
 
 /// Where the tokens of one API come from.
 #[derive(Debug, Default)]
-pub(super) struct TokenSources(Mutex<HashMap<Request, Arc<TokenSource>>>);
+pub(super) struct TokenSources(Mutex<HashMap<TokenRequest, Arc<TokenSource>>>);
 
-/// One kind of token, shared by all connections that log in with it.
+/// Cached token for one set of credentials, shared by all connections that use them.
 pub(super) struct TokenSource {
-    request: Request,
-    /// Whose turn it is to ask: the others wait for what it brings.
-    turn: Semaphore,
-    newest: Mutex<Option<Issued>>,
-    /// When the server may be asked again after a failure, in milliseconds since 1970.
-    asked_from_ms: AtomicU64,
+    request: TokenRequest,
+    /// Allows one token request at a time; other callers wait for its result.
+    refresh_lock: Semaphore,
+    newest: Mutex<Option<IssuedToken>>,
+    /// Earliest time of the next request after a failure, in Unix milliseconds.
+    retry_at_ms: AtomicU64,
 }
 
 impl fmt::Debug for TokenSource {
@@ -73,113 +73,113 @@ impl fmt::Debug for TokenSource {
     }
 }
 
-/// A token with its dates, in milliseconds since 1970.
+/// A token with its renewal and expiry times, in Unix milliseconds.
 #[derive(Clone)]
-struct Issued {
+struct IssuedToken {
     token: String,
-    renewed_ms: u64,
-    ends_ms: u64,
+    renew_at_ms: u64,
+    expires_ms: u64,
 }
 
-/// Why there is no token.
+/// Error obtaining a token.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TokenError {
-    #[error("the URL of the authorisation server cannot be called")]
+    #[error("invalid authorisation server URL")]
     Url(#[from] http::Error),
-    #[error("the authorisation server does not answer")]
+    #[error("the request to the authorisation server failed")]
     Call(#[from] CallError),
-    #[error("the authorisation server answers with status {0}")]
+    #[error("the authorisation server responded with status {0}")]
     Status(u16),
-    #[error("the authorisation server gives no token")]
-    Answer(#[from] serde_json::Error),
-    #[error("the authorisation server gave no token a moment ago")]
-    Resting,
-    #[error("the edge stops")]
+    #[error("the authorisation server returned no token")]
+    InvalidResponse(#[from] serde_json::Error),
+    #[error("backing off after a failed request to the authorisation server")]
+    BackingOff,
+    #[error("the edge is shutting down")]
     Stopped,
 }
 
 impl TokenSources {
-    /// The source of the tokens that a request brings.
-    pub(super) fn source(&self, request: Request) -> Arc<TokenSource> {
-        let mut known = self.0.lock();
-        if let Some(source) = known.get(&request) {
+    /// Returns the token source for a request.
+    pub(super) fn source(&self, request: TokenRequest) -> Arc<TokenSource> {
+        let mut sources = self.0.lock();
+        if let Some(source) = sources.get(&request) {
             return Arc::clone(source);
         }
-        if known.len() >= SOURCES_MAX {
-            known.retain(|_, source| Arc::strong_count(source) > 1);
+        if sources.len() >= SOURCES_MAX {
+            sources.retain(|_, source| Arc::strong_count(source) > 1);
         }
         let source = Arc::new(TokenSource {
             request: request.clone(),
-            turn: Semaphore::new(1),
+            refresh_lock: Semaphore::new(1),
             newest: Mutex::new(None),
-            asked_from_ms: AtomicU64::new(0),
+            retry_at_ms: AtomicU64::new(0),
         });
-        known.insert(request, Arc::clone(&source));
+        sources.insert(request, Arc::clone(&source));
         source
     }
 }
 
 impl TokenSource {
-    /// A token that is good for a while: the one at hand, or a new one. Only one caller at a time asks the server, and only
-    /// those wait for it who have nothing else to show.
+    /// Returns the cached token, or a new one if it is due for renewal. Only one caller at a time
+    /// contacts the server, and others wait only if the cached token has expired.
     ///
     /// # Errors
-    /// There is none at hand, and no new one.
+    /// No valid token is cached, and fetching one failed.
     pub(super) async fn token(&self, services: &Services) -> Result<String, TokenError> {
         let now_ms = || services.ambient.now_ms();
-        let is_new = |issued: &Issued| now_ms() < issued.renewed_ms;
-        let is_good = |issued: &Issued| now_ms() < issued.ends_ms;
-        if let Some(token) = self.at_hand(is_new) {
+        let is_fresh = |issued: &IssuedToken| now_ms() < issued.renew_at_ms;
+        let is_valid = |issued: &IssuedToken| now_ms() < issued.expires_ms;
+        if let Some(token) = self.cached(is_fresh) {
             return Ok(token);
         }
-        let _turn = match self.turn.try_acquire() {
-            Ok(turn) => turn,
+        let _permit = match self.refresh_lock.try_acquire() {
+            Ok(permit) => permit,
             Err(_taken) => {
-                if let Some(token) = self.at_hand(is_good) {
+                if let Some(token) = self.cached(is_valid) {
                     return Ok(token);
                 }
-                let turn = self.turn.acquire().await;
-                turn.map_err(|_closed| TokenError::Stopped)?
+                let permit = self.refresh_lock.acquire().await;
+                permit.map_err(|_closed| TokenError::Stopped)?
             }
         };
-        if let Some(token) = self.at_hand(is_new) {
+        if let Some(token) = self.cached(is_fresh) {
             return Ok(token);
         }
         let renewed = self.renew(services).await;
-        // The old one is still good: a server that is down for a moment harms nobody.
-        renewed.or_else(|error| self.at_hand(is_good).ok_or(error))
+        // Falls back to the unexpired token, so that a brief server outage has no effect.
+        renewed.or_else(|error| self.cached(is_valid).ok_or(error))
     }
 
     async fn renew(&self, services: &Services) -> Result<String, TokenError> {
         let now_ms = || services.ambient.now_ms();
-        if now_ms() < self.asked_from_ms.load(Ordering::Relaxed) {
-            return Err(TokenError::Resting);
+        if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
+            return Err(TokenError::BackingOff);
         }
-        let asked = self.request.send(services).await;
-        let issued = asked.inspect_err(|_failure| {
-            let from_ms = now_ms().saturating_add(REST_MS);
-            self.asked_from_ms.store(from_ms, Ordering::Relaxed);
+        let result = self.request.send(services).await;
+        let issued = result.inspect_err(|_failure| {
+            let from_ms = now_ms().saturating_add(RETRY_BACKOFF_MS);
+            self.retry_at_ms.store(from_ms, Ordering::Relaxed);
         })?;
         let token = issued.token.clone();
         *self.newest.lock() = Some(issued);
         Ok(token)
     }
 
-    fn at_hand(&self, is_good: impl Fn(&Issued) -> bool) -> Option<String> {
+    fn cached(&self, is_valid: impl Fn(&IssuedToken) -> bool) -> Option<String> {
         let newest = self.newest.lock();
-        let good = newest.as_ref().filter(|issued| is_good(issued));
+        let good = newest.as_ref().filter(|issued| is_valid(issued));
         good.map(|issued| issued.token.clone())
     }
 }
 
-/// Turns scopes with commas or blanks between them into the `scope` parameter of RFC 6749 §3.3.
+/// Converts scopes separated by commas or whitespace to the `scope` parameter of RFC 6749 §3.3.
 pub(super) fn scope_parameter(scopes: &str) -> String {
     let scopes = scopes.split(',').flat_map(str::split_whitespace);
     scopes.collect::<Vec<_>>().join(" ")
 }
 
-impl Request {
-    async fn send(&self, services: &Services) -> Result<Issued, TokenError> {
+impl TokenRequest {
+    async fn send(&self, services: &Services) -> Result<IssuedToken, TokenError> {
         let encode = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
         let encoded = format!("{}:{}", encode(&self.client), encode(&self.secret));
         let verbatim = format!("{}:{}", self.client, self.secret);
@@ -195,7 +195,10 @@ impl Request {
         if !response.status().is_success() {
             return Err(TokenError::Status(response.status().as_u16()));
         }
-        Ok(Issued::read(response.body(), services.ambient.now_ms())?)
+        Ok(IssuedToken::read(
+            response.body(),
+            services.ambient.now_ms(),
+        )?)
     }
 
     async fn post(
@@ -207,7 +210,7 @@ impl Request {
             request: self.to_http(credentials)?,
             options: Arc::new(CallOptions {
                 timeout: Duration::from_secs(5),
-                response_bytes_max: ANSWER_BYTES_MAX,
+                response_bytes_max: RESPONSE_BYTES_MAX,
                 ..CallOptions::default()
             }),
         };
@@ -233,27 +236,27 @@ impl Request {
     }
 }
 
-impl Issued {
-    fn read(answer: &[u8], now_ms: u64) -> Result<Self, serde_json::Error> {
+impl IssuedToken {
+    fn read(response: &[u8], now_ms: u64) -> Result<Self, serde_json::Error> {
         #[derive(Deserialize)]
-        struct Answer {
+        struct TokenResponse {
             access_token: String,
             #[serde(default)]
             expires_in: Value,
         }
-        let answer: Answer = serde_json::from_slice(answer)?;
+        let response: TokenResponse = serde_json::from_slice(response)?;
         // Microsoft Entra ID v1 sends the number as a string.
-        let seconds = match &answer.expires_in {
+        let seconds = match &response.expires_in {
             Value::String(text) => text.trim().parse().ok(),
             number => number.as_f64(),
         };
-        let life = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-        let seconds = life.map_or(LIFE_SECONDS, |life| life.as_secs());
-        let life_ms = seconds.saturating_mul(1000);
+        let lifetime = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+        let seconds = lifetime.map_or(DEFAULT_LIFETIME_SECONDS, |lifetime| lifetime.as_secs());
+        let lifetime_ms = seconds.saturating_mul(1000);
         Ok(Self {
-            token: answer.access_token,
-            renewed_ms: now_ms.saturating_add(life_ms / 100 * RENEWED_AFTER),
-            ends_ms: now_ms.saturating_add(life_ms),
+            token: response.access_token,
+            renew_at_ms: now_ms.saturating_add(lifetime_ms / 100 * RENEW_AFTER_PERCENT),
+            expires_ms: now_ms.saturating_add(lifetime_ms),
         })
     }
 }

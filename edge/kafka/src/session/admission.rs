@@ -1,4 +1,4 @@
-//! The way in: a client says who it is, and policies decide about it.
+//! Admission: authenticates a client and evaluates the connection's policies.
 
 use std::sync::Arc;
 
@@ -9,126 +9,139 @@ use tidegate_policy::{KafkaClient, KafkaConnection};
 use tokio::time::{Instant, timeout_at};
 
 use super::{
-    Ending,
-    places::wait_for_place,
-    server::{Near, Server},
+    CloseReason,
+    connection_rate::wait_for_permit,
+    server::{ClientConnection, Server},
 };
 use crate::{
-    authentication::{Access, Authentication, Client, Step},
-    cluster::{Dial, Identity},
+    advertised_brokers::AdvertisedBrokers,
+    authentication::{Access, AuthStep, AuthenticatedClient, Authentication},
+    cluster::{ClientInfo, LazyConnection},
     frames::Outbox,
-    outside::Outside,
     peer::Peer,
     routes::KafkaApi,
-    steps::Decided,
+    steps::ConnectionPolicy,
 };
 
-/// Longest frame of a client that is not known yet, as brokers have it.
-const UNKNOWN_BYTES_MAX: usize = 512 * 1024;
+/// Maximum frame size before authentication, as on brokers.
+const UNAUTHENTICATED_BYTES_MAX: usize = 512 * 1024;
 
-/// A client that is known and may be served.
+/// An authenticated client that policies have admitted.
 #[derive(Debug)]
 pub(super) struct Admitted {
-    pub(super) client: Client,
+    pub(super) client: AuthenticatedClient,
     pub(super) connection: Arc<KafkaConnection>,
-    pub(super) decided: Decided,
+    pub(super) policy: ConnectionPolicy,
     pub(super) authentication: Authentication,
 }
 
-/// A client that has proven who it is, and waits to hear that it may come in.
-struct Known {
-    client: Box<Client>,
-    answer: Option<Frame>,
+/// An authenticated client whose final SASL response has not been sent yet.
+struct Authenticated {
+    client: Box<AuthenticatedClient>,
+    response: Option<Frame>,
 }
 
 impl Server {
-    /// Has a client say who it is, and asks policies about it.
+    /// Authenticates a client and evaluates policies for it.
     pub(super) async fn admit(
         &self,
-        near: &mut Near,
+        downstream: &mut ClientConnection,
         peer: Peer,
-        outside: &Arc<Outside>,
-        broker: &mut Dial<'_>,
-    ) -> Result<Admitted, Ending> {
-        let mut authentication = Authentication::new(peer, &outside.api.access);
-        let known = self
-            .meet(near, &mut authentication, outside, broker)
+        advertised: &Arc<AdvertisedBrokers>,
+        broker: &mut LazyConnection<'_>,
+    ) -> Result<Admitted, CloseReason> {
+        let mut authentication = Authentication::new(peer, &advertised.api.access);
+        let authenticated = self
+            .authenticate(downstream, &mut authentication, advertised, broker)
             .await?;
-        let connection = Arc::clone(&known.client.connection);
-        let decided = self.decide(&outside.api, &connection).await?;
-        if let Some(answer) = known.answer {
-            self.say(near, answer).await?;
+        let connection = Arc::clone(&authenticated.client.connection);
+        let policy = self.evaluate_policies(&advertised.api, &connection).await?;
+        if let Some(response) = authenticated.response {
+            self.send_response(downstream, response).await?;
         }
         Ok(Admitted {
-            client: *known.client,
+            client: *authenticated.client,
             connection,
-            decided,
+            policy,
             authentication,
         })
     }
 
-    /// Listens until a client is known. It has the same time for that whatever it says; only where nobody has to say who it is,
-    /// it may be silent between requests, as later.
-    async fn meet(
+    /// Reads frames until the client is authenticated, under one overall deadline. If the API needs
+    /// no SASL, the client may instead idle between requests, as it may later.
+    async fn authenticate(
         &self,
-        near: &mut Near,
+        downstream: &mut ClientConnection,
         authentication: &mut Authentication,
-        outside: &Arc<Outside>,
-        broker: &mut Dial<'_>,
-    ) -> Result<Known, Ending> {
+        advertised: &Arc<AdvertisedBrokers>,
+        broker: &mut LazyConnection<'_>,
+    ) -> Result<Authenticated, CloseReason> {
         let limits = &self.limits;
-        let late = |_elapsed| Ending::Silent;
-        let mut until = Instant::now() + limits.authentication_timeout;
+        let timed_out = |_elapsed| CloseReason::AuthTimeout;
+        let mut deadline = Instant::now() + limits.authentication_timeout;
         loop {
-            timeout_at(until, near.begin()).await.map_err(late)??;
-            let is_open = self.access(&outside.api).mechanisms().is_empty();
-            if is_open {
-                until = Instant::now() + limits.authentication_timeout;
+            timeout_at(deadline, downstream.wait_for_data())
+                .await
+                .map_err(timed_out)??;
+            let is_anonymous = self.access(&advertised.api).mechanisms().is_empty();
+            if is_anonymous {
+                deadline = Instant::now() + limits.authentication_timeout;
             }
-            let next = near.next(authentication);
-            let frame = timeout_at(until, next).await.map_err(late)??;
-            // Now the client waits for others: it is not to blame if they take too long.
-            let hearing = self.hear(near, authentication, &frame, outside, broker);
-            let heard = timeout_at(until, hearing).await;
-            if let Some(known) = heard.map_err(|_elapsed| Ending::Undecided)?? {
-                return Ok(known);
+            let next_frame = downstream.next_auth_frame(authentication);
+            let frame = timeout_at(deadline, next_frame)
+                .await
+                .map_err(timed_out)??;
+            // The client is now waiting for the edge, so a timeout is not its fault.
+            let handling =
+                self.handle_auth_frame(downstream, authentication, &frame, advertised, broker);
+            let handled = timeout_at(deadline, handling).await;
+            if let Some(authenticated) =
+                handled.map_err(|_elapsed| CloseReason::AuthUnavailable)??
+            {
+                return Ok(authenticated);
             }
-            if is_open {
-                until = Instant::now() + limits.idle_timeout;
+            if is_anonymous {
+                deadline = Instant::now() + limits.idle_timeout;
             }
         }
     }
 
-    /// Answers a frame of a client, and gives the client as soon as it is known.
-    async fn hear(
+    /// Responds to one frame, and returns the client once it is authenticated.
+    async fn handle_auth_frame(
         &self,
-        near: &mut Near,
+        downstream: &mut ClientConnection,
         authentication: &mut Authentication,
         frame: &Bytes,
-        outside: &Arc<Outside>,
-        broker: &mut Dial<'_>,
-    ) -> Result<Option<Known>, Ending> {
-        let access = self.access(&outside.api);
-        let taken = authentication.take(frame, &access, &self.worker, broker);
-        match taken.await {
-            Step::Versions(head) => {
-                let identity = Identity::read(&head, frame);
-                let identity = identity.map_err(|_unreadable| Ending::Unreadable)?;
-                authentication.introduce(software(&identity));
-                let client = self.foresee(authentication, &outside.api, &access).await;
-                let answer = versions(outside, broker.node, &head, &identity, client).await?;
-                self.say(near, answer).await?;
+        advertised: &Arc<AdvertisedBrokers>,
+        broker: &mut LazyConnection<'_>,
+    ) -> Result<Option<Authenticated>, CloseReason> {
+        let access = self.access(&advertised.api);
+        let step = authentication.handle_frame(frame, &access, &self.worker, broker);
+        match step.await {
+            AuthStep::Versions(head) => {
+                let client_info = ClientInfo::read(&head, frame);
+                let client_info = client_info.map_err(|_unreadable| CloseReason::Unreadable)?;
+                authentication.set_software(software(&client_info));
+                let client = self
+                    .pre_evaluate(authentication, &advertised.api, &access)
+                    .await;
+                let response =
+                    api_versions_response(advertised, broker.node, &head, &client_info, client)
+                        .await?;
+                self.send_response(downstream, response).await?;
             }
-            Step::Answer(answer) => self.say(near, answer).await?,
-            Step::Known { answer, client } => return Ok(Some(Known { client, answer })),
-            Step::Refused {
-                answer,
+            AuthStep::Respond(response) => self.send_response(downstream, response).await?,
+            AuthStep::Authenticated { response, client } => {
+                return Ok(Some(Authenticated { client, response }));
+            }
+            AuthStep::Rejected {
+                response,
                 delay,
                 reason,
             } => {
                 tokio::time::sleep(delay).await;
-                if let Some(answer) = answer {
-                    self.say(near, answer).await?;
+                if let Some(response) = response {
+                    self.send_response(downstream, response).await?;
                 }
                 return Err(reason.into());
             }
@@ -136,95 +149,106 @@ impl Server {
         Ok(None)
     }
 
-    /// What steps will decide about a client that does not have to say who it is. It asks only once what it may use. Nothing is
-    /// known of others, and of those that will not be served.
-    async fn foresee(
+    /// Evaluates policies early for an anonymous client, which sends `ApiVersions` only once.
+    /// Returns the default if the client must authenticate or will be rejected.
+    async fn pre_evaluate(
         &self,
         authentication: &Authentication,
         api: &KafkaApi,
         access: &Access,
-    ) -> rewrite::Client {
-        let connection = authentication.foresee(access, &self.worker).await;
-        let decided = connection.and_then(|connection| api.steps.bind(&connection).ok());
-        decided.map(|decided| decided.client).unwrap_or_default()
+    ) -> rewrite::ClientPolicy {
+        let connection = authentication.pre_evaluate(access, &self.worker).await;
+        let policy = connection.and_then(|connection| api.steps.bind(&connection).ok());
+        policy.map(|policy| policy.client).unwrap_or_default()
     }
 
-    /// Who may connect to an API now.
+    /// Returns the newest access configuration of an API.
     pub(super) fn access(&self, api: &KafkaApi) -> Arc<Access> {
         let routes = self.live.load();
         let newest = routes.api(api.id.as_str()).map(|newest| &newest.access);
         Arc::clone(newest.unwrap_or(&api.access))
     }
 
-    async fn decide(
+    async fn evaluate_policies(
         &self,
         api: &KafkaApi,
         connection: &Arc<KafkaConnection>,
-    ) -> Result<Decided, Ending> {
+    ) -> Result<ConnectionPolicy, CloseReason> {
         let id = api.id.as_str();
-        let decided = api.steps.bind(connection).map_err(|error| {
+        let policy = api.steps.bind(connection).map_err(|error| {
             tracing::warn!(%error, tidegate.api.id = id, "policy cannot be applied to a Kafka connection");
-            Ending::Policy
+            CloseReason::Policy
         })?;
-        if let Some(reason) = &decided.refusal {
+        if let Some(reason) = &policy.rejection {
             tracing::info!(
                 reason,
                 tidegate.api.id = id,
-                "a policy keeps a Kafka client out"
+                "a policy rejected a Kafka client"
             );
-            return Err(Ending::Policy);
+            return Err(CloseReason::Policy);
         }
-        match wait_for_place(&self.worker.services, id, &decided.rates).await {
-            true => Ok(decided),
-            false => Err(Ending::Crowded),
+        match wait_for_permit(&self.worker.services, id, &policy.rates).await {
+            true => Ok(policy),
+            false => Err(CloseReason::ConnectionLimit),
         }
     }
 
-    async fn say(&self, near: &mut Near, answer: Frame) -> Result<(), Ending> {
+    async fn send_response(
+        &self,
+        downstream: &mut ClientConnection,
+        response: Frame,
+    ) -> Result<(), CloseReason> {
         let mut outbox = Outbox::default();
-        outbox.push(answer);
-        let sent = outbox.send(&mut near.responses, self.limits.frame_time);
-        sent.await.map_err(|_gone| Ending::Broken)
+        outbox.push(response);
+        let sent = outbox.send(&mut downstream.responses, self.limits.frame_timeout);
+        sent.await.map_err(|_gone| CloseReason::Broken)
     }
 }
 
-impl Near {
-    /// Waits until the client says something.
-    async fn begin(&mut self) -> Result<(), Ending> {
-        while self.requests.arriving() == 0 {
+impl ClientConnection {
+    /// Waits for the client's next bytes.
+    async fn wait_for_data(&mut self) -> Result<(), CloseReason> {
+        while self.requests.buffered_len() == 0 {
             self.read().await?;
         }
         Ok(())
     }
 
-    async fn read(&mut self) -> Result<(), Ending> {
+    async fn read(&mut self) -> Result<(), CloseReason> {
         let read = self.requests.read().await.map_err(|error| {
-            tracing::debug!(%error, "no frame of a Kafka client");
-            Ending::from(&error)
+            tracing::debug!(%error, "cannot read a frame from a Kafka client");
+            CloseReason::from(&error)
         })?;
-        if read { Ok(()) } else { Err(Ending::Complete) }
+        if read {
+            Ok(())
+        } else {
+            Err(CloseReason::Complete)
+        }
     }
 
-    /// Takes the next frame that says who a client is. Of a request to be served this gives only the head: the rest arrives
-    /// when the client is known, under the limits that hold then.
-    async fn next(&mut self, authentication: &Authentication) -> Result<Bytes, Ending> {
+    /// Reads the next frame during authentication. For an ordinary request it returns only the
+    /// header: the rest is read after authentication, under the limits that apply then.
+    async fn next_auth_frame(
+        &mut self,
+        authentication: &Authentication,
+    ) -> Result<Bytes, CloseReason> {
         loop {
-            let beginning = self.requests.beginning();
-            let needed = if authentication.needs_all(beginning) {
-                self.requests.announced()
+            let prefix = self.requests.partial_frame();
+            let needed = if authentication.needs_full_frame(prefix) {
+                self.requests.declared_len()
             } else {
-                let head = &beginning[..beginning.len().min(UNKNOWN_BYTES_MAX)];
+                let head = &prefix[..prefix.len().min(UNAUTHENTICATED_BYTES_MAX)];
                 let head = Bytes::copy_from_slice(head);
                 if RequestHead::read(&head).is_ok() {
                     return Ok(head);
                 }
-                beginning.len()
+                prefix.len()
             };
-            if needed > UNKNOWN_BYTES_MAX {
-                return Err(Ending::Length);
+            if needed > UNAUTHENTICATED_BYTES_MAX {
+                return Err(CloseReason::FrameLength);
             }
-            let arrived = self.requests.arrived();
-            if let Some(frame) = arrived.map_err(|error| Ending::from(&error))? {
+            let arrived = self.requests.try_next();
+            if let Some(frame) = arrived.map_err(|error| CloseReason::from(&error))? {
                 return Ok(frame);
             }
             self.read().await?;
@@ -232,28 +256,28 @@ impl Near {
     }
 }
 
-/// Answers a request for versions. Waits a little for a cluster that nobody has reached yet.
-async fn versions(
-    outside: &Arc<Outside>,
+/// Responds to `ApiVersions`. Waits briefly if the cluster has not been reached yet.
+async fn api_versions_response(
+    advertised: &Arc<AdvertisedBrokers>,
     node: Option<i32>,
     head: &RequestHead,
-    identity: &Identity,
-    client: rewrite::Client,
-) -> Result<Frame, Ending> {
-    let rewriter = Rewriter::new(client, Arc::clone(outside) as Arc<_>);
-    let offer = outside.api.cluster.offer(node).await;
-    let offer = offer.ok_or(Ending::Cluster)?;
+    client_info: &ClientInfo,
+    client: rewrite::ClientPolicy,
+) -> Result<Frame, CloseReason> {
+    let rewriter = Rewriter::new(client, Arc::clone(advertised) as Arc<_>);
+    let broker_versions = advertised.api.cluster.api_versions(node).await;
+    let broker_versions = broker_versions.ok_or(CloseReason::ClusterUnreachable)?;
     let allowed = |key| rewriter.versions(key);
-    let is_delegated = outside.api.access.is_delegated();
-    let answer = offer.answer(head, identity, allowed, node, is_delegated);
-    answer.map_err(|_unreadable| Ending::Unreadable)
+    let is_delegated = advertised.api.access.is_delegated();
+    let response = broker_versions.respond(head, client_info, allowed, node, is_delegated);
+    response.map_err(|_unreadable| CloseReason::Unreadable)
 }
 
-fn software(identity: &Identity) -> KafkaClient {
+fn software(client_info: &ClientInfo) -> KafkaClient {
     let text = |text: &Option<Text>| text.as_ref().map(|text| text.as_str().into());
     KafkaClient {
         id: None,
-        software_name: text(&identity.software_name),
-        software_version: text(&identity.software_version),
+        software_name: text(&client_info.software_name),
+        software_version: text(&client_info.software_version),
     }
 }

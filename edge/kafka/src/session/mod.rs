@@ -1,18 +1,17 @@
-//! One connection of a client, from its first byte to its last.
+//! Lifecycle of one client connection.
 //!
-//! ```text
-//! hello ──► authenticate ──► bind steps ──► reach a broker, log in ──► pump ──► drain
-//!   name or port → API         policies        as the definition says     both ways
-//! ```
+//! The connection is routed to an API by SNI or port, the client authenticates, policy steps are
+//! bound, the edge connects and logs in to a broker as the definition specifies, frames are pumped
+//! in both directions, and the connection is drained.
 
 mod admission;
-mod ending;
-mod hello;
-mod places;
+mod close_reason;
+mod connection_rate;
 mod pump;
+mod routing;
 mod server;
 
 pub(crate) use self::{
-    ending::Ending,
-    server::{Rooms, Server, serve},
+    close_reason::CloseReason,
+    server::{Server, SharedBudgets, serve},
 };

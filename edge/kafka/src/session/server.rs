@@ -18,49 +18,49 @@ use tracing::Instrument as _;
 
 use super::{
     admission::Admitted,
-    ending::Ending,
-    hello::Guest,
+    close_reason::CloseReason,
     pump::{self, Pump},
+    routing::RoutedClient,
 };
 use crate::{
     authentication::Worker,
-    cluster::{Dial, Link, find_brokers},
-    frames::Frames,
-    listen::{Arrived, KafkaLimits},
+    cluster::{BrokerConnection, LazyConnection, find_brokers},
+    connection_limit::ConnectionLimit,
+    frames::FrameReader,
+    listen::{AcceptedConnection, KafkaLimits},
     live::KafkaLive,
-    metrics::{KafkaCells, KafkaMetrics, Refused},
+    memory_budget::MemoryBudget,
+    metrics::{KafkaCells, KafkaMetrics, RejectReason},
     naming::Naming,
     ports::Ports,
     record::Connection,
-    room::Room,
     routes::KafkaApi,
-    seats::Seats,
     sessions::{KafkaSession, KafkaSessions},
     streams::{Sink, Source, split},
     throttle::Throttles,
 };
 
-/// Time to find a broker and to log in to it: clients wait no longer for an answer.
-const REACH_TIMEOUT: Duration = Duration::from_secs(30);
-/// Time for the other side to take the end of a connection.
-pub(super) const GOODBYE: Duration = Duration::from_secs(2);
-/// Least and most time before a client is turned away that would come again at once.
-const TURN_AWAY_MS: std::ops::Range<u64> = 100..1000;
+/// Timeout for connecting and logging in to a broker; clients wait no longer for a response.
+const BROKER_CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for a graceful close.
+pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Range of the random delay before closing on a client that would reconnect at once.
+const REJECT_DELAY_MS: std::ops::Range<u64> = 100..1000;
 
 /// What the connections of one thread share.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) worker: Worker,
-    /// Load balancers that send headers of the PROXY protocol.
+    /// Load balancers that send PROXY protocol headers.
     pub(crate) balancers: Option<TrustedProxies>,
     pub(crate) tls: Option<Arc<ArcSwap<ServerConfig>>>,
     pub(crate) client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
-    /// The port of clients with TLS.
+    /// Port of the TLS listener.
     pub(crate) port: u16,
     pub(crate) naming: Arc<Naming>,
-    /// The ports of clients without TLS.
+    /// Plaintext ports.
     pub(crate) ports: Option<Arc<Ports>>,
-    /// The host that these are told; without one the address they came to.
+    /// Host advertised to plaintext clients; defaults to the address they connected to.
     pub(crate) plain_host: Option<Text>,
     pub(crate) live: Arc<KafkaLive>,
     pub(crate) metrics: KafkaMetrics,
@@ -69,46 +69,46 @@ pub(crate) struct Server {
     pub(crate) edge_id: Arc<str>,
     pub(crate) limits: KafkaLimits,
     pub(crate) stop: CancellationToken,
-    /// What connections of all threads may take.
-    pub(crate) rooms: Arc<Rooms>,
+    /// Budgets shared by all threads.
+    pub(crate) budgets: Arc<SharedBudgets>,
 }
 
-/// Room for long frames and for connections, and the debt of quotas.
+/// Edge-wide budgets: memory for large frames, connections and quota debt.
 #[derive(Debug)]
-pub(crate) struct Rooms {
-    pub(crate) requests: Room,
-    pub(crate) answers: Room,
-    /// For answers that need no room here, because they pass as they come.
-    pub(crate) conduits: Semaphore,
-    pub(crate) seats: Seats,
+pub(crate) struct SharedBudgets {
+    pub(crate) requests: MemoryBudget,
+    pub(crate) responses: MemoryBudget,
+    /// Permits for splice pipes, used by streamed responses, which need no memory reservation.
+    pub(crate) splice_pipes: Semaphore,
+    pub(crate) connection_limit: ConnectionLimit,
     pub(crate) throttles: Throttles,
 }
 
-/// The client's end of a connection.
+/// The client side of a connection.
 #[derive(Debug)]
-pub(super) struct Near {
-    pub(super) requests: Frames<Source>,
+pub(super) struct ClientConnection {
+    pub(super) requests: FrameReader<Source>,
     pub(super) responses: Sink,
 }
 
 /// Serves a connection.
-pub(crate) async fn serve(server: Rc<Server>, arrived: Arrived) {
-    let begun = Instant::now();
-    let greeting = server.greet(arrived.stream, arrived.remote, &arrived.entrance);
-    let greeting = timeout(server.limits.authentication_timeout, greeting);
-    let Some(greeted) = server.stop.run_until_cancelled(greeting).await else {
+pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
+    let started = Instant::now();
+    let routing = server.route(accepted.stream, accepted.remote, &accepted.ingress);
+    let routing = timeout(server.limits.authentication_timeout, routing);
+    let Some(routed) = server.stop.run_until_cancelled(routing).await else {
         return;
     };
-    let guest = match greeted.unwrap_or(Err(Refused::Handshake)) {
-        Ok(guest) => guest,
-        Err(refused) => return server.metrics.refused(refused),
+    let routed_client = match routed.unwrap_or(Err(RejectReason::Handshake)) {
+        Ok(routed_client) => routed_client,
+        Err(reason) => return server.metrics.rejected(reason),
     };
-    let (id, remote) = (guest.peer.id.clone(), guest.peer.remote);
-    let api = Arc::clone(&guest.outside.api);
+    let (id, remote) = (routed_client.peer.id.clone(), routed_client.peer.remote);
+    let api = Arc::clone(&routed_client.advertised.api);
     let is_live = |id: &str| server.live.load().api(id).is_some();
     let cells = server.metrics.api(api.id.as_str(), is_live);
     let _open = cells.opened();
-    let name = guest.name.clone();
+    let name = routed_client.name.clone();
     let mut session = None;
     let span = tracing::debug_span!(
         "kafka_session",
@@ -117,15 +117,15 @@ pub(crate) async fn serve(server: Rc<Server>, arrived: Arrived) {
         tidegate.connection.id = id.as_str(),
         tidegate.api.id = api.id.as_str(),
     );
-    // Boxed: what is large would have room twice here, before and after it has its span.
-    let hosting = Box::pin(server.host(guest, &cells, &mut session));
-    let ending = hosting.instrument(span).await;
-    cells.ended(ending);
+    // Boxed: otherwise the large future would be stored twice here, with and without its span.
+    let serving = Box::pin(server.serve_client(routed_client, &cells, &mut session));
+    let close_reason = serving.instrument(span).await;
+    cells.record_close(close_reason);
     tracing::debug!(
         client = %remote,
         tidegate.api.id = api.id.as_str(),
-        ending = ending.as_str(),
-        "Kafka connection ended"
+        ending = close_reason.as_str(),
+        "Kafka connection closed"
     );
     let connection = Connection {
         id: &id,
@@ -134,133 +134,149 @@ pub(crate) async fn serve(server: Rc<Server>, arrived: Arrived) {
         remote,
         edge_id: &server.edge_id,
     };
-    server.log(&api, connection.ended(name, ending, begun.elapsed()));
+    server.log(
+        &api,
+        connection.close_record(name, close_reason, started.elapsed()),
+    );
 }
 
 impl Server {
-    /// Writes about an API, unless its newest version wants no records.
+    /// Writes an access-log record, unless the API's newest version disables logging.
     pub(super) fn log(&self, api: &KafkaApi, record: Box<AccessRecord>) {
         let routes = self.live.load();
         let newest = routes.api(api.id.as_str());
         if let Some(log) = &self.access_log
-            && newest.map_or(api.is_recorded, |newest| newest.is_recorded)
+            && newest.map_or(api.is_logged, |newest| newest.is_logged)
             && log.record(record).is_err()
         {
             self.metrics.record_dropped();
         }
     }
 
-    /// Lets a client in, and serves it. Leaves in `session` what is known of it.
-    async fn host(
+    /// Admits and serves a client. Stores its session in `session`.
+    async fn serve_client(
         &self,
-        guest: Guest,
+        client: RoutedClient,
         cells: &Arc<KafkaCells>,
         session: &mut Option<Arc<KafkaSession>>,
-    ) -> Ending {
-        let Guest {
+    ) -> CloseReason {
+        let RoutedClient {
             io,
             peer,
-            outside,
+            advertised,
             node,
             ..
-        } = guest;
-        let api = Arc::clone(&outside.api);
+        } = client;
+        let api = Arc::clone(&advertised.api);
         let (read, write) = split(io);
-        let mut near = Near {
-            requests: Frames::new(read, self.limits.request_bytes_max),
+        let mut downstream = ClientConnection {
+            requests: FrameReader::new(read, self.limits.request_bytes_max),
             responses: write,
         };
-        let Some(_seat) = self.rooms.seats.take(&api.id) else {
-            return self.turn_away(near, Ending::Crowded).await;
+        let Some(_permit) = self.budgets.connection_limit.try_acquire(&api.id) else {
+            return self.reject(downstream, CloseReason::ConnectionLimit).await;
         };
         let remote = peer.remote;
-        let mut broker = Dial::new(&api.cluster, node);
-        // Boxed: a connection lives for long, and needs the room of this for its first moments alone.
-        let admitting = Box::pin(self.admit(&mut near, peer, &outside, &mut broker));
+        let mut broker = LazyConnection::new(&api.cluster, node);
+        // Boxed: connections are long-lived, and need this state only at the start.
+        let admitting = Box::pin(self.admit(&mut downstream, peer, &advertised, &mut broker));
         let admitted = match self.unless_stopped(admitting).await {
             Ok(admitted) => admitted,
-            Err(ending) => return self.turn_away(near, ending).await,
+            Err(close_reason) => return self.reject(downstream, close_reason).await,
         };
-        let shown = Arc::new(session_of(&api, node, remote, &admitted));
-        *session = Some(Arc::clone(&shown));
-        let _shown = self.sessions.show(&shown);
-        let _counted = self.metrics.admitted(&shown);
-        let reaching = timeout(
-            REACH_TIMEOUT,
-            self.reach(&api, broker, &admitted.connection),
+        let registered = Arc::new(session_of(&api, node, remote, &admitted));
+        *session = Some(Arc::clone(&registered));
+        let _registration = self.sessions.register(&registered);
+        let _counted = self.metrics.admitted(&registered);
+        let connecting = timeout(
+            BROKER_CONNECT_TIMEOUT,
+            self.connect_broker(&api, broker, &admitted.connection),
         );
-        let reaching = async { reaching.await.unwrap_or(Err(Ending::Cluster)) };
-        let (link, renewal) = match self.unless_stopped(reaching).await {
-            Ok(reached) => reached,
-            Err(ending) => return self.turn_away(near, ending).await,
+        let connecting = async {
+            connecting
+                .await
+                .unwrap_or(Err(CloseReason::ClusterUnreachable))
         };
-        let broker = link.address.clone();
-        let pump = Pump::new(self, outside, node, cells, &shown, &admitted);
-        let ending = pump.run(near, link, admitted, renewal).await;
-        if ending == Ending::ClusterBroken {
-            api.cluster.left(&broker);
+        let (upstream, renewal) = match self.unless_stopped(connecting).await {
+            Ok(reached) => reached,
+            Err(close_reason) => return self.reject(downstream, close_reason).await,
+        };
+        let broker = upstream.address.clone();
+        let pump = Pump::new(self, advertised, node, cells, &registered, &admitted);
+        let close_reason = pump.run(downstream, upstream, admitted, renewal).await;
+        if close_reason == CloseReason::ClusterBroken {
+            api.cluster.record_disconnect(&broker);
         }
-        ending
+        close_reason
     }
 
-    /// Does something before a client is served. There is nothing in flight then that a stop would have to wait for.
+    /// Runs a setup step, cancelling it on shutdown: nothing is in flight yet.
     async fn unless_stopped<T>(
         &self,
-        work: impl Future<Output = Result<T, Ending>>,
-    ) -> Result<T, Ending> {
+        work: impl Future<Output = Result<T, CloseReason>>,
+    ) -> Result<T, CloseReason> {
         let done = self.stop.run_until_cancelled(work).await;
-        done.unwrap_or(Err(Ending::Stopped))
+        done.unwrap_or(Err(CloseReason::Stopped))
     }
 
-    /// Connects to the cluster as the client's definition says.
-    async fn reach(
+    /// Connects and logs in to a broker as the API's definition specifies.
+    async fn connect_broker(
         &self,
         api: &KafkaApi,
-        broker: Dial<'_>,
+        broker: LazyConnection<'_>,
         connection: &Arc<KafkaConnection>,
-    ) -> Result<(Link, pump::Renewal), Ending> {
+    ) -> Result<(BrokerConnection, pump::Renewal), CloseReason> {
         let (id, node) = (api.id.as_str(), broker.node);
-        let mut link = broker.link().await.map_err(|error| {
-            tracing::debug!(%error, node, tidegate.api.id = id, "no broker for a Kafka client");
-            Ending::Cluster
+        let mut upstream = broker.connection().await.map_err(|error| {
+            tracing::debug!(%error, node, tidegate.api.id = id, "no broker is available for a Kafka client");
+            CloseReason::ClusterUnreachable
         })?;
         let failed = |error: &dyn std::fmt::Display| {
-            tracing::warn!(%error, tidegate.api.id = id, "the Kafka cluster does not let the edge in");
-            Ending::Login
+            tracing::warn!(%error, tidegate.api.id = id, "login to the Kafka cluster failed");
+            CloseReason::Login
         };
         let login = api.cluster.login();
-        let login = login.bind(&link.address.0, Some(connection));
+        let login = login.bind(&upstream.address.0, Some(connection));
         let login = login.map_err(|error| failed(&error))?;
-        let lifetime = login.log_in(&mut link, &self.worker.services).await;
+        let lifetime = login.log_in(&mut upstream, &self.worker.services).await;
         let lifetime = lifetime.map_err(|error| failed(&error))?;
         if let Some(node) = node
-            && !api.cluster.is_at(node, &link.address)
+            && !api.cluster.is_at(node, &upstream.address)
         {
-            // Another broker has stood in. It says where this one is, and the client comes again.
-            let found = find_brokers(&api.cluster, &mut link).await;
-            if found.is_err() || !api.cluster.is_at(node, &link.address) {
-                return Err(Ending::Cluster);
+            // Another broker stood in. It supplies the address of this one, and the client
+            // reconnects.
+            let found = find_brokers(&api.cluster, &mut upstream).await;
+            if found.is_err() || !api.cluster.is_at(node, &upstream.address) {
+                return Err(CloseReason::ClusterUnreachable);
             }
         }
-        Ok((link, pump::Renewal::new(login, lifetime)))
+        Ok((upstream, pump::Renewal::new(login, lifetime)))
     }
 
-    /// Ends a connection that comes to nothing. A client that could come again at once waits a little, or many of them would
-    /// come in storms.
-    async fn turn_away(&self, mut near: Near, ending: Ending) -> Ending {
-        let comes_again = matches!(
-            ending,
-            Ending::Cluster | Ending::Login | Ending::Undecided | Ending::Policy | Ending::Crowded
+    /// Closes a rejected connection. Clients that would reconnect at once are delayed with jitter,
+    /// to avoid a reconnect storm.
+    async fn reject(
+        &self,
+        mut downstream: ClientConnection,
+        close_reason: CloseReason,
+    ) -> CloseReason {
+        let will_retry = matches!(
+            close_reason,
+            CloseReason::ClusterUnreachable
+                | CloseReason::Login
+                | CloseReason::AuthUnavailable
+                | CloseReason::Policy
+                | CloseReason::ConnectionLimit
         );
-        if comes_again {
-            let wait = Duration::from_millis(rand::random_range(TURN_AWAY_MS));
+        if will_retry {
+            let wait = Duration::from_millis(rand::random_range(REJECT_DELAY_MS));
             self.stop
                 .run_until_cancelled(tokio::time::sleep(wait))
                 .await;
         }
         // The client may be gone already.
-        let _ = timeout(GOODBYE, near.responses.shutdown()).await;
-        ending
+        let _ = timeout(CLOSE_TIMEOUT, downstream.responses.shutdown()).await;
+        close_reason
     }
 }
 

@@ -1,4 +1,4 @@
-//! A broker that says what it is told to, so that tests see every byte.
+//! A scripted broker, so that tests see every byte.
 
 use std::{
     io,
@@ -10,26 +10,26 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use tidegate_kafka_codec::{
     ApiKey, Direction, Frame, RequestHead, Struct, Value, layout, response, schema,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream},
     sync::mpsc,
 };
 
-/// A broker, alone in its cluster unless it is told otherwise. It answers what edges ask of their own; connections of clients are
-/// given to the test.
+/// A broker, by default alone in its cluster. It handles the edge's metadata requests itself, and
+/// hands client connections to the test.
 pub(crate) struct Broker {
     pub(crate) address: SocketAddr,
-    pub(crate) about: Arc<Mutex<About>>,
+    pub(crate) about: Arc<Mutex<BrokerMetadata>>,
     connections: mpsc::UnboundedReceiver<Wire>,
 }
 
-/// What a broker says of itself and its cluster.
+/// Metadata that the broker reports.
 #[derive(Clone)]
-pub(crate) struct About {
+pub(crate) struct BrokerMetadata {
     pub(crate) brokers: Vec<(i64, SocketAddr)>,
-    /// The newest version of all requests that it has.
+    /// Highest supported version of any request.
     pub(crate) newest: i16,
 }
 
@@ -48,7 +48,7 @@ impl Wire {
         self.0.write_all(&frame).await.unwrap();
     }
 
-    /// The next frame; `None` when the other side has ended the connection.
+    /// The next frame; `None` if the peer has closed the connection.
     pub(crate) async fn receive(&mut self) -> Option<Bytes> {
         receive(&mut self.0).await
     }
@@ -71,7 +71,7 @@ pub(crate) async fn receive(from: &mut (impl AsyncRead + Unpin)) -> Option<Bytes
         from.read_exact(&mut content).await.unwrap();
         Some(content.into())
     };
-    let received = tokio::time::timeout(PATIENCE, receiving).await;
+    let received = tokio::time::timeout(TEST_TIMEOUT, receiving).await;
     received.expect("a frame, or the end, in time")
 }
 
@@ -83,7 +83,7 @@ impl Broker {
     /// One at an address that is known already.
     pub(crate) fn on(listener: TcpListener) -> Self {
         let address = listener.local_addr().unwrap();
-        let about = Arc::new(Mutex::new(About {
+        let about = Arc::new(Mutex::new(BrokerMetadata {
             brokers: vec![(7, address)],
             newest: i16::MAX,
         }));
@@ -91,7 +91,11 @@ impl Broker {
         let known = Arc::clone(&about);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(welcome(Wire(stream), Arc::clone(&known), sender.clone()));
+                tokio::spawn(serve_connection(
+                    Wire(stream),
+                    Arc::clone(&known),
+                    sender.clone(),
+                ));
             }
         });
         Self {
@@ -103,13 +107,18 @@ impl Broker {
 
     /// The next connection that an edge made for a client.
     pub(crate) async fn accept(&mut self) -> Wire {
-        let next = tokio::time::timeout(PATIENCE, self.connections.recv()).await;
+        let next = tokio::time::timeout(TEST_TIMEOUT, self.connections.recv()).await;
         next.expect("a connection in time").unwrap()
     }
 }
 
-/// Answers an edge that looks at the cluster. Whoever begins with something else is a client.
-async fn welcome(mut wire: Wire, about: Arc<Mutex<About>>, clients: mpsc::UnboundedSender<Wire>) {
+/// Serves the edge's metadata refresh. A connection that starts with anything else belongs to a
+/// client.
+async fn serve_connection(
+    mut wire: Wire,
+    about: Arc<Mutex<BrokerMetadata>>,
+    clients: mpsc::UnboundedSender<Wire>,
+) {
     let mut first = [0; 6];
     let Ok(6) = wire.0.peek(&mut first).await else {
         return;
@@ -125,7 +134,7 @@ async fn welcome(mut wire: Wire, about: Arc<Mutex<About>>, clients: mpsc::Unboun
             ApiKey::API_VERSIONS => versions(head.version, about.newest),
             ApiKey::METADATA => metadata_of(head.version, &about.brokers),
             ApiKey::DESCRIBE_CONFIGS => configuration(head.version),
-            other => panic!("an edge asks {other}"),
+            other => panic!("unexpected request from the edge: {other}"),
         };
         wire.send_frame(response(head.key, head.version, head.correlation, &body))
             .await;
@@ -145,7 +154,7 @@ fn versions(version: i16, newest: i16) -> Struct {
     let keys = schema::api_keys().map(|key| {
         let mut one = element(&body, "ApiKeys");
         let (first, last) = schema::versions(key).unwrap();
-        // As brokers say it, though they serve none before 3.
+        // As brokers advertise it, though they support none before 3.
         let first = if key == ApiKey::PRODUCE { 0 } else { first };
         one.set("ApiKey", Value::Int(key.0.into()));
         one.set("MinVersion", Value::Int(first.into()));
@@ -157,7 +166,7 @@ fn versions(version: i16, newest: i16) -> Struct {
     body
 }
 
-/// The configuration of a broker that creates topics when somebody asks for them.
+/// The configuration of a broker that auto-creates topics.
 fn configuration(version: i16) -> Struct {
     let layout = layout(Direction::Response, ApiKey::DESCRIBE_CONFIGS, version).unwrap();
     let mut body = Struct::blank(layout);

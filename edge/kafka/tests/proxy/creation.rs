@@ -1,14 +1,14 @@
-//! Asking for topics that are missing.
+//! Metadata requests for missing topics.
 
 use serde_json::json;
 use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{ApiKey, Value, response, response_body};
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 
 use crate::{
-    asked,
     broker::{Broker, Wire, element, metadata},
     edge::{Edge, open_api},
+    request_frame,
 };
 
 /// `TOPIC_AUTHORIZATION_FAILED`
@@ -17,7 +17,7 @@ const DENIED: i64 = 29;
 const MISSING: i64 = 3;
 
 #[tokio::test]
-async fn who_may_not_create_a_topic_is_told_so_where_brokers_create_them() {
+async fn denies_auto_creation_without_permission() {
     let mut broker = Broker::start().await;
     let mut api = open_api("orders", broker.address);
     let readers = json!({"authorizations": [{"resources": [
@@ -26,7 +26,7 @@ async fn who_may_not_create_a_topic_is_told_so_where_brokers_create_them() {
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": readers}]}]);
     let edge = Edge::start(&[api], None, KafkaLimits::default());
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    let request = asked(ApiKey::METADATA, 9, 1, |body| {
+    let request = request_frame(ApiKey::METADATA, 9, 1, |body| {
         let mut topic = element(body, "Topics");
         topic.set("Name", Value::from("new".to_owned()));
         body.set("Topics", Value::List(vec![Value::Struct(topic)]));
@@ -41,18 +41,18 @@ async fn who_may_not_create_a_topic_is_told_so_where_brokers_create_them() {
     let asking = async {
         loop {
             upstream.receive().await.unwrap();
-            let answer = response(ApiKey::METADATA, 9, 1, &missing);
-            upstream.send_frame(answer).await;
+            let response_frame = response(ApiKey::METADATA, 9, 1, &missing);
+            upstream.send_frame(response_frame).await;
             let frame = client.receive().await.unwrap();
-            let heard = response_body(&frame, ApiKey::METADATA, 9).unwrap();
-            let topic = heard.structs("Topics").next().unwrap();
+            let received = response_body(&frame, ApiKey::METADATA, 9).unwrap();
+            let topic = received.structs("Topics").next().unwrap();
             if topic.int("ErrorCode") == Some(DENIED) {
                 return;
             }
-            // The edge has not yet looked at the broker.
+            // The edge has not refreshed the broker's metadata yet.
             assert_eq!(topic.int("ErrorCode"), Some(MISSING));
             client.send(&request).await;
         }
     };
-    tokio::time::timeout(PATIENCE, asking).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, asking).await.unwrap();
 }

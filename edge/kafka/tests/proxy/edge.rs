@@ -7,12 +7,12 @@ use rustls::ServerConfig;
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeFacts, ServerIds},
+    compile::{NodeInfo, ServerIds},
     outbound::ServiceSettings,
 };
 use tidegate_edge_kafka::{
-    Front, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts, KafkaSessions,
-    compile,
+    AdvertisedListeners, KafkaEdge, KafkaLimits, KafkaListen, KafkaLive, KafkaMetrics, KafkaParts,
+    KafkaSessions, compile,
 };
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, Epoch, Revision, Secret, SharedObjects, TagSelector,
@@ -24,10 +24,10 @@ pub(crate) struct Edge {
     pub(crate) metrics: KafkaMetrics,
     pub(crate) sessions: KafkaSessions,
     live: Arc<KafkaLive>,
-    front: Front,
+    advertised: AdvertisedListeners,
 }
 
-/// An API that lets everybody in.
+/// An API with a key-less plan.
 pub(crate) fn open_api(id: &str, cluster: SocketAddr) -> Value {
     json!({
         "id": id, "name": id, "apiVersion": "1.0", "definitionVersion": "4.0.0", "type": "native",
@@ -41,8 +41,8 @@ pub(crate) fn open_api(id: &str, cluster: SocketAddr) -> Value {
     })
 }
 
-fn node() -> NodeFacts {
-    NodeFacts {
+fn node() -> NodeInfo {
+    NodeInfo {
         id: "edge-1".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: None,
@@ -55,13 +55,13 @@ fn node() -> NodeFacts {
 }
 
 /// Compiles definitions without an edge; returns the codes and paths of rejections.
-pub(crate) fn rejections(definitions: &[Value], front: &Front) -> Vec<String> {
+pub(crate) fn rejections(definitions: &[Value], advertised: &AdvertisedListeners) -> Vec<String> {
     let snapshot = snapshot(definitions, SharedObjects::default());
-    let (_, refused) = compile(&snapshot, &KafkaLive::new(), &node(), front);
-    let refused = refused.into_iter();
-    let refused =
-        refused.map(|refused| format!("{} {} {}", refused.id, refused.code, refused.path));
-    refused.collect()
+    let (_, rejected) = compile(&snapshot, &KafkaLive::new(), &node(), advertised);
+    let rejected = rejected.into_iter();
+    let rejected =
+        rejected.map(|rejected| format!("{} {} {}", rejected.id, rejected.code, rejected.path));
+    rejected.collect()
 }
 
 /// What an edge gets. Every API may name every group by its id.
@@ -129,16 +129,16 @@ impl Edge {
         Self::start_as(definitions, tls, |parts| parts.limits = limits)
     }
 
-    /// The same after a change of what the edge is made of.
+    /// The same, after `change` has modified the edge's parts.
     pub(crate) fn start_as(
         definitions: &[Value],
         tls: Option<ServerConfig>,
         change: impl FnOnce(&mut KafkaParts),
     ) -> Self {
         let local = SocketAddr::from(([127, 0, 0, 1], 0));
-        let front = Front {
+        let advertised = AdvertisedListeners {
             plain: Some(local),
-            ..Front::default()
+            ..AdvertisedListeners::default()
         };
         let live = Arc::new(KafkaLive::new());
         let metrics = KafkaMetrics::new();
@@ -150,7 +150,7 @@ impl Edge {
         });
         let mut parts = KafkaParts {
             listen,
-            front,
+            advertised,
             balancers: None,
             plain_host: None,
             live: Arc::clone(&live),
@@ -164,7 +164,7 @@ impl Edge {
         };
         change(&mut parts);
         let edge = Self {
-            front: parts.front.clone(),
+            advertised: parts.advertised.clone(),
             edge: KafkaEdge::start(parts).unwrap(),
             metrics,
             sessions,
@@ -187,11 +187,11 @@ impl Edge {
     /// Activates what is accepted; returns the ids and messages of rejections.
     pub(crate) fn try_deploy(&self, definitions: &[Value], shared: SharedObjects) -> Vec<String> {
         let snapshot = snapshot(definitions, shared);
-        let (routes, refused) = compile(&snapshot, &self.live, &node(), &self.front);
+        let (routes, rejected) = compile(&snapshot, &self.live, &node(), &self.advertised);
         self.live.store(Arc::new(routes));
-        let refused = refused.into_iter();
-        refused
-            .map(|refused| format!("{}: {}", refused.id, refused.message))
+        let rejected = rejected.into_iter();
+        rejected
+            .map(|rejected| format!("{}: {}", rejected.id, rejected.message))
             .collect()
     }
 

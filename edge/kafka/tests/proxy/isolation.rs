@@ -1,4 +1,4 @@
-//! Two clusters behind one edge, each of which has ids of its own for its topics.
+//! Two clusters behind one edge, each with its own topic IDs.
 
 use bytes::Bytes;
 use serde_json::json;
@@ -8,15 +8,15 @@ use tidegate_kafka_codec::{
 };
 
 use crate::{
-    asked,
     broker::{Broker, Wire, element, metadata},
     edge::{Edge, open_api},
+    request_frame,
 };
 
 const TOPIC: [u8; 16] = [7; 16];
 
-/// Answers a request for metadata: the broker has one topic with the id, called so.
-async fn tell(upstream: &mut Wire, broker: &Broker, name: &str) {
+/// Responds to a metadata request with one topic that has the ID and `name`.
+async fn respond_metadata(upstream: &mut Wire, broker: &Broker, name: &str) {
     let head = RequestHead::read(&upstream.receive().await.unwrap()).unwrap();
     assert_eq!(head.key, ApiKey::METADATA);
     let mut body = metadata(head.version, broker.address);
@@ -30,7 +30,7 @@ async fn tell(upstream: &mut Wire, broker: &Broker, name: &str) {
 }
 
 fn fetch(correlation: i32) -> Bytes {
-    asked(ApiKey::FETCH, 13, correlation, |body| {
+    request_frame(ApiKey::FETCH, 13, correlation, |body| {
         let mut topic = element(body, "Topics");
         topic.set("TopicId", Value::Uuid(TOPIC));
         let partition = element(&topic, "Partitions");
@@ -40,7 +40,7 @@ fn fetch(correlation: i32) -> Bytes {
 }
 
 #[tokio::test]
-async fn the_id_of_a_topic_stands_for_what_the_clients_own_cluster_calls_so() {
+async fn topic_ids_resolve_per_cluster() {
     let (mut left, mut right) = (Broker::start().await, Broker::start().await);
     let rights = json!({"authorizations": [{"resources": [
         {"type": "TOPIC", "resourcePattern": "paid", "operations": ["READ"]},
@@ -53,22 +53,24 @@ async fn the_id_of_a_topic_stands_for_what_the_clients_own_cluster_calls_so() {
     let edge = Edge::start(&definitions, None, KafkaLimits::default());
 
     let mut client = Wire::connect(edge.port_of("left")).await;
-    client.send(&asked(ApiKey::METADATA, 12, 1, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::METADATA, 12, 1, |_| {}))
+        .await;
     let mut upstream = left.accept().await;
-    tell(&mut upstream, &left, "paid").await;
+    respond_metadata(&mut upstream, &left, "paid").await;
     client.receive().await.unwrap();
     client.send(&fetch(2)).await;
     assert_eq!(upstream.receive().await.unwrap(), fetch(2));
 
-    // Nobody behind the other API has asked for it yet, so the edge does.
+    // No client of the other API has looked it up yet, so the edge does.
     let mut client = Wire::connect(edge.port_of("right")).await;
     client
-        .send(&asked(ApiKey::API_VERSIONS, 0, 1, |_| {}))
+        .send(&request_frame(ApiKey::API_VERSIONS, 0, 1, |_| {}))
         .await;
     client.receive().await.unwrap();
     client.send(&fetch(2)).await;
     let mut upstream = right.accept().await;
-    tell(&mut upstream, &right, "salaries").await;
+    respond_metadata(&mut upstream, &right, "salaries").await;
     let frame = client.receive().await.unwrap();
     let body = response_body(&frame, ApiKey::FETCH, 13).unwrap();
     let topic = body.structs("Responses").next().unwrap();

@@ -1,4 +1,4 @@
-//! What clients may cost that are slow, silent or many.
+//! Limits on slow, silent and numerous clients.
 
 use std::time::{Duration, Instant};
 
@@ -8,16 +8,15 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{
     ApiKey, Direction, Frame, Struct, Value, layout, response, response_body,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    answer, asked,
     broker::{Broker, Wire, element},
     edge::{Edge, open_api},
     has, heartbeat,
     log::count_topics,
-    produce, until,
+    produce, request_frame, response_frame, until,
 };
 
 async fn limited(limits: KafkaLimits) -> (Broker, Edge) {
@@ -32,8 +31,8 @@ pub(crate) fn framed(content: &[u8]) -> Vec<u8> {
     [&length[..], content].concat()
 }
 
-fn ended(ending: &str, count: u32) -> String {
-    format!(r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{ending}"}} {count}"#)
+fn ended(close_reason: &str, count: u32) -> String {
+    format!(r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{close_reason}"}} {count}"#)
 }
 
 fn fetched(correlation: i32, records: usize) -> Bytes {
@@ -46,8 +45,9 @@ fn fetched(correlation: i32, records: usize) -> Bytes {
     response(ApiKey::FETCH, 11, correlation, &body).content()
 }
 
-/// Sends requests at once, of which the broker answers only the first one: when the edge has taken so many of a kind, and no more
-/// because of what waits. All answers come in the order of the requests, which are numbered from 0.
+/// Sends all requests at once. The broker responds only to the first, after the edge has read
+/// `taken` requests of a kind and applied backpressure. Checks that all responses arrive in request
+/// order, numbered from 0.
 async fn burst(
     edge: &Edge,
     broker: &mut Broker,
@@ -58,7 +58,7 @@ async fn burst(
 ) {
     let client = Wire::connect(edge.port_of("orders")).await;
     let burst: Vec<u8> = requests.iter().flat_map(|one| framed(one)).collect();
-    let (mut answers, mut sending) = client.0.into_split();
+    let (mut responses, mut sending) = client.0.into_split();
     let sending = tokio::spawn(async move {
         sending.write_all(&burst).await.unwrap();
         sending
@@ -70,25 +70,25 @@ async fn burst(
     until(|| has(edge, &line)).await;
     upstream.send_frame(first).await;
     for (number, _) in (0_i32..).zip(requests) {
-        let frame = crate::broker::receive(&mut answers).await.unwrap();
+        let frame = crate::broker::receive(&mut responses).await.unwrap();
         assert_eq!(frame[..4], number.to_be_bytes());
     }
     sending.await.unwrap();
 }
 
 #[tokio::test]
-async fn a_burst_that_the_edge_answers_itself_is_answered_whole() {
+async fn burst_of_local_responses_is_complete() {
     let (mut broker, edge) = limited(KafkaLimits::default()).await;
-    let questions = (1..=2000).map(|number| asked(ApiKey::API_VERSIONS, 0, number, |_| {}));
+    let questions = (1..=2000).map(|number| request_frame(ApiKey::API_VERSIONS, 0, number, |_| {}));
     let requests: Vec<Bytes> = std::iter::once(heartbeat(0)).chain(questions).collect();
-    let first = answer(ApiKey::HEARTBEAT, 4, 0);
+    let first = response_frame(ApiKey::HEARTBEAT, 4, 0);
     // With the first one these are all that may be in flight.
     let taken = 255;
     burst(&edge, &mut broker, &requests, first, "ApiVersions", taken).await;
 }
 
 #[tokio::test]
-async fn answers_that_are_too_long_to_wait_together_come_one_after_the_other() {
+async fn large_local_responses_apply_backpressure() {
     let mut broker = Broker::start().await;
     let mut api = open_api("orders", broker.address);
     let rights = json!({"authorizations": [{"resources": [
@@ -97,24 +97,24 @@ async fn answers_that_are_too_long_to_wait_together_come_one_after_the_other() {
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": rights}]}]);
     let edge = Edge::start(&[api], None, KafkaLimits::default());
     let delete = |number, names: Vec<String>| {
-        asked(ApiKey::DELETE_TOPICS, 5, number, |body| {
+        request_frame(ApiKey::DELETE_TOPICS, 5, number, |body| {
             let names = names.into_iter().map(Value::from);
             body.set("TopicNames", Value::List(names.collect()));
         })
     };
-    // To refuse them takes more than 1 MiB.
+    // Their error responses take more than 1 MiB.
     let denied: Vec<String> = (0..6000).map(|name| format!("{name:0200}")).collect();
     let mut requests = vec![delete(0, vec!["old".to_owned()])];
     requests.extend((1..=4).map(|number| delete(number, denied.clone())));
-    let first = answer(ApiKey::DELETE_TOPICS, 5, 0);
+    let first = response_frame(ApiKey::DELETE_TOPICS, 5, 0);
     burst(&edge, &mut broker, &requests, first, "DeleteTopics", 2).await;
 }
 
 #[tokio::test]
-async fn a_stop_waits_for_nobody_who_is_not_served_yet() {
+async fn shutdown_does_not_wait_for_unadmitted_clients() {
     // Longer than a stop may take.
     let (_broker, edge) = limited(KafkaLimits {
-        authentication_timeout: PATIENCE,
+        authentication_timeout: TEST_TIMEOUT,
         ..KafkaLimits::default()
     })
     .await;
@@ -128,7 +128,7 @@ async fn a_stop_waits_for_nobody_who_is_not_served_yet() {
 #[tokio::test]
 async fn the_first_request_is_held_to_the_limits_of_all_others() {
     let (_broker, edge) = limited(KafkaLimits {
-        frame_time: Duration::from_millis(100),
+        frame_timeout: Duration::from_millis(100),
         ..KafkaLimits::default()
     })
     .await;
@@ -156,8 +156,8 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
         client.send(&heartbeat(number)).await;
         let mut upstream = broker.accept().await;
         upstream.receive().await.unwrap();
-        let answer = answer(ApiKey::HEARTBEAT, 4, number);
-        upstream.send_frame(answer).await;
+        let response_frame = response_frame(ApiKey::HEARTBEAT, 4, number);
+        upstream.send_frame(response_frame).await;
         client.receive().await.unwrap();
         served.push((client, upstream));
     }
@@ -177,10 +177,10 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
 }
 
 #[tokio::test]
-async fn who_waits_for_room_is_not_taken_for_slow() {
+async fn waiting_for_memory_is_not_a_slow_frame() {
     let (mut broker, edge) = limited(KafkaLimits {
-        long_requests_bytes_max: 4 * 1024 * 1024,
-        frame_time: Duration::from_millis(250),
+        large_requests_bytes_max: 4 * 1024 * 1024,
+        frame_timeout: Duration::from_millis(250),
         ..KafkaLimits::default()
     })
     .await;
@@ -207,14 +207,14 @@ async fn who_waits_for_room_is_not_taken_for_slow() {
 }
 
 #[tokio::test]
-async fn clients_that_do_not_read_give_their_room_back() {
+async fn stalled_readers_release_memory() {
     let mut broker = Broker::start().await;
     let edge = Edge::start_as(&[open_api("orders", broker.address)], None, |parts| {
-        // Responses are needed whole for that.
+        // That requires buffering whole responses.
         count_topics(parts);
         parts.limits = KafkaLimits {
-            long_answers_bytes_max: 4 * 1024 * 1024,
-            frame_time: Duration::from_millis(500),
+            large_responses_bytes_max: 4 * 1024 * 1024,
+            frame_timeout: Duration::from_millis(500),
             ..KafkaLimits::default()
         };
     });
@@ -222,12 +222,20 @@ async fn clients_that_do_not_read_give_their_room_back() {
     let mut lagging = Vec::new();
     for _ in 0..3 {
         let mut client = Wire::connect(edge.port_of("orders")).await;
-        client.send(&asked(ApiKey::FETCH, 11, 1, |_| {})).await;
+        client
+            .send(&request_frame(ApiKey::FETCH, 11, 1, |_| {}))
+            .await;
         let mut upstream = broker.accept().await;
         upstream.receive().await.unwrap();
-        let answer = framed(&long);
-        // The edge leaves in the middle of it, except for the last one.
-        tokio::spawn(async move { upstream.0.write_all(&answer).await.map(|()| upstream) });
+        let response_frame = framed(&long);
+        // The edge disconnects mid-response, except for the last one.
+        tokio::spawn(async move {
+            upstream
+                .0
+                .write_all(&response_frame)
+                .await
+                .map(|()| upstream)
+        });
         lagging.push(client);
     }
     let mut reading = lagging.pop().unwrap();
@@ -236,7 +244,7 @@ async fn clients_that_do_not_read_give_their_room_back() {
 }
 
 #[tokio::test]
-async fn a_client_that_takes_its_time_is_no_slow_cluster() {
+async fn slow_client_is_not_a_cluster_timeout() {
     const STANDSTILL: Duration = Duration::from_millis(400);
     let (mut broker, edge) = limited(KafkaLimits::default()).await;
     let long = framed(&fetched(2, 60_000_000));
@@ -244,11 +252,15 @@ async fn a_client_that_takes_its_time_is_no_slow_cluster() {
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 1)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 1))
+        .await;
     client.receive().await.unwrap();
 
     let begun = Instant::now();
-    client.send(&asked(ApiKey::FETCH, 11, 2, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::FETCH, 11, 2, |_| {}))
+        .await;
     upstream.receive().await.unwrap();
     let mut sent = 0;
     // Until everything between the broker and a client that does not read is full.
@@ -268,7 +280,7 @@ async fn a_client_that_takes_its_time_is_no_slow_cluster() {
     until(|| {
         let text = edge.scrape();
         let found = text.lines().find_map(|line| line.strip_prefix(name));
-        let seconds = found.ok_or("no answer is counted")?;
+        let seconds = found.ok_or("no response is counted")?;
         waited = Duration::from_secs_f64(seconds.parse().unwrap());
         Ok(())
     })
@@ -276,11 +288,11 @@ async fn a_client_that_takes_its_time_is_no_slow_cluster() {
     assert!(waited + STANDSTILL / 2 < begun.elapsed(), "{waited:?}");
 }
 
-/// The newest version of `Fetch` that clients are told at an address.
+/// Returns the newest `Fetch` version advertised at an address.
 async fn newest_fetch(address: std::net::SocketAddr) -> i64 {
     let mut client = Wire::connect(address).await;
     client
-        .send(&asked(ApiKey::API_VERSIONS, 0, 1, |_| {}))
+        .send(&request_frame(ApiKey::API_VERSIONS, 0, 1, |_| {}))
         .await;
     let frame = client.receive().await.unwrap();
     let body = response_body(&frame, ApiKey::API_VERSIONS, 0).unwrap();
@@ -290,7 +302,7 @@ async fn newest_fetch(address: std::net::SocketAddr) -> i64 {
 }
 
 #[tokio::test]
-async fn brokers_of_two_versions_are_told_apart() {
+async fn advertises_versions_per_broker() {
     let (mut new, mut old) = (Broker::start().await, Broker::start().await);
     let brokers = vec![(7, new.address), (8, old.address)];
     for broker in [&new, &old] {
@@ -304,15 +316,17 @@ async fn brokers_of_two_versions_are_told_apart() {
     );
     let any = edge.port_of("orders");
     let mut client = Wire::connect(any).await;
-    client.send(&asked(ApiKey::METADATA, 9, 1, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::METADATA, 9, 1, |_| {}))
+        .await;
     let mut upstream = tokio::select! {
         upstream = new.accept() => upstream,
         upstream = old.accept() => upstream,
     };
     upstream.receive().await.unwrap();
     let body = crate::broker::metadata_of(9, &brokers);
-    let told = response(ApiKey::METADATA, 9, 1, &body);
-    upstream.send_frame(told).await;
+    let advertised = response(ApiKey::METADATA, 9, 1, &body);
+    upstream.send_frame(advertised).await;
     let frame = client.receive().await.unwrap();
     let body = response_body(&frame, ApiKey::METADATA, 9).unwrap();
     let ports = body.structs("Brokers").map(|broker| broker.int("Port"));
@@ -322,7 +336,7 @@ async fn brokers_of_two_versions_are_told_apart() {
     let (first, second) = (ports[0], ports[1]);
     let at = |port: u16| ([127, 0, 0, 1], port).into();
     let asking = async { while newest_fetch(at(second)).await != 11 {} };
-    tokio::time::timeout(PATIENCE, asking).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, asking).await.unwrap();
     assert!(newest_fetch(at(first)).await > 11);
     assert_eq!(newest_fetch(any).await, 11);
 }

@@ -1,4 +1,4 @@
-//! What the access log has of requests, and what is counted of records.
+//! Access-log records of requests, and per-topic metrics.
 
 use std::sync::Arc;
 
@@ -8,14 +8,13 @@ use tidegate_kafka_codec::{ApiKey, Direction, Frame, Struct, Value, layout, resp
 use tidegate_model::Secret;
 
 use crate::{
-    answer, asked,
     broker::{Broker, Wire, element, metadata},
     edge::{Edge, LogFile, open_api},
-    has, heartbeat, produce, started, until,
+    has, heartbeat, produce, request_frame, response_frame, started, until,
 };
 
 #[tokio::test]
-async fn what_is_denied_of_a_request_is_written_about_once() {
+async fn denial_is_logged_once() {
     let mut broker = Broker::start().await;
     let mut api = open_api("orders", broker.address);
     let rights = json!({"authorizations": [{"resources": [
@@ -27,7 +26,7 @@ async fn what_is_denied_of_a_request_is_written_about_once() {
     let mut client = Wire::connect(edge.port_of("orders")).await;
     let mut upstream = None;
     for number in 1..=2 {
-        let request = asked(ApiKey::DELETE_TOPICS, 5, number, |body| {
+        let request = request_frame(ApiKey::DELETE_TOPICS, 5, number, |body| {
             let names = ["old", "new"].map(|name| Value::from(name.to_owned()));
             body.set("TopicNames", Value::List(names.into()));
         });
@@ -37,7 +36,7 @@ async fn what_is_denied_of_a_request_is_written_about_once() {
         }
         let upstream = upstream.as_mut().unwrap();
         upstream.receive().await.unwrap();
-        let deleted = answer(ApiKey::DELETE_TOPICS, 5, number);
+        let deleted = response_frame(ApiKey::DELETE_TOPICS, 5, number);
         upstream.send_frame(deleted).await;
         client.receive().await.unwrap();
     }
@@ -67,7 +66,7 @@ async fn what_is_denied_of_a_request_is_written_about_once() {
 }
 
 #[tokio::test]
-async fn nothing_is_written_about_an_api_that_wants_no_records() {
+async fn api_with_analytics_disabled_is_not_logged() {
     let mut broker = Broker::start().await;
     let mut api = open_api("orders", broker.address);
     api["analytics"] = json!({"enabled": false});
@@ -105,7 +104,7 @@ pub(crate) fn count_topics(parts: &mut KafkaParts) {
     parts.settings.policy_settings = Secret::new(Arc::new(settings.into()));
 }
 
-/// What a broker says of records for partition 0 of a topic; 0 is no error.
+/// A produce response for partition 0 of a topic; 0 is no error.
 fn produced(correlation: i32, topic: &str, error: i64) -> Frame {
     let layout = layout(Direction::Response, ApiKey::PRODUCE, 9).unwrap();
     let mut body = Struct::blank(layout);
@@ -128,12 +127,14 @@ async fn counted(edge: &Edge, topic: &str, to: &str, bytes: usize) {
 
 /// Clients since Kafka 4 name topics by their ids alone.
 #[tokio::test]
-async fn records_are_counted_by_topic_where_that_is_wanted() {
+async fn counts_records_by_topic_when_enabled() {
     let mut broker = Broker::start().await;
     let apis = [open_api("orders", broker.address)];
     let edge = Edge::start_as(&apis, None, count_topics);
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    client.send(&asked(ApiKey::METADATA, 12, 1, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::METADATA, 12, 1, |_| {}))
+        .await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
     let mut known = metadata(12, broker.address);
@@ -149,7 +150,9 @@ async fn records_are_counted_by_topic_where_that_is_wanted() {
     upstream.receive().await.unwrap();
     upstream.send_frame(produced(2, "orders", 0)).await;
     client.receive().await.unwrap();
-    client.send(&asked(ApiKey::FETCH, 13, 3, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::FETCH, 13, 3, |_| {}))
+        .await;
     upstream.receive().await.unwrap();
     let layout = layout(Direction::Response, ApiKey::FETCH, 13).unwrap();
     let mut fetched = Struct::blank(layout);
@@ -167,7 +170,7 @@ async fn records_are_counted_by_topic_where_that_is_wanted() {
 }
 
 #[tokio::test]
-async fn topics_that_clients_make_up_are_not_counted() {
+async fn nonexistent_topics_are_not_counted() {
     let mut broker = Broker::start().await;
     let apis = [open_api("orders", broker.address)];
     let edge = Edge::start_as(&apis, None, count_topics);
@@ -177,7 +180,7 @@ async fn topics_that_clients_make_up_are_not_counted() {
     upstream.receive().await.unwrap();
     upstream.send_frame(produced(1, "orders", 3)).await;
     client.receive().await.unwrap();
-    // Nobody says whether there is such a topic.
+    // No response confirms that the topic exists.
     client.send(&produce(9, 2, 0, 30)).await;
     upstream.receive().await.unwrap();
     counted(&edge, "(others)", "cluster", 30).await;
@@ -192,7 +195,7 @@ async fn topics_that_clients_make_up_are_not_counted() {
 }
 
 #[tokio::test]
-async fn records_that_are_refused_are_not_counted() {
+async fn rejected_records_are_not_counted() {
     let mut broker = Broker::start().await;
     let mut api = open_api("orders", broker.address);
     let rights = json!({"authorizations": [{"resources": [
@@ -201,7 +204,7 @@ async fn records_that_are_refused_are_not_counted() {
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": rights}]}]);
     let edge = Edge::start_as(&[api], None, count_topics);
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    let request = asked(ApiKey::PRODUCE, 9, 1, |body| {
+    let request = request_frame(ApiKey::PRODUCE, 9, 1, |body| {
         let topics = ["orders", "salaries"].map(|name| {
             let mut topic = element(body, "TopicData");
             topic.set("Name", Value::from(name.to_owned()));

@@ -1,4 +1,4 @@
-//! Connections of Kafka clients against a broker that is scripted, byte for byte.
+//! Byte-exact tests of Kafka client connections against a scripted broker.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -16,9 +16,9 @@ mod limits;
 mod log;
 mod login;
 mod naming;
+mod permissions;
 mod ports;
 mod quotas;
-mod rights;
 mod streaming;
 mod versions;
 
@@ -33,11 +33,16 @@ use tidegate_kafka_codec::{
     ApiKey, Direction, Frame, RequestHead, Struct, Text, Value, layout, request, response,
     response_body,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::net::TcpSocket;
 
-/// A request with nothing in it but what `fill` says.
-fn asked(key: ApiKey, version: i16, correlation: i32, fill: impl FnOnce(&mut Struct)) -> Bytes {
+/// Builds a blank request, modified by `fill`.
+fn request_frame(
+    key: ApiKey,
+    version: i16,
+    correlation: i32,
+    fill: impl FnOnce(&mut Struct),
+) -> Bytes {
     let head = RequestHead {
         key,
         version,
@@ -51,19 +56,19 @@ fn asked(key: ApiKey, version: i16, correlation: i32, fill: impl FnOnce(&mut Str
 }
 
 fn heartbeat(correlation: i32) -> Bytes {
-    asked(ApiKey::HEARTBEAT, 4, correlation, |body| {
+    request_frame(ApiKey::HEARTBEAT, 4, correlation, |body| {
         body.set("GroupId", Value::from("group".to_owned()));
         body.set("MemberId", Value::from("member".to_owned()));
     })
 }
 
-fn answer(key: ApiKey, version: i16, correlation: i32) -> Frame {
+fn response_frame(key: ApiKey, version: i16, correlation: i32) -> Frame {
     let body = Struct::blank(layout(Direction::Response, key, version).unwrap());
     response(key, version, correlation, &body)
 }
 
 fn produce(version: i16, correlation: i32, acks: i64, records: usize) -> Bytes {
-    asked(ApiKey::PRODUCE, version, correlation, |body| {
+    request_frame(ApiKey::PRODUCE, version, correlation, |body| {
         body.set("Acks", Value::Int(acks));
         let mut topic = element(body, "TopicData");
         topic.set("Name", Value::from("orders".to_owned()));
@@ -84,7 +89,7 @@ async fn started() -> (Broker, Edge) {
     (broker, edge)
 }
 
-/// Waits until `holds`, or fails with what it says last.
+/// Waits until `holds` succeeds, or fails with its last error.
 async fn until(mut holds: impl FnMut() -> Result<(), String>) {
     let waiting = async {
         let mut last = holds();
@@ -93,7 +98,7 @@ async fn until(mut holds: impl FnMut() -> Result<(), String>) {
             last = holds();
         }
     };
-    if tokio::time::timeout(PATIENCE, waiting).await.is_err() {
+    if tokio::time::timeout(TEST_TIMEOUT, waiting).await.is_err() {
         panic!("{:?}", holds());
     }
 }
@@ -119,12 +124,12 @@ async fn requests_and_responses_pass_byte_for_byte_and_in_order() {
     for request in &requests {
         assert_eq!(&upstream.receive().await.unwrap(), request);
     }
-    let answers = || (1..=20).map(|number| answer(ApiKey::HEARTBEAT, 4, number));
-    for answer in answers() {
-        upstream.send_frame(answer).await;
+    let responses = || (1..=20).map(|number| response_frame(ApiKey::HEARTBEAT, 4, number));
+    for response_frame in responses() {
+        upstream.send_frame(response_frame).await;
     }
-    for answer in answers() {
-        assert_eq!(client.receive().await.unwrap(), answer.content());
+    for response_frame in responses() {
+        assert_eq!(client.receive().await.unwrap(), response_frame.content());
     }
     let (sessions, count) = edge.sessions.of("orders", 10);
     assert_eq!(count, 1);
@@ -149,12 +154,12 @@ async fn requests_and_responses_pass_byte_for_byte_and_in_order() {
 }
 
 #[tokio::test]
-async fn what_the_edge_answers_waits_for_its_turn() {
+async fn local_responses_keep_request_order() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     client
-        .send(&asked(ApiKey::API_VERSIONS, 4, 2, |body| {
+        .send(&request_frame(ApiKey::API_VERSIONS, 4, 2, |body| {
             body.set("ClientSoftwareName", Value::from("tester".to_owned()));
             body.set("ClientSoftwareVersion", Value::from("1".to_owned()));
         }))
@@ -164,7 +169,7 @@ async fn what_the_edge_answers_waits_for_its_turn() {
     for expected in [1, 3] {
         assert_eq!(upstream.receive().await.unwrap(), heartbeat(expected));
         upstream
-            .send_frame(answer(ApiKey::HEARTBEAT, 4, expected))
+            .send_frame(response_frame(ApiKey::HEARTBEAT, 4, expected))
             .await;
     }
     for (key, correlation) in [
@@ -179,7 +184,7 @@ async fn what_the_edge_answers_waits_for_its_turn() {
 }
 
 #[tokio::test]
-async fn a_producer_that_wants_no_answer_may_leave_at_once() {
+async fn acks_0_producer_may_close_immediately() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     let silent: Vec<Bytes> = (1..=50)
@@ -209,9 +214,13 @@ async fn long_frames_pass_both_ways() {
     let mut upstream = broker.accept().await;
     assert!(upstream.receive().await.unwrap() == request);
     let mut client = sending.await.unwrap();
-    upstream.send_frame(answer(ApiKey::PRODUCE, 9, 1)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::PRODUCE, 9, 1))
+        .await;
     client.receive().await.unwrap();
-    client.send(&asked(ApiKey::FETCH, 11, 2, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::FETCH, 11, 2, |_| {}))
+        .await;
     upstream.receive().await.unwrap();
     let mut body = Struct::blank(layout(Direction::Response, ApiKey::FETCH, 11).unwrap());
     let mut topic = element(&body, "Responses");
@@ -230,15 +239,15 @@ async fn long_frames_pass_both_ways() {
 }
 
 #[tokio::test]
-async fn long_requests_wait_for_each_other() {
+async fn large_requests_share_memory_budget() {
     let mut broker = Broker::start().await;
     let limits = KafkaLimits {
-        long_requests_bytes_max: 4 * 1024 * 1024,
+        large_requests_bytes_max: 4 * 1024 * 1024,
         ..KafkaLimits::default()
     };
     let edge = Edge::start(&[open_api("orders", broker.address)], None, limits);
     let long = produce(9, 1, 1, 5_000_000);
-    // One that does not go on holds the room; short ones pass all the same.
+    // A stalled large request holds the budget; small ones still pass.
     let mut slow = Wire::connect(edge.port_of("orders")).await;
     slow.send(&heartbeat(1)).await;
     let mut slow_upstream = broker.accept().await;
@@ -266,10 +275,12 @@ async fn long_requests_wait_for_each_other() {
 }
 
 #[tokio::test]
-async fn clients_are_told_addresses_of_the_edge_and_reach_brokers_there() {
+async fn advertises_edge_addresses_for_brokers() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    client.send(&asked(ApiKey::METADATA, 9, 1, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::METADATA, 9, 1, |_| {}))
+        .await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
     let body = metadata(9, broker.address);
@@ -278,9 +289,9 @@ async fn clients_are_told_addresses_of_the_edge_and_reach_brokers_there() {
         .await;
     let frame = client.receive().await.unwrap();
     let body = response_body(&frame, ApiKey::METADATA, 9).unwrap();
-    let told = body.structs("Brokers").next().unwrap().clone();
-    assert_eq!(told.text("Host"), Some("127.0.0.1"));
-    let port = u16::try_from(told.int("Port").unwrap()).unwrap();
+    let advertised = body.structs("Brokers").next().unwrap().clone();
+    assert_eq!(advertised.text("Host"), Some("127.0.0.1"));
+    let port = u16::try_from(advertised.int("Port").unwrap()).unwrap();
     assert_ne!(port, broker.address.port());
     let mut client = Wire::connect(([127, 0, 0, 1], port).into()).await;
     client.send(&heartbeat(5)).await;
@@ -288,7 +299,7 @@ async fn clients_are_told_addresses_of_the_edge_and_reach_brokers_there() {
 }
 
 #[tokio::test]
-async fn what_is_no_kafka_is_named_and_cut_off() {
+async fn identifies_and_closes_other_protocols() {
     let (_broker, edge) = started().await;
     let cases: [(&[u8], &str); 4] = [
         (b"GET / HTTP/1.1\r\n\r\n", "no_kafka"),
@@ -299,26 +310,27 @@ async fn what_is_no_kafka_is_named_and_cut_off() {
             "unreadable_request",
         ),
     ];
-    for (bytes, ending) in cases {
+    for (bytes, close_reason) in cases {
         let mut client = Wire::connect(edge.port_of("orders")).await;
         tokio::io::AsyncWriteExt::write_all(&mut client.0, bytes)
             .await
             .unwrap();
-        assert_eq!(client.receive().await, None, "{ending}");
+        assert_eq!(client.receive().await, None, "{close_reason}");
     }
-    for (ending, count) in [
+    for (close_reason, count) in [
         ("no_kafka", 2),
         ("frame_length", 1),
         ("unreadable_request", 1),
     ] {
-        let line =
-            format!(r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{ending}"}} {count}"#);
+        let line = format!(
+            r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{close_reason}"}} {count}"#
+        );
         until(|| has(&edge, &line)).await;
     }
 }
 
 #[tokio::test]
-async fn an_undeployed_api_answers_what_is_in_flight_first() {
+async fn undeploy_finishes_in_flight_requests() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
@@ -327,7 +339,9 @@ async fn an_undeployed_api_answers_what_is_in_flight_first() {
     edge.deploy(&[]);
     let text = r#"tidegate_edge_kafka_connections{api="orders"} 1"#;
     has(&edge, text).unwrap();
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 1)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 1))
+        .await;
     assert!(client.receive().await.is_some());
     assert_eq!(client.receive().await, None);
     drop(client);
@@ -341,20 +355,24 @@ async fn an_undeployed_api_answers_what_is_in_flight_first() {
 }
 
 #[tokio::test]
-async fn only_rules_that_changed_end_connections() {
+async fn only_changed_rules_close_connections() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 1)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 1))
+        .await;
     client.receive().await.unwrap();
     let mut definition = open_api("orders", broker.address);
     definition["name"] = json!("Orders of the shop");
     edge.deploy(&[definition.clone()]);
     client.send(&heartbeat(2)).await;
     upstream.receive().await.unwrap();
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 2)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 2))
+        .await;
     client.receive().await.unwrap();
     definition["properties"] = json!([{"key": "a", "value": "b"}]);
     edge.deploy(&[definition]);
@@ -362,7 +380,7 @@ async fn only_rules_that_changed_end_connections() {
 }
 
 #[tokio::test]
-async fn a_broker_that_leaves_or_lies_ends_the_connection() {
+async fn broker_close_or_protocol_error_closes_connection() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
@@ -375,7 +393,9 @@ async fn a_broker_that_leaves_or_lies_ends_the_connection() {
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 2)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 2))
+        .await;
     assert_eq!(client.receive().await, None);
     drop(client);
     let mut client = Wire::connect(edge.port_of("orders")).await;
@@ -394,8 +414,8 @@ async fn a_broker_that_leaves_or_lies_ends_the_connection() {
 }
 
 #[tokio::test]
-async fn a_cluster_that_is_away_at_the_start_is_found_when_it_comes() {
-    // Nobody listens there yet, and nobody else can.
+async fn discovers_cluster_that_starts_late() {
+    // The port is reserved, but not listening yet.
     let place = TcpSocket::new_v4().unwrap();
     place.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let api = open_api("orders", place.local_addr().unwrap());
@@ -406,10 +426,10 @@ async fn a_cluster_that_is_away_at_the_start_is_found_when_it_comes() {
     let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_unreachable"} 1"#;
     until(|| has(&edge, line)).await;
 
-    // Most libraries ask for versions first. They wait for a cluster that is about to come.
+    // Most libraries send `ApiVersions` first. They wait for a cluster that is about to start.
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client
-        .send(&asked(ApiKey::API_VERSIONS, 0, 2, |_| {}))
+        .send(&request_frame(ApiKey::API_VERSIONS, 0, 2, |_| {}))
         .await;
     let mut broker = Broker::on(place.listen(16).unwrap());
     assert!(client.receive().await.is_some());
@@ -418,7 +438,7 @@ async fn a_cluster_that_is_away_at_the_start_is_found_when_it_comes() {
 }
 
 #[tokio::test]
-async fn a_silent_client_is_cut_off_before_and_after_it_is_known() {
+async fn silent_client_times_out_before_and_after_authentication() {
     let broker = Broker::start().await;
     let limits = |authentication_ms, idle_ms| KafkaLimits {
         authentication_timeout: Duration::from_millis(authentication_ms),
@@ -449,7 +469,9 @@ async fn a_stop_lets_requests_in_flight_finish() {
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
     let draining = tokio::task::spawn_blocking(move || edge.edge.drain());
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 1)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 1))
+        .await;
     assert!(client.receive().await.is_some());
     assert_eq!(client.receive().await, None);
     drop(client);

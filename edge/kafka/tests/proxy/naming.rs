@@ -1,4 +1,4 @@
-//! Clients with TLS, who ask for a name.
+//! TLS clients, routed by SNI.
 
 use std::{
     sync::Arc,
@@ -8,9 +8,9 @@ use std::{
 use rustls::{ClientConfig, RootCertStore, ServerConfig, crypto::CryptoProvider};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use serde_json::json;
-use tidegate_edge_kafka::{Front, KafkaLimits};
+use tidegate_edge_kafka::{AdvertisedListeners, KafkaLimits};
 use tidegate_kafka_codec::{ApiKey, RequestHead, response, response_body};
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
@@ -18,11 +18,11 @@ use tokio::{
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
 use crate::{
-    asked,
     broker::{Broker, metadata},
     edge::{Edge, open_api, rejections},
     heartbeat,
     login::{api, next_request},
+    request_frame,
     streaming::fetched,
 };
 
@@ -80,7 +80,7 @@ async fn one_port_serves_many_apis_and_their_brokers_by_name() {
         ("broker-7-Stock.kafka.local", &mut stock),
     ] {
         let mut client = connect(&edge, &certificate, name).await.unwrap();
-        let request = asked(ApiKey::METADATA, 9, 1, |_| {});
+        let request = request_frame(ApiKey::METADATA, 9, 1, |_| {});
         client
             .write_u32(request.len().try_into().unwrap())
             .await
@@ -96,11 +96,11 @@ async fn one_port_serves_many_apis_and_their_brokers_by_name() {
         let mut frame = vec![0; length.try_into().unwrap()];
         client.read_exact(&mut frame).await.unwrap();
         let body = response_body(&frame.into(), ApiKey::METADATA, 9).unwrap();
-        let told = body.structs("Brokers").next().unwrap();
+        let advertised = body.structs("Brokers").next().unwrap();
         let host = name.to_lowercase().replace("broker-7-", "");
-        assert_eq!(told.text("Host"), Some(&*format!("broker-7-{host}")));
+        assert_eq!(advertised.text("Host"), Some(&*format!("broker-7-{host}")));
         assert_eq!(
-            told.int("Port"),
+            advertised.int("Port"),
             Some(edge.edge.address().unwrap().port().into())
         );
     }
@@ -110,9 +110,9 @@ async fn one_port_serves_many_apis_and_their_brokers_by_name() {
     assert!(error.to_string().contains("UnrecognisedName"), "{error}");
 }
 
-/// An edge that has just started knows no brokers where only clients may ask for them.
+/// With delegated logins, a newly started edge knows no brokers.
 #[tokio::test]
-async fn a_client_finds_a_broker_that_nobody_has_heard_of() {
+async fn client_reaches_unknown_broker() {
     let (mut seed, mut seventh) = (Broker::start().await, Broker::start().await);
     let (certificate, server) = wildcard();
     let mechanism = json!({"type": "PLAIN", "username": "{#client.id}", "password": "hush"});
@@ -150,23 +150,24 @@ async fn a_client_with_tls_reads_before_the_end_has_arrived() {
     let definition = open_api(name, broker.address);
     let edge = Edge::start(&[definition], Some(server), KafkaLimits::default());
     let mut client = connect(&edge, &certificate, name).await.unwrap();
-    let request = asked(ApiKey::FETCH, 17, 1, |_| {});
+    let request = request_frame(ApiKey::FETCH, 17, 1, |_| {});
     let length = request.len().try_into().unwrap();
     client.write_u32(length).await.unwrap();
     client.write_all(&request).await.unwrap();
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
     let long = fetched(1, &[1_000_000, 500_000]);
-    let mut heard = vec![0; long.len()];
-    let (beginning, rest) = heard.split_at_mut(400_000);
-    for (said, part) in [(&long[..500_000], beginning), (&long[500_000..], rest)] {
-        let passing = async { tokio::join!(upstream.0.write_all(said), client.read_exact(part)) };
-        let passed = tokio::time::timeout(PATIENCE, passing).await;
+    let mut received = vec![0; long.len()];
+    let (beginning, rest) = received.split_at_mut(400_000);
+    for (sent_bytes, part) in [(&long[..500_000], beginning), (&long[500_000..], rest)] {
+        let passing =
+            async { tokio::join!(upstream.0.write_all(sent_bytes), client.read_exact(part)) };
+        let passed = tokio::time::timeout(TEST_TIMEOUT, passing).await;
         let (sent, read) = passed.expect("bytes in time");
         sent.unwrap();
         read.unwrap();
     }
-    assert!(heard == long);
+    assert!(received == long);
 }
 
 #[tokio::test]
@@ -177,11 +178,11 @@ async fn names_and_ports_belong_to_one_api() {
         definition["listeners"][0]["port"] = port.into();
         definition
     };
-    let front = Front {
+    let front = AdvertisedListeners {
         plain: Some(([127, 0, 0, 1], 9092).into()),
-        ..Front::default()
+        ..AdvertisedListeners::default()
     };
-    let refused = |definitions: &[_]| rejections(definitions, &front);
+    let rejections_of = |definitions: &[_]| rejections(definitions, &front);
     let apis = [
         port("a", 9100),
         port("broker-1-a", 9200),
@@ -189,14 +190,14 @@ async fn names_and_ports_belong_to_one_api() {
         port("c", 9300),
     ];
     assert_eq!(
-        refused(&apis),
+        rejections_of(&apis),
         [
             "broker-1-a path-conflict listeners[0].host",
             "b path-conflict listeners[0].port",
         ]
     );
     let apis = [port("broker-1-a", 9100), port("a", 9200)];
-    assert_eq!(refused(&apis), ["a path-conflict listeners[0].host"]);
+    assert_eq!(rejections_of(&apis), ["a path-conflict listeners[0].host"]);
 }
 
 #[test]
@@ -209,9 +210,9 @@ fn thousands_of_apis_are_activated_in_a_moment() {
             definition
         })
         .collect();
-    let front = Front {
+    let front = AdvertisedListeners {
         plain: Some(([127, 0, 0, 1], 9092).into()),
-        ..Front::default()
+        ..AdvertisedListeners::default()
     };
     let begun = Instant::now();
     assert_eq!(rejections(&definitions, &front), Vec::<String>::new());

@@ -12,7 +12,7 @@ use crate::{
 
 fn start() -> Edge {
     Edge::start_as(&[], None, |parts| {
-        parts.front.plain = Some((own_address(), 19092).into())
+        parts.advertised.plain = Some((own_address(), 19092).into())
     })
 }
 

@@ -9,10 +9,9 @@ use tidegate_kafka_codec::{ApiKey, RequestHead, response_body};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    answer, asked,
     broker::{Broker, Wire},
     edge::{Edge, open_api},
-    produce,
+    produce, request_frame, response_frame,
     streaming::fetched,
 };
 
@@ -45,7 +44,7 @@ async fn check(phase: &str, limit: usize, request: &Bytes, response: &[u8]) {
 
 #[tokio::test]
 async fn a_consumer_that_reconnects_waits_for_its_debt() {
-    let fetch = asked(ApiKey::FETCH, 17, 1, |_| {});
+    let fetch = request_frame(ApiKey::FETCH, 17, 1, |_| {});
     let (buffered, streamed) = (fetched(1, &[2500]), fetched(1, &[2_500_000]));
     tokio::join!(
         check("subscribe", 1000, &fetch, &buffered),
@@ -55,6 +54,6 @@ async fn a_consumer_that_reconnects_waits_for_its_debt() {
 
 #[tokio::test]
 async fn a_producer_that_reconnects_waits_for_its_debt() {
-    let response = answer(ApiKey::PRODUCE, 9, 1).pieces().concat();
+    let response = response_frame(ApiKey::PRODUCE, 9, 1).pieces().concat();
     check("publish", 1000, &produce(9, 1, 1, 3500), &response).await;
 }

@@ -6,23 +6,22 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{
     ApiKey, Direction, RequestHead, Struct, Value, layout, response, response_body,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::{
-    answer, asked,
     broker::{Broker, Wire, element},
     edge::{Edge, open_api},
     has, heartbeat,
     limits::framed,
-    started, until,
+    request_frame, response_frame, started, until,
 };
 
-/// What consumers of today speak.
+/// The `Fetch` version of current consumers.
 const VERSION: i16 = 17;
 
 fn fetch(correlation: i32) -> Bytes {
-    asked(ApiKey::FETCH, VERSION, correlation, |_| {})
+    request_frame(ApiKey::FETCH, VERSION, correlation, |_| {})
 }
 
 /// A response with its length before it, and so many bytes of records in each partition.
@@ -36,7 +35,7 @@ pub(crate) fn fetched(correlation: i32, records: &[usize]) -> Vec<u8> {
     response.pieces().concat()
 }
 
-/// What a broker says of the only topic.
+/// A fetch response body with one topic.
 fn topic(version: i16, name: &str, records: &[usize]) -> Struct {
     let mut body = Struct::blank(layout(Direction::Response, ApiKey::FETCH, version).unwrap());
     let mut topic = element(&body, "Responses");
@@ -53,24 +52,24 @@ fn topic(version: i16, name: &str, records: &[usize]) -> Struct {
     body
 }
 
-/// Has the broker say something, of which the client reads so much meanwhile.
-async fn pass(upstream: &mut Wire, said: &[u8], client: &mut Wire, count: usize) -> Vec<u8> {
-    let (sent, heard) = tokio::join!(upstream.0.write_all(said), next(client, count));
+/// Sends bytes from the broker while the client reads `count` bytes.
+async fn pass(upstream: &mut Wire, payload: &[u8], client: &mut Wire, count: usize) -> Vec<u8> {
+    let (sent, received) = tokio::join!(upstream.0.write_all(payload), next(client, count));
     sent.unwrap();
-    heard
+    received
 }
 
 /// The next bytes of a connection.
 async fn next(wire: &mut Wire, count: usize) -> Vec<u8> {
     let mut bytes = vec![0; count];
     let reading = wire.0.read_exact(&mut bytes);
-    let read = tokio::time::timeout(PATIENCE, reading).await;
+    let read = tokio::time::timeout(TEST_TIMEOUT, reading).await;
     read.expect("bytes in time").unwrap();
     bytes
 }
 
 #[tokio::test]
-async fn a_client_reads_before_the_end_has_arrived_and_all_goes_on_behind_it() {
+async fn streams_response_and_continues() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
@@ -88,13 +87,15 @@ async fn a_client_reads_before_the_end_has_arrived_and_all_goes_on_behind_it() {
     let expected = last.clone();
     let sending = tokio::spawn(async move {
         upstream.0.write_all(&rest).await.unwrap();
-        upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 2)).await;
+        upstream
+            .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 2))
+            .await;
         upstream.0.write_all(&last).await.unwrap();
         upstream
     });
     assert!(next(&mut client, first.len() - 500_000).await == first[500_000..]);
     let second = client.receive().await.unwrap();
-    assert_eq!(second, answer(ApiKey::HEARTBEAT, 4, 2).content());
+    assert_eq!(second, response_frame(ApiKey::HEARTBEAT, 4, 2).content());
     assert!(next(&mut client, expected.len()).await == expected);
     sending.await.unwrap();
     let line = r#"tidegate_edge_kafka_requests_total{api="orders",request="Fetch"} 2"#;
@@ -117,13 +118,15 @@ async fn a_client_reads_the_first_partitions_before_the_last_ones_have_arrived()
     assert!(beginning == first);
     let rest = pass(&mut upstream, &long[500_000..], &mut client, last.len()).await;
     assert!(rest == last);
-    upstream.send_frame(answer(ApiKey::HEARTBEAT, 4, 2)).await;
+    upstream
+        .send_frame(response_frame(ApiKey::HEARTBEAT, 4, 2))
+        .await;
     let second = client.receive().await.unwrap();
-    assert_eq!(second, answer(ApiKey::HEARTBEAT, 4, 2).content());
+    assert_eq!(second, response_frame(ApiKey::HEARTBEAT, 4, 2).content());
 }
 
 #[tokio::test]
-async fn a_topic_with_another_name_keeps_no_client_waiting() {
+async fn streams_renamed_topic() {
     const VERSION: i16 = 11;
     let mut broker = Broker::start().await;
     let mut definition = open_api("orders", broker.address);
@@ -132,22 +135,24 @@ async fn a_topic_with_another_name_keeps_no_client_waiting() {
         json!([{"interact": [{"policy": "kafka-topic-mapping", "configuration": names}]}]);
     let edge = Edge::start(&[definition], None, KafkaLimits::default());
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    client.send(&asked(ApiKey::FETCH, VERSION, 1, |_| {})).await;
+    client
+        .send(&request_frame(ApiKey::FETCH, VERSION, 1, |_| {}))
+        .await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
-    let [said, heard] = ["orders-of-the-shop", "orders"].map(|name| {
+    let [payload, received] = ["orders-of-the-shop", "orders"].map(|name| {
         let body = topic(VERSION, name, &[300_000, 300_000]);
         response(ApiKey::FETCH, VERSION, 1, &body).pieces().concat()
     });
-    let (first, last) = heard.split_at(400_000);
-    let beginning = pass(&mut upstream, &said[..500_000], &mut client, first.len()).await;
+    let (first, last) = received.split_at(400_000);
+    let beginning = pass(&mut upstream, &payload[..500_000], &mut client, first.len()).await;
     assert!(beginning == first);
-    let rest = pass(&mut upstream, &said[500_000..], &mut client, last.len()).await;
+    let rest = pass(&mut upstream, &payload[500_000..], &mut client, last.len()).await;
     assert!(rest == last);
 }
 
 #[tokio::test]
-async fn who_says_nothing_more_gets_all_of_its_response() {
+async fn half_closed_client_gets_full_response() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
@@ -166,7 +171,7 @@ async fn who_says_nothing_more_gets_all_of_its_response() {
 }
 
 #[tokio::test]
-async fn a_broker_that_leaves_within_a_response_ends_the_connection() {
+async fn broker_close_mid_response_closes_connection() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
@@ -184,7 +189,7 @@ async fn a_broker_that_leaves_within_a_response_ends_the_connection() {
 
 /// The first partitions are too short to be sent one by one.
 #[tokio::test]
-async fn a_client_hears_nothing_of_a_response_that_breaks_off_at_once() {
+async fn early_truncated_response_is_not_forwarded() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
@@ -198,7 +203,7 @@ async fn a_client_hears_nothing_of_a_response_that_breaks_off_at_once() {
 
 /// A connection that is closed with something unread is reset, and loses what has not arrived.
 #[tokio::test]
-async fn a_response_arrives_although_the_connection_ends_with_requests_unread() {
+async fn response_survives_close_with_unread_requests() {
     let (mut broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
@@ -220,7 +225,7 @@ async fn a_response_arrives_although_the_connection_ends_with_requests_unread() 
 }
 
 #[tokio::test]
-async fn who_reads_too_much_is_told_so_in_a_long_response_too() {
+async fn streamed_response_carries_throttle_time() {
     let mut broker = Broker::start().await;
     let mut definition = open_api("orders", broker.address);
     definition["flows"] = json!([{"name": "limits", "subscribe": [{

@@ -1,40 +1,40 @@
-//! What clients are told that they may ask.
+//! API versions advertised to clients.
 
 use serde_json::json;
 use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{ApiKey, response_body};
 
 use crate::{
-    asked,
     broker::{Broker, Wire},
     edge::{Edge, open_api},
-    started,
+    request_frame, started,
 };
 
 /// Versions of requests, the first and the last.
 pub(crate) type Range = Option<(i64, i64)>;
 
-/// What a client is told when it asks for the versions of these requests.
-pub(crate) async fn told(client: &mut Wire, keys: &[ApiKey]) -> Vec<Range> {
+/// Returns the advertised version ranges of these requests.
+pub(crate) async fn advertised(client: &mut Wire, keys: &[ApiKey]) -> Vec<Range> {
     client
-        .send(&asked(ApiKey::API_VERSIONS, 0, 10, |_| {}))
+        .send(&request_frame(ApiKey::API_VERSIONS, 0, 10, |_| {}))
         .await;
     let frame = client.receive().await.unwrap();
     let body = response_body(&frame, ApiKey::API_VERSIONS, 0).unwrap();
     let range = |key: &ApiKey| {
-        let mut told = body.structs("ApiKeys");
-        let found = told.find(|one| one.int("ApiKey") == Some(key.0.into()))?;
+        let mut advertised = body.structs("ApiKeys");
+        let found = advertised.find(|one| one.int("ApiKey") == Some(key.0.into()))?;
         Some((found.int("MinVersion")?, found.int("MaxVersion")?))
     };
     keys.iter().map(range).collect()
 }
 
 #[tokio::test]
-async fn versions_are_told_as_old_and_new_clients_read_them() {
+async fn advertises_versions_to_old_and_new_clients() {
     let (_broker, edge) = started().await;
     let mut client = Wire::connect(edge.port_of("orders")).await;
-    // A version of the future: nothing behind the head can be read, and the answer is in the oldest layout.
-    let mut future = asked(ApiKey::API_VERSIONS, 0, 9, |_| {}).to_vec();
+    // A future version: nothing after the header can be parsed, and the response uses the oldest
+    // layout.
+    let mut future = request_frame(ApiKey::API_VERSIONS, 0, 9, |_| {}).to_vec();
     future[3] = 99;
     future.extend([1, 2, 3]);
     client.send(&future).await;
@@ -49,14 +49,14 @@ async fn versions_are_told_as_old_and_new_clients_read_them() {
         ApiKey::CREATE_DELEGATION_TOKEN,
         ApiKey::SASL_HANDSHAKE,
     ];
-    // Old clients compress only if producing begins at 0.
+    // Old clients compress only if the `Produce` range starts at 0.
     let expected = [Some((0, 13)), Some((0, 3)), None, Some((0, 1))];
-    assert_eq!(told(&mut client, &keys).await, expected);
+    assert_eq!(advertised(&mut client, &keys).await, expected);
 }
 
 /// Most libraries ask once, before anything else.
 #[tokio::test]
-async fn clients_without_a_login_are_told_at_once_what_steps_leave_them() {
+async fn anonymous_clients_get_policy_filtered_versions() {
     let broker = Broker::start().await;
     let mut guarded = open_api("guarded", broker.address);
     let tenancy = json!({"tenant": "{#client.id}"});
@@ -78,7 +78,7 @@ async fn clients_without_a_login_are_told_at_once_what_steps_leave_them() {
     let mut ranges = Vec::new();
     for api in ["open", "guarded"] {
         let mut client = Wire::connect(edge.port_of(api)).await;
-        ranges.push(told(&mut client, &keys).await);
+        ranges.push(advertised(&mut client, &keys).await);
     }
     let [open, guarded] = &ranges[..] else {
         unreachable!("there are two");

@@ -7,7 +7,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{BRIGHT, PATIENCE, Rig, api, ask, say, target, upstream};
+use crate::{BRIGHT, Rig, TEST_TIMEOUT, api, round_trip, send_and_read, target, upstream};
 
 const VERSION_1: &[u8] = b"PROXY TCP6 2001:db8::7 2001:db8::1 56324 5432\r\n";
 
@@ -31,17 +31,17 @@ async fn clients_behind_a_load_balancer_have_their_own_addresses() {
     for header in [VERSION_1, VERSION_2] {
         let mut stream = TcpStream::connect(rig.address).await.unwrap();
         stream.write_all(header).await.unwrap();
-        let client = rig.shake(stream, BRIGHT).await.unwrap();
-        assert_eq!(say(client, "hello").await, "one: hello");
+        let client = rig.handshake(stream, BRIGHT).await.unwrap();
+        assert_eq!(send_and_read(client, "hello").await, "one: hello");
     }
     let mut silent = TcpStream::connect(rig.address).await.unwrap();
     let hello = b"\x16\x03\x01\0\xc8\x01\0\0\xc4\x03\x03\0";
     silent.write_all(hello).await.unwrap();
-    let mut answer = Vec::new();
+    let mut response = Vec::new();
     // Closing a socket with unread bytes resets the connection.
-    let read = timeout(PATIENCE, silent.read_to_end(&mut answer)).await;
+    let read = timeout(TEST_TIMEOUT, silent.read_to_end(&mut response)).await;
     assert!(read.is_ok(), "the edge closes the connection");
-    assert_eq!(answer, b"");
+    assert_eq!(response, b"");
     rig.wait_until_closed().await;
     let (client, server) = (json!("2001:db8::7"), json!("2001:db8::1"));
     assert_eq!(ends(&rig.records()), [[&client, &server]; 2]);
@@ -52,7 +52,7 @@ async fn connections_from_elsewhere_need_no_header() {
     let one = upstream("one", None).await;
     let definition = api("one", &[BRIGHT], &target(one), &json!({}));
     let rig = Rig::behind(Some("192.0.2.0/24"), vec![definition]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
     rig.wait_until_closed().await;
     let own = json!("127.0.0.1");
     assert_eq!(ends(&rig.records()), [[&own, &own]]);

@@ -1,4 +1,4 @@
-//! Endpoints that a catalog knows, here a stand-in for Consul's blocking queries.
+//! Endpoints discovered from a catalog, here a fake of Consul's blocking queries.
 
 use std::{net::SocketAddr, time::Instant};
 
@@ -13,12 +13,14 @@ use tokio::{
     sync::watch,
 };
 
-use crate::{BRIGHT, PATIENCE, Rig, api, ask, health::every_second, nobody, upstream};
+use crate::{
+    BRIGHT, Rig, TEST_TIMEOUT, api, health::every_second, round_trip, unused_address, upstream,
+};
 
 /// Instances by id.
 type Instances = Vec<(&'static str, SocketAddr)>;
 
-/// Answers `/v1/health/service/…` at once the first time, and then when something has changed.
+/// Serves `/v1/health/service/…`: immediately the first time, and then on each change.
 async fn catalog(mut instances: watch::Receiver<Instances>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -50,12 +52,12 @@ async fn catalog(mut instances: watch::Receiver<Instances>) -> String {
                     "Weights": {"Passing": 1, "Warning": 1}, "Meta": {}, "Tags": []}})
             });
             let body = entries.collect::<Value>().to_string();
-            let answer = format!(
+            let response = format!(
                 "HTTP/1.1 200 OK\r\nX-Consul-Index: {index}\r\nConnection: close\r\n\
                  Content-Length: {}\r\n\r\n{body}",
                 body.len()
             );
-            let _ = stream.write_all(answer.as_bytes()).await;
+            let _ = stream.write_all(response.as_bytes()).await;
         }
     });
     url
@@ -78,9 +80,9 @@ fn discovered(url: &str) -> Value {
 }
 
 pub(crate) async fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let begun = Instant::now();
+    let started = Instant::now();
     while !holds() {
-        assert!(begun.elapsed() < PATIENCE, "{what}");
+        assert!(started.elapsed() < TEST_TIMEOUT, "{what}");
         tokio::time::sleep(std::time::Duration::from_millis(10)).await;
     }
 }
@@ -96,16 +98,16 @@ async fn endpoints_of_a_catalog_come_and_go_while_connections_are_made() {
         let instances = groups[0].instances.iter();
         instances.map(|instance| instance.name.clone()).collect()
     };
-    wait_until("the first answer", || names() == ["db-1"]).await;
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
+    wait_until("the first discovery result", || names() == ["db-1"]).await;
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
     register.send(vec![("db-2", two)]).unwrap();
-    wait_until("the next answer", || names() == ["db-2"]).await;
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "two: hello");
-    // A new version of the API goes on with what is known.
+    wait_until("the next discovery result", || names() == ["db-2"]).await;
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "two: hello");
+    // A new version of the API keeps the discovered endpoints.
     let mut renamed = discovered(&url);
     renamed["name"] = json!("renamed");
     rig.swap(vec![renamed]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "two: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "two: hello");
     let group = &report(&*rig.live)[0];
     assert_eq!(
         (group.api.as_str(), group.group.as_str()),
@@ -116,7 +118,7 @@ async fn endpoints_of_a_catalog_come_and_go_while_connections_are_made() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn endpoints_of_a_catalog_are_checked() {
-    let (_place, address) = nobody();
+    let (_place, address) = unused_address();
     let (_register, instances) = watch::channel(vec![("db-1", address)]);
     let mut definition = discovered(&catalog(instances).await);
     definition["endpointGroups"][0]["services"]["healthCheck"] = every_second();

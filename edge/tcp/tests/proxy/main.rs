@@ -22,16 +22,16 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeFacts, ServerIds},
-    watch::Watch,
+    compile::{NodeInfo, ServerIds},
+    watch::EndpointWatcher,
 };
 use tidegate_edge_tcp::{
-    Routes, TcpEdge, TcpLimits, TcpListen, TcpLive, TcpMetrics, TcpParts, compile,
+    LiveTcpConfig, Routes, TcpEdge, TcpLimits, TcpListenerConfig, TcpMetrics, TcpParts, compile,
 };
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, Epoch, Revision, Secret, SharedObjects, TagSelector,
 };
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpSocket, TcpStream},
@@ -113,7 +113,7 @@ fn compiled_objects(apis: Vec<Arc<ApiObject>>, previous: &Routes) -> (Routes, Ve
         shared: SharedObjects::default(),
         api_key_pepper: Secret::new(Vec::new()),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge-1".to_owned(),
         tags: TagSelector::parse::<&str>(&[]).unwrap(),
         tenant: None,
@@ -123,11 +123,11 @@ fn compiled_objects(apis: Vec<Arc<ApiObject>>, previous: &Routes) -> (Routes, Ve
         servers: ServerIds::default(),
         keys: Default::default(),
     };
-    let (routes, refused) = compile(&snapshot, previous, &node);
-    let refused = refused
+    let (routes, rejected) = compile(&snapshot, previous, &node);
+    let rejected = rejected
         .into_iter()
-        .map(|refused| format!("{} {}", refused.path, refused.message));
-    (routes, refused.collect())
+        .map(|rejected| format!("{} {}", rejected.path, rejected.message));
+    (routes, rejected.collect())
 }
 
 struct Rig {
@@ -136,11 +136,11 @@ struct Rig {
     address: SocketAddr,
     /// The server `internal`.
     internal: SocketAddr,
-    live: Arc<TcpLive>,
+    live: Arc<LiveTcpConfig>,
     metrics: TcpMetrics,
     certificate: CertificateDer<'static>,
     log: Option<(tempfile::TempDir, AccessLogWriter)>,
-    _watch: Watch,
+    _watch: EndpointWatcher,
 }
 
 impl Rig {
@@ -155,12 +155,12 @@ impl Rig {
             server,
             ..
         } = identity(&[BRIGHT, DARK, "other.test"]);
-        let (metrics, live) = (TcpMetrics::new(), Arc::new(TcpLive::new()));
+        let (metrics, live) = (TcpMetrics::new(), Arc::new(LiveTcpConfig::new()));
         let tls = Arc::new(ArcSwap::from_pointee(server));
         let directory = tempfile::tempdir().unwrap();
         let target = AccessLogTarget::File(directory.path().join("access.log"));
         let (log, writer) = AccessLog::start(target).unwrap();
-        let listeners = ["tcp", "internal"].map(|id| TcpListen {
+        let listeners = ["tcp", "internal"].map(|id| TcpListenerConfig {
             id: id.to_owned(),
             address: "127.0.0.1:0".parse().unwrap(),
             tls: Arc::clone(&tls),
@@ -173,9 +173,9 @@ impl Rig {
             access_log: Some(log),
             edge_id: "edge-1".to_owned(),
             limits: TcpLimits {
-                // What is refused is closed sooner.
-                handshake_timeout: 2 * PATIENCE,
-                drain_timeout: PATIENCE,
+                // Rejected connections are closed sooner.
+                handshake_timeout: 2 * TEST_TIMEOUT,
+                drain_timeout: TEST_TIMEOUT,
                 retire_grace: Duration::from_millis(100),
                 ..TcpLimits::default()
             },
@@ -186,7 +186,7 @@ impl Rig {
             address: edge.addresses()[0].1,
             internal: edge.addresses()[1].1,
             edge: Some(edge),
-            _watch: Watch::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
+            _watch: EndpointWatcher::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
             live,
             metrics,
             certificate,
@@ -198,8 +198,8 @@ impl Rig {
 
     /// Makes another configuration active.
     fn swap(&self, definitions: Vec<Value>) {
-        let (routes, refused) = compiled(definitions, &self.live.load());
-        assert_eq!(refused, Vec::<String>::new());
+        let (routes, rejected) = compiled(definitions, &self.live.load());
+        assert_eq!(rejected, Vec::<String>::new());
         self.live.store(Arc::new(routes));
     }
 
@@ -222,10 +222,11 @@ impl Rig {
         address: SocketAddr,
         name: &'static str,
     ) -> std::io::Result<TlsStream<TcpStream>> {
-        self.shake(TcpStream::connect(address).await?, name).await
+        self.handshake(TcpStream::connect(address).await?, name)
+            .await
     }
 
-    async fn shake(
+    async fn handshake(
         &self,
         stream: TcpStream,
         name: &'static str,
@@ -245,7 +246,7 @@ impl Rig {
 
     /// Waits until nothing is open: a connection that stays is a leak.
     async fn wait_until_closed(&self) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         while self.metrics.open() > 0 {
             assert!(
                 Instant::now() < deadline,
@@ -265,7 +266,7 @@ impl Drop for Rig {
     }
 }
 
-/// Reads to the end of a connection, then answers with its name and what it read.
+/// Reads a connection to its end, then responds with its name and what it read.
 async fn upstream(name: &'static str, tls: Option<ServerConfig>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -277,10 +278,10 @@ async fn upstream(name: &'static str, tls: Option<ServerConfig>) -> SocketAddr {
                 match acceptor {
                     Some(acceptor) => {
                         if let Ok(stream) = acceptor.accept(stream).await {
-                            answer(name, stream).await;
+                            respond(name, stream).await;
                         }
                     }
-                    None => answer(name, stream).await,
+                    None => respond(name, stream).await,
                 }
             });
         }
@@ -288,32 +289,35 @@ async fn upstream(name: &'static str, tls: Option<ServerConfig>) -> SocketAddr {
     address
 }
 
-async fn answer(name: &str, mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin) {
-    let mut asked = String::new();
-    if stream.read_to_string(&mut asked).await.is_ok() {
+async fn respond(
+    name: &str,
+    mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin,
+) {
+    let mut requested = String::new();
+    if stream.read_to_string(&mut requested).await.is_ok() {
         let _ = stream
-            .write_all(format!("{name}: {asked}").as_bytes())
+            .write_all(format!("{name}: {requested}").as_bytes())
             .await;
         let _ = stream.shutdown().await;
     }
 }
 
-async fn ask(rig: &Rig, name: &'static str, text: &str) -> String {
-    say(rig.connect(name).await.unwrap(), text).await
+async fn round_trip(rig: &Rig, name: &'static str, text: &str) -> String {
+    send_and_read(rig.connect(name).await.unwrap(), text).await
 }
 
-/// Says something and reads what comes back.
-async fn say(mut client: TlsStream<TcpStream>, text: &str) -> String {
+/// Sends `text` and reads the reply.
+async fn send_and_read(mut client: TlsStream<TcpStream>, text: &str) -> String {
     client.write_all(text.as_bytes()).await.unwrap();
     client.shutdown().await.unwrap();
-    let mut answered = String::new();
-    let read = tokio::time::timeout(PATIENCE, client.read_to_string(&mut answered)).await;
+    let mut reply = String::new();
+    let read = tokio::time::timeout(TEST_TIMEOUT, client.read_to_string(&mut reply)).await;
     read.unwrap().unwrap();
-    answered
+    reply
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_name_a_client_asks_for_chooses_the_api() {
+async fn routes_by_sni() {
     let (one, two) = (upstream("one", None).await, upstream("two", None).await);
     let rig = Rig::start(vec![
         api(
@@ -324,30 +328,33 @@ async fn the_name_a_client_asks_for_chooses_the_api() {
         ),
         api("two", &["other.test"], &target(two), &json!({})),
     ]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
-    assert_eq!(ask(&rig, DARK, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, DARK, "hello").await, "one: hello");
     let long = "x".repeat(300_000);
-    assert_eq!(ask(&rig, "other.test", &long).await, format!("two: {long}"));
+    assert_eq!(
+        round_trip(&rig, "other.test", &long).await,
+        format!("two: {long}")
+    );
     rig.wait_until_closed().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_time_limit_of_0_is_none() {
+async fn zero_timeout_means_none() {
     let one = upstream("one", None).await;
     let limits = json!({"tcp": {"connectTimeout": 0, "idleTimeout": 0}});
     let rig = Rig::start(vec![api("one", &[BRIGHT], &target(one), &limits)]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_asks_for_no_known_name_gets_no_handshake() {
+async fn unknown_sni_gets_no_handshake() {
     let one = upstream("one", None).await;
     let rig = Rig::start(vec![api("one", &[BRIGHT], &target(one), &json!({}))]);
     assert!(rig.connect(DARK).await.is_err());
     let mut clear = TcpStream::connect(rig.address).await.unwrap();
     clear.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
     let mut received = Vec::new();
-    let read = tokio::time::timeout(PATIENCE, clear.read_to_end(&mut received)).await;
+    let read = tokio::time::timeout(TEST_TIMEOUT, clear.read_to_end(&mut received)).await;
     assert!(read.is_ok(), "the edge closes the connection");
     rig.wait_until_closed().await;
 }
@@ -363,10 +370,10 @@ async fn a_secured_endpoint_is_checked_and_spoken_to_in_tls() {
         api("trusting", &[BRIGHT], &target, &trusting),
         api("doubting", &[DARK], &target, &quick),
     ]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "secure: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "secure: hello");
     let mut client = rig.connect(DARK).await.unwrap();
     let mut received = Vec::new();
-    let read = tokio::time::timeout(PATIENCE, client.read_to_end(&mut received)).await;
+    let read = tokio::time::timeout(TEST_TIMEOUT, client.read_to_end(&mut received)).await;
     assert!(
         read.is_ok() && received.is_empty(),
         "an unknown certificate gets nothing"
@@ -376,20 +383,20 @@ async fn a_secured_endpoint_is_checked_and_spoken_to_in_tls() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_endpoint_that_comes_back_is_tried_again() {
-    let (place, address) = nobody();
+    let (socket, address) = unused_address();
     let patient = json!({"tcp": {"reconnectAttempts": 20, "reconnectInterval": 500}});
     let rig = Rig::start(vec![api("one", &[BRIGHT], &target(address), &patient)]);
     let mut client = rig.connect(BRIGHT).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
-    let listener = place.listen(16).unwrap();
-    let (mut stream, _) = tokio::time::timeout(PATIENCE, listener.accept())
+    let listener = socket.listen(16).unwrap();
+    let (mut stream, _) = tokio::time::timeout(TEST_TIMEOUT, listener.accept())
         .await
         .unwrap()
         .unwrap();
     client.write_all(b"late").await.unwrap();
-    let mut asked = [0; 4];
-    stream.read_exact(&mut asked).await.unwrap();
-    assert_eq!(&asked, b"late");
+    let mut requested = [0; 4];
+    stream.read_exact(&mut requested).await.unwrap();
+    assert_eq!(&requested, b"late");
     drop((client, stream));
     rig.wait_until_closed().await;
 }
@@ -403,7 +410,7 @@ async fn an_idle_connection_ends_at_its_limit_and_a_stop_waits_for_the_others() 
         api("calm", &[DARK], &target(one), &json!({})),
     ]);
     let mut client = rig.connect(BRIGHT).await.unwrap();
-    let read = tokio::time::timeout(PATIENCE, client.read_to_end(&mut Vec::new())).await;
+    let read = tokio::time::timeout(TEST_TIMEOUT, client.read_to_end(&mut Vec::new())).await;
     assert!(read.is_ok(), "idle connections end");
     let mut calm = rig.connect(DARK).await.unwrap();
     let edge = rig.edge.take().unwrap();
@@ -412,14 +419,14 @@ async fn an_idle_connection_ends_at_its_limit_and_a_stop_waits_for_the_others() 
     while rig.connect(DARK).await.is_ok() {}
     calm.write_all(b"last").await.unwrap();
     calm.shutdown().await.unwrap();
-    let mut answered = String::new();
-    calm.read_to_string(&mut answered).await.unwrap();
-    assert_eq!(answered, "one: last");
+    let mut reply = String::new();
+    calm.read_to_string(&mut reply).await.unwrap();
+    assert_eq!(reply, "one: last");
     assert!(drained.join().unwrap(), "in time");
 }
 
 #[test]
-fn what_cannot_be_used_is_refused_alone_with_its_place() {
+fn rejects_only_the_invalid_api_with_path() {
     let address = json!({"host": "127.0.0.1", "port": 1});
     let proxied = json!({"proxy": {"enabled": true, "useSystemProxy": true}});
     let mut stopped_plan = api("staging", &["staging.test"], &address, &json!({}));
@@ -437,7 +444,7 @@ fn what_cannot_be_used_is_refused_alone_with_its_place() {
         api("proxied", &["c.test"], &address, &proxied),
         stopped_plan,
     ];
-    let (routes, refused) = compiled(definitions, &Routes::default());
+    let (routes, rejected) = compiled(definitions, &Routes::default());
     assert_eq!(
         routes.find("tcp", "BRIGHT.side.force").unwrap().id.as_str(),
         "good"
@@ -445,11 +452,11 @@ fn what_cannot_be_used_is_refused_alone_with_its_place() {
     for name in ["a.test", "b.test", "c.test", "staging.test"] {
         assert!(routes.find("tcp", name).is_none(), "{name}");
     }
-    assert_eq!(refused.len(), 4, "{refused:?}");
-    assert!(refused[0].contains("belongs to API good"), "{refused:?}");
+    assert_eq!(rejected.len(), 4, "{rejected:?}");
+    assert!(rejected[0].contains("belongs to API good"), "{rejected:?}");
     assert!(
-        refused[2].starts_with("endpointGroups[0].endpoints[0].configuration.target.port"),
-        "{refused:?}"
+        rejected[2].starts_with("endpointGroups[0].endpoints[0].configuration.target.port"),
+        "{rejected:?}"
     );
 }
 
@@ -459,10 +466,10 @@ fn an_api_that_did_not_change_is_kept_and_gets_back_a_name_that_is_free_again() 
     let holder = object(api("a-holder", &[BRIGHT], &address, &json!({})));
     let waiting = object(api("waiting", &[BRIGHT, DARK], &address, &json!({})));
     let both = vec![holder, Arc::clone(&waiting)];
-    let (first, refused) = compiled_objects(both, &Routes::default());
-    assert_eq!(refused.len(), 1, "{refused:?}");
-    let (second, refused) = compiled_objects(vec![waiting], &first);
-    assert_eq!(refused, Vec::<String>::new());
+    let (first, rejected) = compiled_objects(both, &Routes::default());
+    assert_eq!(rejected.len(), 1, "{rejected:?}");
+    let (second, rejected) = compiled_objects(vec![waiting], &first);
+    assert_eq!(rejected, Vec::<String>::new());
     let kept = first.api("waiting").unwrap();
     for name in [BRIGHT, DARK] {
         let found = second.find("tcp", name).unwrap();
@@ -479,26 +486,26 @@ async fn a_name_belongs_to_an_api_on_its_servers_only() {
         api
     };
     let rig = Rig::start(vec![on("one", "tcp", one), on("two", "internal", two)]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
     let mut client = rig.connect_to(rig.internal, BRIGHT).await.unwrap();
     client.write_all(b"hello").await.unwrap();
     client.shutdown().await.unwrap();
-    let mut answered = String::new();
-    client.read_to_string(&mut answered).await.unwrap();
-    assert_eq!(answered, "two: hello");
+    let mut reply = String::new();
+    client.read_to_string(&mut reply).await.unwrap();
+    assert_eq!(reply, "two: hello");
 }
 
-/// An address where nobody listens, nor can anybody else while its place is held.
-fn nobody() -> (TcpSocket, SocketAddr) {
-    let place = TcpSocket::new_v4().unwrap();
-    place.bind(([127, 0, 0, 1], 0).into()).unwrap();
-    let address = place.local_addr().unwrap();
-    (place, address)
+/// Returns an address that refuses connections and stays reserved while the socket is held.
+fn unused_address() -> (TcpSocket, SocketAddr) {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = socket.local_addr().unwrap();
+    (socket, address)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_endpoint_takes_over_for_one_that_is_gone() {
-    let ((_place, gone), spare) = (nobody(), upstream("spare", None).await);
+    let ((_socket, gone), spare) = (unused_address(), upstream("spare", None).await);
     let quick = json!({"tcp": {"reconnectAttempts": 0}});
     let mut failing = api("one", &[BRIGHT], &target(gone), &quick);
     let mut second = failing["endpointGroups"][0]["endpoints"][0].clone();
@@ -511,7 +518,7 @@ async fn the_next_endpoint_takes_over_for_one_that_is_gone() {
         .push(second);
     let rig = Rig::start(vec![failing]);
     for _ in 0..3 {
-        assert_eq!(ask(&rig, BRIGHT, "hello").await, "spare: hello");
+        assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "spare: hello");
     }
 }
 
@@ -525,18 +532,18 @@ async fn a_new_version_keeps_connections_and_an_undeployment_ends_them_after_a_g
     tokio::time::sleep(Duration::from_millis(300)).await;
     kept.write_all(b"still here").await.unwrap();
     kept.shutdown().await.unwrap();
-    let mut answered = String::new();
-    kept.read_to_string(&mut answered).await.unwrap();
-    assert_eq!(answered, "one: still here");
+    let mut reply = String::new();
+    kept.read_to_string(&mut reply).await.unwrap();
+    assert_eq!(reply, "one: still here");
     let mut open = rig.connect(BRIGHT).await.unwrap();
     open.write_all(b"half a question").await.unwrap();
     rig.swap(Vec::new());
     assert!(rig.connect(BRIGHT).await.is_err(), "nothing new is taken");
-    let read = tokio::time::timeout(PATIENCE, open.read_to_end(&mut Vec::new())).await;
+    let read = tokio::time::timeout(TEST_TIMEOUT, open.read_to_end(&mut Vec::new())).await;
     assert!(read.is_ok(), "the connection ends");
     rig.wait_until_closed().await;
     let records = rig.records();
-    let told: Vec<(&str, u64, u64)> = records
+    let logged: Vec<(&str, u64, u64)> = records
         .iter()
         .map(|record| {
             let number = |name: &str| record[name].as_u64().unwrap();
@@ -548,7 +555,7 @@ async fn a_new_version_keeps_connections_and_an_undeployment_ends_them_after_a_g
             )
         })
         .collect();
-    assert_eq!(told, [("", 10, 15), ("TCP_API_UNDEPLOYED", 15, 0)]);
+    assert_eq!(logged, [("", 10, 15), ("TCP_API_UNDEPLOYED", 15, 0)]);
     let first = &records[0];
     assert_eq!(first["endpoint"], json!(format!("tcp://{one}")));
     assert_eq!(
@@ -558,7 +565,7 @@ async fn a_new_version_keeps_connections_and_an_undeployment_ends_them_after_a_g
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_socks_proxy_stands_between_if_the_definition_says_so() {
+async fn connects_through_configured_socks_proxy() {
     let one = upstream("one", None).await;
     let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = proxy.local_addr().unwrap();
@@ -584,7 +591,7 @@ async fn a_socks_proxy_stands_between_if_the_definition_says_so() {
     let shared = json!({"proxy": {"enabled": true, "type": "SOCKS5",
                                   "host": "127.0.0.1", "port": address.port()}});
     let rig = Rig::start(vec![api("one", &[BRIGHT], &target(one), &shared)]);
-    assert_eq!(ask(&rig, BRIGHT, "hello").await, "one: hello");
+    assert_eq!(round_trip(&rig, BRIGHT, "hello").await, "one: hello");
     assert_eq!(
         served.await.unwrap(),
         [5, 1, 0, 1],

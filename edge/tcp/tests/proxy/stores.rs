@@ -6,21 +6,21 @@ use base64::{Engine as _, prelude::BASE64_STANDARD};
 use rustls::{RootCertStore, ServerConfig, server::WebPkiClientVerifier};
 use rustls_pki_types::PrivateKeyDer;
 use serde_json::{Value, json};
-use tidegate_keystore::{Access, identity};
+use tidegate_keystore::{StoreAccess, identity};
 use tokio::io::AsyncReadExt as _;
 
-use crate::{BRIGHT, DARK, PATIENCE, Rig, api, ask, provider, upstream};
+use crate::{BRIGHT, DARK, Rig, TEST_TIMEOUT, api, provider, round_trip, upstream};
 
 const PASSWORD: &str = "secret1";
 const JKS: &[u8] = include_bytes!("../../../../shared/formats/keystore/src/fixtures/keytool.jks");
 const PKCS12: &[u8] =
     include_bytes!("../../../../shared/formats/keystore/src/fixtures/keytool.pkcs12");
 
-/// Shows the certificate of a store, and wants to see it.
+/// A server that presents a store's certificate and requires it from clients.
 fn server(store: &[u8]) -> ServerConfig {
-    let access = Access {
+    let access = StoreAccess {
         password: Some(PASSWORD),
-        ..Access::default()
+        ..StoreAccess::default()
     };
     let known = identity(store, access).unwrap();
     let mut roots = RootCertStore::empty();
@@ -39,7 +39,7 @@ fn store(kind: &str, content: &[u8]) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn stores_of_java_say_who_may_be_at_both_ends() {
+async fn java_stores_authenticate_both_sides() {
     for (kind, content) in [("JKS", JKS), ("PKCS12", PKCS12)] {
         let secure = upstream("secure", Some(server(content))).await;
         let target = json!({"host": "127.0.0.1", "port": secure.port(), "secured": true});
@@ -52,22 +52,26 @@ async fn stores_of_java_say_who_may_be_at_both_ends() {
             api("known", &[BRIGHT], &target, &shared(both)),
             api("silent", &[DARK], &target, &shared(silent)),
         ]);
-        assert_eq!(ask(&rig, BRIGHT, "hello").await, "secure: hello", "{kind}");
+        assert_eq!(
+            round_trip(&rig, BRIGHT, "hello").await,
+            "secure: hello",
+            "{kind}"
+        );
         let mut client = rig.connect(DARK).await.unwrap();
         let mut received = Vec::new();
-        let read = tokio::time::timeout(PATIENCE, client.read_to_end(&mut received)).await;
+        let read = tokio::time::timeout(TEST_TIMEOUT, client.read_to_end(&mut received)).await;
         assert!(read.is_ok() && received.is_empty(), "{kind}: {received:?}");
     }
 }
 
 #[test]
-fn a_store_that_cannot_be_opened_is_refused_with_its_place() {
+fn rejects_unreadable_store_with_path() {
     let target = json!({"host": "127.0.0.1", "port": 1, "secured": true});
     let mut wrong = store("JKS", JKS);
     wrong["password"] = json!("wrong");
     let shared = json!({"ssl": {"trustStore": wrong}});
     let definition = api("api", &[BRIGHT], &target, &shared);
-    let (_, refused) = crate::compiled(vec![definition], &Default::default());
-    assert_eq!(refused.len(), 1, "{refused:?}");
-    assert!(refused[0].contains("ssl.trustStore"), "{refused:?}");
+    let (_, rejected) = crate::compiled(vec![definition], &Default::default());
+    assert_eq!(rejected.len(), 1, "{rejected:?}");
+    assert!(rejected[0].contains("ssl.trustStore"), "{rejected:?}");
 }

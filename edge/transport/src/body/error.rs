@@ -1,25 +1,25 @@
 //! Why a body is incomplete.
 
 use crate::h1::ChunkError;
-use crate::server::Refusal;
+use crate::server::Rejection;
 
-/// Why a body ended before it was complete.
+/// Error reading a body.
 #[derive(Debug, thiserror::Error)]
 pub enum BodyError {
     /// The client closed its connection or reset its stream.
-    #[error("the client went away")]
+    #[error("the client disconnected")]
     ClientAborted,
     /// The upstream closed its connection or reset its stream.
-    #[error("the upstream broke off")]
+    #[error("the upstream disconnected")]
     UpstreamAborted,
-    /// The body is larger than it may be.
+    /// The body exceeds its size limit.
     #[error("the body is larger than {bytes_max} bytes")]
     TooLarge {
-        /// The limit that was passed.
+        /// The limit that was exceeded.
         bytes_max: u64,
     },
-    /// No byte came in time.
-    #[error("the body stalled")]
+    /// No data arrived before the timeout.
+    #[error("timed out reading the body")]
     Timeout,
     /// The framing of the body breaks the protocol.
     #[error("malformed body")]
@@ -33,12 +33,12 @@ pub enum BodyError {
 }
 
 impl BodyError {
-    /// The refusal to answer a client with, if the client's own body was at fault.
-    pub fn refusal(&self) -> Option<Refusal> {
+    /// Returns the rejection to send to the client, if its own body caused the error.
+    pub fn rejection(&self) -> Option<Rejection> {
         match self {
-            BodyError::TooLarge { .. } => Some(Refusal::BodyTooLarge),
-            BodyError::Timeout => Some(Refusal::BodyTimeout),
-            BodyError::Malformed(_) => Some(Refusal::Chunk),
+            BodyError::TooLarge { .. } => Some(Rejection::BodyTooLarge),
+            BodyError::Timeout => Some(Rejection::BodyTimeout),
+            BodyError::Malformed(_) => Some(Rejection::Chunk),
             BodyError::ClientAborted
             | BodyError::UpstreamAborted
             | BodyError::Http2(_)

@@ -1,4 +1,4 @@
-//! Bodies received over HTTP/2, with the limit and the silence timeout that hyper leaves to us.
+//! Bodies received over HTTP/2, with the size limit and idle timeout that hyper does not enforce.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -9,9 +9,9 @@ use http_body::{Body as _, Frame, SizeHint};
 
 use super::BodyError;
 use crate::timers::Deadline;
-use crate::upstream::Stream;
+use crate::upstream::ActiveStream;
 
-/// Which side sent the body, so that a broken stream is blamed on it.
+/// The side that sent the body, to which a broken stream is attributed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sender {
     Client,
@@ -24,9 +24,9 @@ pub struct Http2Body {
     sender: Sender,
     remaining: Option<u64>,
     bytes_max: u64,
-    silence: Duration,
+    idle_timeout: Duration,
     deadline: Deadline,
-    stream: Option<Stream>,
+    stream: Option<ActiveStream>,
 }
 
 impl std::fmt::Debug for Http2Body {
@@ -40,21 +40,21 @@ impl Http2Body {
         incoming: hyper::body::Incoming,
         sender: Sender,
         bytes_max: Option<u64>,
-        silence: Duration,
+        idle_timeout: Duration,
     ) -> Http2Body {
         Http2Body {
             incoming,
             sender,
             remaining: bytes_max,
             bytes_max: bytes_max.unwrap_or(u64::MAX),
-            silence,
+            idle_timeout,
             deadline: Deadline::new(),
             stream: None,
         }
     }
 
     /// Keeps `stream` counted as long as the body lives.
-    pub(crate) fn holding(mut self, stream: Stream) -> Http2Body {
+    pub(crate) fn with_stream(mut self, stream: ActiveStream) -> Http2Body {
         self.stream = Some(stream);
         self
     }
@@ -68,10 +68,10 @@ impl Http2Body {
                 self.deadline.disarm();
                 Poll::Ready(Some(self.count(frame)))
             }
-            Poll::Ready(Some(Err(error))) => Poll::Ready(Some(Err(self.blame(error)))),
+            Poll::Ready(Some(Err(error))) => Poll::Ready(Some(Err(self.classify(error)))),
             Poll::Ready(None) => Poll::Ready(None),
             Poll::Pending => {
-                self.deadline.arm_once(self.silence);
+                self.deadline.arm_once(self.idle_timeout);
                 match self.deadline.poll_expired(cx) {
                     Poll::Ready(()) => Poll::Ready(Some(Err(BodyError::Timeout))),
                     Poll::Pending => Poll::Pending,
@@ -99,11 +99,11 @@ impl Http2Body {
         Ok(frame)
     }
 
-    fn blame(&self, error: hyper::Error) -> BodyError {
-        let gone = error.is_canceled() || error.is_closed() || error.is_incomplete_message();
+    fn classify(&self, error: hyper::Error) -> BodyError {
+        let is_aborted = error.is_canceled() || error.is_closed() || error.is_incomplete_message();
         match self.sender {
-            Sender::Client if gone => BodyError::ClientAborted,
-            Sender::Upstream if gone => BodyError::UpstreamAborted,
+            Sender::Client if is_aborted => BodyError::ClientAborted,
+            Sender::Upstream if is_aborted => BodyError::UpstreamAborted,
             Sender::Client | Sender::Upstream => BodyError::Http2(error),
         }
     }

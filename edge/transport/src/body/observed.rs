@@ -1,4 +1,4 @@
-//! A body whose end somebody waits for.
+//! A body wrapper with data and completion callbacks.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -15,18 +15,18 @@ pub enum BodyEnd<'a> {
     Complete,
     /// It failed.
     Failed(&'a BodyError),
-    /// It was dropped before its end, because nobody takes the rest.
+    /// It was dropped before it was read to the end.
     Abandoned,
 }
 
 type OnEnd = Box<dyn FnOnce(u64, BodyEnd<'_>)>;
 type OnData = Box<dyn FnMut(&Bytes)>;
 
-/// A body that tells once how it ended and how many bytes were read of it.
+/// A body that reports, once, how it finished and how many bytes were read.
 pub struct ObservedBody {
     body: Body,
     bytes: u64,
-    /// Gone once told.
+    /// `None` after it has been called.
     on_end: Option<OnEnd>,
     on_data: Option<OnData>,
 }
@@ -67,13 +67,13 @@ impl ObservedBody {
                 if let (Some(on_data), Some(data)) = (&mut self.on_data, frame.data_ref()) {
                     on_data(data);
                 }
-                // Whoever knows that this was the last frame does not ask again.
+                // A consumer that sees the end of the stream does not poll again.
                 if self.body.is_end_stream() {
-                    self.tell(BodyEnd::Complete);
+                    self.notify(BodyEnd::Complete);
                 }
             }
-            Some(Err(error)) => self.tell(BodyEnd::Failed(error)),
-            None => self.tell(BodyEnd::Complete),
+            Some(Err(error)) => self.notify(BodyEnd::Failed(error)),
+            None => self.notify(BodyEnd::Complete),
         }
         Poll::Ready(polled)
     }
@@ -90,7 +90,7 @@ impl ObservedBody {
         self.body.size_hint()
     }
 
-    fn tell(&mut self, end: BodyEnd<'_>) {
+    fn notify(&mut self, end: BodyEnd<'_>) {
         if let Some(on_end) = self.on_end.take() {
             on_end(self.bytes, end);
         }
@@ -104,7 +104,7 @@ impl Drop for ObservedBody {
         } else {
             BodyEnd::Abandoned
         };
-        self.tell(end);
+        self.notify(end);
     }
 }
 
@@ -115,7 +115,7 @@ mod tests {
 
     use super::*;
 
-    /// Yields its pieces and then waits for ever, fails, or ends.
+    /// Yields its pieces and then stays pending, fails, or finishes.
     struct Pieces(Vec<Result<&'static str, BodyError>>, bool);
 
     impl http_body::Body for Pieces {
@@ -138,21 +138,21 @@ mod tests {
         }
     }
 
-    /// Polls until nothing more comes, drops the body, and gives what was told.
-    fn told(body: Body) -> Vec<String> {
-        let told = Rc::new(RefCell::new(Vec::new()));
-        let into = Rc::clone(&told);
+    /// Polls while the body is ready, drops it, and returns what the callback received.
+    fn reports(body: Body) -> Vec<String> {
+        let reports = Rc::new(RefCell::new(Vec::new()));
+        let into = Rc::clone(&reports);
         let mut body = body.observed(move |bytes, end| {
             into.borrow_mut().push(format!("{bytes} {end:?}"));
         });
         let mut cx = Context::from_waker(std::task::Waker::noop());
         while let Poll::Ready(Some(Ok(_))) = Pin::new(&mut body).poll_frame(&mut cx) {}
         drop(body);
-        told.take()
+        reports.take()
     }
 
     #[test]
-    fn the_end_is_told_once_with_what_was_read() {
+    fn reports_end_once_with_byte_count() {
         let stream = |pieces, ends| Body::stream(Pieces(pieces, ends));
         let failed = || Err(BodyError::UpstreamAborted);
         for (body, expected) in [
@@ -166,16 +166,16 @@ mod tests {
                 "1 Failed(UpstreamAborted)",
             ),
         ] {
-            assert_eq!(told(body), [expected]);
+            assert_eq!(reports(body), [expected]);
         }
     }
 
     #[test]
-    fn what_was_not_read_at_all_is_abandoned() {
-        let told = Rc::new(RefCell::new(String::new()));
-        let into = Rc::clone(&told);
+    fn unread_body_is_abandoned() {
+        let reports = Rc::new(RefCell::new(String::new()));
+        let into = Rc::clone(&reports);
         let on_end = move |bytes, end: BodyEnd<'_>| *into.borrow_mut() = format!("{bytes} {end:?}");
         drop(Body::full("unread").observed(on_end));
-        assert_eq!(*told.borrow(), "0 Abandoned");
+        assert_eq!(*reports.borrow(), "0 Abandoned");
     }
 }

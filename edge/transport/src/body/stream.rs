@@ -10,14 +10,14 @@ use http_body::{Body as _, Frame, SizeHint};
 use super::error::BodyError;
 use super::http2::Http2Body;
 use super::observed::{BodyEnd, ObservedBody};
-use super::trailed::TrailedBody;
+use super::with_trailers::BodyWithTrailers;
 use crate::server::ClientBody;
 use crate::upstream::UpstreamBody;
 
-/// The longest run of bytes gathered at once from a length that a peer announced.
+/// Maximum preallocation based on a length that a peer announced.
 const COLLECT_RESERVE_MAX: u64 = 64 * 1024;
 
-/// A streaming message body. Bytes are pulled: whoever does not poll holds the sender back.
+/// A streaming message body. Bytes are pulled, so not polling applies backpressure to the sender.
 #[derive(Default)]
 pub enum Body {
     /// No content.
@@ -31,9 +31,9 @@ pub enum Body {
     Upstream(Box<UpstreamBody>),
     /// A body received over HTTP/2.
     Http2(Box<Http2Body>),
-    /// Any other body, while somebody waits for its end.
+    /// A body wrapped with callbacks.
     Observed(Box<ObservedBody>),
-    /// Content made elsewhere.
+    /// Any other body implementation.
     Stream(Pin<Box<dyn http_body::Body<Data = Bytes, Error = BodyError>>>),
 }
 
@@ -49,14 +49,14 @@ impl Body {
     }
 
     /// Makes a body of `content` and the trailers that it was read with.
-    pub fn trailed(content: Bytes, trailers: Option<HeaderMap>) -> Body {
+    pub fn with_trailers(content: Bytes, trailers: Option<HeaderMap>) -> Body {
         match trailers {
             None => Body::full(content),
-            trailers => Body::stream(TrailedBody { content, trailers }),
+            trailers => Body::stream(BodyWithTrailers { content, trailers }),
         }
     }
 
-    /// Wraps content made elsewhere.
+    /// Wraps another body implementation.
     pub fn stream(body: impl http_body::Body<Data = Bytes, Error = BodyError> + 'static) -> Body {
         Body::Stream(Box::pin(body))
     }
@@ -67,8 +67,8 @@ impl Body {
         Body::Observed(Box::new(ObservedBody::new(self, on_end)))
     }
 
-    /// Shows `on_data` every piece of the body that is read. Content in memory is shown at once and
-    /// stays what it is, so that it can be sent again.
+    /// Calls `on_data` with every chunk that is read. An in-memory body is passed to it immediately
+    /// and stays replayable.
     #[must_use]
     pub fn tapped(self, mut on_data: impl FnMut(&Bytes) + 'static) -> Body {
         match self {
@@ -133,7 +133,7 @@ impl Body {
         Ok((content.freeze(), trailers))
     }
 
-    /// The same body once more, if sending it consumes nothing.
+    /// Returns a copy of the body if it is replayable.
     pub(crate) fn replay(&self) -> Option<Body> {
         match self {
             Body::Empty => Some(Body::Empty),
@@ -146,7 +146,8 @@ impl Body {
         }
     }
 
-    /// Lets a response body that still feeds its request to the upstream go on with that, without reading from it.
+    /// Drives the request upload that an upstream response body may still own, without reading the
+    /// response.
     pub(crate) fn poll_progress(&mut self, cx: &mut Context<'_>) {
         match self {
             Body::Upstream(body) => body.poll_progress(cx),

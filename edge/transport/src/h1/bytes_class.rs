@@ -1,4 +1,4 @@
-//! Which bytes may stand where in a message head, as tables.
+//! Lookup tables of the bytes allowed in each part of a message head.
 
 #[derive(Clone, Copy)]
 enum Class {
@@ -48,9 +48,9 @@ fn length_by_words(
     is_allowed: impl Fn(u8) -> bool,
 ) -> usize {
     let mut rest = bytes;
-    while let Some((word, behind)) = rest.split_first_chunk::<8>() {
+    while let Some((word, tail)) = rest.split_first_chunk::<8>() {
         match suspect(u64::from_le_bytes(*word)) {
-            None => rest = behind,
+            None => rest = tail,
             Some(index) if is_allowed(word[index]) => rest = &rest[index + 1..],
             Some(index) => return bytes.len() - rest.len() + index,
         }
@@ -69,8 +69,8 @@ const ONES: u64 = u64::MAX / 0xff;
 fn first_other_than_letter(word: u64) -> Option<usize> {
     let small = (word | (ONES * 0x20)) & (ONES * 0x7f);
     let from_a = small + ONES * (0x80 - u64::from(b'a'));
-    let behind_z = small + ONES * (0x7f - u64::from(b'z'));
-    first_marked(!from_a | behind_z | word)
+    let after_z = small + ONES * (0x7f - u64::from(b'z'));
+    first_marked(!from_a | after_z | word)
 }
 
 /// Index of the first of eight bytes, the lowest one first, that is below 0x20 or is 0x7f.
@@ -103,9 +103,10 @@ pub(crate) fn is_target(target: &[u8]) -> bool {
 
 /// How many bytes at the front of `bytes` may be a target.
 ///
-/// RFC 3986 plus `[`, `]`, `{`, `|` and `}`. Not `#`, `\`, quotes, angle brackets, `^` and the back quote: servers disagree
-/// on them, and that is what smuggling lives on. A query, which decides no route, may have every visible character but `#`, and
-/// bytes beyond ASCII: clients send JSON, comparisons and UTF-8 there unescaped.
+/// RFC 3986 plus `[`, `]`, `{`, `|` and `}`. Not `#`, `\`, quotes, angle brackets, `^` and the back
+/// quote: servers disagree on them, which enables request smuggling. A query does not affect
+/// routing, so it may have every visible character except `#`, and non-ASCII bytes: clients send
+/// JSON, comparisons and UTF-8 there unescaped.
 pub(super) fn target_length(bytes: &[u8]) -> usize {
     let path_length = length_of(&PATH, bytes);
     match &bytes[path_length..] {
@@ -205,7 +206,7 @@ mod tests {
                     bytes[place] = byte;
                     let expected = if is_bad { place } else { length };
                     assert_eq!(field_value_length(&bytes), expected, "{byte:#x} at {place}");
-                    // What comes behind a fault, or a tab before it, changes nothing.
+                    // Bytes after the invalid one, or a tab before it, make no difference.
                     bytes[length - 1] = 0x1f;
                     bytes[0] = b'\t';
                     let expected = if is_bad && place > 0 {

@@ -11,13 +11,14 @@ use http::HeaderMap;
 use super::fields::parse_trailers;
 use super::{ChunkError, HeadScan};
 
-/// Most bytes of chunk extensions in one message: nobody uses them but to exhaust readers (CVE-2023-39326).
+/// Maximum bytes of chunk extensions in one message: in practice they are used only to exhaust
+/// parsers (CVE-2023-39326).
 const EXTENSION_BYTES_MAX: usize = 4 * 1024;
 
 /// Largest trailer section in bytes.
 const TRAILER_BYTES_MAX: usize = 16 * 1024;
 
-/// Most trailer fields.
+/// Maximum number of trailer fields.
 const TRAILER_FIELDS_MAX: usize = 64;
 
 /// What a decoder found at the front of its input.
@@ -29,11 +30,11 @@ pub enum Decoded {
     Trailers(HeaderMap),
     /// The body is complete. What is left of the input belongs to the next message.
     End,
-    /// The input is used up.
-    More,
+    /// More input is needed.
+    NeedMore,
 }
 
-/// Decodes one chunked body. Gives the same content however the bytes were split.
+/// Decodes one chunked body. The output does not depend on how the input is split.
 #[derive(Debug, Default)]
 pub struct ChunkDecoder {
     state: State,
@@ -78,7 +79,7 @@ impl ChunkDecoder {
                 | State::DataEnd
                 | State::DataLineFeed => {
                     if !self.step_line(input)? {
-                        return Ok(Decoded::More);
+                        return Ok(Decoded::NeedMore);
                     }
                 }
             }
@@ -133,7 +134,7 @@ impl ChunkDecoder {
 
     fn take_data(&mut self, remaining: u64, input: &mut BytesMut) -> Decoded {
         if input.is_empty() {
-            return Decoded::More;
+            return Decoded::NeedMore;
         }
         let length = usize::try_from(remaining)
             .unwrap_or(usize::MAX)
@@ -153,7 +154,7 @@ impl ChunkDecoder {
             .find_end(input, TRAILER_BYTES_MAX)
             .map_err(ChunkError::Trailer)?;
         let Some(end) = end else {
-            return Ok(Decoded::More);
+            return Ok(Decoded::NeedMore);
         };
         self.state = State::Done;
         let section = input.split_to(end).freeze();

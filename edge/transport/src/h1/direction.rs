@@ -2,7 +2,7 @@
 
 /// What one direction of a connection carries.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Messages {
+pub(crate) enum MessageKind {
     Requests,
     Responses,
 }

@@ -18,7 +18,8 @@ pub(crate) struct ResponseFraming {
     pub(crate) close: bool,
 }
 
-/// Appends a response head. Framing and hop-by-hop fields of `headers` are replaced by what `hop` says.
+/// Appends a response head. Framing and hop-by-hop fields of `headers` are replaced according to
+/// `hop`.
 pub(crate) fn response_head(
     status: StatusCode,
     headers: &Headers,
@@ -32,7 +33,7 @@ pub(crate) fn response_head(
     } else {
         status_line(status, out);
     }
-    // A response without a body by rule tells the length that it would have: to HEAD, and with 304.
+    // Responses to HEAD and 304 responses have no body, but report the length that it would have.
     let keeps_length = has_no_body(method, status)
         && !status.is_informational()
         && status != StatusCode::NO_CONTENT;
@@ -94,19 +95,19 @@ pub(crate) fn upgrade_head(headers: &Headers, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-/// What a client says of a request for this hop.
+/// What a client adds to a request head for this hop.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RequestFraming {
     pub(crate) framing: Framing,
     /// Whether the upstream may keep the connection.
     pub(crate) keep_alive: bool,
-    /// Whether `Upgrade` goes along.
+    /// Whether `Upgrade` is forwarded.
     pub(crate) upgrade: bool,
     /// Whether the body waits for `100 Continue`.
     pub(crate) expects_continue: bool,
 }
 
-/// Appends a request head; `host` stands in when the fields have none.
+/// Appends a request head; `host` is used if the headers have no `Host`.
 pub(crate) fn request_head(
     parts: &RequestParts,
     host: &HeaderValue,
@@ -133,7 +134,7 @@ pub(crate) fn request_head(
     match hop.framing {
         Framing::Length(length) => length_field(length, out),
         Framing::Chunked => out.extend_from_slice(b"transfer-encoding: chunked\r\n"),
-        // Methods that usually carry content say that they have none (RFC 9110 §8.6).
+        // Methods that usually carry content send an explicit zero length (RFC 9110 §8.6).
         Framing::Empty if matches!(parts.method, Method::POST | Method::PUT | Method::PATCH) => {
             length_field(0, out);
         }

@@ -1,4 +1,4 @@
-//! How a message head or a chunked body can break HTTP/1.1.
+//! Errors in HTTP/1.1 message heads and chunked bodies.
 
 /// A head that breaks the grammar or a limit.
 ///
@@ -17,7 +17,7 @@ pub enum HeadError {
     /// The method is not a token, or longer than 32 bytes.
     #[error("invalid method")]
     Method,
-    /// The request target holds a forbidden character, a segment that may lead elsewhere, or has a form its method does
+    /// The request target has a forbidden character, a dot segment, or a form that its method does
     /// not allow.
     #[error("invalid request target")]
     Target,

@@ -1,4 +1,4 @@
-//! Field lines: checks them once, and keeps what they say about framing and the connection.
+//! Parses and validates field lines, and extracts their framing and connection information.
 
 use std::ops::Range;
 
@@ -15,14 +15,14 @@ use crate::proxy_headers::is_proxy_assertion;
 /// Largest value of `Content-Length` accepted; leaves room to add without overflow.
 const CONTENT_LENGTH_MAX: u64 = i64::MAX as u64;
 
-/// Most fields a `Connection` field may name; a message with more is refused.
+/// Maximum number of fields that `Connection` may name; a message with more is rejected.
 const NAMED_FIELDS_MAX: usize = 32;
 
 /// The fields of one head with their meaning for this hop.
 #[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Fields {
-    /// End-to-end fields, and `Upgrade` until its fate is decided.
+    /// End-to-end fields, and `Upgrade` until it is accepted or dropped.
     lines: Vec<FieldLine>,
     pub(super) content_length: Option<u64>,
     pub(super) is_chunked: bool,
@@ -36,7 +36,7 @@ pub(super) struct Fields {
     pub(super) accepts_trailers: bool,
 }
 
-/// What `Connection` fields say.
+/// Parsed `Connection` options.
 #[derive(Debug, Default)]
 pub(super) struct Connection {
     pub(super) close: bool,
@@ -45,11 +45,11 @@ pub(super) struct Connection {
     named: Vec<HeaderName>,
 }
 
-/// Parses the field lines that begin at `start` of `text`, up to the empty line that ends the head; returns them with the
-/// length of the head.
+/// Parses the field lines that begin at `start` of `text`, up to the empty line that ends the head;
+/// returns them with the length of the head.
 ///
-/// Hop-by-hop fields (RFC 9110 §7.6.1) are taken in, not kept: `Connection` and what it names, `Keep-Alive`,
-/// `Proxy-Connection`, `TE`, `Transfer-Encoding`.
+/// Hop-by-hop fields (RFC 9110 §7.6.1) are interpreted but not kept: `Connection` and what it
+/// names, `Keep-Alive`, `Proxy-Connection`, `TE`, `Transfer-Encoding`.
 pub(super) fn parse_fields(
     text: &[u8],
     start: usize,
@@ -73,16 +73,16 @@ pub(super) fn parse_fields(
         if count > fields_max {
             return Err(HeadError::TooManyFields);
         }
-        let line = parse_line(rest).ok_or_else(|| fault(rest))?;
-        fields.take(&rest[..line.length], at, &line)?;
+        let line = parse_line(rest).ok_or_else(|| line_error(rest))?;
+        fields.add_line(&rest[..line.length], at, &line)?;
         at += line.length;
     }
 }
 
-/// A usual head, so that the lines are allocated once.
+/// Typical number of fields, so that the lines are allocated once.
 const EXPECTED_FIELDS: usize = 16;
 
-/// Places in a line that was checked, counted from its first byte.
+/// Offsets within a validated line.
 struct Line {
     name_len: usize,
     has_unusual_name: bool,
@@ -91,8 +91,8 @@ struct Line {
     length: usize,
 }
 
-/// Checks the line at the front of `rest`: a token, a colon, a value without control characters, CR LF. Returns `None`
-/// if it breaks the grammar; [`fault`] then says how.
+/// Checks the line at the front of `rest`: a token, a colon, a value without control characters, CR
+/// LF. Returns `None` if it is invalid; [`line_error`] then gives the reason.
 #[inline]
 fn parse_line(rest: &[u8]) -> Option<Line> {
     let mut name_len = usual_name_length(rest);
@@ -124,10 +124,10 @@ fn parse_line(rest: &[u8]) -> Option<Line> {
     })
 }
 
-/// What is wrong with the line at the front of `rest`. The worst is named first: what makes two parsers see different
-/// lines.
+/// Classifies the invalid line at the front of `rest`. Errors that make two parsers see different
+/// lines take precedence.
 #[cold]
-fn fault(rest: &[u8]) -> HeadError {
+fn line_error(rest: &[u8]) -> HeadError {
     let Some(line) = first_line(rest) else {
         return HeadError::BareLineFeed;
     };
@@ -141,9 +141,9 @@ fn fault(rest: &[u8]) -> HeadError {
     }
 }
 
-/// What is wrong with the first line of a head: `otherwise`, unless there is something worse.
+/// Classifies an invalid first line: `otherwise`, unless there is a more serious error.
 #[cold]
-pub(super) fn first_line_fault(text: &[u8], otherwise: HeadError) -> HeadError {
+pub(super) fn first_line_error(text: &[u8], otherwise: HeadError) -> HeadError {
     first_line(text).map_or(HeadError::BareLineFeed, |line| field_error(line, otherwise))
 }
 
@@ -153,7 +153,8 @@ fn first_line(text: &[u8]) -> Option<&[u8]> {
     text[..end].strip_suffix(b"\r")
 }
 
-/// Names the worse fault: a stray carriage return is counted apart because it is the mark of an attack.
+/// Returns the more serious error: a bare carriage return is counted separately because it
+/// indicates an attack.
 #[cold]
 fn field_error(bytes: &[u8], otherwise: HeadError) -> HeadError {
     if memchr::memchr(b'\r', bytes).is_some() {
@@ -164,9 +165,9 @@ fn field_error(bytes: &[u8], otherwise: HeadError) -> HeadError {
 }
 
 impl Fields {
-    /// Takes the line `text`, which begins at `start` of the head.
+    /// Adds the line `text`, which begins at offset `start` of the head.
     #[inline]
-    fn take(&mut self, text: &[u8], start: usize, line: &Line) -> Result<(), HeadError> {
+    fn add_line(&mut self, text: &[u8], start: usize, line: &Line) -> Result<(), HeadError> {
         let value = &text[line.value.clone()];
         let kind = FieldKind::of(&text[..line.name_len]);
         self.has_unusual_names |= line.has_unusual_name;
@@ -185,7 +186,7 @@ impl Fields {
                 }
                 return Ok(());
             }
-            FieldKind::Connection => return self.connection.take(value),
+            FieldKind::Connection => return self.connection.add_options(value),
             FieldKind::Host => {
                 self.host_count += 1;
                 // An empty value is legal only for targets without an authority, and those of http and https have one.
@@ -217,8 +218,7 @@ impl Fields {
         Ok(())
     }
 
-    /// The end-to-end fields of `head`, without those that `Connection` names, as far as these are its sender's to
-    /// drop.
+    /// Returns the end-to-end fields of `head`, without the droppable ones that `Connection` names.
     pub(super) fn take_headers(&mut self, head: Bytes) -> Headers {
         let lines = std::mem::take(&mut self.lines);
         let mut headers = Headers::from_lines(head, lines);
@@ -231,17 +231,17 @@ impl Fields {
     }
 }
 
-/// Whether a field may end at this hop because `Connection` names it. `Host` and the framing of the message may not.
-/// Nor may what proxies say of a client: some pass the client's own `Connection` on, with which it could hide its
-/// address.
+/// Whether `Connection` may make a field hop-by-hop. It may not for `Host` and framing fields, nor
+/// for forwarded headers: some proxies forward the client's own `Connection`, which would let it
+/// hide its address.
 fn is_droppable(name: &HeaderName) -> bool {
     let is_kept = [header::HOST, header::CONTENT_LENGTH].contains(name);
     !is_kept && !is_proxy_assertion(name.as_ref())
 }
 
 impl Connection {
-    fn take(&mut self, value: &[u8]) -> Result<(), HeadError> {
-        // What most servers say with every response.
+    fn add_options(&mut self, value: &[u8]) -> Result<(), HeadError> {
+        // Fast path: most servers send this with every response.
         if value == b"keep-alive" {
             self.keep_alive = true;
             return Ok(());
@@ -266,7 +266,7 @@ impl Connection {
     }
 }
 
-/// Removes what ends at this hop from fields that did not come through [`parse_fields`].
+/// Removes hop-by-hop fields from headers that did not come through [`parse_fields`].
 pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
     let names: Vec<_> = headers
         .keys()
@@ -278,7 +278,8 @@ pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
     }
 }
 
-/// Removes what a request over HTTP/2 does not have. Of `TE` only `trailers` may stay (RFC 9113 §8.2.2).
+/// Removes the fields that are not allowed in an HTTP/2 request. Of `TE` only `trailers` may stay
+/// (RFC 9113 §8.2.2).
 pub(crate) fn strip_for_http2(headers: &mut HeaderMap) {
     headers.remove(header::UPGRADE);
     headers.remove(header::EXPECT);
@@ -346,7 +347,7 @@ pub(super) fn parse_trailers(section: &Bytes, fields_max: usize) -> Result<Heade
             return Err(HeadError::TooManyFields);
         }
         let rest = &section[at..];
-        let line = parse_line(rest).ok_or_else(|| fault(rest))?;
+        let line = parse_line(rest).ok_or_else(|| line_error(rest))?;
         let name = HeaderName::from_bytes(&rest[..line.name_len])
             .map_err(|_invalid| HeadError::FieldName)?;
         if !is_forbidden_trailer(&name) {

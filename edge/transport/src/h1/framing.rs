@@ -5,14 +5,14 @@ use http_body::{Frame, SizeHint};
 
 use super::chunked::{ChunkDecoder, Decoded};
 use super::encode;
-use super::{ChunkError, Outgoing};
+use super::{ChunkError, WriteBuffer};
 
 /// How the end of a body is known (RFC 9112 §6.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Framing {
     /// No body.
     Empty,
-    /// So many bytes, at least one.
+    /// A fixed number of bytes, at least one.
     Length(u64),
     /// Chunks.
     Chunked,
@@ -49,7 +49,7 @@ impl BodyDecoder {
             BodyDecoder::Done => Ok(Decoded::End),
             BodyDecoder::Length(remaining) => {
                 if input.is_empty() {
-                    return Ok(Decoded::More);
+                    return Ok(Decoded::NeedMore);
                 }
                 let length = usize::try_from(*remaining)
                     .unwrap_or(usize::MAX)
@@ -67,12 +67,12 @@ impl BodyDecoder {
                 }
                 Ok(decoded)
             }
-            BodyDecoder::UntilClose if input.is_empty() => Ok(Decoded::More),
+            BodyDecoder::UntilClose if input.is_empty() => Ok(Decoded::NeedMore),
             BodyDecoder::UntilClose => Ok(Decoded::Data(input.split().freeze())),
         }
     }
 
-    /// Takes note that the peer closed; returns whether the body is complete by that.
+    /// Handles EOF; returns whether the body is complete.
     pub(crate) fn finish(&mut self) -> bool {
         if matches!(self, BodyDecoder::UntilClose) {
             *self = BodyDecoder::Done;
@@ -80,7 +80,7 @@ impl BodyDecoder {
         self.is_done()
     }
 
-    /// What is known of the bytes still to come.
+    /// Returns bounds on the remaining bytes.
     pub(crate) fn size_hint(&self) -> SizeHint {
         match self {
             BodyDecoder::Done => SizeHint::with_exact(0),
@@ -115,11 +115,11 @@ impl BodyEncoder {
         self.finished
     }
 
-    /// Queues one frame. Trailers end the body; where the framing has no place for them they are dropped.
+    /// Queues one frame. Trailers finish the body; they are dropped unless it is chunked.
     pub(crate) fn push(
         &mut self,
         frame: Frame<Bytes>,
-        out: &mut Outgoing,
+        out: &mut WriteBuffer,
     ) -> Result<(), LengthMismatch> {
         match frame.into_data() {
             Ok(data) => self.push_data(data, out),
@@ -134,7 +134,7 @@ impl BodyEncoder {
         }
     }
 
-    fn push_data(&mut self, data: Bytes, out: &mut Outgoing) -> Result<(), LengthMismatch> {
+    fn push_data(&mut self, data: Bytes, out: &mut WriteBuffer) -> Result<(), LengthMismatch> {
         if data.is_empty() {
             return Ok(());
         }
@@ -157,7 +157,7 @@ impl BodyEncoder {
     }
 
     /// Queues what ends the body.
-    pub(crate) fn finish(&mut self, out: &mut Outgoing) -> Result<(), LengthMismatch> {
+    pub(crate) fn finish(&mut self, out: &mut WriteBuffer) -> Result<(), LengthMismatch> {
         if self.finished {
             return Ok(());
         }

@@ -1,7 +1,7 @@
-//! Bytes that arrived and were not yet consumed.
+//! Read buffer of a connection.
 //!
-//! A connection has no buffer while it waits for a head. It reads into one of its thread, which is in the cache, and keeps
-//! the piece that it got.
+//! A connection holds no buffer while it waits for a head. It reads into a thread-local one, which
+//! is hot in the CPU cache, and keeps the slice that it read.
 
 use std::cell::RefCell;
 use std::io;
@@ -10,39 +10,39 @@ use std::task::{Context, Poll, ready};
 
 use bytes::BytesMut;
 
-use super::direction::Messages;
+use super::direction::MessageKind;
 use crate::io::Io;
 
-/// Room for one read at first: a usual head and a small body fit.
+/// Initial read size: a typical head and a small body fit.
 const READ_BYTES_MIN: usize = 8 * 1024;
 
-/// Room for one read of a peer that fills its reads.
+/// Maximum read size, for a peer that fills its reads.
 const READ_BYTES_MAX: usize = 64 * 1024;
 
 thread_local! {
-    /// The thread's buffer for each kind of [`Messages`]. Requests stay until they are answered: they would keep a buffer of
-    /// responses, which are gone at once, from being used again.
+    /// The thread's buffer for each [`MessageKind`]. Requests live until their response, so in a
+    /// shared buffer they would prevent reuse of the memory of responses, which are short-lived.
     static SHARED: RefCell<[BytesMut; 2]> = RefCell::default();
 }
 
 /// A read buffer whose consumed front may live on as `Bytes`; its memory is reused when those are gone.
 #[derive(Debug)]
-pub(crate) struct Incoming {
+pub(crate) struct ReadBuffer {
     pub(crate) bytes: BytesMut,
     read_bytes: usize,
-    messages: Messages,
+    messages: MessageKind,
 }
 
-impl Incoming {
-    pub(crate) fn of(messages: Messages) -> Incoming {
-        Incoming {
+impl ReadBuffer {
+    pub(crate) fn new(messages: MessageKind) -> ReadBuffer {
+        ReadBuffer {
             bytes: BytesMut::new(),
             read_bytes: READ_BYTES_MIN,
             messages,
         }
     }
 
-    /// Reads once where a head is expected; 0 means that the peer sends no more.
+    /// Reads once where a head is expected; 0 means EOF.
     pub(crate) fn poll_read_head(
         &mut self,
         io: &mut Io,
@@ -50,10 +50,10 @@ impl Incoming {
     ) -> Poll<io::Result<usize>> {
         if !self.bytes.is_empty() || self.read_bytes > READ_BYTES_MIN {
             let read = self.poll_read(io, cx);
-            self.let_go();
+            self.release_if_empty();
             return read;
         }
-        self.let_go();
+        self.release_if_empty();
         let read = ready!(SHARED.with_borrow_mut(|shared| {
             let shared = &mut shared[self.messages as usize];
             let read = poll_append(shared, READ_BYTES_MIN, io, cx);
@@ -66,10 +66,10 @@ impl Incoming {
         Poll::Ready(Ok(read))
     }
 
-    /// Reads once into the connection's own buffer; 0 means that the peer sends no more.
+    /// Reads once into the connection's own buffer; 0 means EOF.
     ///
-    /// For bodies: their pieces may wait in the queue of an HTTP/2 stream, which limits their bytes, not the buffers that
-    /// they keep.
+    /// Used for bodies: their chunks may wait in the queue of an HTTP/2 stream, which limits their
+    /// bytes but not the buffers that they keep alive.
     pub(crate) fn poll_read(
         &mut self,
         io: &mut Io,
@@ -80,14 +80,14 @@ impl Incoming {
         Poll::Ready(Ok(read))
     }
 
-    /// Gives up the memory unless it has bytes.
-    pub(crate) fn let_go(&mut self) {
+    /// Releases the buffer if it is empty.
+    pub(crate) fn release_if_empty(&mut self) {
         if self.bytes.is_empty() {
             self.bytes = BytesMut::new();
         }
     }
 
-    /// Chooses the room for the next read by the bytes of the last one.
+    /// Adapts the next read size to the last read.
     fn adapt(&mut self, read: usize) {
         if read >= self.read_bytes / 2 {
             self.read_bytes = (self.read_bytes * 2).min(READ_BYTES_MAX);
@@ -97,7 +97,7 @@ impl Incoming {
     }
 }
 
-/// Reads behind what `buffer` has, with room for half of `read_bytes` at least.
+/// Appends to `buffer`, with capacity for at least half of `read_bytes`.
 fn poll_append(
     buffer: &mut BytesMut,
     read_bytes: usize,
@@ -105,7 +105,8 @@ fn poll_append(
     cx: &mut Context<'_>,
 ) -> Poll<io::Result<usize>> {
     if buffer.is_empty() {
-        // Back to the front if nobody has it any more: that memory is in the cache, what lies behind it is not.
+        // Reclaim the start of the buffer if it is no longer shared: that memory is in the CPU
+        // cache.
         let _ = buffer.try_reclaim(read_bytes);
     }
     if buffer.capacity() - buffer.len() < read_bytes / 2 {
@@ -124,7 +125,7 @@ mod tests {
     use super::*;
 
     struct Connection {
-        incoming: Incoming,
+        incoming: ReadBuffer,
         io: Io,
         peer: TcpStream,
     }
@@ -134,9 +135,9 @@ mod tests {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let peer = TcpStream::connect(listener.local_addr().unwrap());
             Connection {
-                incoming: Incoming::of(Messages::Responses),
+                incoming: ReadBuffer::new(MessageKind::Responses),
                 peer: peer.await.unwrap(),
-                io: Io::Clear(listener.accept().await.unwrap().0),
+                io: Io::Plain(listener.accept().await.unwrap().0),
             }
         }
 
@@ -148,7 +149,8 @@ mod tests {
             }
         }
 
-        /// Consumes all bytes and waits for more; returns the room that the connection keeps meanwhile.
+        /// Consumes all bytes and waits for more; returns the capacity that the connection holds
+        /// meanwhile.
         fn wait(&mut self) -> usize {
             self.incoming.bytes.clear();
             let mut cx = Context::from_waker(std::task::Waker::noop());
@@ -168,7 +170,7 @@ mod tests {
             let bytes = vec![turn; usize::from(turn) * 4_099 % 10_000];
             connection.receive(&bytes).await;
             expected[number].extend(bytes);
-            // Now and then something is left over, as of a head that is not complete.
+            // Sometimes leave bytes over, as with an incomplete head.
             let input = &mut connection.incoming.bytes;
             let length = input.len() / if turn % 3 == 1 { 2 } else { 1 };
             kept[number].push(input.split_to(length).freeze());
@@ -180,7 +182,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_that_waits_leaves_its_memory_to_the_next_one() {
+    async fn idle_connection_releases_buffer() {
         let (mut first, mut next) = (Connection::open().await, Connection::open().await);
         first.receive(b"first").await;
         let memory = first.incoming.bytes.as_ptr();
@@ -190,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn reads_have_more_room_as_long_as_they_are_large() {
+    async fn read_size_adapts() {
         let mut connection = Connection::open().await;
         connection.receive(&[0; READ_BYTES_MIN - 1]).await;
         assert_eq!(connection.wait(), 0);
@@ -203,7 +205,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn small_pieces_of_a_body_lie_together_whatever_others_read() {
+    async fn small_body_chunks_stay_contiguous() {
         let (mut streaming, mut other) = (Connection::open().await, Connection::open().await);
         let mut pieces = Vec::new();
         for _ in 0..2 {

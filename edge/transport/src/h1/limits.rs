@@ -5,7 +5,7 @@
 pub struct HeadLimits {
     /// Largest head in bytes, first line and empty line included.
     pub head_bytes_max: usize,
-    /// Most field lines.
+    /// Maximum number of field lines.
     pub fields_max: usize,
     /// Longest request target in bytes.
     pub target_bytes_max: usize,

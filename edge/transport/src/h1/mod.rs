@@ -24,19 +24,19 @@ mod wire;
 
 pub(crate) use self::{
     bytes_class::{is_host, is_target},
-    direction::Messages,
+    direction::MessageKind,
     encode::{
         RequestFraming, ResponseFraming, interim_head, request_head, response_head, upgrade_head,
     },
     fields::{list, strip_for_http2},
     framing::{BodyDecoder, BodyEncoder},
-    incoming::Incoming,
-    outgoing::Outgoing,
-    pump::{PumpError, Pumped, Small, poll_pump},
+    incoming::ReadBuffer,
+    outgoing::WriteBuffer,
+    pump::{PumpError, PumpStatus, SmallMessage, poll_pump},
     request::RequestLines,
     response::{ResponseLines, has_no_body},
     scan::HeadScan,
-    wire::{Wire, begin_batches, write_batch},
+    wire::{Wire, start_batching, write_batch},
 };
 pub use self::{
     chunked::{ChunkDecoder, Decoded},
@@ -44,7 +44,7 @@ pub use self::{
     fields::strip_hop_by_hop,
     framing::Framing,
     limits::HeadLimits,
-    path::plainly_spelled,
+    path::normalize_target,
     request::{RequestHead, parse_request},
     response::{ResponseHead, parse_response},
 };

@@ -1,4 +1,5 @@
-//! Bytes on their way out: small ones are copied together, a large one is written from where it is.
+//! Write buffer of a connection: small writes are coalesced, and a large one is written without
+//! copying.
 
 use std::cell::RefCell;
 use std::io::{self, IoSlice};
@@ -10,10 +11,10 @@ use tokio::io::AsyncWrite;
 
 use crate::io::Io;
 
-/// Content up to this size is copied behind the head: a copy costs less than a second write vector.
+/// Content up to this size is copied after the head: a copy costs less than a second write vector.
 const COPY_BYTES_MAX: usize = 4 * 1024;
 
-/// Copied bytes beyond which nothing more is gathered before a write.
+/// Coalescing stops once this many bytes are buffered.
 const GATHER_BYTES: usize = 16 * 1024;
 
 /// Size of a new buffer: a usual head and a small body fit.
@@ -22,30 +23,30 @@ const BUFFER_BYTES: usize = 2 * 1024;
 /// A buffer that grew beyond this is not used again.
 const SPARE_BYTES_MAX: usize = 64 * 1024;
 
-/// Most buffers that a thread keeps.
+/// Maximum number of pooled buffers per thread.
 const SPARE_MAX: usize = 128;
 
 thread_local! {
-    /// Buffers that are written. The last one is used first: it is still in the cache.
+    /// Pool of free buffers. The most recent is reused first: it is still in the CPU cache.
     static SPARE: RefCell<Vec<Vec<u8>>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Bytes to be written: `front`, then `middle`, then `back`. While there are none, it holds no memory.
 #[derive(Debug, Default)]
-pub(crate) struct Outgoing {
+pub(crate) struct WriteBuffer {
     front: Vec<u8>,
     middle: Bytes,
     /// Empty unless there is a `middle`.
     back: Vec<u8>,
     /// How much of `front` is written.
     written: usize,
-    /// Whether the stream may still hold back bytes that it took.
+    /// Whether the stream may still buffer bytes that it accepted.
     unflushed: bool,
-    /// Bytes ever taken by the stream: grows while the receiver makes progress.
-    taken: u64,
+    /// Total bytes accepted by the stream: grows while the receiver makes progress.
+    total_written: u64,
 }
 
-impl Outgoing {
+impl WriteBuffer {
     /// The buffer to append small things to: heads, chunk sizes, line ends.
     pub(crate) fn head(&mut self) -> &mut Vec<u8> {
         let buffer = if self.middle.is_empty() {
@@ -60,7 +61,7 @@ impl Outgoing {
         buffer
     }
 
-    /// Queues content behind what is queued.
+    /// Appends content to the queue.
     pub(crate) fn push(&mut self, data: Bytes) {
         if data.len() <= COPY_BYTES_MAX || !self.middle.is_empty() {
             self.head().extend_from_slice(&data);
@@ -69,7 +70,8 @@ impl Outgoing {
         }
     }
 
-    /// Leaves out the first `length` bytes of the next head, which were written ahead. Nothing may be queued.
+    /// Skips the first `length` bytes of the next head, which were written in advance. The queue
+    /// must be empty.
     pub(crate) fn skip_next(&mut self, length: usize) {
         self.written = length;
     }
@@ -83,25 +85,26 @@ impl Outgoing {
         self.front.is_empty() && self.middle.is_empty()
     }
 
-    /// Whether nothing is left to do for [`Outgoing::poll_write`].
+    /// Whether nothing is left to do for [`WriteBuffer::poll_write`].
     pub(crate) fn is_flushed(&self) -> bool {
         self.is_empty() && !self.unflushed
     }
 
-    /// Bytes ever written; unchanged between two looks means that the receiver stands still.
-    pub(crate) fn taken(&self) -> u64 {
-        self.taken
+    /// Returns the total bytes written; no change between two checks means that the receiver has
+    /// stalled.
+    pub(crate) fn total_written(&self) -> u64 {
+        self.total_written
     }
 
     /// Whether more should be gathered before writing.
-    pub(crate) fn has_room(&self) -> bool {
+    pub(crate) fn has_capacity(&self) -> bool {
         self.middle.is_empty() && self.front.len() < GATHER_BYTES
     }
 
     /// Drops what is queued.
     pub(crate) fn clear(&mut self) {
-        give_back(&mut self.front);
-        give_back(&mut self.back);
+        recycle(&mut self.front);
+        recycle(&mut self.back);
         self.middle = Bytes::new();
         self.written = 0;
         self.unflushed = false;
@@ -115,7 +118,7 @@ impl Outgoing {
             if written == 0 {
                 return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
-            self.taken += written as u64;
+            self.total_written += written as u64;
             self.advance(written);
         }
         if self.unflushed {
@@ -143,7 +146,7 @@ impl Outgoing {
         let Some(beyond) = self.written.checked_sub(self.front.len()) else {
             return;
         };
-        give_back(&mut self.front);
+        recycle(&mut self.front);
         self.written = 0;
         if self.middle.is_empty() {
             return;
@@ -151,7 +154,7 @@ impl Outgoing {
         match beyond.checked_sub(self.middle.len()) {
             None => bytes::Buf::advance(&mut self.middle, beyond),
             Some(of_back) => {
-                // What is queued from now on has to stand behind the rest of `back`.
+                // Anything queued from now on must follow the rest of `back`.
                 self.middle = Bytes::new();
                 self.front = std::mem::take(&mut self.back);
                 self.advance(of_back);
@@ -160,8 +163,8 @@ impl Outgoing {
     }
 }
 
-/// Leaves the memory of a buffer to the next message of this thread.
-fn give_back(buffer: &mut Vec<u8>) {
+/// Returns a buffer to this thread's pool.
+fn recycle(buffer: &mut Vec<u8>) {
     let mut buffer = std::mem::take(buffer);
     if !(1..=SPARE_BYTES_MAX).contains(&buffer.capacity()) {
         return;
@@ -179,7 +182,7 @@ mod tests {
     use super::*;
 
     /// Lets a stream take up to `length` bytes.
-    fn take(out: &mut Outgoing, length: usize, stream: &mut Vec<u8>) {
+    fn take(out: &mut WriteBuffer, length: usize, stream: &mut Vec<u8>) {
         let unwritten = out.unwritten().concat();
         assert_eq!(out.queued(), unwritten.len());
         let length = length.min(unwritten.len());
@@ -188,9 +191,9 @@ mod tests {
     }
 
     #[test]
-    fn the_memory_of_a_message_that_has_left_serves_the_next_one_unless_it_is_large() {
+    fn reuses_small_buffers() {
         for (length, is_reused) in [(2 * BUFFER_BYTES, true), (SPARE_BYTES_MAX + 1, false)] {
-            let (mut first, mut next) = (Outgoing::default(), Outgoing::default());
+            let (mut first, mut next) = (WriteBuffer::default(), WriteBuffer::default());
             first.head().resize(length, b'a');
             take(&mut first, length, &mut vec![]);
             assert_eq!(first.front.capacity(), 0);
@@ -200,13 +203,13 @@ mod tests {
     }
 
     #[test]
-    fn bytes_leave_in_their_order_wherever_the_stream_stops() {
+    fn partial_writes_preserve_order() {
         let chunk = |content: u8| {
             let data = Bytes::from(vec![content; COPY_BYTES_MAX + 1]);
             (b"1001\r\n", data, b"\r\n")
         };
         for stop in 0..COPY_BYTES_MAX + 12 {
-            let (mut out, mut stream, mut expected) = (Outgoing::default(), vec![], vec![]);
+            let (mut out, mut stream, mut expected) = (WriteBuffer::default(), vec![], vec![]);
             for (size, data, end) in [chunk(b'a'), chunk(b'b')] {
                 expected.extend([size, &data[..], end].concat());
                 out.head().extend_from_slice(size);

@@ -1,20 +1,20 @@
-//! One spelling for each path (RFC 3986 §6.2.2).
+//! Path normalisation (RFC 3986 §6.2.2).
 //!
-//! Routes, flows and endpoints must mean the same by a path. What an endpoint reads differently is a way past the plan
-//! and the policies of another path.
+//! Routes, flows and endpoints must interpret a path the same way. Any difference lets a client
+//! bypass the plan and policies of another path.
 
 use bytes::Bytes;
 use http::uri::PathAndQuery;
 
 use super::HeadError;
 
-/// Takes the escapes out of a target's path that it does not need: `/%61dmin` is `/admin`. The query stays as it is.
+/// Decodes unnecessary escapes in a target's path: `/%61dmin` is `/admin`. The query is unchanged.
 ///
 /// # Errors
-/// The path has a segment that an endpoint may take for `.` or `..`, and so leads elsewhere than its route. Clients
-/// resolve such segments before they send a request (RFC 3986 §5.2.4). Or it has a `%` that begins no escape, or
-/// `%00`, at which some endpoints end the path.
-pub fn plainly_spelled(target: PathAndQuery) -> Result<PathAndQuery, HeadError> {
+/// The path has a segment that an endpoint may interpret as `.` or `..`, escaping its route;
+/// clients resolve such segments before sending (RFC 3986 §5.2.4). Or it has a `%` that starts no
+/// escape, or `%00`, at which some endpoints truncate the path.
+pub fn normalize_target(target: PathAndQuery) -> Result<PathAndQuery, HeadError> {
     let path = target.path().as_bytes();
     if is_usual(path) {
         return Ok(target);
@@ -47,7 +47,7 @@ fn unescaped(path: &[u8]) -> Option<Vec<u8>> {
     let mut plain = Vec::new();
     let mut copied = 0;
     for at in memchr::memchr_iter(b'%', path) {
-        if let Some(character) = needlessly_escaped(&path[at..]) {
+        if let Some(character) = escaped_unreserved(&path[at..]) {
             plain.extend_from_slice(&path[copied..at]);
             plain.push(character);
             copied = at + 3;
@@ -69,22 +69,23 @@ fn escaped_byte(text: &[u8]) -> Option<u8> {
     u8::try_from(digit(*high)? * 16 + digit(*low)?).ok()
 }
 
-/// What the escape at the front of `text` stands for, if that can stand there itself (RFC 3986 §2.3).
-fn needlessly_escaped(text: &[u8]) -> Option<u8> {
+/// Decodes the escape at the front of `text` if it is an unreserved character (RFC 3986 §2.3).
+fn escaped_unreserved(text: &[u8]) -> Option<u8> {
     let character = escaped_byte(text)?;
     let is_unreserved =
         character.is_ascii_alphanumeric() || matches!(character, b'-' | b'.' | b'_' | b'~');
     is_unreserved.then_some(character)
 }
 
-/// Whether an endpoint may find `.` or `..` between two slashes. Some take the parameters of a segment off first.
+/// Whether an endpoint may find `.` or `..` between two slashes. Some strip a segment's parameters
+/// first.
 fn has_dot_segment(path: &[u8]) -> bool {
     memchr::memchr_iter(b'.', path).any(|at| {
         let (before, dots) = path.split_at(at);
-        let behind = dots.strip_prefix(b"..").unwrap_or(&dots[1..]);
+        let tail = dots.strip_prefix(b"..").unwrap_or(&dots[1..]);
         let is_first = before.ends_with(b"/") || before.last_chunk().is_some_and(is_slash);
-        let is_last = matches!(behind.first(), None | Some(b'/' | b';'))
-            || behind
+        let is_last = matches!(tail.first(), None | Some(b'/' | b';'))
+            || tail
                 .first_chunk()
                 .is_some_and(|escape| is_slash(escape) || escape.eq_ignore_ascii_case(b"%3b"));
         is_first && is_last
@@ -101,12 +102,12 @@ mod tests {
     use super::*;
 
     fn spelled(target: &'static str) -> Option<String> {
-        let spelled = plainly_spelled(PathAndQuery::from_static(target));
+        let spelled = normalize_target(PathAndQuery::from_static(target));
         spelled.ok().map(|target| target.to_string())
     }
 
     #[test]
-    fn a_path_has_no_escapes_that_it_does_not_need() {
+    fn decodes_unreserved_escapes() {
         for (target, expected) in [
             ("/admin", "/admin"),
             ("/%61dmin", "/admin"),
@@ -124,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_that_may_lead_elsewhere_is_refused() {
+    fn rejects_path_traversal() {
         for target in [
             "/a/../b",
             "/a/..",

@@ -7,7 +7,7 @@ use http_body::Body as _;
 
 use super::framing::LengthMismatch;
 use super::wire::has_batches;
-use super::{BodyEncoder, Outgoing, Wire};
+use super::{BodyEncoder, Wire, WriteBuffer};
 use crate::body::{Body, BodyError};
 
 /// Why a body could not be sent whole.
@@ -17,30 +17,30 @@ pub(crate) enum PumpError {
     Body(BodyError),
     /// The body is not as long as was announced.
     Length(LengthMismatch),
-    /// The receiver failed; why makes no difference, the connection is over.
+    /// Writing failed; the cause does not matter, since the connection is unusable.
     Io,
 }
 
 /// Where the pump has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pumped {
+pub(crate) enum PumpStatus {
     /// The message is written.
     Sent,
-    /// The message is complete, and left to the caller to write; see [`Small::Queue`].
+    /// The message is complete and queued for the caller to write; see [`SmallMessage::Queue`].
     Queued,
-    /// The body has nothing yet, and all it gave is written.
+    /// All data so far is written, and the body has no more yet.
     AwaitsBody,
-    /// The receiver takes no more at the moment.
+    /// The socket is not writable.
     AwaitsReceiver,
 }
 
-/// What becomes of a small message that is complete at once.
+/// How to send a small message that is complete immediately.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Small {
+pub(crate) enum SmallMessage {
     /// It is written like any other.
     #[default]
     Write,
-    /// It stays queued, to leave with others ([`Wire::write_with_batch`]), if this thread has batches.
+    /// It stays queued for a batch ([`Wire::write_with_batch`]), if this thread batches writes.
     Queue,
 }
 
@@ -51,22 +51,26 @@ pub(crate) fn poll_pump(
     body: &mut Body,
     encoder: &mut BodyEncoder,
     wire: &Wire,
-    small: Small,
+    small: SmallMessage,
     cx: &mut Context<'_>,
-) -> Result<Pumped, PumpError> {
+) -> Result<PumpStatus, PumpError> {
     loop {
         let mut out = wire.out.borrow_mut();
         let gathered = poll_gather(body, encoder, &mut out, cx)?;
-        if small == Small::Queue && encoder.is_finished() && out.has_room() && has_batches() {
-            return Ok(Pumped::Queued);
+        if small == SmallMessage::Queue
+            && encoder.is_finished()
+            && out.has_capacity()
+            && has_batches()
+        {
+            return Ok(PumpStatus::Queued);
         }
         drop(out);
         match wire.poll_write(cx) {
-            Poll::Ready(Ok(())) if encoder.is_finished() => return Ok(Pumped::Sent),
-            Poll::Ready(Ok(())) if gathered.is_pending() => return Ok(Pumped::AwaitsBody),
+            Poll::Ready(Ok(())) if encoder.is_finished() => return Ok(PumpStatus::Sent),
+            Poll::Ready(Ok(())) if gathered.is_pending() => return Ok(PumpStatus::AwaitsBody),
             Poll::Ready(Ok(())) => {}
             Poll::Ready(Err(_)) => return Err(PumpError::Io),
-            Poll::Pending => return Ok(Pumped::AwaitsReceiver),
+            Poll::Pending => return Ok(PumpStatus::AwaitsReceiver),
         }
     }
 }
@@ -75,10 +79,10 @@ pub(crate) fn poll_pump(
 fn poll_gather(
     body: &mut Body,
     encoder: &mut BodyEncoder,
-    out: &mut Outgoing,
+    out: &mut WriteBuffer,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), PumpError>> {
-    while !encoder.is_finished() && out.has_room() {
+    while !encoder.is_finished() && out.has_capacity() {
         let frame = if body.is_end_stream() {
             None
         } else {

@@ -9,21 +9,21 @@ use http::{Method, Uri, Version};
 use tidegate_policy::{Headers, escape_query};
 
 use super::bytes_class::{is_host, is_token, target_length};
-use super::fields::{Fields, first_line_fault, parse_fields};
-use super::path::plainly_spelled;
+use super::fields::{Fields, first_line_error, parse_fields};
+use super::path::normalize_target;
 use super::{Framing, HeadError, HeadLimits};
 use crate::message::{InterimResponses, RequestParts};
 
 /// Longest method accepted; registered ones have at most 17 bytes.
 const METHOD_BYTES_MAX: usize = 32;
 
-/// A request head with what it says about this hop taken out of the fields.
+/// A request head, with its hop-by-hop information extracted from the fields.
 #[derive(Debug)]
 pub struct RequestHead {
-    /// What goes on to whoever answers.
+    /// The request as the handler receives it.
     ///
-    /// The authority of an absolute-form target has become the `Host` field. Beside the end-to-end fields there are
-    /// `Connection: upgrade` and `Upgrade` if the client asks for a websocket.
+    /// The authority of an absolute-form target has become the `Host` field. Besides the end-to-end
+    /// fields, `Connection: upgrade` and `Upgrade` are present if the client requests a WebSocket.
     pub parts: Box<RequestParts>,
     /// Where the body ends.
     pub framing: Framing,
@@ -36,7 +36,8 @@ pub struct RequestHead {
 /// Parses a complete head, `head` ending with its empty line.
 ///
 /// # Errors
-/// [`HeadError`] for everything that RFC 9112 lets a server refuse and that parsers are known to disagree on.
+/// [`HeadError`] for everything that RFC 9112 lets a server reject and that parsers are known to
+/// disagree on.
 pub fn parse_request(head: &Bytes, limits: &HeadLimits) -> Result<RequestHead, HeadError> {
     let (lines, _length) = RequestLines::read(head, limits)?;
     lines.into_head(head.clone())
@@ -50,7 +51,7 @@ pub(crate) struct RequestLines {
 
 struct RequestLine {
     method: Method,
-    /// Place of the target in the text.
+    /// Range of the target in the text.
     target: Range<usize>,
     version: Version,
 }
@@ -62,7 +63,7 @@ impl RequestLines {
         limits: &HeadLimits,
     ) -> Result<(RequestLines, usize), HeadError> {
         let (first, length) =
-            read_request_line(text, limits).map_err(|error| first_line_fault(text, error))?;
+            read_request_line(text, limits).map_err(|error| first_line_error(text, error))?;
         let (fields, length) = parse_fields(text, length, limits.fields_max)?;
         Ok((RequestLines { first, fields }, length))
     }
@@ -200,11 +201,12 @@ fn origin_form(target: Bytes) -> Result<Target, HeadError> {
 
 fn normalized_uri(path: Bytes) -> Result<Uri, HeadError> {
     let target = PathAndQuery::from_maybe_shared(path).map_err(|_invalid| HeadError::Target)?;
-    Ok(plainly_spelled(target)?.into())
+    Ok(normalize_target(target)?.into())
 }
 
-/// Whether an upgrade is passed on. Only websocket is: behind `h2c` a client could speak to the upstream unseen, past
-/// every route and policy. Any other offer is ignored, as RFC 9110 §7.8 allows.
+/// Whether an upgrade is forwarded. Only WebSocket is: with `h2c` a client could talk to the
+/// upstream directly, bypassing every route and policy. Any other offer is ignored, as RFC 9110
+/// §7.8 allows.
 fn is_websocket(protocol: &[u8]) -> bool {
     protocol.eq_ignore_ascii_case(b"websocket")
 }

@@ -1,4 +1,4 @@
-//! Response heads (RFC 9112 §4), as strict as request heads: an upstream's answer is not trusted either.
+//! Response heads (RFC 9112 §4), as strict as request heads: upstreams are not trusted either.
 
 use bytes::Bytes;
 use http::header::{self, HeaderValue};
@@ -6,10 +6,10 @@ use http::{Method, StatusCode, Version};
 use tidegate_policy::Headers;
 
 use super::bytes_class::field_value_length;
-use super::fields::{Fields, first_line_fault, parse_fields};
+use super::fields::{Fields, first_line_error, parse_fields};
 use super::{Framing, HeadError, HeadLimits};
 
-/// A response head with what it says about this hop taken out of the fields.
+/// A response head, with its hop-by-hop information extracted from the fields.
 #[derive(Debug)]
 pub struct ResponseHead {
     /// The status, 100 to 999.
@@ -22,11 +22,12 @@ pub struct ResponseHead {
     pub framing: Framing,
     /// Whether the connection may carry another request.
     pub keep_alive: bool,
-    /// How long the upstream keeps the idle connection open, if `Keep-Alive` says so.
+    /// The upstream's idle timeout, if `Keep-Alive` specifies one.
     pub keep_alive_seconds: Option<u32>,
 }
 
-/// Parses a complete head that answers a request with `method`; `head` ends with its empty line.
+/// Parses the complete head of a response to a request with `method`; `head` ends with its empty
+/// line.
 ///
 /// # Errors
 /// [`HeadError`] for a head that breaks the grammar, a limit, or is ambiguous about its length.
@@ -53,7 +54,7 @@ impl ResponseLines {
         limits: &HeadLimits,
     ) -> Result<(ResponseLines, usize), HeadError> {
         let (version, status, length) =
-            read_status_line(text).ok_or_else(|| first_line_fault(text, HeadError::FirstLine))?;
+            read_status_line(text).ok_or_else(|| first_line_error(text, HeadError::FirstLine))?;
         let (fields, length) = parse_fields(text, length, limits.fields_max)?;
         let lines = ResponseLines {
             version,
@@ -108,7 +109,7 @@ impl ResponseLines {
     }
 }
 
-/// Whether a response has no body whatever its fields say (RFC 9112 §6.3).
+/// Whether a response has no body regardless of its fields (RFC 9112 §6.3).
 pub(crate) fn has_no_body(method: &Method, status: StatusCode) -> bool {
     *method == Method::HEAD
         || status.is_informational()

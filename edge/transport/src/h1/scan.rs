@@ -1,4 +1,4 @@
-//! Takes heads out of bytes that arrive piece by piece.
+//! Extracts heads from bytes that arrive incrementally.
 
 use std::sync::LazyLock;
 
@@ -7,10 +7,10 @@ use memchr::memmem::Finder;
 
 use super::HeadError;
 
-/// The end of the last line with the empty line behind it.
+/// The CR LF of the last line, followed by the empty line.
 static END: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(b"\r\n\r\n"));
 
-/// Remembers how far a head was looked through, so that each byte is looked at once however it arrives.
+/// Remembers how far a head has been scanned, so that each byte is scanned once however it arrives.
 #[derive(Debug, Default)]
 pub(crate) struct HeadScan {
     scanned: usize,
@@ -47,9 +47,10 @@ impl HeadScan {
 
     /// Looks for the empty line that ends the head at the front of `input`.
     ///
-    /// Returns the head's length with that line, or `None` if more bytes are needed. Lines must end with CR LF (RFC 9112
-    /// §2.2 allows to accept a bare LF; two parsers that differ on it are a smuggling hole, so it is refused, and at once:
-    /// the empty line may never come). In a head that is complete, the parser of its lines finds one.
+    /// Returns the head's length with that line, or `None` if more bytes are needed. Lines must end
+    /// with CR LF. RFC 9112 §2.2 allows accepting a bare LF, but parsers that differ on it enable
+    /// smuggling, so it is rejected, and immediately, since the empty line may never come. In a
+    /// complete head, the line parser detects it.
     pub(super) fn find_end(
         &mut self,
         input: &[u8],

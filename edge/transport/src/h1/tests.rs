@@ -1,4 +1,4 @@
-//! What heads and chunked bodies are accepted, refused, and how they are read.
+//! Tests of parsing and rejecting heads and chunked bodies.
 
 use bytes::{Bytes, BytesMut};
 use http::Method;
@@ -20,7 +20,7 @@ fn read_request(text: impl AsRef<[u8]>) -> Result<RequestHead, HeadError> {
 }
 
 #[track_caller]
-fn refuse(text: &str, expected: HeadError) {
+fn assert_rejected(text: &str, expected: HeadError) {
     assert_eq!(
         read_request(text).map(|head| head.parts.headers.into_map()),
         Err(expected),
@@ -34,10 +34,10 @@ fn with(line: &str) -> String {
 }
 
 #[test]
-fn what_parsers_disagree_on_is_refused() {
+fn rejects_ambiguous_heads() {
     use HeadError as E;
     let cases = [
-        // Length told twice or unclearly.
+        // Repeated or ambiguous length.
         (
             "Content-Length: 5\r\nTransfer-Encoding: chunked",
             E::AmbiguousLength,
@@ -108,7 +108,7 @@ fn what_parsers_disagree_on_is_refused() {
     ];
     assert!(cases.len() >= 40);
     for (line, expected) in cases {
-        refuse(&with(line), expected);
+        assert_rejected(&with(line), expected);
     }
 }
 
@@ -149,10 +149,10 @@ fn request_lines_are_read_strictly() {
         if line.is_empty() {
             continue;
         }
-        refuse(&format!("{line}{host}"), expected);
+        assert_rejected(&format!("{line}{host}"), expected);
     }
     let long = format!("GET /{} HTTP/1.1{host}", "a".repeat(16 * 1024));
-    refuse(&long, E::TargetTooLong);
+    assert_rejected(&long, E::TargetTooLong);
 }
 
 #[test]
@@ -177,7 +177,7 @@ fn hosts_are_checked() {
     ] {
         check(host, false);
     }
-    refuse("GET / HTTP/1.1\r\n\r\n", HeadError::Host);
+    assert_rejected("GET / HTTP/1.1\r\n\r\n", HeadError::Host);
     assert!(read_request("GET / HTTP/1.0\r\n\r\n").is_ok());
 }
 
@@ -216,14 +216,14 @@ fn framing_and_persistence_follow_the_fields() {
         Framing::Empty,
         true,
     );
-    refuse(
+    assert_rejected(
         "POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n",
         HeadError::TransferEncoding,
     );
 }
 
 #[test]
-fn a_client_cannot_drop_what_proxies_say_of_it() {
+fn connection_cannot_drop_forwarded_headers() {
     let head = read_request(with(
         "Connection: x-forwarded-for, forwarded, x-mine\r\nX-Forwarded-For: 192.0.2.7\r\n\
          Forwarded: for=192.0.2.7\r\nX-Mine: 1",
@@ -282,7 +282,7 @@ fn limits_hold_to_the_byte() {
         format!("GET / HTTP/1.1\r\nHost: a\r\n{lines}\r\n")
     };
     assert!(read_request(fields(limits.fields_max)).is_ok());
-    refuse(&fields(limits.fields_max + 1), HeadError::TooManyFields);
+    assert_rejected(&fields(limits.fields_max + 1), HeadError::TooManyFields);
     let endless = vec![b'a'; limits.head_bytes_max];
     let scanned = HeadScan::default().find_end(&endless, limits.head_bytes_max);
     assert_eq!(scanned, Err(HeadError::TooLarge));
@@ -357,7 +357,7 @@ fn decode(pieces: &[&[u8]]) -> Result<(Vec<u8>, usize, Option<usize>), ChunkErro
                 Decoded::Data(data) => content.extend_from_slice(&data),
                 Decoded::Trailers(fields) => trailers += fields.len(),
                 Decoded::End => ended = true,
-                Decoded::More => break,
+                Decoded::NeedMore => break,
             }
         }
     }
@@ -387,7 +387,7 @@ fn chunked_bodies_are_decoded() {
 }
 
 #[test]
-fn chunk_framing_that_parsers_disagree_on_is_refused() {
+fn rejects_ambiguous_chunk_framing() {
     use ChunkError as E;
     let cases = [
         ("\r\n", E::Size),
@@ -483,7 +483,7 @@ proptest! {
     }
 
     #[test]
-    fn a_head_is_complete_or_refused_however_it_is_split(
+    fn head_result_is_independent_of_split(
         words in prop::collection::vec(prop::sample::select(vec![
             "GET / HTTP/1.1\r\n", "Host: a\r\n", "\r\n", "\r", "\n", "x", ": "
         ]), 0..8),
@@ -491,7 +491,7 @@ proptest! {
     ) {
         let text = words.concat();
         let (whole, pieces) = (take(&[text.as_bytes()]), take(&split(text.as_bytes(), &cuts)));
-        // Of several faults, the one that is seen first may be another.
+        // With several errors, the split may change which is detected first.
         prop_assert_eq!(whole.ok(), pieces.ok());
     }
 

@@ -1,11 +1,12 @@
-//! A stream with what waits to be written to it, and the batch in which the small messages of a worker leave.
+//! A stream with its write buffer, and batching of a worker's small writes.
 //!
-//! Sending runs through much more code of the kernel than the instruction cache holds. A worker that sends after each
-//! message therefore begins the next one cold. One that first handles the messages that are there, and then sends them
-//! one after the other, takes less time for both. Nothing waits for more to come: a batch leaves as soon as the tasks that
-//! were ready have had their turn, or when it is full.
+//! Sending runs through much more kernel code than the instruction cache holds, so a worker that
+//! sends after each message starts the next one cold. Handling all ready messages first and then
+//! sending them back to back is faster for both. Batching never waits for more: a batch is written
+//! as soon as the ready tasks have run, or when it is full.
 //!
-//! Requests leave before responses: endpoints work meanwhile, and a peer that gets several messages in a row is woken once.
+//! Requests are written before responses: endpoints work meanwhile, and a peer that gets several
+//! messages in a row is woken once.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -13,11 +14,12 @@ use std::io;
 use std::rc::{Rc, Weak};
 use std::task::{Context, Poll, Waker};
 
-use super::Outgoing;
-use super::direction::Messages;
+use super::WriteBuffer;
+use super::direction::MessageKind;
 use crate::io::Io;
 
-/// Most messages of a batch: bounds how long the first one waits, and keeps their bytes in the data cache.
+/// Maximum messages per batch: bounds how long the first one waits, and keeps their bytes in the
+/// data cache.
 const BATCH_MAX: usize = 128;
 
 thread_local! {
@@ -28,10 +30,11 @@ thread_local! {
 #[derive(Debug)]
 pub(crate) struct Wire {
     pub(crate) io: RefCell<Io>,
-    pub(crate) out: RefCell<Outgoing>,
-    /// The task that has left `out` to the batch.
+    pub(crate) out: RefCell<WriteBuffer>,
+    /// The task that queued `out` for the batch.
     owner: RefCell<Option<Waker>>,
-    /// What the batch has met. TLS may have taken the bytes before it failed, so they must not be tried again.
+    /// The error from the batched write. TLS may have consumed the bytes before failing, so the
+    /// write must not be retried.
     failure: Cell<Option<io::ErrorKind>>,
 }
 
@@ -47,7 +50,7 @@ impl Wire {
 
     /// Writes until nothing is queued.
     pub(crate) fn poll_write(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // The batch must not take this task's place as the one that the stream wakes.
+        // The batch must not replace this task's waker on the stream.
         self.owner.take();
         if let Some(failure) = self.failure.get() {
             return Poll::Ready(Err(failure.into()));
@@ -56,16 +59,17 @@ impl Wire {
         out.poll_write(&mut self.io.borrow_mut(), cx)
     }
 
-    /// Leaves what is queued to the worker's batch, on a thread that [`has_batches`].
+    /// Hands the queued bytes to the worker's batch, on a thread that [`has_batches`].
     ///
-    /// The task is not woken if the stream takes all of it. Otherwise it is, and has to go on with [`Wire::poll_write`],
-    /// which it may also call at any time before. Nothing is written to a wire that has been dropped.
-    pub(crate) fn write_with_batch(self: &Rc<Self>, messages: Messages, cx: &Context<'_>) {
+    /// The task is not woken if the stream accepts all of them. Otherwise it is, and must continue
+    /// with [`Wire::poll_write`], which it may also call earlier. Nothing is written to a wire that
+    /// has been dropped.
+    pub(crate) fn write_with_batch(self: &Rc<Self>, messages: MessageKind, cx: &Context<'_>) {
         BATCH.with(|batch| batch.add(messages, Rc::downgrade(self)));
         self.owner.replace(Some(cx.waker().clone()));
     }
 
-    /// Takes the stream out, if nobody else has the wire.
+    /// Returns the stream, if this is the only reference to the wire.
     pub(crate) fn into_io(self: Rc<Self>) -> Option<Io> {
         Some(Rc::into_inner(self)?.io.into_inner())
     }
@@ -83,15 +87,16 @@ impl Wire {
     }
 }
 
-/// Lets messages of this thread leave in batches, as long as its local runtime lives.
+/// Enables write batching on this thread for the lifetime of its local runtime.
 ///
-/// Only for a thread whose tasks take short turns: a message waits for all that are ready, while its timeout runs.
-pub(crate) fn begin_batches() {
+/// Use it only on a thread whose tasks yield quickly: a message waits for all ready tasks while its
+/// timeout runs.
+pub(crate) fn start_batching() {
     BATCH.with(|batch| batch.has_writer.set(true));
     tokio::task::spawn_local(Writer.run());
 }
 
-/// Whether somebody writes batches on this thread.
+/// Whether this thread batches writes.
 pub(super) fn has_batches() -> bool {
     BATCH.with(|batch| batch.has_writer.get())
 }
@@ -120,17 +125,18 @@ impl Batch {
         }
     }
 
-    fn add(&self, messages: Messages, wire: Weak<Wire>) {
-        // Before the wire joins: its owner counts on being left alone for the rest of its turn.
+    fn add(&self, messages: MessageKind, wire: Weak<Wire>) {
+        // Flush before adding the wire: its owner relies on it not being written during the rest of
+        // its poll.
         if self.requests.borrow().len() + self.responses.borrow().len() >= BATCH_MAX {
             self.write();
         }
         match messages {
-            Messages::Requests => self.requests.borrow_mut().push(wire),
-            Messages::Responses => self.responses.borrow_mut().push(wire),
+            MessageKind::Requests => self.requests.borrow_mut().push(wire),
+            MessageKind::Responses => self.responses.borrow_mut().push(wire),
         }
         if let Some(writer) = self.writer.take() {
-            // That puts it behind the tasks that are ready.
+            // Waking schedules the writer after the tasks that are ready.
             writer.wake();
         }
     }
@@ -145,7 +151,7 @@ impl Batch {
     }
 }
 
-/// The task that writes batches; they end when it goes with its runtime.
+/// The task that writes batches. Batching stops when it is dropped with its runtime.
 struct Writer;
 
 impl Writer {
@@ -200,25 +206,25 @@ mod tests {
         let stream = stream.await.unwrap();
         stream.writable().await.unwrap();
         let (peer, _) = listener.accept().await.unwrap();
-        (Wire::new(Io::Clear(stream)), peer)
+        (Wire::new(Io::Plain(stream)), peer)
     }
 
-    fn leave(wire: &Rc<Wire>, message: &[u8]) -> Arc<Owner> {
+    fn enqueue(wire: &Rc<Wire>, message: &[u8]) -> Arc<Owner> {
         wire.out.borrow_mut().head().extend_from_slice(message);
         let owner = Arc::new(Owner::default());
         let waker = Waker::from(Arc::clone(&owner));
-        wire.write_with_batch(Messages::Responses, &Context::from_waker(&waker));
+        wire.write_with_batch(MessageKind::Responses, &Context::from_waker(&waker));
         owner
     }
 
     #[test]
-    fn a_message_leaves_without_its_owner_as_long_as_the_runtime_lives() {
+    fn batch_is_written_without_waking_owner() {
         runtime().unwrap().block_on(async {
-            begin_batches();
+            start_batching();
             assert!(has_batches());
             let (wire, mut peer) = wire().await;
             for message in [1, 2] {
-                let owner = leave(&wire, &[message]);
+                let owner = enqueue(&wire, &[message]);
                 assert_eq!(wire.out.borrow().queued(), 1);
                 assert_eq!(peer.read_u8().await.unwrap(), message);
                 assert!(!owner.0.load(Ordering::Relaxed));
@@ -228,42 +234,42 @@ mod tests {
     }
 
     #[test]
-    fn a_full_batch_leaves_at_once_but_not_what_finds_it_full() {
+    fn full_batch_is_flushed_before_adding() {
         runtime().unwrap().block_on(async {
             let ((first, _peer), (last, _other_peer)) = (wire().await, wire().await);
             for _ in 0..BATCH_MAX {
-                leave(&first, b"a");
+                enqueue(&first, b"a");
             }
             assert_eq!(first.out.borrow().queued(), BATCH_MAX);
-            leave(&last, b"b");
+            enqueue(&last, b"b");
             assert_eq!(first.out.borrow().queued(), 0);
             assert_eq!(last.out.borrow().queued(), 1);
         });
     }
 
     #[test]
-    fn requests_leave_before_responses() {
+    fn writes_requests_before_responses() {
         runtime().unwrap().block_on(async {
             let (response, mut peer) = wire().await;
             // A second wire on the same socket, so that the order shows.
             let socket = match &*response.io.borrow() {
-                Io::Clear(stream) => SockRef::from(stream).try_clone().unwrap(),
+                Io::Plain(stream) => SockRef::from(stream).try_clone().unwrap(),
                 Io::Tls(_) => unreachable!(),
             };
-            let request = Wire::new(Io::Clear(TcpStream::from_std(socket.into()).unwrap()));
-            leave(&response, &[2]);
+            let request = Wire::new(Io::Plain(TcpStream::from_std(socket.into()).unwrap()));
+            enqueue(&response, &[2]);
             request.out.borrow_mut().head().push(1);
-            request.write_with_batch(Messages::Requests, &Context::from_waker(Waker::noop()));
+            request.write_with_batch(MessageKind::Requests, &Context::from_waker(Waker::noop()));
             write_batch();
             assert_eq!(peer.read_u16().await.unwrap().to_be_bytes(), [1, 2]);
         });
     }
 
     #[test]
-    fn what_was_given_up_is_not_sent() {
+    fn dropped_wire_is_not_written() {
         runtime().unwrap().block_on(async {
             let (wire, mut peer) = wire().await;
-            leave(&wire, b"given up");
+            enqueue(&wire, b"given up");
             drop(wire);
             write_batch();
             assert_eq!(peer.read(&mut [0]).await.unwrap(), 0);
@@ -271,17 +277,17 @@ mod tests {
     }
 
     #[test]
-    fn the_owner_hears_of_a_stream_that_has_failed() {
+    fn owner_is_woken_on_write_error() {
         runtime().unwrap().block_on(async {
             let (wire, peer) = wire().await;
             peer.set_zero_linger().unwrap();
             drop(peer);
             let reset = poll_fn(|cx| match &*wire.io.borrow() {
-                Io::Clear(stream) => stream.poll_read_ready(cx),
+                Io::Plain(stream) => stream.poll_read_ready(cx),
                 Io::Tls(_) => unreachable!(),
             });
             reset.await.unwrap();
-            let owner = leave(&wire, b"lost");
+            let owner = enqueue(&wire, b"lost");
             write_batch();
             assert!(owner.0.load(Ordering::Relaxed));
             // A second attempt would find a broken pipe.

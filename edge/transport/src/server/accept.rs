@@ -19,24 +19,25 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    ConnectionFacts, Handler, Limits, Refusal,
+    ConnectionInfo, Handler, Limits, Rejection,
     connection::ClientConnection,
-    http1::{self, End},
+    http1::{self, ServeOutcome},
     http2,
 };
 use crate::{
     bind::Balancers,
     io::Io,
-    proxy_protocol::{self, Ends, HeaderError},
+    proxy_protocol::{self, HeaderError, ProxiedAddresses},
     timers,
-    tls::{ClientVerifier, TlsFacts},
+    tls::{ClientVerifier, TlsInfo},
     trusted_proxies::TrustedProxies,
 };
 
-/// Pause after a failed accept: the usual cause is a lack of file descriptors, which takes time to pass.
+/// Backoff after a failed accept: the usual cause is a lack of file descriptors, which takes time
+/// to clear.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// How often a draining worker looks whether its connections have ended.
+/// How often a draining worker checks whether its connections have closed.
 const DRAIN_POLL: Duration = Duration::from_millis(20);
 
 /// What the connections of one worker share.
@@ -57,7 +58,8 @@ pub(crate) struct Listeners {
     pub(crate) client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
 }
 
-/// Serves until `drain` is cancelled; then stops accepting and gives what is in flight time to finish.
+/// Serves until `drain` is cancelled; then stops accepting and allows in-flight requests time to
+/// finish.
 pub(crate) async fn run<H: Handler>(
     handler: H,
     limits: Limits,
@@ -70,7 +72,7 @@ pub(crate) async fn run<H: Handler>(
         balancers,
         client_verifier,
     } = listeners;
-    crate::h1::begin_batches();
+    crate::h1::start_batching();
     let worker = Rc::new(Worker {
         handler,
         limits,
@@ -81,9 +83,9 @@ pub(crate) async fn run<H: Handler>(
     });
     {
         let mut cancelled = pin!(drain.cancelled());
-        let mut clear = pin!(async {
+        let mut plain = pin!(async {
             match http {
-                Some(listener) => accept_clear(&worker, listener).await,
+                Some(listener) => accept_plain(&worker, listener).await,
                 None => std::future::pending().await,
             }
         });
@@ -97,7 +99,7 @@ pub(crate) async fn run<H: Handler>(
             if cancelled.as_mut().poll(cx).is_ready() {
                 return Poll::Ready(());
             }
-            let _: Poll<()> = clear.as_mut().poll(cx);
+            let _: Poll<()> = plain.as_mut().poll(cx);
             let _: Poll<()> = encrypted.as_mut().poll(cx);
             Poll::Pending
         })
@@ -106,39 +108,39 @@ pub(crate) async fn run<H: Handler>(
     worker.draining.set(true);
     let deadline = tokio::time::Instant::now() + worker.limits.drain_timeout;
     while worker.connections.get() > 0 && tokio::time::Instant::now() < deadline {
-        // A connection that becomes idle between two looks needs a nudge, so each look gives one.
+        // A connection that became idle since the last check must be woken to notice the drain.
         timers::wake_all();
         tokio::time::sleep(DRAIN_POLL).await;
     }
-    let left = worker.connections.get();
-    if left > 0 {
+    let remaining = worker.connections.get();
+    if remaining > 0 {
         tracing::warn!(
-            connections = left,
+            connections = remaining,
             "drain deadline passed, closing connections"
         );
     }
 }
 
-async fn accept_clear<H: Handler>(worker: &Rc<Worker<H>>, listener: TcpListener) {
+async fn accept_plain<H: Handler>(worker: &Rc<Worker<H>>, listener: TcpListener) {
     loop {
         let (mut stream, remote) = accept(&listener).await;
-        let Some(slot) = Slot::take(worker) else {
+        let Some(permit) = ConnectionPermit::try_acquire(worker) else {
             continue;
         };
         let worker = Rc::clone(worker);
         tokio::task::spawn_local(async move {
-            let _slot = slot;
+            let _permit = permit;
             let balancers = worker.balancers.http.as_ref();
-            let Some(ends) = worker.prepare(&mut stream, remote, balancers).await else {
+            let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
                 return;
             };
-            let facts = ConnectionFacts {
-                remote: ends.client,
-                local: ends.server,
+            let info = ConnectionInfo {
+                remote: addresses.client,
+                local: addresses.server,
                 tls: None,
                 server_id: "http",
             };
-            serve_http1(worker, Io::Clear(stream), Rc::new(facts)).await;
+            serve_http1(worker, Io::Plain(stream), Rc::new(info)).await;
         });
     }
 }
@@ -150,13 +152,13 @@ async fn accept_tls<H: Handler>(
 ) {
     loop {
         let (stream, remote) = accept(&listener).await;
-        let Some(slot) = Slot::take(worker) else {
+        let Some(permit) = ConnectionPermit::try_acquire(worker) else {
             continue;
         };
         let worker = Rc::clone(worker);
         let config = config.load_full();
         tokio::task::spawn_local(async move {
-            let _slot = slot;
+            let _permit = permit;
             serve_tls(worker, stream, remote, config).await;
         });
     }
@@ -169,40 +171,40 @@ async fn serve_tls<H: Handler>(
     config: Arc<ServerConfig>,
 ) {
     let balancers = worker.balancers.https.as_ref();
-    let Some(ends) = worker.prepare(&mut stream, remote, balancers).await else {
+    let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
         return;
     };
     let handshake = TlsAcceptor::from(config).accept(stream);
-    let shaken = tokio::time::timeout(worker.limits.handshake_timeout, handshake).await;
-    let Ok(Ok(stream)) = shaken else {
-        worker.handler.refused(Refusal::TlsHandshake);
+    let result = tokio::time::timeout(worker.limits.handshake_timeout, handshake).await;
+    let Ok(Ok(stream)) = result else {
+        worker.handler.rejected(Rejection::TlsHandshake);
         return;
     };
     let verifier = worker.client_verifier.as_deref().map(ArcSwap::load_full);
-    let tls = TlsFacts::of(stream.get_ref().1, verifier.as_deref());
+    let tls = TlsInfo::of(stream.get_ref().1, verifier.as_deref());
     let speaks_http2 = tls.alpn.as_deref() == Some(b"h2");
-    let facts = ConnectionFacts {
-        remote: ends.client,
-        local: ends.server,
+    let info = ConnectionInfo {
+        remote: addresses.client,
+        local: addresses.server,
         tls: Some(tls),
         server_id: "https",
     };
     let io = Io::Tls(Box::new(tokio_rustls::TlsStream::Server(stream)));
     if speaks_http2 {
-        http2::serve(worker, io, BytesMut::new(), Rc::new(facts)).await;
+        http2::serve(worker, io, BytesMut::new(), Rc::new(info)).await;
     } else {
-        serve_http1(worker, io, Rc::new(facts)).await;
+        serve_http1(worker, io, Rc::new(info)).await;
     }
 }
 
-async fn serve_http1<H: Handler>(worker: Rc<Worker<H>>, io: Io, facts: Rc<ConnectionFacts>) {
+async fn serve_http1<H: Handler>(worker: Rc<Worker<H>>, io: Io, info: Rc<ConnectionInfo>) {
     let connection = Rc::new(ClientConnection::new(io, worker.limits.body_timeout));
-    match http1::serve(&worker, connection, &facts).await {
-        End::Closed => {}
-        End::Http2(connection) => {
+    match http1::serve(&worker, connection, &info).await {
+        ServeOutcome::Closed => {}
+        ServeOutcome::Http2(connection) => {
             if let Some((io, read)) = connection.into_parts() {
-                // Boxed so that connections that stay with HTTP/1 do not carry its room.
-                Box::pin(http2::serve(worker, io, read, facts)).await;
+                // Boxed to keep the future of HTTP/1 connections small.
+                Box::pin(http2::serve(worker, io, read, info)).await;
             }
         }
     }
@@ -221,42 +223,43 @@ async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
 }
 
 impl<H: Handler> Worker<H> {
-    /// Sets the options of a client socket and returns both of its ends; `None` if it is not to be served.
+    /// Sets the options of a client socket and returns its addresses; `None` if it must not be
+    /// served.
     async fn prepare(
         &self,
         stream: &mut TcpStream,
         remote: SocketAddr,
         balancers: Option<&TrustedProxies>,
-    ) -> Option<Ends> {
+    ) -> Option<ProxiedAddresses> {
         stream.set_nodelay(true).ok()?;
-        let ends = proxy_protocol::ends(stream, remote, balancers);
-        match tokio::time::timeout(self.limits.handshake_timeout, ends).await {
-            Ok(Ok(ends)) => Some(ends),
+        let addresses = proxy_protocol::addresses(stream, remote, balancers);
+        match tokio::time::timeout(self.limits.handshake_timeout, addresses).await {
+            Ok(Ok(addresses)) => Some(addresses),
             Ok(Err(HeaderError::Io(_gone))) => None,
             Ok(Err(HeaderError::Malformed)) | Err(_) => {
-                self.handler.refused(Refusal::NoProxyHeader);
+                self.handler.rejected(Rejection::NoProxyHeader);
                 None
             }
         }
     }
 }
 
-/// The right to hold one connection.
-struct Slot<H: Handler>(Rc<Worker<H>>);
+/// Permit for one open connection.
+struct ConnectionPermit<H: Handler>(Rc<Worker<H>>);
 
-impl<H: Handler> Slot<H> {
-    fn take(worker: &Rc<Worker<H>>) -> Option<Slot<H>> {
+impl<H: Handler> ConnectionPermit<H> {
+    fn try_acquire(worker: &Rc<Worker<H>>) -> Option<ConnectionPermit<H>> {
         if worker.connections.get() >= worker.limits.connections_max {
-            worker.handler.refused(Refusal::TooManyConnections);
+            worker.handler.rejected(Rejection::TooManyConnections);
             return None;
         }
         worker.connections.set(worker.connections.get() + 1);
         worker.handler.connection_changed(true);
-        Some(Slot(Rc::clone(worker)))
+        Some(ConnectionPermit(Rc::clone(worker)))
     }
 }
 
-impl<H: Handler> Drop for Slot<H> {
+impl<H: Handler> Drop for ConnectionPermit<H> {
     fn drop(&mut self) {
         self.0.connections.set(self.0.connections.get() - 1);
         self.0.handler.connection_changed(false);

@@ -11,47 +11,47 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use http_body::{Frame, SizeHint};
 
-use super::Refusal;
+use super::Rejection;
 use super::half_close::{Awaiting, HalfClose};
 use crate::body::BodyError;
 use crate::expectation::Expectation;
-use crate::h1::{BodyDecoder, Decoded, Framing, Incoming, Messages, RequestHead, Wire};
+use crate::h1::{BodyDecoder, Decoded, Framing, MessageKind, ReadBuffer, RequestHead, Wire};
 use crate::io::Io;
 use crate::timers::Deadline;
 
-/// Bytes of pipelined requests read ahead while a response is under way; more wait in the socket.
+/// Maximum bytes of pipelined requests read ahead during a response; the rest stay in the socket.
 const READ_AHEAD_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct ClientConnection {
     pub(super) wire: Rc<Wire>,
-    pub(super) receive: RefCell<Receive>,
+    pub(super) receive: RefCell<ReceiveState>,
     /// Counts messages, so that a body kept beyond its exchange cannot read the next message.
     message: Cell<u64>,
     body_timeout: Duration,
 }
 
 /// The receiving half.
-pub(super) struct Receive {
-    pub(super) incoming: Incoming,
+pub(super) struct ReceiveState {
+    pub(super) incoming: ReadBuffer,
     decoder: BodyDecoder,
-    continuation: Continuation,
+    continuation: ContinueState,
     /// Present until a client that waits for `100 Continue` gets it or stops waiting.
     expectation: Option<Rc<Expectation>>,
     half_close: Option<Box<HalfClose>>,
     /// Content bytes the body may still have.
-    allowance: u64,
+    bytes_allowed: u64,
     bytes_max: u64,
     deadline: Deadline,
-    /// Why the body failed, if it was the client's fault.
-    refusal: Option<Refusal>,
+    /// Why the body failed, if the client caused it.
+    rejection: Option<Rejection>,
     broken: bool,
 }
 
-/// Progress of `100 Continue` (RFC 9110 §10.1.1): sent when somebody first waits for the body.
+/// State of `100 Continue` (RFC 9110 §10.1.1), which is sent when the body is first polled.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Continuation {
-    /// The client needs none, or nobody has to see to it any more.
-    Settled,
+enum ContinueState {
+    /// Not needed, or already handled.
+    Done,
     Due,
     /// It is in the wire's queue, so nothing can overtake it.
     Queued,
@@ -63,16 +63,16 @@ impl ClientConnection {
     pub(super) fn new(io: Io, body_timeout: Duration) -> ClientConnection {
         ClientConnection {
             wire: Wire::new(io),
-            receive: RefCell::new(Receive {
-                incoming: Incoming::of(Messages::Requests),
+            receive: RefCell::new(ReceiveState {
+                incoming: ReadBuffer::new(MessageKind::Requests),
                 decoder: BodyDecoder::Done,
-                continuation: Continuation::Settled,
+                continuation: ContinueState::Done,
                 expectation: None,
                 half_close: None,
-                allowance: u64::MAX,
+                bytes_allowed: u64::MAX,
                 bytes_max: u64::MAX,
                 deadline: Deadline::new(),
-                refusal: None,
+                rejection: None,
                 broken: false,
             }),
             message: Cell::new(0),
@@ -93,15 +93,15 @@ impl ClientConnection {
         let mut receive = self.receive.borrow_mut();
         receive.decoder = BodyDecoder::new(head.framing);
         receive.bytes_max = bytes_max.unwrap_or(u64::MAX);
-        receive.allowance = receive.bytes_max;
+        receive.bytes_allowed = receive.bytes_max;
         receive.deadline.disarm();
         receive
             .expectation
             .clone_from(&head.parts.interim.expectation);
         receive.continuation = if head.expects_continue {
-            Continuation::Due
+            ContinueState::Due
         } else {
-            Continuation::Settled
+            ContinueState::Done
         };
         Some(ClientBody {
             connection: Rc::clone(self),
@@ -109,23 +109,24 @@ impl ClientConnection {
         })
     }
 
-    /// Ends the time of interim responses. Whoever reads the request's body from now on writes nothing: it would stand
-    /// inside the final response.
+    /// Stops interim responses. From now on, reading the request body writes nothing, since that
+    /// would corrupt the final response.
     pub(super) fn begin_final_response(&self) {
         let continuation = &mut self.receive.borrow_mut().continuation;
         *continuation = match continuation {
-            Continuation::Due => Continuation::Withheld,
-            _ => Continuation::Settled,
+            ContinueState::Due => ContinueState::Withheld,
+            _ => ContinueState::Done,
         };
     }
 
-    /// Becomes ready when the client has gone while its response is being made.
+    /// Becomes ready when the client disconnects while its response is being produced.
     ///
-    /// Reads ahead a bounded number of pipelined bytes to find out. A client that only half-closes is not gone.
-    pub(super) fn poll_gone(&self, awaiting: Awaiting, cx: &mut Context<'_>) -> Poll<()> {
+    /// Reads ahead a bounded number of pipelined bytes to detect this. A half-close is not a
+    /// disconnect.
+    pub(super) fn poll_disconnected(&self, awaiting: Awaiting, cx: &mut Context<'_>) -> Poll<()> {
         let mut receive = self.receive.borrow_mut();
         if !receive.decoder.is_done() {
-            // Whoever reads the body notices.
+            // The body's reader detects the disconnect.
             return Poll::Pending;
         }
         while receive.half_close.is_none() && receive.incoming.bytes.len() < READ_AHEAD_BYTES_MAX {
@@ -140,7 +141,9 @@ impl ClientConnection {
             }
         }
         match &mut receive.half_close {
-            Some(half_close) => half_close.poll_gone(&self.wire, self.message.get(), awaiting, cx),
+            Some(half_close) => {
+                half_close.poll_disconnected(&self.wire, self.message.get(), awaiting, cx)
+            }
             None => Poll::Pending,
         }
     }
@@ -160,15 +163,15 @@ impl ClientConnection {
     /// Whether the rest of the request's body is worth reading to save the connection.
     pub(super) fn body_is_discardable(&self, bytes_max: u64) -> bool {
         let receive = self.receive.borrow();
-        if receive.broken || receive.continuation == Continuation::Withheld {
+        if receive.broken || receive.continuation == ContinueState::Withheld {
             return false;
         }
         receive.decoder.size_hint().lower() <= bytes_max
     }
 
-    /// Why the client's body failed, if it was its fault.
-    pub(super) fn refusal(&self) -> Option<Refusal> {
-        self.receive.borrow().refusal
+    /// Returns why the client's body failed, if the client caused it.
+    pub(super) fn rejection(&self) -> Option<Rejection> {
+        self.receive.borrow().rejection
     }
 
     fn poll_body(
@@ -186,7 +189,7 @@ impl ClientConnection {
         let result = std::task::ready!(receive.poll_frame(&self.wire, self.body_timeout, cx));
         if let Err(error) = &result {
             receive.broken = true;
-            receive.refusal = error.refusal();
+            receive.rejection = error.rejection();
         }
         Poll::Ready(result.transpose())
     }
@@ -221,7 +224,7 @@ impl ClientConnection {
     }
 }
 
-impl Receive {
+impl ReceiveState {
     fn poll_frame(
         &mut self,
         wire: &Wire,
@@ -237,16 +240,16 @@ impl Receive {
                 }
                 Ok(Decoded::Data(data)) => {
                     let bytes_max = self.bytes_max;
-                    let Some(left) = self.allowance.checked_sub(data.len() as u64) else {
+                    let Some(left) = self.bytes_allowed.checked_sub(data.len() as u64) else {
                         return Poll::Ready(Err(BodyError::TooLarge { bytes_max }));
                     };
-                    self.allowance = left;
-                    self.continuation = Continuation::Settled;
-                    self.settle_expectation();
+                    self.bytes_allowed = left;
+                    self.continuation = ContinueState::Done;
+                    self.resolve_expectation();
                     self.deadline.disarm();
                     return Poll::Ready(Ok(Some(Frame::data(data))));
                 }
-                Ok(Decoded::More) => {}
+                Ok(Decoded::NeedMore) => {}
             }
             self.poll_continuation(wire, cx).map_err(BodyError::Io)?;
             match self.incoming.poll_read(&mut wire.io.borrow_mut(), cx) {
@@ -263,14 +266,14 @@ impl Receive {
         }
     }
 
-    fn settle_expectation(&mut self) {
+    fn resolve_expectation(&mut self) {
         if let Some(expectation) = self.expectation.take() {
-            expectation.settle();
+            expectation.resolve();
         }
     }
 
     fn poll_continuation(&mut self, wire: &Wire, cx: &mut Context<'_>) -> io::Result<()> {
-        if self.continuation == Continuation::Due {
+        if self.continuation == ContinueState::Due {
             if self
                 .expectation
                 .as_ref()
@@ -278,14 +281,14 @@ impl Receive {
             {
                 return Ok(());
             }
-            self.settle_expectation();
+            self.resolve_expectation();
             let mut out = wire.out.borrow_mut();
             out.head()
                 .extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
-            self.continuation = Continuation::Queued;
+            self.continuation = ContinueState::Queued;
         }
-        if self.continuation == Continuation::Queued && wire.poll_write(cx)?.is_ready() {
-            self.continuation = Continuation::Settled;
+        if self.continuation == ContinueState::Queued && wire.poll_write(cx)?.is_ready() {
+            self.continuation = ContinueState::Done;
         }
         Ok(())
     }

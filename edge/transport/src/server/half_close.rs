@@ -1,7 +1,7 @@
-//! Tells an HTTP/1 client that has half-closed its connection from one that has closed it.
+//! Distinguishes an HTTP/1 client that has half-closed its connection from one that has closed it.
 //!
-//! Both send a FIN, but only a closed socket responds to data with a reset. So the first byte of the response, which is
-//! the same for every status, is sent ahead as a probe.
+//! Both send a FIN, but only a closed socket responds to data with a reset. So the first byte of
+//! the response, which is the same for every status, is sent ahead as a probe.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -10,18 +10,19 @@ use std::time::Duration;
 use tokio::io::AsyncWrite as _;
 
 use crate::h1::Wire;
-use crate::timers::{Deadline, ticks, ticks_of};
+use crate::timers::{Deadline, ticks, to_ticks};
 
-/// The beginning of every status line.
+/// The first byte of every status line.
 const PROBE: &[u8] = b"H";
 
 /// How often the socket is checked for a reset: reads show none after the end of the stream.
-const CHECK_EVERY: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Longest pause of a response body if the FIN came before the response. No probe can be sent within a body.
 const PAUSE_MAX_AFTER_EARLY_FIN: Duration = Duration::from_secs(60);
 
-/// The same if it came during the response, which nearly always means that the client has left a stream.
+/// Longest pause if the FIN came during the response, which nearly always means that the client has
+/// abandoned a stream.
 const PAUSE_MAX_AFTER_LATE_FIN: Duration = Duration::from_secs(2);
 
 /// What a connection waits for while it watches its client.
@@ -31,7 +32,7 @@ pub(super) enum Awaiting {
     ResponseBody,
 }
 
-/// A connection whose client sends no more.
+/// State of a connection that the client has half-closed.
 pub(super) struct HalfClose {
     /// Number of the last request whose response was begun as a probe.
     probed: Option<u64>,
@@ -47,7 +48,7 @@ impl HalfClose {
         Self {
             probed: None,
             next_check: Deadline::new(),
-            pause_max: ticks_of(match awaiting {
+            pause_max: to_ticks(match awaiting {
                 Awaiting::ResponseHead => PAUSE_MAX_AFTER_EARLY_FIN,
                 Awaiting::ResponseBody => PAUSE_MAX_AFTER_LATE_FIN,
             }),
@@ -55,8 +56,8 @@ impl HalfClose {
         }
     }
 
-    /// Becomes ready when the client of the request with the number `request` counts as gone.
-    pub(super) fn poll_gone(
+    /// Becomes ready when the client of request number `request` is considered disconnected.
+    pub(super) fn poll_disconnected(
         &mut self,
         wire: &Wire,
         request: u64,
@@ -71,12 +72,12 @@ impl HalfClose {
         if is_gone || wire.io.borrow().is_reset() {
             return Poll::Ready(());
         }
-        self.next_check.arm(CHECK_EVERY);
+        self.next_check.arm(CHECK_INTERVAL);
         self.next_check.poll_expired(cx)
     }
 
     fn has_paused_too_long(&mut self, wire: &Wire) -> bool {
-        let written = wire.out.borrow().taken();
+        let written = wire.out.borrow().total_written();
         if written != self.progress.0 {
             self.progress = (written, ticks());
         }

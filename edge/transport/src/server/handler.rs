@@ -2,54 +2,54 @@
 
 use std::{future::Future, net::SocketAddr, rc::Rc};
 
-use super::refusal::Refusal;
+use super::rejection::Rejection;
 use crate::{
     message::{Request, Response},
-    tls::TlsFacts,
+    tls::TlsInfo,
     upstream::UpgradedIo,
 };
 
-/// Answers requests. One instance serves all connections of one worker thread.
+/// Handles requests. One instance serves all connections of one worker thread.
 ///
-/// A request arrives normalised whatever the protocol was: `uri` is the origin form (path and query, or `*`),
-/// `Host` is present except in HTTP/1.0 and agrees with the authority, cookies are one field.
-/// Dropping the future means that the client has gone.
+/// Requests are normalised across protocols: `uri` is the origin form (path and query, or `*`),
+/// `Host` is present except in HTTP/1.0 and agrees with the authority, and cookies are one field.
+/// The future is dropped if the client disconnects.
 pub trait Handler: 'static {
-    /// Answers one request.
+    /// Handles one request.
     fn handle(
         &self,
         request: Request,
-        connection: &Rc<ConnectionFacts>,
+        connection: &Rc<ConnectionInfo>,
     ) -> impl Future<Output = Reply>;
 
-    /// Takes note of a message or connection that was refused before a handler saw it.
-    fn refused(&self, _reason: Refusal) {}
+    /// Called when a message or connection is rejected before it reaches the handler.
+    fn rejected(&self, _reason: Rejection) {}
 
-    /// Takes note of a connection that opened (`true`) or closed (`false`).
+    /// Called when a connection opens (`true`) or closes (`false`).
     fn connection_changed(&self, _opened: bool) {}
 }
 
-/// What is known of a client's connection.
+/// Metadata of a client connection.
 #[derive(Debug)]
-pub struct ConnectionFacts {
+pub struct ConnectionInfo {
     /// The client's address.
     pub remote: SocketAddr,
     /// The address the client connected to.
     pub local: SocketAddr,
-    /// What the handshake told; `None` for clear text.
-    pub tls: Option<TlsFacts>,
+    /// TLS session details; `None` for plaintext.
+    pub tls: Option<TlsInfo>,
     /// Names the bind that accepted the connection: `http` or `https`.
     pub server_id: &'static str,
 }
 
-/// The answer to a request. Its content is boxed, because many functions pass it on.
+/// The handler's response to a request. Boxed because it is moved often.
 #[derive(Debug)]
 pub enum Reply {
     /// An ordinary response; its body streams.
     Response(Box<Response>),
     /// The upstream agreed to switch protocols: after this head, bytes are copied both ways.
     Upgrade {
-        /// Status 101 with the fields of the upstream's answer, without a body.
+        /// Status 101 with the upstream's response headers, without a body.
         response: Box<Response>,
         /// The upstream's side of the connection.
         upstream: Box<UpgradedIo>,

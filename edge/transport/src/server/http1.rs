@@ -1,4 +1,5 @@
-//! Serves HTTP/1 on one connection: read a head, let the handler answer, send the answer, again.
+//! Serves HTTP/1 on one connection: reads a head, calls the handler, sends the response, and
+//! repeats.
 
 use std::cell::RefMut;
 use std::future::poll_fn;
@@ -12,26 +13,28 @@ use http::{Method, Version};
 use super::accept::Worker;
 use super::connection::ClientConnection;
 use super::half_close::Awaiting;
-use super::respond::{Answered, respond, respond_refusal};
+use super::respond::{ResponseOutcome, queue_rejection, respond};
 use super::tunnel::tunnel;
-use super::{ConnectionFacts, Handler, Limits, Refusal, Reply};
+use super::{ConnectionInfo, Handler, Limits, Rejection, Reply};
 use crate::body::Body;
 use crate::expectation::Expectation;
-use crate::h1::{Framing, HeadLimits, HeadScan, Messages, Outgoing, RequestHead, RequestLines};
+use crate::h1::{
+    Framing, HeadLimits, HeadScan, MessageKind, RequestHead, RequestLines, WriteBuffer,
+};
 use crate::message::{InterimResponses, Request};
-use crate::timers::{Deadline, ticks, ticks_of};
+use crate::timers::{Deadline, ticks, to_ticks};
 use crate::upstream::UpgradedIo;
 
 /// The first head of an HTTP/2 connection with prior knowledge, as an HTTP/1 parser sees it (RFC 9113 §3.4).
 const HTTP2_PREFACE_HEAD: &[u8] = b"PRI * HTTP/2.0\r\n\r\n";
 
-/// How long a client that was answered early may be silent before it is cut off (RFC 9112 §9.6).
+/// Idle timeout of a lingering close, after an early response (RFC 9112 §9.6).
 const LINGER: Duration = Duration::from_secs(1);
 
-/// How long it may go on sending.
+/// Maximum duration of a lingering close.
 const LINGER_MAX: Duration = Duration::from_secs(30);
 
-/// How much of what it sends is read and dropped.
+/// Maximum bytes read and discarded in a lingering close.
 const LINGER_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// What the serving task keeps between requests.
@@ -43,27 +46,27 @@ pub(super) struct Session {
 }
 
 /// How serving HTTP/1 ended.
-pub(super) enum End {
+pub(super) enum ServeOutcome {
     Closed,
     /// The client speaks HTTP/2 by prior knowledge; nothing of it was consumed.
     Http2(Rc<ClientConnection>),
 }
 
-enum Arrival {
+enum ReadOutcome {
     Head(RequestHead),
     Http2,
     Closed,
-    Refused(Refusal),
-    /// Nothing yet, but the last answer has not left with its batch.
-    Nothing,
+    Rejected(Rejection),
+    /// No request yet, but the batch has not written the last response.
+    Unflushed,
 }
 
 /// Serves a connection until it ends.
 pub(super) async fn serve<H: Handler>(
     worker: &Worker<H>,
     connection: Rc<ClientConnection>,
-    facts: &Rc<ConnectionFacts>,
-) -> End {
+    info: &Rc<ConnectionInfo>,
+) -> ServeOutcome {
     let mut session = Session {
         connection,
         deadline: Deadline::new(),
@@ -71,61 +74,62 @@ pub(super) async fn serve<H: Handler>(
         requests: 0,
     };
     loop {
-        let arrival = session.read_head(worker).await;
-        let is_answered = session.out().is_flushed();
-        if !is_answered && session.flush(worker.limits.write_timeout).await.is_err() {
-            return End::Closed;
+        let outcome = session.read_head(worker).await;
+        let is_flushed = session.out().is_flushed();
+        if !is_flushed && session.flush(worker.limits.write_timeout).await.is_err() {
+            return ServeOutcome::Closed;
         }
-        let head = match arrival {
-            Arrival::Head(head) => head,
-            Arrival::Nothing => continue,
-            Arrival::Http2 => return End::Http2(session.connection),
-            Arrival::Closed => return End::Closed,
-            Arrival::Refused(refusal) => {
-                session.refuse(worker, refusal, true).await;
-                return End::Closed;
+        let head = match outcome {
+            ReadOutcome::Head(head) => head,
+            ReadOutcome::Unflushed => continue,
+            ReadOutcome::Http2 => return ServeOutcome::Http2(session.connection),
+            ReadOutcome::Closed => return ServeOutcome::Closed,
+            ReadOutcome::Rejected(rejection) => {
+                session.reject(worker, rejection, true).await;
+                return ServeOutcome::Closed;
             }
         };
         session.requests += 1;
-        match session.answer(worker, head, facts).await {
+        match session.handle_request(worker, head, info).await {
             Next::Request => {}
             Next::Close => {
                 session.linger().await;
-                return End::Closed;
+                return ServeOutcome::Closed;
             }
-            Next::Cut => return End::Closed,
+            Next::Abort => return ServeOutcome::Closed,
             Next::Tunnel(upstream) => {
                 let idle = worker.limits.upgrade_idle_timeout;
                 if let Some((io, read)) = session.connection.into_parts() {
                     tunnel(io, read, *upstream, idle).await;
                 }
-                return End::Closed;
+                return ServeOutcome::Closed;
             }
         }
     }
 }
 
-/// What follows an answer.
+/// What follows a response.
 enum Next {
     /// The next request.
     Request,
     /// An orderly close.
     Close,
-    /// An immediate close: the client has gone, or must see that its response is not complete.
-    Cut,
+    /// An immediate close: the client has disconnected, or must see that its response is
+    /// incomplete.
+    Abort,
     /// Bytes in both directions.
     Tunnel(Box<UpgradedIo>),
 }
 
 impl Session {
     /// What waits to be written to the client.
-    pub(super) fn out(&self) -> RefMut<'_, Outgoing> {
+    pub(super) fn out(&self) -> RefMut<'_, WriteBuffer> {
         self.connection.wire.out.borrow_mut()
     }
 
-    /// Waits for the next request. An answer that is still queued leaves with the worker's batch meanwhile; the caller
-    /// writes what has not.
-    async fn read_head<H: Handler>(&mut self, worker: &Worker<H>) -> Arrival {
+    /// Waits for the next request. A response that is still queued is written with the worker's
+    /// batch meanwhile; the caller writes any remainder.
+    async fn read_head<H: Handler>(&mut self, worker: &Worker<H>) -> ReadOutcome {
         let limits = &worker.limits;
         let has_bytes = !self.connection.receive.borrow().incoming.bytes.is_empty();
         self.deadline.arm(if has_bytes {
@@ -136,16 +140,16 @@ impl Session {
         let mut started = has_bytes;
         let mut is_batched = false;
         poll_fn(|cx| {
-            let arrival = self.poll_head(worker, &mut started, cx);
-            if arrival.is_ready() || self.out().is_flushed() {
-                return arrival;
+            let outcome = self.poll_head(worker, &mut started, cx);
+            if outcome.is_ready() || self.out().is_flushed() {
+                return outcome;
             }
             if std::mem::replace(&mut is_batched, true) {
-                return Poll::Ready(Arrival::Nothing);
+                return Poll::Ready(ReadOutcome::Unflushed);
             }
             self.connection
                 .wire
-                .write_with_batch(Messages::Responses, cx);
+                .write_with_batch(MessageKind::Responses, cx);
             Poll::Pending
         })
         .await
@@ -156,21 +160,21 @@ impl Session {
         worker: &Worker<H>,
         started: &mut bool,
         cx: &mut Context<'_>,
-    ) -> Poll<Arrival> {
+    ) -> Poll<ReadOutcome> {
         let limits = &worker.limits;
         let connection = Rc::clone(&self.connection);
         let mut receive = connection.receive.borrow_mut();
         loop {
             if !receive.incoming.bytes.is_empty() {
                 match self.take_head(&mut receive.incoming.bytes, limits) {
-                    Ok(Some(arrival)) => return Poll::Ready(arrival),
+                    Ok(Some(outcome)) => return Poll::Ready(outcome),
                     Ok(None) => {}
-                    Err(refusal) => return Poll::Ready(Arrival::Refused(refusal)),
+                    Err(rejection) => return Poll::Ready(ReadOutcome::Rejected(rejection)),
                 }
             }
             let is_idle = receive.incoming.bytes.is_empty();
             if is_idle && worker.draining.get() {
-                return Poll::Ready(Arrival::Closed);
+                return Poll::Ready(ReadOutcome::Closed);
             }
             if !is_idle && !*started {
                 *started = true;
@@ -180,14 +184,14 @@ impl Session {
                 .incoming
                 .poll_read_head(&mut connection.wire.io.borrow_mut(), cx)
             {
-                Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Arrival::Closed),
+                Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(ReadOutcome::Closed),
                 Poll::Ready(Ok(_)) => {}
                 Poll::Pending => {
                     std::task::ready!(self.deadline.poll_expired(cx));
                     return Poll::Ready(if is_idle {
-                        Arrival::Closed
+                        ReadOutcome::Closed
                     } else {
-                        Arrival::Refused(Refusal::HeadTimeout)
+                        ReadOutcome::Rejected(Rejection::HeadTimeout)
                     });
                 }
             }
@@ -199,14 +203,14 @@ impl Session {
         &mut self,
         input: &mut bytes::BytesMut,
         limits: &Limits,
-    ) -> Result<Option<Arrival>, Refusal> {
+    ) -> Result<Option<ReadOutcome>, Rejection> {
         if input.starts_with(b"\r\n") {
             // RFC 9112 §2.2: an empty line before a request line is skipped.
             bytes::Buf::advance(input, 2);
             self.scan = HeadScan::default();
         }
         if self.requests == 0 && input.starts_with(HTTP2_PREFACE_HEAD) {
-            return Ok(Some(Arrival::Http2));
+            return Ok(Some(ReadOutcome::Http2));
         }
         let limits = HeadLimits {
             head_bytes_max: limits.head_bytes_max,
@@ -216,31 +220,32 @@ impl Session {
         let read = |text: &[u8]| RequestLines::read(text, &limits);
         let Some((lines, text)) = self.scan.take(input, limits.head_bytes_max, read)? else {
             return match first_line_length(input) {
-                // Whoever sends an endless target learns the right reason.
+                // Report an oversized target as such, rather than as an oversized head.
                 None if input.len() > limits.target_bytes_max + 64 => {
                     Err(crate::h1::HeadError::TargetTooLong.into())
                 }
                 _ => Ok(None),
             };
         };
-        Ok(Some(Arrival::Head(lines.into_head(text)?)))
+        Ok(Some(ReadOutcome::Head(lines.into_head(text)?)))
     }
 
-    async fn answer<H: Handler>(
+    async fn handle_request<H: Handler>(
         &mut self,
         worker: &Worker<H>,
         mut head: RequestHead,
-        facts: &Rc<ConnectionFacts>,
+        info: &Rc<ConnectionInfo>,
     ) -> Next {
         let bytes_max = worker.limits.request_body_bytes_max;
         if let (Framing::Length(length), Some(max)) = (head.framing, bytes_max)
             && length > max
         {
             let with_body = head.parts.method != Method::HEAD;
-            self.refuse(worker, Refusal::BodyTooLarge, with_body).await;
-            return Next::Cut;
+            self.reject(worker, Rejection::BodyTooLarge, with_body)
+                .await;
+            return Next::Abort;
         }
-        head.parts.interim = InterimResponses::wanted(head.parts.version, &head.parts.headers);
+        head.parts.interim = InterimResponses::for_request(head.parts.version, &head.parts.headers);
         if head.expects_continue {
             let expectation = Expectation::new(worker.limits.continue_timeout);
             head.parts.interim.expectation = Some(Rc::new(expectation));
@@ -250,7 +255,7 @@ impl Session {
             .connection
             .begin_body(&head, bytes_max)
             .map_or(Body::Empty, Body::Client);
-        let asked = Asked {
+        let meta = RequestMeta {
             method: head.parts.method.clone(),
             version: head.parts.version,
             keep_alive: head.keep_alive,
@@ -260,52 +265,55 @@ impl Session {
             body,
         };
         let reply = {
-            let mut handling = pin!(worker.handler.handle(request, facts));
+            let mut handling = pin!(worker.handler.handle(request, info));
             poll_fn(|cx| match handling.as_mut().poll(cx) {
                 Poll::Ready(reply) => Poll::Ready(Some(reply)),
                 Poll::Pending if self.poll_interim(&interim, cx).is_ready() => Poll::Ready(None),
                 Poll::Pending => self
                     .connection
-                    .poll_gone(Awaiting::ResponseHead, cx)
+                    .poll_disconnected(Awaiting::ResponseHead, cx)
                     .map(|()| {
-                        // A client that does not wait for answers, such as a beacon, still means its request.
+                        // Still send the request of a client that does not wait for responses, such
+                        // as a beacon.
                         crate::h1::write_batch();
                         None
                     }),
             })
             .await
         };
-        // What came together with the final response leaves together with it.
+        // Interim responses that arrived with the final one are written with it.
         interim.move_to(&self.connection.wire);
         self.connection.begin_final_response();
-        let Some(reply) = reply else { return Next::Cut };
-        let with_body = asked.method != Method::HEAD;
-        if let Some(refusal) = self.connection.refusal() {
-            self.refuse(worker, refusal, with_body).await;
-            return Next::Cut;
+        let Some(reply) = reply else {
+            return Next::Abort;
+        };
+        let with_body = meta.method != Method::HEAD;
+        if let Some(rejection) = self.connection.rejection() {
+            self.reject(worker, rejection, with_body).await;
+            return Next::Abort;
         }
         match reply {
-            Reply::Response(response) => match respond(self, worker, &asked, response).await {
-                Answered::KeepAlive => self.after_answer(&worker.limits).await,
-                Answered::Close => Next::Close,
-                Answered::Cut => Next::Cut,
-                Answered::Refused(refusal) => {
-                    self.refuse(worker, refusal, with_body).await;
-                    Next::Cut
+            Reply::Response(response) => match respond(self, worker, &meta, response).await {
+                ResponseOutcome::KeepAlive => self.after_response(&worker.limits).await,
+                ResponseOutcome::Close => Next::Close,
+                ResponseOutcome::Abort => Next::Abort,
+                ResponseOutcome::Rejected(rejection) => {
+                    self.reject(worker, rejection, with_body).await;
+                    Next::Abort
                 }
             },
             Reply::Upgrade { response, upstream } => {
                 crate::h1::upgrade_head(&response.headers, self.out().head());
                 match self.flush(worker.limits.write_timeout).await {
                     Ok(()) => Next::Tunnel(upstream),
-                    Err(_) => Next::Cut,
+                    Err(_) => Next::Abort,
                 }
             }
         }
     }
 
-    /// Sends interim responses that have come; ready if the client has gone. What it does not take stays in front of the
-    /// final response.
+    /// Sends pending interim responses; ready if the client has disconnected. Unwritten bytes stay
+    /// queued before the final response.
     fn poll_interim(&self, interim: &InterimResponses, cx: &mut Context<'_>) -> Poll<()> {
         interim.move_to(&self.connection.wire);
         if self.out().is_flushed() {
@@ -318,7 +326,7 @@ impl Session {
     }
 
     /// Makes the connection ready for the next request by reading what the handler left of the body.
-    async fn after_answer(&mut self, limits: &Limits) -> Next {
+    async fn after_response(&mut self, limits: &Limits) -> Next {
         if self.connection.body_is_done() {
             return Next::Request;
         }
@@ -331,22 +339,28 @@ impl Session {
         }
     }
 
-    /// Answers a message that cannot be served, and closes so that the client gets to read the answer.
-    async fn refuse<H: Handler>(&mut self, worker: &Worker<H>, refusal: Refusal, with_body: bool) {
-        worker.handler.refused(refusal);
-        respond_refusal(refusal, with_body, &mut self.out());
+    /// Sends an error response for a rejected message, and closes in a way that lets the client
+    /// read it.
+    async fn reject<H: Handler>(
+        &mut self,
+        worker: &Worker<H>,
+        rejection: Rejection,
+        with_body: bool,
+    ) {
+        worker.handler.rejected(rejection);
+        queue_rejection(rejection, with_body, &mut self.out());
         if self.flush(worker.limits.write_timeout).await.is_ok() {
             self.linger().await;
         }
     }
 
-    /// Writes what is queued; gives up on a client that takes nothing for `timeout`.
+    /// Writes what is queued; fails if the client reads nothing for `timeout`.
     pub(super) async fn flush(&self, timeout: Duration) -> std::io::Result<()> {
         self.deadline.arm(timeout);
         poll_fn(|cx| {
-            let taken = self.out().taken();
+            let taken = self.out().total_written();
             let written = self.connection.wire.poll_write(cx);
-            if self.out().taken() != taken {
+            if self.out().total_written() != taken {
                 self.deadline.arm(timeout);
             }
             if written.is_pending() && self.deadline.poll_expired(cx).is_ready() {
@@ -357,11 +371,12 @@ impl Session {
         .await
     }
 
-    /// Closes the sending half and reads what still comes, so that it does not turn into a reset that destroys the
-    /// response on its way (RFC 9112 §9.6). Clients send large bodies to their end before they look at the answer.
+    /// Lingering close: shuts down the sending half and reads the remaining input, so that it does
+    /// not cause a reset that destroys the response in transit (RFC 9112 §9.6). Clients send large
+    /// bodies completely before they read the response.
     async fn linger(&mut self) {
         self.deadline.arm(LINGER);
-        let last = ticks() + ticks_of(LINGER_MAX);
+        let last = ticks() + to_ticks(LINGER_MAX);
         let mut shut = false;
         let mut dropped = 0;
         self.connection.abandon_body();
@@ -391,8 +406,8 @@ impl Session {
     }
 }
 
-/// What an answer must know of its request.
-pub(super) struct Asked {
+/// The request properties needed to write its response.
+pub(super) struct RequestMeta {
     pub(super) method: Method,
     pub(super) version: Version,
     pub(super) keep_alive: bool,

@@ -1,4 +1,4 @@
-//! Serves HTTP/2 on one connection with hyper, and makes its requests look like all others.
+//! Serves HTTP/2 on one connection with hyper, and normalises its requests.
 
 use std::{
     convert::Infallible,
@@ -20,16 +20,16 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::{
-    ConnectionFacts, Handler, Limits, Refusal, Reply,
+    ConnectionInfo, Handler, Limits, Rejection, Reply,
     accept::Worker,
-    streams::{Exchanging, StreamExecutor, Streams},
+    streams::{StreamExecutor, StreamGuard, Streams},
     websocket::Handshake,
 };
 use crate::{
     body::{Body, Http2Body, Sender},
     grpc::GrpcProtocol,
     h1::{
-        HeadError, has_no_body, is_host, is_target, plainly_spelled, strip_for_http2,
+        HeadError, has_no_body, is_host, is_target, normalize_target, strip_for_http2,
         strip_hop_by_hop,
     },
     io::Io,
@@ -42,23 +42,23 @@ pub(super) async fn serve<H: Handler>(
     worker: Rc<Worker<H>>,
     io: Io,
     read: BytesMut,
-    facts: Rc<ConnectionFacts>,
+    info: Rc<ConnectionInfo>,
 ) {
     let streams = Rc::new(Streams::default());
     let service = {
         let worker = Rc::clone(&worker);
         let streams = Rc::clone(&streams);
         hyper::service::service_fn(move |request: Request<Incoming>| {
-            let exchange = Exchanging::begin(&streams);
+            let exchange = StreamGuard::begin(&streams);
             let worker = Rc::clone(&worker);
-            let facts = Rc::clone(&facts);
+            let info = Rc::clone(&info);
             let streams = Rc::clone(&streams);
             async move {
-                let grpc = GrpcProtocol::of_map(request.headers());
-                let response = answer(&worker, request, grpc, &facts, &streams).await;
+                let grpc = GrpcProtocol::from_headers(request.headers());
+                let response = handle_request(&worker, request, grpc, &info, &streams).await;
                 let is_grpc = grpc.is_some()
-                    && GrpcProtocol::of_map(response.headers()) == Some(GrpcProtocol::Native);
-                Ok::<_, Infallible>(response.map(|body| exchange.answered(body, is_grpc)))
+                    && GrpcProtocol::from_headers(response.headers()) == Some(GrpcProtocol::Native);
+                Ok::<_, Infallible>(response.map(|body| exchange.into_response_body(body, is_grpc)))
             }
         })
     };
@@ -72,7 +72,7 @@ pub(super) async fn serve<H: Handler>(
             return Poll::Ready(());
         }
         if streams.are_flooded(worker.limits.http2.abandoned_max) {
-            worker.handler.refused(Refusal::AbandonedRequests);
+            worker.handler.rejected(Rejection::AbandonedRequests);
             return Poll::Ready(());
         }
         if streams.are_idle() {
@@ -90,7 +90,7 @@ pub(super) async fn serve<H: Handler>(
             let _ = deadline.poll_expired(cx);
             return Poll::Pending;
         }
-        // A client that does not answer GOAWAY by closing is cut off after a second idle time.
+        // A client that does not close after GOAWAY is disconnected after a second idle timeout.
         if is_idle {
             Poll::Ready(())
         } else {
@@ -124,21 +124,25 @@ fn builder(
     builder
 }
 
-async fn answer<H: Handler>(
+async fn handle_request<H: Handler>(
     worker: &Worker<H>,
     mut request: Request<Incoming>,
     grpc: Option<GrpcProtocol>,
-    facts: &Rc<ConnectionFacts>,
+    info: &Rc<ConnectionInfo>,
     streams: &Rc<Streams>,
 ) -> Response<Body> {
     let handshake = Handshake::take(&mut request);
     let mut request = match normalise(request, worker) {
         Ok(request) => request,
-        Err(refusal) => {
-            worker.handler.refused(refusal);
-            let mut response = message::Response::new(refusal.status(), Body::Empty);
+        Err(rejection) => {
+            worker.handler.rejected(rejection);
+            let mut response = message::Response::new(rejection.status(), Body::Empty);
             if let Some(grpc) = grpc {
-                grpc.rewrite(&mut response, refusal.status().into(), &refusal.to_string());
+                grpc.rewrite(
+                    &mut response,
+                    rejection.status().into(),
+                    &rejection.to_string(),
+                );
             }
             return response.into();
         }
@@ -147,8 +151,8 @@ async fn answer<H: Handler>(
         handshake.write(request.headers_mut());
     }
     let method = request.method().clone();
-    match worker.handler.handle(request.into(), facts).await {
-        // Here success would say that the websocket is open, which the endpoint has not agreed to.
+    match worker.handler.handle(request.into(), info).await {
+        // A 2xx status would mean that the WebSocket is open, which the endpoint has not agreed to.
         Reply::Response(response) if handshake.is_some() && response.status.is_success() => {
             status_only(StatusCode::BAD_GATEWAY)
         }
@@ -166,24 +170,24 @@ async fn answer<H: Handler>(
             let Some((response, copying)) = opened else {
                 return status_only(StatusCode::BAD_GATEWAY);
             };
-            let exchange = Exchanging::begin(streams);
+            let exchange = StreamGuard::begin(streams);
             tokio::task::spawn_local(async move {
                 copying.await;
-                drop(exchange.answered(Body::Empty, false));
+                drop(exchange.into_response_body(Body::Empty, false));
             });
             response
         }
     }
 }
 
-/// A response whose content is not sent. To HEAD it tells how long that would be.
+/// Drops the body of a response. For HEAD, `Content-Length` reports the length it would have.
 fn without_body(response: Response<Body>) -> Response<Body> {
     let (mut parts, body) = response.into_parts();
     if parts.status == StatusCode::NO_CONTENT {
         parts.headers.remove(header::CONTENT_LENGTH);
     } else if let Some(length) = body.size_hint().exact().filter(|length| *length > 0) {
-        let told = parts.headers.entry(header::CONTENT_LENGTH);
-        told.or_insert_with(|| length.into());
+        let entry = parts.headers.entry(header::CONTENT_LENGTH);
+        entry.or_insert_with(|| length.into());
     }
     Response::from_parts(parts, Body::Empty)
 }
@@ -194,11 +198,11 @@ fn status_only(status: StatusCode) -> Response<Body> {
     response
 }
 
-/// Gives a request the shape that the handler expects, and refuses what HTTP/1 would refuse too.
+/// Normalises a request for the handler, and rejects what HTTP/1 would reject too.
 fn normalise<H: Handler>(
     request: Request<Incoming>,
     worker: &Worker<H>,
-) -> Result<Request<Body>, Refusal> {
+) -> Result<Request<Body>, Rejection> {
     let limits = &worker.limits;
     let (mut parts, incoming) = request.into_parts();
     if parts.method == Method::CONNECT {
@@ -226,7 +230,7 @@ fn normalise<H: Handler>(
     {
         return Err(HeadError::Target.into());
     }
-    parts.uri = Uri::from(plainly_spelled(path)?);
+    parts.uri = Uri::from(normalize_target(path)?);
     parts.version = Version::HTTP_2;
     strip_for_http2(&mut parts.headers);
     join_cookies(&mut parts.headers);
@@ -237,7 +241,7 @@ fn normalise<H: Handler>(
         if let Some(max) = max
             && incoming.size_hint().lower() > max
         {
-            return Err(Refusal::BodyTooLarge);
+            return Err(Rejection::BodyTooLarge);
         }
         let timeout = limits.body_timeout;
         Body::Http2(Box::new(Http2Body::new(
@@ -250,13 +254,14 @@ fn normalise<H: Handler>(
     Ok(Request::from_parts(parts, body))
 }
 
-/// Whether a value begins or ends with white space, which here belongs to no value (RFC 9113 §8.2.1).
+/// Whether a value has leading or trailing whitespace, which HTTP/2 forbids (RFC 9113 §8.2.1).
 fn has_outer_space(value: &HeaderValue) -> bool {
     let ends = [value.as_bytes().first(), value.as_bytes().last()];
     ends.iter().any(|end| matches!(end, Some(b' ' | b'\t')))
 }
 
-/// Makes `Host` say what `:authority` says (RFC 9113 §8.3.1): the authority wins, and one of them must be there.
+/// Sets `Host` from `:authority` (RFC 9113 §8.3.1): the authority wins, and one of them must be
+/// present.
 fn set_host(uri: &Uri, headers: &mut HeaderMap) -> Result<(), HeadError> {
     if headers.get_all(header::HOST).iter().count() > 1 {
         return Err(HeadError::Host);

@@ -1,4 +1,4 @@
-//! What one client may cost: sizes, counts and times, each with a default.
+//! Size, count and time limits for clients, with their defaults.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use std::time::Duration;
 pub struct Limits {
     /// Largest message head in bytes, request line included; beyond it 431.
     pub head_bytes_max: usize,
-    /// Most field lines in a head or a trailer section; beyond it 431.
+    /// Maximum field lines in a head or a trailer section; beyond it 431.
     pub fields_max: usize,
     /// Longest request target in bytes; beyond it 414.
     pub target_bytes_max: usize,
@@ -15,21 +15,21 @@ pub struct Limits {
     pub request_body_bytes_max: Option<u64>,
     /// Time from the first byte of a head to its end; beyond it 408.
     pub head_timeout: Duration,
-    /// Longest silence between two requests of a connection; then it is closed.
+    /// Idle time between two requests after which a connection is closed.
     pub idle_timeout: Duration,
-    /// Longest silence while a request body is awaited; beyond it 408.
+    /// Idle timeout while reading a request body; beyond it 408.
     pub body_timeout: Duration,
     /// Longest wait for an upstream's `100 Continue`; then the edge sends its own.
     pub continue_timeout: Duration,
-    /// Longest time a client may refuse to take response bytes; then it is cut off.
+    /// Time without write progress after which a client is disconnected.
     pub write_timeout: Duration,
-    /// Longest silence of an upgraded connection, both ways; then it is closed.
+    /// Idle time, in both directions, after which an upgraded connection is closed.
     pub upgrade_idle_timeout: Duration,
-    /// Time for a TLS handshake, and for a header of the PROXY protocol before it.
+    /// Timeout of a TLS handshake, and of a PROXY protocol header before it.
     pub handshake_timeout: Duration,
-    /// Most open connections of one worker; more are closed at once.
+    /// Maximum open connections per worker; further ones are closed immediately.
     pub connections_max: usize,
-    /// Most unread request body bytes read and dropped to keep a connection usable.
+    /// Maximum unread request body bytes that are discarded to keep a connection usable.
     pub discard_bytes_max: u64,
     /// Time that requests in flight get when the server drains.
     pub drain_timeout: Duration,
@@ -40,25 +40,27 @@ pub struct Limits {
 /// Limits of one HTTP/2 connection.
 #[derive(Clone, Debug)]
 pub struct Http2Limits {
-    /// Most concurrent streams.
+    /// Maximum concurrent streams.
     pub streams_max: u32,
     /// Largest decoded header list in bytes.
     pub header_list_bytes_max: u32,
-    /// Most streams reset by the client before the server accepted them (rapid reset, CVE-2023-44487).
+    /// Maximum streams reset by the client before the server accepted them (rapid reset,
+    /// CVE-2023-44487).
     pub pending_resets_max: usize,
-    /// Most requests a client may give up before their answers, if it gives up more than it lets finish.
+    /// Maximum requests that a client may cancel before their response, if it cancels more than it
+    /// completes.
     pub abandoned_max: u64,
-    /// Most streams the server reset because of the client's protocol errors (CVE-2025-8671).
+    /// Maximum streams reset by the server because of the client's protocol errors (CVE-2025-8671).
     pub local_resets_max: usize,
     /// Flow-control window of one stream in bytes.
     pub stream_window_bytes: u32,
     /// Flow-control window of the connection in bytes.
     pub connection_window_bytes: u32,
-    /// Most response bytes buffered for one stream.
+    /// Maximum response bytes buffered for one stream.
     pub send_buffer_bytes: usize,
-    /// Silence after which the peer is pinged.
+    /// Idle time after which the peer is pinged.
     pub ping_interval: Duration,
-    /// Time for the answer to a ping.
+    /// Timeout for a ping's acknowledgement.
     pub ping_timeout: Duration,
 }
 

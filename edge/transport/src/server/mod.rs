@@ -9,7 +9,7 @@ mod handler;
 mod http1;
 mod http2;
 mod limits;
-mod refusal;
+mod rejection;
 mod respond;
 mod streams;
 #[cfg(test)]
@@ -20,7 +20,7 @@ mod websocket;
 pub(crate) use self::accept::{Listeners, run};
 pub use self::{
     connection::ClientBody,
-    handler::{ConnectionFacts, Handler, Reply},
+    handler::{ConnectionInfo, Handler, Reply},
     limits::{Http2Limits, Limits},
-    refusal::Refusal,
+    rejection::Rejection,
 };

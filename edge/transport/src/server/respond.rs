@@ -9,107 +9,107 @@ use tidegate_policy::Headers;
 
 use super::accept::Worker;
 use super::half_close::Awaiting;
-use super::http1::{Asked, Session};
-use super::{Handler, Refusal};
+use super::http1::{RequestMeta, Session};
+use super::{Handler, Rejection};
 use crate::body::Body;
 use crate::h1;
 use crate::h1::{
-    BodyEncoder, Framing, Outgoing, PumpError, Pumped, ResponseFraming, Small, has_no_body,
-    poll_pump,
+    BodyEncoder, Framing, PumpError, PumpStatus, ResponseFraming, SmallMessage, WriteBuffer,
+    has_no_body, poll_pump,
 };
 use crate::message::Response;
 use crate::timers::http_date;
 
-/// How an answer ended for the connection.
-pub(super) enum Answered {
+/// State of the connection after a response.
+pub(super) enum ResponseOutcome {
     /// A small response may still be queued.
     KeepAlive,
     Close,
-    /// The response is not complete, or nobody is there to read it.
-    Cut,
-    /// The response needed the request's body, which turned out to be at fault before anything was sent.
-    Refused(Refusal),
+    /// The response is incomplete, or the client has disconnected.
+    Abort,
+    /// The response depended on the request body, which proved invalid before anything was sent.
+    Rejected(Rejection),
 }
 
 /// How much of a response was sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sent {
-    Whole,
+enum SendOutcome {
+    Complete,
     /// The body failed.
-    Part,
-    /// The client has gone or takes nothing.
-    Lost,
+    Truncated,
+    /// The client has disconnected or stopped reading.
+    ClientGone,
 }
 
 /// Sends `response`, streaming its body no faster than the client takes it.
 pub(super) async fn respond<H: Handler>(
     session: &Session,
     worker: &Worker<H>,
-    asked: &Asked,
+    meta: &RequestMeta,
     mut response: Box<Response>,
-) -> Answered {
+) -> ResponseOutcome {
     let Response {
         status,
         headers,
         body,
     } = &mut *response;
-    if has_no_body(&asked.method, *status) {
-        tell_length(headers, body, asked);
+    if has_no_body(&meta.method, *status) {
+        set_head_length(headers, body, meta);
         *body = Body::Empty;
     }
-    let framing = framing(body, asked.version);
-    let close = !asked.keep_alive
+    let framing = framing(body, meta.version);
+    let close = !meta.keep_alive
         || framing == Framing::UntilClose
         || worker.draining.get()
-        || says_close(headers)
+        || has_connection_close(headers)
         || !session.connection.body_is_done()
             && !session
                 .connection
                 .body_is_discardable(worker.limits.discard_bytes_max);
     let hop = ResponseFraming {
         framing,
-        version: asked.version,
+        version: meta.version,
         close,
     };
     let begin = {
         let mut out = session.out();
-        // Behind a part of an interim response, nothing can be taken back.
-        let begin = out.is_empty().then(|| out.taken());
-        h1::response_head(*status, headers, &asked.method, hop, http_date, out.head());
+        // After a partly written interim response, the head cannot be withdrawn.
+        let begin = out.is_empty().then(|| out.total_written());
+        h1::response_head(*status, headers, &meta.method, hop, http_date, out.head());
         begin
     };
-    // Their text shares the buffer that the body is read into, which can only be reused without them.
+    // The headers share the body's read buffer, which cannot be reused until they are dropped.
     *headers = Headers::default();
     let mut encoder = BodyEncoder::new(framing);
-    // Only if the next thing to do is to wait for the next request, which looks after what is queued.
+    // Queue only if the next step is to wait for a request, which flushes the queue.
     let small = if !close && session.connection.body_is_done() {
-        Small::Queue
+        SmallMessage::Queue
     } else {
-        Small::Write
+        SmallMessage::Write
     };
     let sent = send(session, worker, body, &mut encoder, small).await;
-    if sent != Sent::Whole {
-        if let Some(refusal) = session.connection.refusal()
-            && begin == Some(session.out().taken())
+    if sent != SendOutcome::Complete {
+        if let Some(rejection) = session.connection.rejection()
+            && begin == Some(session.out().total_written())
         {
             session.out().clear();
-            return Answered::Refused(refusal);
+            return ResponseOutcome::Rejected(rejection);
         }
-        if sent == Sent::Part {
-            // What came before the body failed is the client's to see; what is missing shows in the framing.
+        if sent == SendOutcome::Truncated {
+            // Send what arrived before the body failed; the framing shows that it is truncated.
             let _ = session.flush(worker.limits.write_timeout).await;
         }
         session.out().clear();
         if framing == Framing::UntilClose {
-            // Here an orderly close would say that the body is complete.
+            // An orderly close would signal that the body is complete.
             session.connection.wire.io.borrow().reset_on_close();
         }
-        return Answered::Cut;
+        return ResponseOutcome::Abort;
     }
     if close {
-        Answered::Close
+        ResponseOutcome::Close
     } else {
-        Answered::KeepAlive
+        ResponseOutcome::KeepAlive
     }
 }
 
@@ -119,42 +119,42 @@ async fn send<H: Handler>(
     worker: &Worker<H>,
     body: &mut Body,
     encoder: &mut BodyEncoder,
-    mut small: Small,
-) -> Sent {
+    mut small: SmallMessage,
+) -> SendOutcome {
     let timeout = worker.limits.write_timeout;
     session.deadline.disarm();
     let (connection, deadline) = (&session.connection, &session.deadline);
-    let mut taken = session.out().taken();
+    let mut taken = session.out().total_written();
     poll_fn(|cx| {
         let small = std::mem::take(&mut small);
         match poll_pump(body, encoder, &connection.wire, small, cx) {
-            Ok(Pumped::Sent | Pumped::Queued) => Poll::Ready(Sent::Whole),
-            Err(PumpError::Body(_) | PumpError::Length(_)) => Poll::Ready(Sent::Part),
-            Err(PumpError::Io) => Poll::Ready(Sent::Lost),
-            Ok(Pumped::AwaitsBody) => {
+            Ok(PumpStatus::Sent | PumpStatus::Queued) => Poll::Ready(SendOutcome::Complete),
+            Err(PumpError::Body(_) | PumpError::Length(_)) => Poll::Ready(SendOutcome::Truncated),
+            Err(PumpError::Io) => Poll::Ready(SendOutcome::ClientGone),
+            Ok(PumpStatus::AwaitsBody) => {
                 deadline.disarm();
                 connection
-                    .poll_gone(Awaiting::ResponseBody, cx)
-                    .map(|()| Sent::Lost)
+                    .poll_disconnected(Awaiting::ResponseBody, cx)
+                    .map(|()| SendOutcome::ClientGone)
             }
-            Ok(Pumped::AwaitsReceiver) => {
+            Ok(PumpStatus::AwaitsReceiver) => {
                 body.poll_progress(cx);
-                let now = session.out().taken();
+                let now = session.out().total_written();
                 if std::mem::replace(&mut taken, now) == now {
                     deadline.arm_once(timeout);
                 } else {
                     deadline.arm(timeout);
                 }
-                deadline.poll_expired(cx).map(|()| Sent::Lost)
+                deadline.poll_expired(cx).map(|()| SendOutcome::ClientGone)
             }
         }
     })
     .await
 }
 
-/// Tells in the answer to HEAD how long the content would be, if only the body knows.
-fn tell_length(headers: &mut Headers, body: &Body, asked: &Asked) {
-    if asked.method == http::Method::HEAD
+/// Sets `Content-Length` on a response to HEAD, if only the body knows it.
+fn set_head_length(headers: &mut Headers, body: &Body, meta: &RequestMeta) {
+    if meta.method == http::Method::HEAD
         && let Some(length) = body.size_hint().exact().filter(|length| *length > 0)
     {
         headers
@@ -172,19 +172,19 @@ fn framing(body: &Body, version: Version) -> Framing {
     }
 }
 
-fn says_close(headers: &Headers) -> bool {
+fn has_connection_close(headers: &Headers) -> bool {
     headers
         .find(&header::CONNECTION)
         .is_some_and(|value| h1::list(value).any(|option| option.eq_ignore_ascii_case(b"close")))
 }
 
-/// Queues the answer to a message that was refused before a handler saw it.
-pub(super) fn respond_refusal(refusal: Refusal, with_body: bool, out: &mut Outgoing) {
-    let status = refusal.status();
+/// Queues the response to a message that was rejected before it reached the handler.
+pub(super) fn queue_rejection(rejection: Rejection, with_body: bool, out: &mut WriteBuffer) {
+    let status = rejection.status();
     let text = if status == StatusCode::BAD_REQUEST {
-        format!("Bad request: {refusal}")
+        format!("Bad request: {rejection}")
     } else {
-        refusal.to_string()
+        rejection.to_string()
     };
     let content_type = http::HeaderValue::from_static("text/plain");
     let mut headers = Headers::default();

@@ -1,5 +1,5 @@
-//! What the streams of one HTTP/2 connection may cost: none waits for ever for a client that takes nothing, and a
-//! client that mostly gives up its requests is cut off.
+//! Limits on the streams of one HTTP/2 connection: a write timeout for clients that stop reading,
+//! and a disconnect for clients that cancel most of their requests.
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
@@ -19,9 +19,9 @@ use crate::timers::Deadline;
 #[derive(Default)]
 pub(super) struct Streams {
     active: Cell<usize>,
-    answered: Cell<u64>,
+    completed: Cell<u64>,
     abandoned: Cell<u64>,
-    /// What became of the body that the running task polled last.
+    /// Result of the last body poll by the running task.
     polled: Cell<Polled>,
 }
 
@@ -29,45 +29,45 @@ pub(super) struct Streams {
 enum Polled {
     #[default]
     Nothing,
-    /// It gave content, which the client has yet to take.
-    Gave,
+    /// It yielded content, which the client has yet to read.
+    Ready,
     /// It has nothing yet.
-    Waits,
+    Pending,
 }
 
 impl Streams {
-    /// Whether no request is being answered.
+    /// Whether no request is in flight.
     pub(super) fn are_idle(&self) -> bool {
         self.active.get() == 0
     }
 
-    /// Whether the client gave up more than `abandoned_max` requests before their answers, and more than it let
-    /// finish: each costs a call of an endpoint and the client next to nothing (CVE-2023-44487).
+    /// Whether the client has cancelled more than `abandoned_max` requests, and more than it
+    /// completed. Each costs an endpoint call but is nearly free for the client (CVE-2023-44487).
     pub(super) fn are_flooded(&self, abandoned_max: u64) -> bool {
         let abandoned = self.abandoned.get();
-        abandoned > abandoned_max && abandoned > self.answered.get()
+        abandoned > abandoned_max && abandoned > self.completed.get()
     }
 }
 
-/// An exchange, which keeps its connection from being idle while it lives.
-pub(super) struct Exchanging {
+/// Guard that counts a stream as active, so that its connection is not idle.
+pub(super) struct StreamGuard {
     streams: Rc<Streams>,
-    is_answered: bool,
+    has_responded: bool,
 }
 
-impl Exchanging {
-    pub(super) fn begin(streams: &Rc<Streams>) -> Exchanging {
+impl StreamGuard {
+    pub(super) fn begin(streams: &Rc<Streams>) -> StreamGuard {
         streams.active.set(streams.active.get() + 1);
-        Exchanging {
+        StreamGuard {
             streams: Rc::clone(streams),
-            is_answered: false,
+            has_responded: false,
         }
     }
 
-    /// Goes on as the body of the answer.
-    pub(super) fn answered(mut self, body: Body, is_grpc: bool) -> Answer {
-        self.is_answered = true;
-        Answer {
+    /// Moves the guard into the response body.
+    pub(super) fn into_response_body(mut self, body: Body, is_grpc: bool) -> GuardedBody {
+        self.has_responded = true;
+        GuardedBody {
             // Trailers cannot end a body before its announced length.
             has_grpc_trailers: is_grpc && body.size_hint().exact().is_none(),
             body,
@@ -76,12 +76,12 @@ impl Exchanging {
     }
 }
 
-impl Drop for Exchanging {
+impl Drop for StreamGuard {
     fn drop(&mut self) {
         let streams = &self.streams;
         streams.active.set(streams.active.get() - 1);
-        let count = if self.is_answered {
-            &streams.answered
+        let count = if self.has_responded {
+            &streams.completed
         } else {
             &streams.abandoned
         };
@@ -90,14 +90,14 @@ impl Drop for Exchanging {
 }
 
 /// A response body that keeps its exchange counted until it is sent.
-pub(super) struct Answer {
+pub(super) struct GuardedBody {
     body: Body,
     /// Whether a failure of the body is sent as a `grpc-status`, and not as a reset.
     has_grpc_trailers: bool,
-    exchange: Exchanging,
+    exchange: StreamGuard,
 }
 
-impl hyper::body::Body for Answer {
+impl hyper::body::Body for GuardedBody {
     type Data = Bytes;
     type Error = BodyError;
 
@@ -114,9 +114,9 @@ impl hyper::body::Body for Answer {
             frame = Poll::Ready(Some(Ok(Frame::trailers(trailers))));
         }
         let polled = if frame.is_ready() {
-            Polled::Gave
+            Polled::Ready
         } else {
-            Polled::Waits
+            Polled::Pending
         };
         self.exchange.streams.polled.set(polled);
         frame
@@ -131,8 +131,9 @@ impl hyper::body::Body for Answer {
     }
 }
 
-/// Runs the stream tasks of one connection on the worker's own thread, and ends those whose client takes no content
-/// for `write_timeout`, as happens over HTTP/1. Their streams are reset, and their endpoints free again.
+/// Runs the stream tasks of one connection on the worker's thread, and cancels those whose client
+/// reads nothing for `write_timeout`, as over HTTP/1. This resets their streams and frees their
+/// endpoints.
 #[derive(Clone)]
 pub(super) struct StreamExecutor {
     pub(super) streams: Rc<Streams>,
@@ -147,7 +148,7 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for StreamExec
         } = self.clone();
         tokio::task::spawn_local(async move {
             let mut stream = pin!(stream);
-            // There only while the client is waited for: most answers are taken at once.
+            // Created only while waiting for the client: most responses are read immediately.
             let mut deadline: Option<Deadline> = None;
             poll_fn(|cx| {
                 streams.polled.set(Polled::Nothing);
@@ -155,10 +156,10 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for StreamExec
                     return Poll::Ready(());
                 }
                 match streams.polled.get() {
-                    Polled::Gave => deadline
+                    Polled::Ready => deadline
                         .get_or_insert_with(Deadline::new)
                         .arm(write_timeout),
-                    Polled::Waits => deadline = None,
+                    Polled::Pending => deadline = None,
                     Polled::Nothing => {}
                 }
                 match &deadline {

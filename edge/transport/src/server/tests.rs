@@ -1,11 +1,11 @@
-//! An answer that is left to a batch, on a connection whose buffers cannot take it.
+//! Tests of a batched response on a connection whose buffers cannot hold it.
 
 use std::{net::SocketAddr, rc::Rc, sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
 use http::{HeaderValue, StatusCode, header::LINK};
 use rustls::{ServerConfig, crypto::aws_lc_rs};
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpSocket, TcpStream},
@@ -14,7 +14,7 @@ use tokio::{
 use tokio_rustls::TlsConnector;
 use tokio_util::sync::CancellationToken;
 
-use super::{ConnectionFacts, Handler, Limits, Listeners, Refusal, Reply, run};
+use super::{ConnectionInfo, Handler, Limits, Listeners, Rejection, Reply, run};
 use crate::{
     bind::Balancers,
     body::Body,
@@ -28,18 +28,18 @@ const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 /// Small enough for a batch, and more than the smallest buffers of two sockets hold.
 const FIELD_BYTES: usize = 15 * 1024;
 
-/// Tells when the connection has closed.
-struct Wordy(Rc<Notify>);
+/// Handler with a large response header; notifies when the connection has closed.
+struct LargeHeadHandler(Rc<Notify>);
 
-impl Handler for Wordy {
-    async fn handle(&self, _: Request, _: &Rc<ConnectionFacts>) -> Reply {
+impl Handler for LargeHeadHandler {
+    async fn handle(&self, _: Request, _: &Rc<ConnectionInfo>) -> Reply {
         let mut response = Response::new(StatusCode::OK, Body::full("end"));
         let long = HeaderValue::from_bytes(&[b'a'; FIELD_BYTES]).unwrap();
         response.headers.set(LINK, long);
         Reply::Response(Box::new(response))
     }
 
-    fn refused(&self, _: Refusal) {}
+    fn rejected(&self, _: Rejection) {}
 
     fn connection_changed(&self, opened: bool) {
         if !opened {
@@ -64,7 +64,7 @@ async fn narrow_client(address: SocketAddr) -> TcpStream {
     socket.connect(address).await.unwrap()
 }
 
-/// A client that has asked and got the first byte, which is not read yet.
+/// A client that has sent a request and has the first response byte waiting unread.
 struct Stalled {
     client: TcpStream,
     closed: Rc<Notify>,
@@ -81,7 +81,7 @@ impl Stalled {
             client_verifier: None,
         };
         let (closed, drain) = (Rc::new(Notify::new()), CancellationToken::new());
-        let handler = Wordy(Rc::clone(&closed));
+        let handler = LargeHeadHandler(Rc::clone(&closed));
         tokio::task::spawn_local(run(handler, limits, listeners, drain.clone()));
         let mut client = narrow_client(address).await;
         client.write_all(REQUEST).await.unwrap();
@@ -93,8 +93,8 @@ impl Stalled {
         }
     }
 
-    /// How many whole answers come until the connection ends.
-    async fn answers(mut self) -> usize {
+    /// Counts the complete responses until the connection closes.
+    async fn count_responses(mut self) -> usize {
         let mut text = String::new();
         self.client.read_to_string(&mut text).await.unwrap();
         text.matches("\r\n\r\nend").count()
@@ -102,49 +102,49 @@ impl Stalled {
 }
 
 fn in_time(test: impl Future<Output = ()>) {
-    let limited = async { tokio::time::timeout(HANGING, test).await };
+    let limited = async { tokio::time::timeout(HANG_TIMEOUT, test).await };
     runtime().unwrap().block_on(limited).unwrap();
 }
 
 #[test]
-fn it_arrives_whole_before_the_next_one() {
+fn batched_response_completes_before_next() {
     in_time(async {
         let mut stalled = Stalled::begin(Limits::default()).await;
         let last = b"GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
         stalled.client.write_all(last).await.unwrap();
-        assert_eq!(stalled.answers().await, 2);
+        assert_eq!(stalled.count_responses().await, 2);
     });
 }
 
 #[test]
-fn it_arrives_whole_though_the_client_sends_no_more_or_the_worker_drains() {
+fn batched_response_survives_half_close_and_drain() {
     in_time(async {
         let mut stalled = Stalled::begin(Limits::default()).await;
         stalled.client.shutdown().await.unwrap();
-        assert_eq!(stalled.answers().await, 1);
+        assert_eq!(stalled.count_responses().await, 1);
         let stalled = Stalled::begin(Limits::default()).await;
         stalled.drain.cancel();
-        assert_eq!(stalled.answers().await, 1);
+        assert_eq!(stalled.count_responses().await, 1);
     });
 }
 
 #[test]
-fn a_client_that_takes_nothing_has_the_time_of_a_write() {
+fn stalled_client_hits_write_timeout() {
     in_time(async {
         let limits = Limits {
             write_timeout: Duration::from_millis(100),
-            idle_timeout: 2 * HANGING,
+            idle_timeout: 2 * HANG_TIMEOUT,
             ..Limits::default()
         };
         let stalled = Stalled::begin(limits).await;
         stalled.closed.notified().await;
-        assert_eq!(stalled.answers().await, 0);
+        assert_eq!(stalled.count_responses().await, 0);
     });
 }
 
 /// TLS takes all of it at once, and keeps what the socket does not.
 #[test]
-fn it_arrives_whole_over_tls() {
+fn batched_response_completes_over_tls() {
     in_time(async {
         let made = rcgen::generate_simple_self_signed(["a".to_owned()]).unwrap();
         let key = made.signing_key.serialize_der().try_into().unwrap();
@@ -162,11 +162,11 @@ fn it_arrives_whole_over_tls() {
             client_verifier: None,
         };
         let limits = Limits {
-            idle_timeout: 2 * HANGING,
+            idle_timeout: 2 * HANG_TIMEOUT,
             ..Limits::default()
         };
         let serving = run(
-            Wordy(Rc::default()),
+            LargeHeadHandler(Rc::default()),
             limits,
             listeners,
             CancellationToken::new(),
@@ -181,9 +181,9 @@ fn it_arrives_whole_over_tls() {
         let client = connector.connect("a".try_into().unwrap(), narrow_client(address).await);
         let mut client = client.await.unwrap();
         client.write_all(REQUEST).await.unwrap();
-        let mut answer = Vec::new();
-        while !answer.ends_with(b"\r\n\r\nend") {
-            assert_ne!(client.read_buf(&mut answer).await.unwrap(), 0);
+        let mut response = Vec::new();
+        while !response.ends_with(b"\r\n\r\nend") {
+            assert_ne!(client.read_buf(&mut response).await.unwrap(), 0);
         }
     });
 }

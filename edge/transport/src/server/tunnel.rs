@@ -11,12 +11,12 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use crate::timers::Deadline;
 use crate::upstream::UpgradedIo;
 
-/// Room for one read of one direction; also the most bytes held for a slow receiver.
+/// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
 
-/// Copies until both sides have closed, one fails, or both are silent for `idle`.
+/// Copies until both sides have closed, one fails, or both are idle for `idle`.
 ///
-/// The close of one side is passed on as the close of the other's sending half.
+/// When one side closes, the other's sending half is shut down.
 pub(super) async fn tunnel(
     mut client: impl AsyncRead + AsyncWrite + Unpin,
     read: BytesMut,
@@ -26,7 +26,7 @@ pub(super) async fn tunnel(
     let UpgradedIo {
         io: mut backend,
         read: backend_read,
-        held: _held,
+        guards: _held,
     } = upstream;
     let mut up = Direction::starting_with(read.freeze());
     let mut down = Direction::starting_with(backend_read);
@@ -77,7 +77,7 @@ impl Direction {
         self.stage == Stage::Closed
     }
 
-    /// Copies what it can: `Ready(true)` once the receiver was told of the end, `Ready(false)` on failure.
+    /// Copies what it can: `Ready(true)` once EOF was forwarded, `Ready(false)` on failure.
     fn poll_copy(
         &mut self,
         from: &mut (impl AsyncRead + Unpin),
@@ -97,7 +97,7 @@ impl Direction {
             match self.stage {
                 Stage::Closed => return Poll::Ready(true),
                 Stage::Closing => {
-                    // A peer that has closed already cannot be told.
+                    // Shutdown fails if the peer has already closed.
                     let _ = std::task::ready!(Pin::new(&mut *to).poll_shutdown(cx));
                     self.stage = Stage::Closed;
                     continue;

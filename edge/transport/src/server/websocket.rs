@@ -1,5 +1,5 @@
-//! Websockets over HTTP/2 (RFC 8441). An extended CONNECT becomes the handshake of RFC 6455 that handlers and
-//! endpoints know, and the endpoint's consent becomes a stream of bytes.
+//! WebSockets over HTTP/2 (RFC 8441). An extended CONNECT is converted to the RFC 6455 handshake
+//! that handlers and endpoints understand, and an accepted upgrade to a byte stream.
 
 use aws_lc_rs::digest;
 use base64::Engine as _;
@@ -22,14 +22,14 @@ use crate::upstream::UpgradedIo;
 /// What a server appends to a client's key to show that it speaks the protocol (RFC 6455 §1.3).
 const ACCEPT_SUFFIX: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
-/// A client that asked for a websocket over its stream.
+/// A client's request for a WebSocket over its stream.
 pub(super) struct Handshake {
     key: String,
     stream: OnUpgrade,
 }
 
 impl Handshake {
-    /// Takes the wish for a websocket out of a request, which is a GET from then on.
+    /// Extracts a WebSocket handshake from a request, turning it into a GET.
     pub(super) fn take<B>(request: &mut Request<B>) -> Option<Self> {
         if *request.method() != Method::CONNECT {
             return None;
@@ -54,18 +54,19 @@ impl Handshake {
         }
     }
 
-    /// The answer to the client after the endpoint has agreed, and the work of copying until both sides have ended.
+    /// Returns the response for the client after the endpoint has accepted, and the future that
+    /// copies until both sides close.
     ///
-    /// `None` if the endpoint's answer is not one to this handshake (RFC 6455 §4.1).
+    /// `None` if the endpoint's response does not match this handshake (RFC 6455 §4.1).
     pub(super) fn open(
         self,
-        answer: Response,
+        response: Response,
         endpoint: UpgradedIo,
         idle: std::time::Duration,
     ) -> Option<(http::Response<Body>, impl Future<Output = ()>)> {
-        let mut answer = http::Response::from(answer);
-        *answer.status_mut() = StatusCode::OK;
-        let headers = answer.headers_mut();
+        let mut response = http::Response::from(response);
+        *response.status_mut() = StatusCode::OK;
+        let headers = response.headers_mut();
         if headers.remove(SEC_WEBSOCKET_ACCEPT)?.as_bytes() != accept(&self.key).as_bytes() {
             return None;
         }
@@ -79,11 +80,11 @@ impl Handshake {
                 tunnel(TokioIo::new(client), BytesMut::new(), endpoint, idle).await;
             }
         };
-        Some((answer, copying))
+        Some((response, copying))
     }
 }
 
-/// The answer to a key.
+/// Computes `Sec-WebSocket-Accept` for a key.
 fn accept(key: &str) -> String {
     let mut context = digest::Context::new(&digest::SHA1_FOR_LEGACY_USE_ONLY);
     context.update(key.as_bytes());

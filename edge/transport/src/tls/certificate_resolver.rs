@@ -1,4 +1,4 @@
-//! Chooses the server certificate by the name that a client asks for (SNI).
+//! Selects the server certificate by SNI.
 
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 

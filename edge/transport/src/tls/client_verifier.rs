@@ -14,9 +14,10 @@ use x509_parser::certificate::X509Certificate;
 
 use super::PinnedCertificates;
 
-/// Accepts a certificate that an authority has issued or that a subscription has.
+/// Accepts a certificate that a CA has issued or that a subscription pins.
 ///
-/// A listener that uses it must pass it to [`super::TlsFacts::of`], which tells the two kinds apart.
+/// A listener that uses it must pass it to [`super::TlsInfo::of`], which distinguishes the two
+/// kinds.
 #[derive(Debug)]
 pub struct ClientVerifier {
     authorities: Option<Arc<dyn ClientCertVerifier>>,

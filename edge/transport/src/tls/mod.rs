@@ -3,11 +3,11 @@
 mod certificate_resolver;
 mod client_verifier;
 mod pinned;
-mod tls_facts;
+mod tls_info;
 
 pub use self::{
     certificate_resolver::CertificateResolver,
     client_verifier::ClientVerifier,
     pinned::PinnedCertificates,
-    tls_facts::{TlsFacts, ssl},
+    tls_info::{TlsInfo, ssl},
 };

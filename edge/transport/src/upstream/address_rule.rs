@@ -19,7 +19,7 @@ pub enum AddressRule {
 }
 
 impl AddressRule {
-    /// Leaves the addresses that may be called.
+    /// Keeps the addresses that may be called.
     pub(super) fn filter(
         self,
         mut addresses: Vec<SocketAddr>,
@@ -41,8 +41,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn link_local_addresses_are_refused_in_every_spelling() {
-        for (address, is_refused) in [
+    fn rejects_link_local_addresses_in_every_form() {
+        for (address, is_rejected) in [
             ("169.254.169.254:80", true),
             ("[::ffff:169.254.169.254]:80", true),
             ("[::169.254.169.254]:80", true),
@@ -54,7 +54,7 @@ mod tests {
         ] {
             let address: SocketAddr = address.parse().unwrap();
             let left = AddressRule::NotLinkLocal.filter(vec![address]);
-            assert_eq!(left.is_err(), is_refused, "{address}");
+            assert_eq!(left.is_err(), is_rejected, "{address}");
             assert_eq!(AddressRule::Any.filter(vec![address]).unwrap(), [address]);
         }
     }

@@ -25,11 +25,11 @@ use crate::{
     message::{Request, RequestParts},
 };
 
-/// How often idle connections are looked through.
-const SWEEP_EVERY: Duration = Duration::from_secs(1);
+/// Interval between sweeps of idle connections.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The same while exchanges of other workers wait for a connection.
-const MAKE_ROOM_EVERY: Duration = Duration::from_millis(20);
+/// Sweep interval while other workers are waiting for a connection.
+const CONTENDED_SWEEP_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The connections of one worker to all upstreams. Cheap to clone; not for other threads.
 #[derive(Clone)]
@@ -43,10 +43,10 @@ struct Shared {
     workers: usize,
     /// Index of this worker among them.
     worker: usize,
-    /// Whether connections count apart from those of the workers.
-    is_apart: bool,
+    /// Whether connections are limited separately from the workers'.
+    is_isolated: bool,
     metrics: Arc<PoolMetrics>,
-    is_swept: Cell<bool>,
+    has_sweeper: Cell<bool>,
 }
 
 impl std::fmt::Debug for UpstreamPools {
@@ -61,24 +61,24 @@ impl std::fmt::Debug for UpstreamPools {
 impl UpstreamPools {
     /// Makes the pools of one of `workers` workers, which share the connections that a target allows.
     pub fn new(workers: usize) -> UpstreamPools {
-        Self::counted(workers, 0, Arc::default())
+        Self::with_metrics(workers, 0, Arc::default())
     }
 
     /// Makes the pools of the worker with index `worker`, and counts their connections in `metrics`.
-    pub fn counted(workers: usize, worker: usize, metrics: Arc<PoolMetrics>) -> UpstreamPools {
+    pub fn with_metrics(workers: usize, worker: usize, metrics: Arc<PoolMetrics>) -> UpstreamPools {
         Self::make(workers, worker, false, metrics)
     }
 
-    /// Makes pools whose connections count apart from those of the workers: a check must get through to an endpoint that
-    /// is busy.
-    pub fn apart() -> UpstreamPools {
+    /// Creates pools whose connections are limited separately from the workers': a health check
+    /// must reach a busy endpoint.
+    pub fn isolated() -> UpstreamPools {
         Self::make(1, 0, true, Arc::default())
     }
 
     fn make(
         workers: usize,
         worker: usize,
-        is_apart: bool,
+        is_isolated: bool,
         metrics: Arc<PoolMetrics>,
     ) -> UpstreamPools {
         let shared = Shared {
@@ -86,28 +86,31 @@ impl UpstreamPools {
             resolver: Rc::default(),
             workers: workers.max(1),
             worker,
-            is_apart,
+            is_isolated,
             metrics,
-            is_swept: Cell::new(false),
+            has_sweeper: Cell::new(false),
         };
         UpstreamPools {
             shared: Rc::new(shared),
         }
     }
 
-    /// Finds the addresses of names for this worker.
+    /// Returns this worker's DNS resolver.
     pub fn resolver(&self) -> &Rc<Resolver> {
         &self.shared.resolver
     }
 
-    /// Sends a request and returns the response as soon as its head is there; both bodies go on streaming.
+    /// Sends a request and returns as soon as the response head arrives; both bodies keep
+    /// streaming.
     ///
-    /// `request` has the origin form as its target; `Host` is taken from its fields, or from the target. `Upgrade`
-    /// in its fields asks for a switch of protocols (HTTP/1 only). Hop-by-hop fields are left out. Dropping the
-    /// future or the response's body breaks the exchange off. Must be called inside the worker's local runtime.
+    /// The target of `request` is in origin form; `Host` comes from its headers or from `target`.
+    /// An `Upgrade` header requests a protocol switch (HTTP/1 only). Hop-by-hop headers are
+    /// omitted. Dropping the future or the response body cancels the exchange. Must be called
+    /// inside the worker's local runtime.
     ///
     /// # Errors
-    /// [`UpstreamError`] if no response came. Whether the upstream acted on the request is then unknown.
+    /// [`UpstreamError`] if there was no response. The upstream may or may not have processed the
+    /// request.
     pub async fn send(
         &self,
         target: &Arc<UpstreamTarget>,
@@ -130,7 +133,7 @@ impl UpstreamPools {
         let pool = self.pool(target);
         match target.options().version {
             UpstreamVersion::Http1 => http1::send(&pool, None, parts, body).await,
-            // Endpoints that speak HTTP/2 rarely take websockets over it, and all of them over HTTP/1.
+            // HTTP/2 endpoints rarely accept WebSockets over it, but all accept them over HTTP/1.
             UpstreamVersion::Http2 if parts.headers.find(&UPGRADE).is_some() => {
                 let options = TargetOptions {
                     version: UpstreamVersion::Http1,
@@ -143,7 +146,7 @@ impl UpstreamPools {
             }
             UpstreamVersion::Http2 => {
                 let parts = std::mem::take(parts);
-                // Boxed: its room would otherwise be part of every HTTP/1 exchange.
+                // Boxed to keep the future of HTTP/1 exchanges small.
                 Box::pin(http2::send(&pool, parts, body)).await
             }
         }
@@ -153,19 +156,19 @@ impl UpstreamPools {
         if let Some(pool) = self.shared.pools.borrow().get(&target.id()) {
             return Rc::clone(pool);
         }
-        if !self.shared.is_swept.replace(true) {
+        if !self.shared.has_sweeper.replace(true) {
             tokio::task::spawn_local(sweep(Rc::downgrade(&self.shared)));
         }
         let Shared {
             resolver,
             workers,
             worker,
-            is_apart,
+            is_isolated,
             metrics,
             ..
         } = &*self.shared;
         let connections_max = target.options().connections_max;
-        let limit = if *is_apart {
+        let limit = if *is_isolated {
             Arc::new(ConnectionLimit::new(connections_max))
         } else {
             Arc::clone(target.limit())
@@ -173,7 +176,7 @@ impl UpstreamPools {
         let pool = Rc::new(Pool::new(
             Arc::clone(target),
             limit,
-            limit::share(connections_max, *workers, *worker),
+            limit::fair_share(connections_max, *workers, *worker),
             Rc::clone(resolver),
             Arc::clone(metrics),
         ));
@@ -185,26 +188,26 @@ impl UpstreamPools {
     }
 }
 
-/// Closes idle connections and forgets pools without any.
+/// Closes idle connections and removes empty pools.
 async fn sweep(shared: Weak<Shared>) {
     loop {
-        // Made before the look at the pools, so that it hears of everybody who begins to wait after that.
-        let room_wanted = limit::ROOM_WANTED.notified();
-        let mut pause = SWEEP_EVERY;
+        // Register before scanning the pools, so that no later waiter is missed.
+        let permit_wanted = limit::PERMIT_WANTED.notified();
+        let mut pause = SWEEP_INTERVAL;
         let Some(shared) = shared.upgrade() else {
             return;
         };
         shared.pools.borrow_mut().retain(|_, pool| {
-            if pool.is_wanted_elsewhere() {
-                pause = MAKE_ROOM_EVERY;
+            if pool.is_contended() {
+                pause = CONTENDED_SWEEP_INTERVAL;
             }
-            // Whoever sends holds the pool.
+            // A request in flight holds a reference to the pool.
             !(pool.sweep() && Rc::strong_count(pool) == 1)
         });
         drop(shared);
-        // However many begin to wait: a look costs as much as there are connections.
-        tokio::time::sleep(MAKE_ROOM_EVERY).await;
-        let rest = pause.saturating_sub(MAKE_ROOM_EVERY);
-        let _ = tokio::time::timeout(rest, room_wanted).await;
+        // Rate-limit sweeps however many waiters arrive: each one visits every connection.
+        tokio::time::sleep(CONTENDED_SWEEP_INTERVAL).await;
+        let rest = pause.saturating_sub(CONTENDED_SWEEP_INTERVAL);
+        let _ = tokio::time::timeout(rest, permit_wanted).await;
     }
 }

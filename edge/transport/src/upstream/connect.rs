@@ -14,11 +14,11 @@ use super::resolve::Resolver;
 use super::{TimeoutPhase, UpstreamError, UpstreamTarget};
 use crate::io::Io;
 
-/// Most addresses tried for one connection.
+/// Maximum addresses tried for one connection.
 const ATTEMPTS_MAX: u32 = 4;
 
 /// How long an address is tried alone before the next one is tried too (RFC 8305 §5).
-const HEAD_START: Duration = Duration::from_millis(250);
+const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 /// A fresh connection.
 pub(super) struct Connected {
@@ -44,20 +44,20 @@ async fn connect_untimed(
     resolver: &Resolver,
 ) -> Result<Connected, UpstreamError> {
     let options = target.options();
-    let head_start = HEAD_START.min(options.connect_timeout / ATTEMPTS_MAX);
+    let attempt_delay = ATTEMPT_DELAY.min(options.connect_timeout / ATTEMPTS_MAX);
     let stream = match &options.proxy {
         None => {
             let addresses = resolve(resolver, &options.host, options.port).await?;
-            connect_any(&options.addresses.filter(addresses)?, head_start).await
+            connect_any(&options.addresses.filter(addresses)?, attempt_delay).await
         }
         Some(proxy) => {
-            // The proxy looks the name up: only what is an address already can be checked here.
+            // The proxy resolves names, so only IP literals can be checked here.
             if let Ok(address) = options.host.parse() {
                 let address = SocketAddr::new(address, options.port);
                 options.addresses.filter(vec![address])?;
             }
             let addresses = resolve(resolver, &proxy.host, proxy.port).await?;
-            let stream = connect_any(&addresses, head_start)
+            let stream = connect_any(&addresses, attempt_delay)
                 .await
                 .map_err(UpstreamError::Connect)?;
             Ok(tunnel(stream, proxy, &options.host, options.port).await?)
@@ -67,7 +67,7 @@ async fn connect_untimed(
     stream.set_nodelay(true).map_err(UpstreamError::Connect)?;
     let Some(tls) = target.tls() else {
         return Ok(Connected {
-            io: Io::Clear(stream),
+            io: Io::Plain(stream),
             is_http2: false,
         });
     };
@@ -92,14 +92,15 @@ async fn resolve(
         .map_err(UpstreamError::Resolve)
 }
 
-/// Connects to the first address that accepts. One that is silent does not keep the next ones from being tried.
-async fn connect_any(addresses: &[SocketAddr], head_start: Duration) -> io::Result<TcpStream> {
+/// Connects to the first address that accepts. An unresponsive address does not block attempts on
+/// the next ones.
+async fn connect_any(addresses: &[SocketAddr], attempt_delay: Duration) -> io::Result<TcpStream> {
     let mut untried = addresses.iter().take(ATTEMPTS_MAX as usize);
     let mut attempts = FuturesUnordered::new();
     let mut failure = io::Error::new(io::ErrorKind::NotFound, "no address");
     loop {
         attempts.extend(untried.next().map(TcpStream::connect));
-        match tokio::time::timeout(head_start, attempts.next()).await {
+        match tokio::time::timeout(attempt_delay, attempts.next()).await {
             Ok(Some(Ok(stream))) => return Ok(stream),
             Ok(Some(Err(error))) => failure = error,
             Ok(None) => return Err(failure),
@@ -115,7 +116,7 @@ mod tests {
 
     use super::*;
 
-    /// A socket that answers no further connection, with those that it has accepted.
+    /// Returns a listener whose backlog is full, and the connections that fill it.
     async fn silent() -> (Socket, SocketAddr, Vec<TcpStream>) {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
         let any: SocketAddr = "127.0.0.1:0".parse().unwrap();
@@ -123,36 +124,36 @@ mod tests {
         socket.listen(0).unwrap();
         let address = socket.local_addr().unwrap().as_socket().unwrap();
         let mut accepted = Vec::new();
-        let patience = Duration::from_millis(100);
-        while let Ok(stream) = tokio::time::timeout(patience, TcpStream::connect(address)).await {
+        let timeout = Duration::from_millis(100);
+        while let Ok(stream) = tokio::time::timeout(timeout, TcpStream::connect(address)).await {
             accepted.push(stream.unwrap());
         }
         (socket, address, accepted)
     }
 
     #[tokio::test]
-    async fn an_address_where_nobody_answers_does_not_hide_the_next_one() {
+    async fn unresponsive_address_falls_back_to_next() {
         let (_socket, silent, _accepted) = silent().await;
         let alive = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let alive = alive.local_addr().unwrap();
-        let head_start = Duration::from_millis(10);
+        let attempt_delay = Duration::from_millis(10);
         let addresses = [silent, silent, alive];
-        let connecting = connect_any(&addresses, head_start);
+        let connecting = connect_any(&addresses, attempt_delay);
         let stream = tokio::time::timeout(Duration::from_secs(5), connecting).await;
         assert_eq!(stream.unwrap().unwrap().peer_addr().unwrap(), alive);
     }
 
     #[tokio::test]
-    async fn without_an_address_that_accepts_the_last_failure_is_told() {
-        let head_start = Duration::from_millis(10);
-        let none = connect_any(&[], head_start).await.unwrap_err();
+    async fn returns_last_connect_error() {
+        let attempt_delay = Duration::from_millis(10);
+        let none = connect_any(&[], attempt_delay).await.unwrap_err();
         assert_eq!(none.kind(), io::ErrorKind::NotFound);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let closed = listener.local_addr().unwrap();
         drop(listener);
-        let refused = connect_any(&[closed, closed], head_start).await;
+        let rejected = connect_any(&[closed, closed], attempt_delay).await;
         assert_eq!(
-            refused.unwrap_err().kind(),
+            rejected.unwrap_err().kind(),
             io::ErrorKind::ConnectionRefused
         );
     }

@@ -9,19 +9,19 @@ pub enum UpstreamError {
     /// The name did not resolve to an address.
     #[error("cannot resolve the upstream's name")]
     Resolve(#[source] std::io::Error),
-    /// The name leads only to addresses that this target may not call.
-    #[error("this edge does not call {0}")]
+    /// The name resolves only to addresses that this target may not call.
+    #[error("calls to {0} are not allowed")]
     Forbidden(std::net::IpAddr),
     /// No address accepted a connection.
     #[error("cannot connect to the upstream")]
     Connect(#[source] std::io::Error),
-    /// The proxy in between made no connection.
+    /// The outbound proxy failed to connect.
     #[error("the proxy did not connect to the upstream")]
     Proxy(#[from] super::ProxyError),
     /// The TLS handshake failed, or the certificate was not accepted.
     #[error("TLS handshake with the upstream failed")]
     Tls(#[source] std::io::Error),
-    /// Nothing came in time.
+    /// A timeout expired.
     #[error("the upstream timed out ({0})")]
     Timeout(TimeoutPhase),
     /// Every connection is busy and none became free in time.
@@ -33,7 +33,7 @@ pub enum UpstreamError {
     /// The connection failed before the response head.
     #[error("connection to the upstream failed")]
     Io(#[source] std::io::Error),
-    /// The upstream closed the connection instead of answering.
+    /// The upstream closed the connection without responding.
     #[error("the upstream closed the connection without a response")]
     Closed,
     /// The response breaks the protocol.
@@ -43,14 +43,14 @@ pub enum UpstreamError {
     #[error("HTTP/2 exchange with the upstream failed")]
     Http2(#[source] hyper::Error),
     /// The request cannot be written: a method, target or length that the protocol cannot carry.
-    #[error("the request cannot be expressed: {0}")]
+    #[error("cannot encode the request: {0}")]
     Request(&'static str),
     /// The client's request body failed while it was being forwarded.
     #[error("the request body failed")]
     RequestBody(#[source] BodyError),
 }
 
-/// What was being waited for when time ran out.
+/// The phase in which a timeout expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimeoutPhase {
     /// Name lookup, TCP connection or TLS handshake.
@@ -83,7 +83,7 @@ impl UpstreamError {
         )
     }
 
-    /// Whether time ran out (a gateway answers 504), as opposed to a failure (502).
+    /// Whether this is a timeout (504), as opposed to another failure (502).
     pub fn is_timeout(&self) -> bool {
         matches!(self, UpstreamError::Timeout(_))
     }

@@ -11,13 +11,14 @@ use http::header;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_policy::Headers;
 
-use super::pool::{Leased, Pool};
+use super::pool::{LeasedConnection, Pool};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
 use crate::body::{Body, BodyError};
 use crate::expectation::Expectation;
 use crate::h1::{
-    BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, Messages,
-    PumpError, Pumped, RequestFraming, ResponseHead, ResponseLines, Small, poll_pump, request_head,
+    BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, MessageKind,
+    PumpError, PumpStatus, RequestFraming, ResponseHead, ResponseLines, SmallMessage, poll_pump,
+    request_head,
 };
 use crate::message::{RequestParts, Response};
 
@@ -28,28 +29,29 @@ const RESPONSE_LIMITS: HeadLimits = HeadLimits {
     target_bytes_max: 0,
 };
 
-/// Most interim responses before the final one.
+/// Maximum interim responses before the final one.
 const INTERIM_MAX: usize = 16;
 
 /// An exchange that ended without a response.
 struct Failure {
     error: UpstreamError,
-    /// No byte of a response had come: the upstream may not have seen the request.
-    is_unanswered: bool,
+    /// No response byte was received: the upstream may not have seen the request.
+    no_response_bytes: bool,
     /// No byte of the request had been taken by the socket: the upstream has certainly not seen it.
     is_unsent: bool,
     /// The unread body of a request whose `Expect` the upstream rejected.
     unread_body: Option<Box<Body>>,
 }
 
-/// Sends a request, on a kept connection if there is one.
+/// Sends a request, on a pooled connection if there is one.
 ///
-/// A kept connection may have been closed by the upstream while the request was on its way. Then the request is sent
-/// once more on a fresh one, if it can be and if that cannot do it twice (RFC 9110 §9.2.2, RFC 9112 §9.3.1). An
-/// upstream that does not support `Expect` gets the request again without it (RFC 9110 §10.1.1).
+/// The upstream may close a pooled connection while the request is in transit. The request is then
+/// retried once on a new connection, if it is replayable and cannot take effect twice (RFC 9110
+/// §9.2.2, RFC 9112 §9.3.1). An upstream that does not support `Expect` gets the request again
+/// without it (RFC 9110 §10.1.1).
 pub(super) async fn send(
     pool: &Rc<Pool>,
-    leased: Option<Leased>,
+    leased: Option<LeasedConnection>,
     parts: &RequestParts,
     body: Body,
 ) -> Result<UpstreamReply, UpstreamError> {
@@ -64,24 +66,24 @@ pub(super) async fn send(
         Err(failure) => failure,
     };
     let is_connection_loss = matches!(failure.error, UpstreamError::Io(_) | UpstreamError::Closed);
-    let is_repeatable = parts.method.is_idempotent() || failure.is_unsent;
-    let copy = copy.filter(|_| is_connection_loss && failure.is_unanswered && is_repeatable);
+    let is_retryable = parts.method.is_idempotent() || failure.is_unsent;
+    let copy = copy.filter(|_| is_connection_loss && failure.no_response_bytes && is_retryable);
     match copy.or(failure.unread_body.map(|body| *body)) {
         Some(body) => {
-            // Boxed: it is rare, and every exchange would have its room twice.
-            let again = Box::pin(async {
+            // Boxed: retries are rare, and would double the size of every exchange's future.
+            let retry = Box::pin(async {
                 let leased = pool.lease(false).await?;
                 let sent = exchange(leased, parts, body).await;
                 sent.map_err(|failure| failure.error)
             });
-            again.await
+            retry.await
         }
         None => Err(failure.error),
     }
 }
 
 async fn exchange(
-    mut leased: Leased,
+    mut leased: LeasedConnection,
     parts: &RequestParts,
     body: Body,
 ) -> Result<UpstreamReply, Failure> {
@@ -91,7 +93,7 @@ async fn exchange(
         None => Framing::Chunked,
     };
     let upgrade = framing == Framing::Empty && parts.headers.find(&header::UPGRADE).is_some();
-    let (connection, target) = leased.connection_to();
+    let (connection, target) = leased.connection_and_target();
     let expectation = parts.interim.expectation.as_deref();
     let expectation =
         expectation.filter(|expectation| !body.is_replayable() && expectation.defer());
@@ -103,12 +105,12 @@ async fn exchange(
     };
     let out = &connection.wire.out;
     request_head(parts, target.authority(), hop, out.borrow_mut().head());
-    let taken = connection.taken();
+    let taken = connection.total_written();
     let mut exchange = Exchange {
         sending: Some(Sending {
             body,
             encoder: BodyEncoder::new(framing),
-            small: Small::Queue,
+            small: SmallMessage::Queue,
         }),
         is_sent: false,
         awaits_client: false,
@@ -116,20 +118,20 @@ async fn exchange(
         scan: HeadScan::default(),
         leased,
     };
-    let mut waiting = Waiting {
+    let mut waiting = HeadWait {
         request: parts,
-        answered: false,
+        has_response_bytes: false,
         interim: 0,
     };
     let head = poll_fn(|cx| exchange.poll_head(&mut waiting, cx)).await;
     match head {
         Ok(head)
             if head.status == StatusCode::EXPECTATION_FAILED
-                && expectation.is_some_and(Expectation::settle) =>
+                && expectation.is_some_and(Expectation::resolve) =>
         {
             Err(Failure {
                 error: UpstreamError::Closed,
-                is_unanswered: false,
+                no_response_bytes: false,
                 is_unsent: false,
                 unread_body: exchange.sending.map(|sending| Box::new(sending.body)),
             })
@@ -137,17 +139,17 @@ async fn exchange(
         Ok(head) => Ok(exchange.into_reply(head, upgrade)),
         Err(error) => Err(Failure {
             error,
-            is_unanswered: !waiting.answered,
-            is_unsent: exchange.leased.connection().taken() == taken,
+            no_response_bytes: !waiting.has_response_bytes,
+            is_unsent: exchange.leased.connection().total_written() == taken,
             unread_body: None,
         }),
     }
 }
 
-/// What is being waited for.
-struct Waiting<'a> {
+/// State while waiting for the response head.
+struct HeadWait<'a> {
     request: &'a RequestParts,
-    answered: bool,
+    has_response_bytes: bool,
     interim: usize,
 }
 
@@ -159,21 +161,22 @@ struct Exchange {
     is_sent: bool,
     /// Whether nothing can be sent before the client sends more.
     awaits_client: bool,
-    /// Bytes that the upstream had taken when its silence began, with those that were left to a batch.
+    /// Bytes written when the read timeout was last armed, including those queued for a batch.
     taken: u64,
     scan: HeadScan,
-    leased: Leased,
+    leased: LeasedConnection,
 }
 
 struct Sending {
     body: Body,
     encoder: BodyEncoder,
     /// For the first attempt to send.
-    small: Small,
+    small: SmallMessage,
 }
 
 impl Exchange {
-    /// Sends what can be sent. A failing socket ends the sending only: an upstream may answer before it closes.
+    /// Sends what can be sent. A write error stops only the sending: an upstream may respond before
+    /// it closes.
     fn poll_send(&mut self, cx: &mut Context<'_>) -> Result<(), UpstreamError> {
         let Some(Sending {
             body,
@@ -186,20 +189,20 @@ impl Exchange {
         let wire = &self.leased.connection().wire;
         self.awaits_client = false;
         match poll_pump(body, encoder, wire, std::mem::take(small), cx) {
-            Ok(Pumped::Queued) => {
-                // The silence begins now: nobody looks when the batch has left.
+            Ok(PumpStatus::Queued) => {
+                // Start the timeout now: the task is not woken when the batch is written.
                 let out = wire.out.borrow();
-                self.taken = out.taken() + out.queued() as u64;
+                self.taken = out.total_written() + out.queued() as u64;
                 drop(out);
-                wire.write_with_batch(Messages::Requests, cx);
+                wire.write_with_batch(MessageKind::Requests, cx);
                 Ok(())
             }
-            Ok(Pumped::AwaitsBody) => {
+            Ok(PumpStatus::AwaitsBody) => {
                 self.awaits_client = true;
                 Ok(())
             }
-            Ok(Pumped::AwaitsReceiver) => Ok(()),
-            Ok(Pumped::Sent) => {
+            Ok(PumpStatus::AwaitsReceiver) => Ok(()),
+            Ok(PumpStatus::Sent) => {
                 self.sending = None;
                 self.is_sent = true;
                 Ok(())
@@ -215,7 +218,7 @@ impl Exchange {
 
     fn poll_head(
         &mut self,
-        waiting: &mut Waiting<'_>,
+        waiting: &mut HeadWait<'_>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<ResponseHead, UpstreamError>> {
         self.poll_send(cx)?;
@@ -237,7 +240,7 @@ impl Exchange {
                 } else if interim
                     .expectation
                     .as_deref()
-                    .is_some_and(Expectation::settle)
+                    .is_some_and(Expectation::resolve)
                 {
                     // Reading the body sends the client its `100 Continue`.
                     self.poll_send(cx)?;
@@ -250,42 +253,42 @@ impl Exchange {
             }
             match connection.poll_read_head(cx) {
                 Poll::Ready(Ok(0)) => return Poll::Ready(Err(UpstreamError::Closed)),
-                Poll::Ready(Ok(_)) => waiting.answered = true,
+                Poll::Ready(Ok(_)) => waiting.has_response_bytes = true,
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(UpstreamError::Io(error))),
                 Poll::Pending => {
                     let read_timeout = self.leased.target().options().read_timeout;
-                    let silent = self.poll_silent(read_timeout, cx);
-                    return silent.map(|()| Err(UpstreamError::Timeout(TimeoutPhase::Read)));
+                    let expired = self.poll_idle_timeout(read_timeout, cx);
+                    return expired.map(|()| Err(UpstreamError::Timeout(TimeoutPhase::Read)));
                 }
             }
         }
     }
 
-    /// Becomes ready when the upstream has been silent for `timeout`. One that waits for the client itself, or takes what
-    /// is sent, is not silent.
-    fn poll_silent(&mut self, timeout: Duration, cx: &mut Context<'_>) -> Poll<()> {
+    /// Becomes ready when the upstream has been idle for `timeout`. It is not idle while it waits
+    /// for the client or keeps reading the request.
+    fn poll_idle_timeout(&mut self, timeout: Duration, cx: &mut Context<'_>) -> Poll<()> {
         let connection = self.leased.connection();
         if self.awaits_client {
             connection.deadline.disarm();
             return Poll::Pending;
         }
-        if connection.taken() <= self.taken {
+        if connection.total_written() <= self.taken {
             connection.deadline.arm_once(timeout);
         } else {
-            self.taken = connection.taken();
+            self.taken = connection.total_written();
             connection.deadline.arm(timeout);
         }
         connection.deadline.poll_expired(cx)
     }
 
-    fn into_reply(mut self, mut head: ResponseHead, asked_upgrade: bool) -> UpstreamReply {
+    fn into_reply(mut self, mut head: ResponseHead, upgrade_requested: bool) -> UpstreamReply {
         let connection = self.leased.connection();
         connection.deadline.disarm();
         if let Some(seconds) = head.keep_alive_seconds {
             connection.limit_idle_time(seconds);
         }
         let (body, upgrade) = match head.status {
-            StatusCode::SWITCHING_PROTOCOLS if asked_upgrade && self.is_sent => {
+            StatusCode::SWITCHING_PROTOCOLS if upgrade_requested && self.is_sent => {
                 (Body::Empty, Some(Box::new(self.leased.into_upgraded())))
             }
             // The switch was not requested: the connection is in an unknown state and closes with this reply.
@@ -307,7 +310,8 @@ impl Exchange {
         }
     }
 
-    /// Makes the response's body; what has arrived whole is taken whole, and the connection is free at once.
+    /// Builds the response body. One that has arrived completely is taken whole, which frees the
+    /// connection immediately.
     fn into_body(mut self, framing: Framing, keep_alive: bool) -> Body {
         let input = &mut self.leased.connection().incoming.bytes;
         let body = match framing {
@@ -330,7 +334,7 @@ impl Exchange {
         body
     }
 
-    /// Ends the exchange: the connection is kept if both messages are complete.
+    /// Finishes the exchange; the connection returns to the pool if both messages are complete.
     fn finish(self, keep_alive: bool) {
         if keep_alive && self.is_sent {
             self.leased.release();
@@ -344,7 +348,7 @@ fn is_interim(status: StatusCode) -> bool {
 
 /// The body of a response received over HTTP/1. Dropping it early closes the connection.
 pub struct UpstreamBody {
-    /// Gone once the body is complete or failed.
+    /// `None` once the body is complete or has failed.
     exchange: Option<Exchange>,
     decoder: BodyDecoder,
     keep_alive: bool,
@@ -382,10 +386,10 @@ impl UpstreamBody {
         Poll::Ready(result.transpose())
     }
 
-    /// Goes on sending the request while nobody reads the response.
+    /// Keeps sending the request while the response is not being read.
     pub(crate) fn poll_progress(&mut self, cx: &mut Context<'_>) {
         if let Some(exchange) = &mut self.exchange {
-            // A failure is kept by the body that failed, and met again by the next read.
+            // A failed body keeps its error, so the next read reports it.
             let _ = exchange.poll_send(cx);
         }
     }
@@ -425,15 +429,15 @@ fn poll_decode(
                 return Poll::Ready(Ok(Some(Frame::trailers(trailers))));
             }
             Decoded::End => return Poll::Ready(Ok(None)),
-            Decoded::More => {}
+            Decoded::NeedMore => {}
         }
         match connection.poll_read(cx) {
             Poll::Ready(Ok(0)) if decoder.finish() => return Poll::Ready(Ok(None)),
             Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Err(BodyError::UpstreamAborted)),
             Poll::Ready(Ok(_)) => {}
             Poll::Pending => {
-                let silent = exchange.poll_silent(idle_timeout, cx);
-                return silent.map(|()| Err(BodyError::Timeout));
+                let expired = exchange.poll_idle_timeout(idle_timeout, cx);
+                return expired.map(|()| Err(BodyError::Timeout));
             }
         }
     }

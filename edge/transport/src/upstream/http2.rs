@@ -23,8 +23,8 @@ use super::{
     TimeoutPhase, UpstreamError, UpstreamReply,
     connect::connect,
     http1,
-    limit::Slot,
-    pool::{Leased, Pool},
+    limit::ConnectionPermit,
+    pool::{LeasedConnection, Pool},
 };
 use crate::{
     body::{Body, BodyError, Http2Body, Sender},
@@ -37,7 +37,7 @@ use crate::{
 /// Streams of one connection where the configuration sets no limit: what servers usually allow.
 const STREAMS_MAX: usize = 100;
 
-/// Silence after which an upstream is pinged, and the time it has to answer.
+/// Idle time after which an upstream is pinged, and the timeout for its acknowledgement.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -50,40 +50,40 @@ pub(super) struct Http2Connections {
     open: RefCell<Vec<Http2Connection>>,
     /// Held while a connection is opened, so that a burst of requests opens one.
     opening: tokio::sync::Mutex<()>,
-    /// How often none could be opened.
+    /// Number of failed connection attempts.
     failures: Cell<u64>,
-    /// Why the last one could not.
+    /// Error of the last failed attempt.
     failure: RefCell<Option<UpstreamError>>,
     /// Set once the upstream has chosen HTTP/1 by ALPN.
-    is_refused: Cell<bool>,
+    uses_http1: Cell<bool>,
 }
 
 #[derive(Clone)]
 struct Http2Connection {
     sender: SendRequest<Body>,
     streams: Rc<Cell<usize>>,
-    used: Rc<Cell<Instant>>,
+    last_used: Rc<Cell<Instant>>,
 }
 
-/// One stream of a connection while it lives.
-pub(crate) struct Stream(Rc<Cell<usize>>);
+/// Guard that counts one active stream of a connection.
+pub(crate) struct ActiveStream(Rc<Cell<usize>>);
 
-impl Drop for Stream {
+impl Drop for ActiveStream {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
     }
 }
 
 impl Http2Connection {
-    fn begin(&self) -> Stream {
+    fn begin(&self) -> ActiveStream {
         self.streams.set(self.streams.get() + 1);
-        self.used.set(Instant::now());
-        Stream(Rc::clone(&self.streams))
+        self.last_used.set(Instant::now());
+        ActiveStream(Rc::clone(&self.streams))
     }
 }
 
 impl Http2Connections {
-    /// The least busy connection with room for a stream.
+    /// Returns the least busy connection that has capacity for a stream.
     fn pick(&self, streams_max: usize) -> Option<Http2Connection> {
         let mut open = self.open.borrow_mut();
         open.retain(|connection| !connection.sender.is_closed());
@@ -98,7 +98,7 @@ impl Http2Connections {
         let mut open = self.open.borrow_mut();
         open.retain(|connection| {
             let is_idle =
-                connection.streams.get() == 0 && connection.used.get().elapsed() >= timeout;
+                connection.streams.get() == 0 && connection.last_used.get().elapsed() >= timeout;
             !is_idle && !connection.sender.is_closed()
         });
         open.is_empty()
@@ -108,13 +108,14 @@ impl Http2Connections {
 enum Ready {
     Http2(Http2Connection),
     /// The upstream chose HTTP/1; the connection it was chosen on, if it is new.
-    Http1(Option<Leased>),
+    Http1(Option<LeasedConnection>),
 }
 
 /// Sends a request over HTTP/2, or over HTTP/1 if the upstream chose that by ALPN.
 ///
-/// A connection may close between the choice and the sending, and an upstream that stops refuses what it has not
-/// looked at. Neither has acted on the request, which then goes out once more on another connection.
+/// A connection may close between selection and sending, and an upstream that is shutting down
+/// refuses streams that it has not processed. In both cases the request had no effect and is
+/// retried once on another connection.
 pub(super) async fn send(
     pool: &Rc<Pool>,
     parts: RequestParts,
@@ -130,7 +131,7 @@ pub(super) async fn send(
         Ok(reply) => return Ok(reply),
         Err(failure) => failure,
     };
-    let again = match (failure.unsent, copy) {
+    let retry = match (failure.unsent, copy) {
         (Some(request), _) => *request,
         (None, Some((parts, body))) if is_unprocessed(&failure.error) => {
             translate(pool, parts, body)?
@@ -138,16 +139,17 @@ pub(super) async fn send(
         _ => return Err(failure.error),
     };
     match ready(pool).await? {
-        Ready::Http2(connection) => exchange(pool, connection, again)
+        Ready::Http2(connection) => exchange(pool, connection, retry)
             .await
             .map_err(|failure| failure.error),
-        // An upstream that has just spoken HTTP/2 is not asked in another protocol for the same request.
+        // Do not retry the same request in another protocol on an upstream that has just spoken
+        // HTTP/2.
         Ready::Http1(_) => Err(UpstreamError::Closed),
     }
 }
 
-/// Whether the upstream says that it has not looked at the request (RFC 9113 §8.7): it refused the stream, or named an
-/// earlier one as its last.
+/// Whether the upstream reports that it did not process the request (RFC 9113 §8.7):
+/// REFUSED_STREAM, or GOAWAY with an earlier last stream.
 fn is_unprocessed(error: &UpstreamError) -> bool {
     let UpstreamError::Http2(error) = error else {
         return false;
@@ -155,8 +157,9 @@ fn is_unprocessed(error: &UpstreamError) -> bool {
     let cause =
         std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
     cause.is_some_and(|cause| {
-        let is_refused = cause.is_reset() && cause.reason() == Some(h2::Reason::REFUSED_STREAM);
-        cause.is_remote() && (is_refused || cause.is_go_away())
+        let is_stream_rejected =
+            cause.is_reset() && cause.reason() == Some(h2::Reason::REFUSED_STREAM);
+        cause.is_remote() && (is_stream_rejected || cause.is_go_away())
     })
 }
 
@@ -172,17 +175,17 @@ async fn exchange(
 ) -> Result<UpstreamReply, Failure> {
     let stream = connection.begin();
     let options = pool.target.options();
-    let progress = Rc::new(Progress {
-        silence: Deadline::new(),
+    let progress = Rc::new(UploadState {
+        read_deadline: Deadline::new(),
         read_timeout: options.read_timeout,
         failure: RefCell::default(),
     });
-    progress.silence.arm(options.read_timeout);
+    progress.read_deadline.arm(options.read_timeout);
     let request = request.map(|body| Upload::of(body, &progress));
     let mut sending = pin!(connection.sender.try_send_request(request));
     let outcome = poll_fn(|cx| match sending.as_mut().poll(cx) {
         Poll::Ready(outcome) => Poll::Ready(Some(outcome)),
-        Poll::Pending => progress.silence.poll_expired(cx).map(|()| None),
+        Poll::Pending => progress.read_deadline.poll_expired(cx).map(|()| None),
     })
     .await;
     if !matches!(outcome, Some(Ok(_)))
@@ -216,7 +219,7 @@ async fn exchange(
             return Body::Empty;
         }
         let body = Http2Body::new(incoming, Sender::Upstream, None, idle_timeout);
-        Body::Http2(Box::new(body.holding(stream)))
+        Body::Http2(Box::new(body.with_stream(stream)))
     });
     strip_hop_by_hop(response.headers_mut());
     Ok(UpstreamReply {
@@ -225,24 +228,24 @@ async fn exchange(
     })
 }
 
-/// What an exchange without a response knows of its request's body.
-struct Progress {
-    /// Runs while the upstream is awaited.
-    silence: Deadline,
+/// Upload state, shared with the exchange until the response arrives.
+struct UploadState {
+    /// Armed while waiting for the upstream.
+    read_deadline: Deadline,
     read_timeout: Duration,
     /// Why the body failed; the upstream only sees a reset.
     failure: RefCell<Option<BodyError>>,
 }
 
-/// A request body that streams, and tells whether the upstream or its sender is awaited.
+/// A streaming request body that pauses the read timeout while it waits for the client.
 struct Upload {
     body: Body,
-    /// Gone once there is a response.
-    progress: Weak<Progress>,
+    /// Dangling once there is a response.
+    progress: Weak<UploadState>,
 }
 
 impl Upload {
-    fn of(body: Body, progress: &Rc<Progress>) -> Body {
+    fn of(body: Body, progress: &Rc<UploadState>) -> Body {
         if body.is_replayable() {
             return body;
         }
@@ -266,12 +269,12 @@ impl http_body::Body for Upload {
             return polled;
         };
         match polled {
-            Poll::Pending => progress.silence.disarm(),
+            Poll::Pending => progress.read_deadline.disarm(),
             Poll::Ready(Some(Err(error))) => {
                 progress.failure.replace(Some(error));
                 return Poll::Ready(Some(Err(BodyError::ClientAborted)));
             }
-            Poll::Ready(_) => progress.silence.arm(progress.read_timeout),
+            Poll::Ready(_) => progress.read_deadline.arm(progress.read_timeout),
         }
         polled
     }
@@ -285,7 +288,7 @@ impl http_body::Body for Upload {
     }
 }
 
-/// A connection with room for a stream, opened if there is none and the limit allows another.
+/// Returns a connection with capacity for a stream, opening one if needed and the limit allows.
 async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     let connections = &pool.http2;
     let streams_max = pool
@@ -295,7 +298,7 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
         .streams_max
         .unwrap_or(STREAMS_MAX)
         .max(1);
-    if connections.is_refused.get() {
+    if connections.uses_http1.get() {
         return Ok(Ready::Http1(None));
     }
     if let Some(connection) = connections.pick(streams_max) {
@@ -303,7 +306,7 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     }
     let failures = connections.failures.get();
     let _opening = connections.opening.lock().await;
-    if connections.is_refused.get() {
+    if connections.uses_http1.get() {
         return Ok(Ready::Http1(None));
     }
     if let Some(connection) = connections.pick(streams_max) {
@@ -312,11 +315,13 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     if connections.failures.get() != failures
         && let Some(failure) = &*connections.failure.borrow()
     {
-        // Whoever waited for an attempt has its result: one after the other they would wait for ever.
-        return Err(repeated(failure));
+        // Waiters share the result of a failed attempt; retrying one by one would take far too
+        // long.
+        return Err(copy_error(failure));
     }
-    let slot = pool.free_slot();
-    // Streams cannot move to another worker, so that each may have one connection whatever the limit says.
+    let slot = pool.try_permit();
+    // Streams cannot move between workers, so each worker may have one connection regardless of the
+    // limit.
     if slot.is_none()
         && let Some(full) = connections.pick(usize::MAX)
     {
@@ -326,23 +331,23 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     let opened = open(pool, slot).await;
     if let Err(error) = &opened {
         connections.failures.set(connections.failures.get() + 1);
-        connections.failure.replace(Some(repeated(error)));
+        connections.failure.replace(Some(copy_error(error)));
     }
     opened
 }
 
-/// The failure to connect once more, for another request.
-fn repeated(failure: &UpstreamError) -> UpstreamError {
+/// Copies a connect error for another request.
+fn copy_error(failure: &UpstreamError) -> UpstreamError {
     match failure {
         UpstreamError::Timeout(phase) => UpstreamError::Timeout(*phase),
         other => UpstreamError::Connect(io::Error::other(other.to_string())),
     }
 }
 
-async fn open(pool: &Rc<Pool>, slot: Option<Slot>) -> Result<Ready, UpstreamError> {
+async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, UpstreamError> {
     let connected = connect(&pool.target, &pool.resolver).await?;
     if pool.target.tls().is_some() && !connected.is_http2 {
-        pool.http2.is_refused.set(true);
+        pool.http2.uses_http1.set(true);
         let leased = slot.map(|slot| pool.adopt(connected.io, slot));
         return Ok(Ready::Http1(leased));
     }
@@ -365,20 +370,20 @@ async fn open(pool: &Rc<Pool>, slot: Option<Slot>) -> Result<Ready, UpstreamErro
     let handshake = builder.handshake::<_, Body>(TokioIo::new(connected.io));
     let timeout = pool.target.options().connect_timeout;
     let (sender, driver) = match tokio::time::timeout(timeout, handshake).await {
-        Ok(shaken) => shaken.map_err(UpstreamError::Http2)?,
+        Ok(result) => result.map_err(UpstreamError::Http2)?,
         Err(_) => return Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
     };
     let open = pool.metrics.upstream_connection();
     tokio::task::spawn_local(async move {
         let _held = (open, slot);
         if let Err(error) = driver.await {
-            tracing::debug!(%error, "upstream connection ended");
+            tracing::debug!(%error, "upstream connection closed");
         }
     });
     let connection = Http2Connection {
         sender,
         streams: Rc::default(),
-        used: Rc::new(Cell::new(Instant::now())),
+        last_used: Rc::new(Cell::new(Instant::now())),
     };
     pool.http2.open.borrow_mut().push(connection.clone());
     Ok(Ready::Http2(connection))

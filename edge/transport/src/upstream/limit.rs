@@ -1,4 +1,4 @@
-//! How many connections to one target the workers of an edge have together.
+//! Limit on the connections to one target, shared by all workers of an edge.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -7,37 +7,40 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
-/// Told when an exchange begins to wait for a connection, so that workers close idle ones.
-pub(super) static ROOM_WANTED: Notify = Notify::const_new();
+/// Notified when an exchange starts waiting for a connection, so that workers close idle ones.
+pub(super) static PERMIT_WANTED: Notify = Notify::const_new();
 
-/// The limit of one target. Whoever waits for room gets it in turn, whatever worker it is on.
+/// The limit of one target. Waiters are served in FIFO order across workers.
 #[derive(Debug)]
 pub(super) struct ConnectionLimit {
-    room: Arc<Semaphore>,
+    semaphore: Arc<Semaphore>,
     /// Exchanges of all workers that wait for a connection.
     waiting: AtomicUsize,
 }
 
-/// The right to hold one connection.
+/// Permit for one connection.
 #[derive(Debug)]
-pub(crate) struct Slot {
-    /// `None` for the one connection of a worker to which the limit gives none.
+pub(crate) struct ConnectionPermit {
+    /// `None` for the one extra connection of a worker whose share is zero.
     _permit: Option<OwnedSemaphorePermit>,
-    /// Slots of the same worker.
+    /// Number of permits that this worker holds.
     held: Rc<Cell<usize>>,
 }
 
-impl Slot {
-    pub(super) fn new(permit: Option<OwnedSemaphorePermit>, held: &Rc<Cell<usize>>) -> Slot {
+impl ConnectionPermit {
+    pub(super) fn new(
+        permit: Option<OwnedSemaphorePermit>,
+        held: &Rc<Cell<usize>>,
+    ) -> ConnectionPermit {
         held.set(held.get() + 1);
-        Slot {
+        ConnectionPermit {
             _permit: permit,
             held: Rc::clone(held),
         }
     }
 }
 
-impl Drop for Slot {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         self.held.set(self.held.get() - 1);
     }
@@ -47,21 +50,21 @@ impl ConnectionLimit {
     pub(super) fn new(connections_max: usize) -> ConnectionLimit {
         let permits = connections_max.min(Semaphore::MAX_PERMITS);
         ConnectionLimit {
-            room: Arc::new(Semaphore::new(permits)),
+            semaphore: Arc::new(Semaphore::new(permits)),
             waiting: AtomicUsize::new(0),
         }
     }
 
-    /// Takes a slot if one is free and nobody waits for it; `held` counts those of the worker.
-    pub(super) fn try_take(&self, held: &Rc<Cell<usize>>) -> Option<Slot> {
-        let permit = Arc::clone(&self.room).try_acquire_owned().ok()?;
-        Some(Slot::new(Some(permit), held))
+    /// Takes a permit if one is free and there are no waiters; `held` counts the worker's permits.
+    pub(super) fn try_acquire(&self, held: &Rc<Cell<usize>>) -> Option<ConnectionPermit> {
+        let permit = Arc::clone(&self.semaphore).try_acquire_owned().ok()?;
+        Some(ConnectionPermit::new(Some(permit), held))
     }
 
-    /// Waits for a slot.
-    pub(super) async fn take(&self, held: &Rc<Cell<usize>>) -> Option<Slot> {
-        let permit = Arc::clone(&self.room).acquire_owned().await.ok()?;
-        Some(Slot::new(Some(permit), held))
+    /// Waits for a permit.
+    pub(super) async fn acquire(&self, held: &Rc<Cell<usize>>) -> Option<ConnectionPermit> {
+        let permit = Arc::clone(&self.semaphore).acquire_owned().await.ok()?;
+        Some(ConnectionPermit::new(Some(permit), held))
     }
 
     /// Exchanges of all workers that wait for a connection.
@@ -71,7 +74,7 @@ impl ConnectionLimit {
 
     pub(super) fn begin_waiting(&self) {
         if self.waiting.fetch_add(1, Ordering::AcqRel) == 0 {
-            ROOM_WANTED.notify_waiters();
+            PERMIT_WANTED.notify_waiters();
         }
     }
 
@@ -80,11 +83,11 @@ impl ConnectionLimit {
     }
 }
 
-/// How many connections a worker keeps for itself while others wait for some.
+/// Returns how many connections a worker keeps while others are waiting.
 ///
-/// The shares of all workers are the whole limit, so whoever has less than its share waits for one that has more. With
-/// fewer connections than workers nobody has a share, and each may hold one beyond the limit.
-pub(super) fn share(connections_max: usize, workers: usize, worker: usize) -> usize {
+/// The shares add up to the limit, so a worker below its share waits for one above it. With fewer
+/// connections than workers, all shares are zero and each worker may hold one beyond the limit.
+pub(super) fn fair_share(connections_max: usize, workers: usize, worker: usize) -> usize {
     match connections_max / workers {
         0 => 0,
         each => each + usize::from(worker % workers < connections_max % workers),
@@ -93,7 +96,7 @@ pub(super) fn share(connections_max: usize, workers: usize, worker: usize) -> us
 
 #[cfg(test)]
 mod tests {
-    use super::share;
+    use super::fair_share;
 
     #[test]
     fn the_shares_of_all_workers_are_the_limit() {
@@ -103,7 +106,7 @@ mod tests {
             (1, 1, &[1]),
             (3, 4, &[0, 0, 0, 0]),
         ] {
-            let shares = (0..workers).map(|worker| share(connections_max, workers, worker));
+            let shares = (0..workers).map(|worker| fair_share(connections_max, workers, worker));
             assert_eq!(shares.collect::<Vec<_>>(), expected);
         }
     }

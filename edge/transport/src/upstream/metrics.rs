@@ -2,30 +2,30 @@
 
 use std::sync::Arc;
 
-use crate::tally::Tally;
+use crate::tally::LocalCounter;
 
 /// Connection counters of one worker's pools.
 #[derive(Debug, Default)]
 pub struct PoolMetrics {
     /// Connections opened since the start.
-    pub opened: Tally,
+    pub opened: LocalCounter,
     /// Connections closed since the start.
-    pub closed: Tally,
+    pub closed: LocalCounter,
 }
 
 impl PoolMetrics {
     /// Counts a connection to an upstream until the result is dropped, on this worker's thread.
-    pub(crate) fn upstream_connection(self: &Arc<Self>) -> OpenUpstream {
+    pub(crate) fn upstream_connection(self: &Arc<Self>) -> UpstreamConnectionGuard {
         self.opened.add(1);
-        OpenUpstream(Arc::clone(self))
+        UpstreamConnectionGuard(Arc::clone(self))
     }
 }
 
-/// A connection to an upstream while it is open.
+/// Guard that counts an open upstream connection.
 #[derive(Debug)]
-pub(crate) struct OpenUpstream(Arc<PoolMetrics>);
+pub(crate) struct UpstreamConnectionGuard(Arc<PoolMetrics>);
 
-impl Drop for OpenUpstream {
+impl Drop for UpstreamConnectionGuard {
     fn drop(&mut self) {
         self.0.closed.add(1);
     }

@@ -1,6 +1,6 @@
-//! The upstream side: keeps connections to backends and exchanges requests for responses over them.
+//! The upstream side: pools connections to backends and sends requests over them.
 //!
-//! Nothing here chooses an endpoint: the target is given.
+//! Nothing here selects an endpoint: the caller supplies the target.
 
 mod address_rule;
 mod client;
@@ -22,7 +22,7 @@ mod uri;
 #[cfg(test)]
 mod uri_tests;
 
-pub(crate) use self::http2::Stream;
+pub(crate) use self::http2::ActiveStream;
 pub use self::{
     address_rule::AddressRule,
     client::UpstreamPools,

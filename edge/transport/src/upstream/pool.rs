@@ -1,8 +1,9 @@
-//! The connections of one worker to one target.
+//! One worker's connection pool for one target.
 //!
-//! HTTP/1 connections are idle here or leased to one exchange. The most recently used idle one is taken first, so
-//! that surplus ones age and are closed. When all are busy, exchanges wait in line: one that ends hands its connection
-//! to the first of its worker, and a connection that closes makes room for the first of all workers.
+//! HTTP/1 connections are idle here or leased to one exchange. The most recently used idle one is
+//! taken first, so that surplus ones age and are closed. When all are busy, exchanges queue: a
+//! released connection goes to the first waiter of its worker, and a closed one frees a permit for
+//! the first waiter of all workers.
 
 use std::{
     cell::{Cell, RefCell},
@@ -19,29 +20,30 @@ use super::{
     UpgradedIo, UpstreamError, UpstreamTarget,
     connect::connect,
     http2::Http2Connections,
-    limit::{ConnectionLimit, Slot},
-    metrics::{OpenUpstream, PoolMetrics},
+    limit::{ConnectionLimit, ConnectionPermit},
+    metrics::{PoolMetrics, UpstreamConnectionGuard},
     resolve::Resolver,
 };
 use crate::{
-    h1::{Incoming, Messages, Wire},
+    h1::{MessageKind, ReadBuffer, Wire},
     io::Io,
-    timers::{Deadline, ticks, ticks_of},
+    timers::{Deadline, ticks, to_ticks},
 };
 
-/// Most exchanges that wait for a connection; more fail at once.
+/// Maximum exchanges waiting for a connection; further ones fail immediately.
 const WAITERS_MAX: usize = 1024;
 
-/// How long a worker keeps a new connection though others wait: handed on at once, none would serve twice.
-const TURN: Duration = Duration::from_secs(1);
+/// How long a worker keeps a new connection while others wait. Without this, no connection would be
+/// reused.
+const HOLD_MIN: Duration = Duration::from_secs(1);
 
-/// How long a connection is unused before it makes room for others that wait.
-const UNUSED: Duration = Duration::from_millis(200);
+/// Idle time after which a connection is closed for the benefit of other waiting workers.
+const CONTENDED_IDLE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// One HTTP/1 connection with its buffers.
 pub(super) struct Connection {
     pub(super) wire: Rc<Wire>,
-    pub(super) incoming: Incoming,
+    pub(super) incoming: ReadBuffer,
     pub(super) deadline: Deadline,
     /// In ticks of the worker's clock.
     idle_since: u64,
@@ -49,40 +51,40 @@ pub(super) struct Connection {
     opened: u64,
     /// Ticks of idle time after which the upstream may close it.
     idle_max: u64,
-    open: OpenUpstream,
-    slot: Slot,
+    open: UpstreamConnectionGuard,
+    slot: ConnectionPermit,
 }
 
 impl Connection {
-    /// Reads once where a head is expected; 0 means that the upstream sends no more.
+    /// Reads once where a head is expected; 0 means EOF.
     pub(super) fn poll_read_head(&mut self, cx: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         let mut io = self.wire.io.borrow_mut();
         self.incoming.poll_read_head(&mut io, cx)
     }
 
-    /// The same within a body.
+    /// Reads once within a body.
     pub(super) fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         self.incoming.poll_read(&mut self.wire.io.borrow_mut(), cx)
     }
 
-    /// Bytes that the upstream has ever taken.
-    pub(super) fn taken(&self) -> u64 {
-        self.wire.out.borrow().taken()
+    /// Returns the total bytes written to the upstream.
+    pub(super) fn total_written(&self) -> u64 {
+        self.wire.out.borrow().total_written()
     }
 
     /// Applies the idle timeout that the upstream announced, less a margin for the request's way there: one second, or
     /// half of a shorter timeout.
     pub(super) fn limit_idle_time(&mut self, seconds: u32) {
-        let second = ticks_of(Duration::from_secs(1));
+        let second = to_ticks(Duration::from_secs(1));
         let announced = u64::from(seconds) * second;
         self.idle_max = announced - second.min(announced / 2);
     }
 
     fn is_idle_for(&self, timeout: Duration) -> bool {
-        ticks().saturating_sub(self.idle_since) >= ticks_of(timeout).min(self.idle_max)
+        ticks().saturating_sub(self.idle_since) >= to_ticks(timeout).min(self.idle_max)
     }
 
-    /// Whether an idle connection has been closed by the upstream, or holds bytes nobody asked for.
+    /// Whether an idle connection has been closed by the upstream, or has unsolicited bytes.
     fn is_stale(&self) -> bool {
         !self.incoming.bytes.is_empty() || self.wire.io.borrow_mut().is_readable()
     }
@@ -103,13 +105,13 @@ pub(super) struct Pool {
     idle: RefCell<Vec<Box<Connection>>>,
     /// Connections of this worker, idle ones included.
     held: Rc<Cell<usize>>,
-    line: RefCell<VecDeque<oneshot::Sender<Leased>>>,
-    /// Those of the line that have not given up.
+    waiters: RefCell<VecDeque<oneshot::Sender<LeasedConnection>>>,
+    /// Number of waiters that have not been cancelled.
     waiting: Cell<usize>,
 }
 
 /// A leased connection, and whether it has served before.
-pub(super) struct Leased {
+pub(super) struct LeasedConnection {
     connection: Box<Connection>,
     pool: Rc<Pool>,
     pub(super) is_reused: bool,
@@ -132,28 +134,31 @@ impl Pool {
             share,
             idle: RefCell::new(Vec::new()),
             held: Rc::default(),
-            line: RefCell::default(),
+            waiters: RefCell::default(),
             waiting: Cell::new(0),
         }
     }
 
-    /// Leases a new connection, else the next one that becomes free, which may have served before if `may_reuse`.
+    /// Leases a new connection, or else waits for one, which may be a reused one if `may_reuse`.
     ///
-    /// Boxed: what opening a connection takes would otherwise be room in every exchange.
-    pub(super) async fn lease(self: &Rc<Self>, may_reuse: bool) -> Result<Leased, UpstreamError> {
-        match self.free_slot() {
+    /// Boxed to keep the connect future out of every exchange's future.
+    pub(super) async fn lease(
+        self: &Rc<Self>,
+        may_reuse: bool,
+    ) -> Result<LeasedConnection, UpstreamError> {
+        match self.try_permit() {
             Some(slot) => Box::pin(self.lease_new(slot)).await,
             None => Box::pin(self.lease_waiting(may_reuse)).await,
         }
     }
 
-    /// Leases a connection that has served before.
-    pub(super) fn lease_idle(self: &Rc<Self>) -> Option<Leased> {
+    /// Leases an idle connection.
+    pub(super) fn lease_idle(self: &Rc<Self>) -> Option<LeasedConnection> {
         loop {
             let connection = self.idle.borrow_mut().pop()?;
             let timeout = self.target.options().keep_alive_timeout;
             if !connection.is_idle_for(timeout) && !connection.is_stale() {
-                return Some(Leased {
+                return Some(LeasedConnection {
                     connection,
                     pool: Rc::clone(self),
                     is_reused: true,
@@ -162,25 +167,28 @@ impl Pool {
         }
     }
 
-    /// Room for another connection, if need be that of an idle one.
-    pub(super) fn free_slot(&self) -> Option<Slot> {
-        let free = self.limit.try_take(&self.held);
+    /// Returns a permit for a new connection, closing an idle one if necessary.
+    pub(super) fn try_permit(&self) -> Option<ConnectionPermit> {
+        let free = self.limit.try_acquire(&self.held);
         let free = free.or_else(|| Some(self.idle.borrow_mut().pop()?.slot));
-        // Where there are fewer connections than workers, each may have one all the same.
+        // With fewer connections than workers, each worker may still have one.
         let has_none = self.share == 0 && self.held.get() == 0;
-        free.or_else(|| has_none.then(|| Slot::new(None, &self.held)))
+        free.or_else(|| has_none.then(|| ConnectionPermit::new(None, &self.held)))
     }
 
-    async fn lease_new(self: &Rc<Self>, slot: Slot) -> Result<Leased, UpstreamError> {
+    async fn lease_new(
+        self: &Rc<Self>,
+        slot: ConnectionPermit,
+    ) -> Result<LeasedConnection, UpstreamError> {
         let connected = connect(&self.target, &self.resolver).await?;
         Ok(self.adopt(connected.io, slot))
     }
 
     /// Makes a new connection one of the pool.
-    pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: Slot) -> Leased {
+    pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: ConnectionPermit) -> LeasedConnection {
         let connection = Box::new(Connection {
             wire: Wire::new(io),
-            incoming: Incoming::of(Messages::Responses),
+            incoming: ReadBuffer::new(MessageKind::Responses),
             deadline: Deadline::new(),
             idle_since: ticks(),
             opened: ticks(),
@@ -188,21 +196,24 @@ impl Pool {
             open: self.metrics.upstream_connection(),
             slot,
         });
-        Leased {
+        LeasedConnection {
             connection,
             pool: Rc::clone(self),
             is_reused: false,
         }
     }
 
-    async fn lease_waiting(self: &Rc<Self>, may_reuse: bool) -> Result<Leased, UpstreamError> {
-        let turn = self.stand_in_line().ok_or_else(|| self.exhausted())?;
-        let waiting = Waiting::begin(self);
+    async fn lease_waiting(
+        self: &Rc<Self>,
+        may_reuse: bool,
+    ) -> Result<LeasedConnection, UpstreamError> {
+        let receiver = self.enqueue_waiter().ok_or_else(|| self.exhausted())?;
+        let waiting = WaiterGuard::begin(self);
         let freed = async {
             tokio::select! {
                 biased;
-                Ok(leased) = turn => Some(Freed::Connection(leased)),
-                Some(slot) = self.limit.take(&self.held) => Some(Freed::Room(slot)),
+                Ok(leased) = receiver => Some(Freed::Connection(leased)),
+                Some(slot) = self.limit.acquire(&self.held) => Some(Freed::Permit(slot)),
                 else => None,
             }
         };
@@ -211,22 +222,22 @@ impl Pool {
         let slot = match freed.ok().flatten().ok_or_else(|| self.exhausted())? {
             Freed::Connection(leased) if may_reuse => return Ok(leased),
             Freed::Connection(leased) => leased.connection.slot,
-            Freed::Room(slot) => slot,
+            Freed::Permit(slot) => slot,
         };
         self.lease_new(slot).await
     }
 
-    fn stand_in_line(&self) -> Option<oneshot::Receiver<Leased>> {
-        let mut line = self.line.borrow_mut();
-        if line.len() >= WAITERS_MAX {
-            line.retain(|waiter| !waiter.is_closed());
+    fn enqueue_waiter(&self) -> Option<oneshot::Receiver<LeasedConnection>> {
+        let mut waiters = self.waiters.borrow_mut();
+        if waiters.len() >= WAITERS_MAX {
+            waiters.retain(|waiter| !waiter.is_closed());
         }
-        if line.len() >= WAITERS_MAX {
+        if waiters.len() >= WAITERS_MAX {
             return None;
         }
-        let (waiter, turn) = oneshot::channel();
-        line.push_back(waiter);
-        Some(turn)
+        let (waiter, receiver) = oneshot::channel();
+        waiters.push_back(waiter);
+        Some(receiver)
     }
 
     fn exhausted(&self) -> UpstreamError {
@@ -235,31 +246,31 @@ impl Pool {
         }
     }
 
-    /// Whether exchanges of other workers wait for a connection.
-    pub(super) fn is_wanted_elsewhere(&self) -> bool {
+    /// Whether other workers are waiting for a connection.
+    pub(super) fn is_contended(&self) -> bool {
         self.limit.waiting() > self.waiting.get()
     }
 
-    /// Gives a connection that is free to whoever waits. Dropped, it makes room for one of another worker.
+    /// Hands a free connection to a waiter, or closes it to free a permit for another worker.
     #[cold]
-    fn hand_on(self: &Rc<Self>, connection: Box<Connection>) {
+    fn hand_off(self: &Rc<Self>, connection: Box<Connection>) {
         let is_surplus = self.waiting.get() == 0 || self.held.get() > self.share;
-        let had_turn = ticks().saturating_sub(connection.opened) >= ticks_of(TURN);
-        if is_surplus && had_turn && self.is_wanted_elsewhere() {
+        let held_long_enough = ticks().saturating_sub(connection.opened) >= to_ticks(HOLD_MIN);
+        if is_surplus && held_long_enough && self.is_contended() {
             return;
         }
-        let mut leased = Leased {
+        let mut leased = LeasedConnection {
             connection,
             pool: Rc::clone(self),
             is_reused: true,
         };
         loop {
-            let Some(first) = self.line.borrow_mut().pop_front() else {
+            let Some(first) = self.waiters.borrow_mut().pop_front() else {
                 break;
             };
             match first.send(leased) {
                 Ok(()) => return,
-                // It has given up.
+                // The waiter was cancelled.
                 Err(unwanted) => leased = unwanted,
             }
         }
@@ -270,8 +281,8 @@ impl Pool {
     /// empty.
     pub(super) fn sweep(&self) -> bool {
         let mut timeout = self.target.options().keep_alive_timeout;
-        if self.is_wanted_elsewhere() {
-            timeout = timeout.min(UNUSED);
+        if self.is_contended() {
+            timeout = timeout.min(CONTENDED_IDLE_TIMEOUT);
         }
         let mut idle = self.idle.borrow_mut();
         idle.retain(|connection| !connection.is_idle_for(timeout) && !connection.is_stale());
@@ -280,31 +291,31 @@ impl Pool {
     }
 }
 
-/// What an exchange that waited gets.
+/// What a waiter receives.
 enum Freed {
-    Connection(Leased),
-    Room(Slot),
+    Connection(LeasedConnection),
+    Permit(ConnectionPermit),
 }
 
-/// Counts an exchange as long as it waits.
-struct Waiting<'p>(&'p Pool);
+/// Counts an exchange as waiting until dropped.
+struct WaiterGuard<'p>(&'p Pool);
 
-impl Waiting<'_> {
-    fn begin(pool: &Pool) -> Waiting<'_> {
+impl WaiterGuard<'_> {
+    fn begin(pool: &Pool) -> WaiterGuard<'_> {
         pool.waiting.set(pool.waiting.get() + 1);
         pool.limit.begin_waiting();
-        Waiting(pool)
+        WaiterGuard(pool)
     }
 }
 
-impl Drop for Waiting<'_> {
+impl Drop for WaiterGuard<'_> {
     fn drop(&mut self) {
         self.0.waiting.set(self.0.waiting.get() - 1);
         self.0.limit.end_waiting();
     }
 }
 
-impl Leased {
+impl LeasedConnection {
     pub(super) fn connection(&mut self) -> &mut Connection {
         &mut self.connection
     }
@@ -313,14 +324,14 @@ impl Leased {
         &self.pool.target
     }
 
-    /// The connection, and where it leads.
-    pub(super) fn connection_to(&mut self) -> (&mut Connection, &UpstreamTarget) {
+    /// Returns the connection and its target.
+    pub(super) fn connection_and_target(&mut self) -> (&mut Connection, &UpstreamTarget) {
         (&mut self.connection, &self.pool.target)
     }
 
-    /// Gives the connection back for another exchange. The response must have been read to its end.
+    /// Returns the connection to the pool. The response must have been fully read.
     pub(super) fn release(self) {
-        let Leased {
+        let LeasedConnection {
             mut connection,
             pool,
             ..
@@ -329,17 +340,17 @@ impl Leased {
             return;
         }
         connection.wire.out.borrow_mut().clear();
-        connection.incoming.let_go();
-        connection.deadline.leave();
+        connection.incoming.release_if_empty();
+        connection.deadline.release();
         connection.idle_since = ticks();
         if pool.limit.waiting() > 0 {
-            pool.hand_on(connection);
+            pool.hand_off(connection);
         } else {
             pool.idle.borrow_mut().push(connection);
         }
     }
 
-    /// Takes the stream out for another protocol; it goes on counting.
+    /// Takes the stream for another protocol; it still counts against the limit.
     pub(super) fn into_upgraded(self) -> UpgradedIo {
         let Connection {
             wire,
@@ -353,7 +364,7 @@ impl Leased {
         UpgradedIo {
             io,
             read: incoming.bytes.freeze(),
-            held: Some((slot, open)),
+            guards: Some((slot, open)),
         }
     }
 }

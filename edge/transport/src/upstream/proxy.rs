@@ -10,23 +10,23 @@ use tokio::{
 use tokio_socks::tcp::{socks4::Socks4Stream, socks5::Socks5Stream};
 use url::Url;
 
-/// Longest answer to `CONNECT`.
-const ANSWER_BYTES_MAX: usize = 16 * 1024;
+/// Maximum size of the response to `CONNECT`.
+const RESPONSE_BYTES_MAX: usize = 16 * 1024;
 
 /// A proxy between this edge and a target.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct ProxyOptions {
-    /// What it speaks.
+    /// Its protocol.
     pub protocol: ProxyProtocol,
     /// Host name or IP literal.
     pub host: String,
     /// TCP port.
     pub port: u16,
-    /// Who asks, if the proxy wants to know.
+    /// Credentials, if the proxy requires them.
     pub user: Option<ProxyUser>,
 }
 
-/// Who asks a proxy.
+/// Credentials for a proxy.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct ProxyUser {
     /// The name.
@@ -35,7 +35,7 @@ pub struct ProxyUser {
     pub password: String,
 }
 
-/// What a proxy speaks.
+/// Protocol of a proxy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ProxyProtocol {
     /// HTTP `CONNECT`, for clear text as well: the connection belongs to the target alone.
@@ -46,25 +46,26 @@ pub enum ProxyProtocol {
     Socks5,
 }
 
-/// Why a proxy made no connection.
+/// Error connecting through a proxy.
 #[derive(Debug, thiserror::Error)]
 pub enum ProxyError {
     /// The connection to the proxy failed.
     #[error("the connection to the proxy failed")]
     Io(#[from] io::Error),
-    /// The proxy answered with another status than 200.
-    #[error("the proxy refused with status {0}")]
+    /// The proxy responded with a status other than 2xx.
+    #[error("the proxy rejected the connection with status {0}")]
     Status(u16),
-    /// The proxy answered with something that is no HTTP.
+    /// The proxy's response is not HTTP.
     #[error("the proxy does not speak HTTP")]
     Malformed,
-    /// A SOCKS proxy refused.
-    #[error("the proxy refused")]
+    /// A SOCKS proxy rejected the connection.
+    #[error("the proxy rejected the connection")]
     Socks(#[from] tokio_socks::Error),
 }
 
 impl ProxyOptions {
-    /// Reads a URL with the scheme `http`, `socks4` or `socks5`, and a port; `None` if it is none.
+    /// Parses a URL with the scheme `http`, `socks4` or `socks5`, and a port; `None` if it is
+    /// invalid.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let url = Url::parse(text).ok()?;
@@ -112,10 +113,10 @@ impl fmt::Debug for ProxyUser {
     }
 }
 
-/// Asks the proxy behind `stream` for a connection to `host:port`, which `stream` then is.
+/// Opens a tunnel to `host:port` through the proxy that `stream` is connected to.
 ///
 /// # Errors
-/// The proxy refuses, or does not speak its protocol.
+/// The proxy rejects the request, or violates its protocol.
 pub async fn tunnel(
     stream: TcpStream,
     proxy: &ProxyOptions,
@@ -182,7 +183,7 @@ async fn connect(
 async fn read_head(stream: &mut TcpStream) -> Result<Vec<u8>, ProxyError> {
     let mut head = Vec::with_capacity(256);
     while !head.ends_with(b"\r\n\r\n") {
-        if head.len() >= ANSWER_BYTES_MAX {
+        if head.len() >= RESPONSE_BYTES_MAX {
             return Err(ProxyError::Malformed);
         }
         head.push(stream.read_u8().await?);

@@ -1,5 +1,5 @@
-//! Certificates and keys towards upstreams that lie in files. They are looked at again when connections are made, so that
-//! renewed ones need no deployment.
+//! Reloads upstream TLS certificates and keys from files. The files are rechecked when connections
+//! are opened, so that renewal needs no deployment.
 
 use std::{
     hash::{Hash, Hasher},
@@ -19,13 +19,14 @@ use super::{
     tls::{Protocols, TlsError, TlsOptions, client_config},
 };
 
-/// Connections that are made within this time of the last look use what was found then.
-const LOOK_EVERY: Duration = Duration::from_secs(60);
+/// Minimum interval between checks of the files.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Longest time that connections wait for a look: files may lie on a machine that does not answer.
-const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
+/// Maximum time that connections wait for a check: the files may be on an unresponsive network
+/// mount.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Stores that are files on this edge, and what was in them.
+/// Key and trust stores that are files on this edge, with a digest of their content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoreFiles {
     ssl: Arc<SslOptions>,
@@ -40,7 +41,7 @@ impl Hash for StoreFiles {
 }
 
 impl StoreFiles {
-    /// Looks at the files that `ssl` names; `None` if it names none.
+    /// Hashes the files that `ssl` names; `None` if it names none.
     pub(crate) fn of(ssl: &SslOptions) -> Option<StoreFiles> {
         (!files(ssl).is_empty()).then(|| StoreFiles {
             content: content(ssl),
@@ -72,26 +73,27 @@ fn content(ssl: &SslOptions) -> Option<Vec<u8>> {
     Some(digests)
 }
 
-/// What handshakes with one upstream use.
+/// Client TLS configuration for one upstream.
 #[derive(Debug)]
 pub struct ClientTls {
     config: ArcSwap<ClientConfig>,
     protocols: Protocols,
-    /// There if files are looked at.
+    /// Present if the configuration comes from files.
     renewal: Option<Renewal>,
 }
 
 #[derive(Debug)]
 struct Renewal {
-    /// What the log calls the upstream.
+    /// Name of the upstream in logs.
     endpoint: Box<str>,
-    /// What `config` was made of.
+    /// The options that `config` was built from.
     options: Mutex<TlsOptions>,
-    /// Locked during a look. What was used before may have ended long ago, so that nobody goes on with it meanwhile.
-    next_look: tokio::sync::Mutex<Instant>,
+    /// Locked during a check. The previous certificates may have expired long ago, so connections
+    /// wait rather than use them.
+    next_reload: tokio::sync::Mutex<Instant>,
 }
 
-/// Files with something new that cannot be used.
+/// The files changed, but their new content is invalid.
 #[derive(Debug, thiserror::Error)]
 enum RenewalError {
     #[error(transparent)]
@@ -101,11 +103,12 @@ enum RenewalError {
 }
 
 impl ClientTls {
-    /// For what is not HTTP: handshakes ask for no protocol. The log calls the upstream `endpoint`.
+    /// Creates a configuration without ALPN, for protocols other than HTTP. `endpoint` names the
+    /// upstream in logs.
     ///
     /// # Errors
-    /// The material cannot be used.
-    pub fn plain(endpoint: &str, options: &TlsOptions) -> Result<Arc<ClientTls>, TlsError> {
+    /// The certificates or keys are invalid.
+    pub fn without_alpn(endpoint: &str, options: &TlsOptions) -> Result<Arc<ClientTls>, TlsError> {
         Self::new(endpoint, options, &[])
     }
 
@@ -118,8 +121,8 @@ impl ClientTls {
         let renewal = options.files.is_some().then(|| Renewal {
             endpoint: endpoint.into(),
             options: Mutex::new(options.clone()),
-            // At the first connection: the options may be older than this.
-            next_look: tokio::sync::Mutex::new(Instant::now()),
+            // Check on the first connection: the options may already be outdated.
+            next_reload: tokio::sync::Mutex::new(Instant::now()),
         });
         Ok(Arc::new(ClientTls {
             config: ArcSwap::new(config),
@@ -128,28 +131,29 @@ impl ClientTls {
         }))
     }
 
-    /// What a new connection uses.
+    /// Returns the configuration for a new connection.
     pub async fn current(self: &Arc<Self>) -> Arc<ClientConfig> {
         if let Some(renewal) = &self.renewal {
-            // A look that takes longer goes on, and is of use to later connections.
-            let _ = timeout(LOOK_TIMEOUT, self.look_if_due(renewal)).await;
+            // A slower check continues in the background and benefits later connections.
+            let _ = timeout(RELOAD_TIMEOUT, self.reload_if_due(renewal)).await;
         }
         self.config.load_full()
     }
 
-    async fn look_if_due(self: &Arc<Self>, renewal: &Renewal) {
-        let mut next_look = renewal.next_look.lock().await;
+    async fn reload_if_due(self: &Arc<Self>, renewal: &Renewal) {
+        let mut next_reload = renewal.next_reload.lock().await;
         let now = Instant::now();
-        if *next_look <= now {
-            *next_look = now + LOOK_EVERY;
-            let looking = Arc::clone(self);
-            // Should it panic, what there is stays.
-            let _ = tokio::task::spawn_blocking(move || looking.look()).await;
+        if *next_reload <= now {
+            *next_reload = now + RELOAD_INTERVAL;
+            let this = Arc::clone(self);
+            // If it panics, the current configuration stays.
+            let _ = tokio::task::spawn_blocking(move || this.reload()).await;
         }
     }
 
-    /// Reads the files again. What cannot be used changes nothing: a certificate may have been written and its key not yet.
-    fn look(&self) {
+    /// Rereads the files. Invalid content is ignored: a certificate may have been written before
+    /// its key.
+    fn reload(&self) {
         let Some(renewal) = &self.renewal else { return };
         let mut options = renewal.options.lock();
         let renewed = renewed(&options, self.protocols);
@@ -157,12 +161,12 @@ impl ClientTls {
         match renewed {
             Ok(None) => {}
             Ok(Some((found, config))) => {
-                tracing::info!(endpoint, "certificates towards an endpoint replaced");
+                tracing::info!(endpoint, "endpoint TLS certificates reloaded");
                 self.config.store(config);
                 *options = found;
             }
             Err(error) => {
-                tracing::warn!(%error, endpoint, "new certificates towards an endpoint cannot be used");
+                tracing::warn!(%error, endpoint, "cannot use the new endpoint TLS certificates");
             }
         }
     }
@@ -217,13 +221,13 @@ mod tests {
             key_store: None,
         };
         let read = tls_options(&ssl, "").unwrap();
-        let tls = ClientTls::plain("orders", &read).unwrap();
+        let tls = ClientTls::without_alpn("orders", &read).unwrap();
         let first = tls.current().await;
         renew();
         assert!(Arc::ptr_eq(&first, &tls.current().await), "looked just now");
         let look_again = || {
             let renewal = tls.renewal.as_ref().unwrap();
-            *renewal.next_look.try_lock().unwrap() = Instant::now();
+            *renewal.next_reload.try_lock().unwrap() = Instant::now();
         };
         look_again();
         let second = tls.current().await;
@@ -236,9 +240,9 @@ mod tests {
 
         // An endpoint that is found later has the options of the deployment.
         renew();
-        let later = ClientTls::plain("orders", &read).unwrap();
+        let later = ClientTls::without_alpn("orders", &read).unwrap();
         let stale = later.config.load_full();
-        // Whoever comes during the first look does not go on with what may have ended.
+        // A connection during the first check must not use possibly expired certificates.
         let (first, second) = tokio::join!(later.current(), later.current());
         assert!(!Arc::ptr_eq(&stale, &first));
         assert!(Arc::ptr_eq(&first, &second));

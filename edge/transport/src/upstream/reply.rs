@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 
-use super::{limit::Slot, metrics::OpenUpstream};
+use super::{limit::ConnectionPermit, metrics::UpstreamConnectionGuard};
 use crate::{io::Io, message::Response};
 
-/// What an upstream answered, boxed like [`crate::server::Reply`].
+/// An upstream's response, boxed like [`crate::server::Reply`].
 #[derive(Debug)]
 pub struct UpstreamReply {
     /// The response with its end-to-end fields. Its body streams; it is empty if the protocol is switched.
@@ -17,10 +17,10 @@ pub struct UpstreamReply {
 /// An upstream connection that no longer speaks HTTP.
 pub struct UpgradedIo {
     pub(crate) io: Io,
-    /// Bytes that came right behind the response head.
+    /// Bytes that arrived right after the response head.
     pub(crate) read: Bytes,
-    /// Keeps the connection counted, in its pool and for people.
-    pub(crate) held: Option<(Slot, OpenUpstream)>,
+    /// Keeps the connection counted, in its pool and in metrics.
+    pub(crate) guards: Option<(ConnectionPermit, UpstreamConnectionGuard)>,
 }
 
 impl std::fmt::Debug for UpgradedIo {

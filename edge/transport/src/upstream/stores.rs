@@ -1,8 +1,8 @@
-//! TLS of an endpoint: from the stores its definition names to certificates and keys.
+//! Loads an endpoint's TLS certificates and keys from the stores in its definition.
 
 use std::io;
 
-use tidegate_keystore::{self as stores, Access, StoreError};
+use tidegate_keystore::{self as stores, StoreAccess, StoreError};
 use tidegate_model::api::{KeyStore, SslOptions, StoreFormat, StoreSource};
 
 use crate::upstream::{StoreFiles, TlsOptions, Verification};
@@ -13,7 +13,7 @@ pub enum TlsStoreError {
     /// A store of certificates or keys cannot be used.
     #[error("unusable store: {source}")]
     Store {
-        /// Place in the definition.
+        /// Path in the definition.
         path: String,
         /// What is wrong.
         #[source]
@@ -22,11 +22,11 @@ pub enum TlsStoreError {
     /// A file the configuration names cannot be read on this edge.
     #[error("cannot read {file}")]
     File {
-        /// Place in the definition.
+        /// Path in the definition.
         path: String,
         /// The file.
         file: String,
-        /// Why.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -41,10 +41,10 @@ impl TlsStoreError {
     }
 }
 
-/// TLS towards a backend as `ssl` at `path` says, files included.
+/// Builds upstream TLS options from `ssl` at `path`, reading its files.
 ///
 /// # Errors
-/// A store that cannot be read or used.
+/// A store cannot be read or used.
 pub fn tls_options(ssl: &SslOptions, path: &str) -> Result<TlsOptions, TlsStoreError> {
     let verification = match (ssl.trust_all, ssl.hostname_verifier) {
         (true, _) => Verification::TrustAll,
@@ -53,29 +53,31 @@ pub fn tls_options(ssl: &SslOptions, path: &str) -> Result<TlsOptions, TlsStoreE
     };
     let mut options = TlsOptions {
         verification,
-        // Before they are read: what changes meanwhile counts as new.
+        // Recorded before reading, so that a concurrent change is detected later.
         files: StoreFiles::of(ssl),
         ..TlsOptions::default()
     };
     if let Some(store) = &ssl.trust_store {
-        let place = format!("{path}.ssl.trustStore");
-        let content = read(&store.source, &place)?;
-        let access = Access {
+        let store_path = format!("{path}.ssl.trustStore");
+        let content = read(&store.source, &store_path)?;
+        let access = StoreAccess {
             password: store.password.as_ref().map(|text| text.expose().as_str()),
             key_password: None,
             alias: store.alias.as_deref(),
         };
         let roots = match store.format {
             StoreFormat::Pem => stores::pem_certificates(&content),
-            StoreFormat::Jks | StoreFormat::Pkcs12 => stores::trusted(&content, access),
+            StoreFormat::Jks | StoreFormat::Pkcs12 => {
+                stores::trusted_certificates(&content, access)
+            }
         };
-        options.roots = Some(roots.map_err(unusable(&place))?);
+        options.roots = Some(roots.map_err(unusable(&store_path))?);
     }
     if let Some(store) = &ssl.key_store {
-        let place = format!("{path}.ssl.keyStore");
+        let store_path = format!("{path}.ssl.keyStore");
         let identity = match store {
             KeyStore::Pem { certificate, key } => {
-                stores::pem_identity(&read(certificate, &place)?, &read(key, &place)?)
+                stores::pem_identity(&read(certificate, &store_path)?, &read(key, &store_path)?)
             }
             KeyStore::Archive {
                 source,
@@ -84,15 +86,15 @@ pub fn tls_options(ssl: &SslOptions, path: &str) -> Result<TlsOptions, TlsStoreE
                 alias,
                 ..
             } => {
-                let access = Access {
+                let access = StoreAccess {
                     password: password.as_ref().map(|text| text.expose().as_str()),
                     key_password: key_password.as_ref().map(|text| text.expose().as_str()),
                     alias: alias.as_deref(),
                 };
-                stores::identity(&read(source, &place)?, access)
+                stores::identity(&read(source, &store_path)?, access)
             }
         };
-        options.client_identity = Some(identity.map_err(unusable(&place))?);
+        options.client_identity = Some(identity.map_err(unusable(&store_path))?);
     }
     Ok(options)
 }

@@ -22,7 +22,7 @@ use super::{
 };
 
 /// Interned targets are swept when the table has grown by this many since the last sweep.
-const SWEEP_EVERY: usize = 64;
+const SWEEP_GROWTH: usize = 64;
 
 /// Everything that makes one upstream differ from another. Equal options share connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -31,25 +31,26 @@ pub struct TargetOptions {
     pub host: String,
     /// TCP port.
     pub port: u16,
-    /// What the upstream is called in `Host` and in its certificate, if that is not its host.
-    pub called: Option<String>,
+    /// Name to use in `Host` and for certificate verification, if it differs from the host.
+    pub virtual_host: Option<String>,
     /// `Some` for https.
     pub tls: Option<TlsOptions>,
-    /// Protocol to speak.
+    /// Protocol to use.
     pub version: UpstreamVersion,
     /// Time for name lookup, connection and handshake, and for a free connection when all are busy.
     pub connect_timeout: Duration,
     /// Time from sending the request to the response head.
     pub read_timeout: Duration,
-    /// Longest silence while a response body or an upgraded connection is open.
+    /// Idle timeout while a response body or an upgraded connection is open.
     pub idle_timeout: Duration,
     /// Whether connections are kept for later requests.
     pub keep_alive: bool,
     /// How long an unused connection is kept.
     pub keep_alive_timeout: Duration,
-    /// Most connections of all workers to this target. With HTTP/2 each worker may have one all the same.
+    /// Maximum connections to this target across all workers. With HTTP/2, each worker may have one
+    /// regardless.
     pub connections_max: usize,
-    /// The proxy in between, which then looks the name up.
+    /// Outbound proxy, which then resolves the name.
     pub proxy: Option<ProxyOptions>,
     /// Which addresses may be connected to.
     pub addresses: AddressRule,
@@ -62,7 +63,7 @@ pub struct TargetOptions {
 pub enum UpstreamVersion {
     /// HTTP/1.1.
     Http1,
-    /// HTTP/2: by ALPN over TLS (HTTP/1.1 if the upstream refuses), by prior knowledge in clear text.
+    /// HTTP/2: by ALPN over TLS (falling back to HTTP/1.1), or by prior knowledge in plaintext.
     Http2,
 }
 
@@ -78,7 +79,7 @@ impl UpstreamVersion {
 /// HTTP/2 settings towards an upstream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Http2Options {
-    /// Most concurrent streams of one connection, below what the upstream allows.
+    /// Maximum concurrent streams per connection, in addition to the upstream's own limit.
     pub streams_max: Option<usize>,
     /// Flow-control window of the connection in bytes.
     pub connection_window_bytes: Option<u32>,
@@ -94,7 +95,7 @@ impl TargetOptions {
         TargetOptions {
             host: host.into(),
             port,
-            called: None,
+            virtual_host: None,
             tls: None,
             version: UpstreamVersion::Http1,
             connect_timeout: Duration::from_millis(3000),
@@ -146,8 +147,9 @@ struct Interned {
 }
 
 impl UpstreamTarget {
-    /// Compiles options, or returns the living target with equal ones, so that connections survive a new
-    /// configuration that does not change them. Called when configuration is activated, not per request.
+    /// Compiles options, or returns the live target with equal ones, so that connections survive a
+    /// new configuration that does not change them. Called when configuration is activated, not per
+    /// request.
     ///
     /// # Errors
     /// [`TargetError`] if the host or the TLS material is unusable.
@@ -158,7 +160,7 @@ impl UpstreamTarget {
             return Ok(target);
         }
         let target = Arc::new(UpstreamTarget::compile(options.clone())?);
-        if interned.targets.len() >= interned.swept_at + SWEEP_EVERY {
+        if interned.targets.len() >= interned.swept_at + SWEEP_GROWTH {
             interned
                 .targets
                 .retain(|_, target| target.strong_count() > 0);
@@ -169,11 +171,11 @@ impl UpstreamTarget {
     }
 
     fn compile(options: TargetOptions) -> Result<UpstreamTarget, TargetError> {
-        let called = options.called.as_ref().unwrap_or(&options.host);
-        let host = if called.contains(':') {
-            format!("[{called}]")
+        let virtual_host = options.virtual_host.as_ref().unwrap_or(&options.host);
+        let host = if virtual_host.contains(':') {
+            format!("[{virtual_host}]")
         } else {
-            called.clone()
+            virtual_host.clone()
         };
         let default_port = if options.tls.is_some() { 443 } else { 80 };
         let authority = if options.port == default_port {
@@ -188,7 +190,7 @@ impl UpstreamTarget {
         let tls = match &options.tls {
             None => None,
             Some(tls) => {
-                let name = tls.server_name.as_deref().unwrap_or(called);
+                let name = tls.server_name.as_deref().unwrap_or(virtual_host);
                 let server_name =
                     ServerName::try_from(name.to_owned()).map_err(|_invalid| TargetError::Host)?;
                 let protocols = options.version.protocols();
@@ -219,7 +221,7 @@ impl UpstreamTarget {
         &self.options
     }
 
-    /// The `Host` of requests that bring none: host, and port unless it is the scheme's default.
+    /// Returns the default `Host`: the host, and the port unless it is the scheme's default.
     pub fn authority(&self) -> &HeaderValue {
         &self.authority
     }
@@ -228,7 +230,7 @@ impl UpstreamTarget {
         self.tls.as_ref()
     }
 
-    /// The connections that all workers together may have.
+    /// Returns the connection limit that all workers share.
     pub(super) fn limit(&self) -> &Arc<ConnectionLimit> {
         &self.limit
     }
@@ -243,9 +245,9 @@ impl std::fmt::Debug for UpstreamTarget {
     }
 }
 
-/// The target of `uri` with the settings of another one, but for the addresses it may have.
+/// Returns a target for `uri` with the settings of `template`, except for the address rule.
 pub fn retarget(
-    like: &UpstreamTarget,
+    template: &UpstreamTarget,
     uri: &Uri,
     addresses: AddressRule,
 ) -> Option<Arc<UpstreamTarget>> {
@@ -253,9 +255,9 @@ pub fn retarget(
     let is_grpc = matches!(uri.scheme_str(), Some("grpc" | "grpcs"));
     let host = uri.host()?.trim_start_matches('[').trim_end_matches(']');
     let port = uri.port_u16().unwrap_or(if is_tls { 443 } else { 80 });
-    let known = like.options();
+    let base = template.options();
     let tls = is_tls.then(|| {
-        let tls = known.tls.clone().unwrap_or_default();
+        let tls = base.tls.clone().unwrap_or_default();
         TlsOptions {
             server_name: None,
             ..tls
@@ -264,15 +266,15 @@ pub fn retarget(
     let options = TargetOptions {
         host: host.to_owned(),
         port,
-        called: None,
+        virtual_host: None,
         addresses,
         tls,
         version: if is_grpc {
             UpstreamVersion::Http2
         } else {
-            known.version
+            base.version
         },
-        ..known.clone()
+        ..base.clone()
     };
     UpstreamTarget::intern(options).ok()
 }
@@ -304,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_that_no_url_can_hold_are_refused() {
+    fn rejects_invalid_hosts() {
         for host in ["", "a b", "a/b", "a\r\nb"] {
             let target = UpstreamTarget::intern(TargetOptions::new(host, 80));
             assert!(matches!(target, Err(TargetError::Host)), "{host:?}");

@@ -1,4 +1,4 @@
-//! TLS towards upstreams: whom to trust, which certificate to show, which protocol to ask for.
+//! Upstream TLS: trusted roots, client certificate and ALPN.
 
 use std::sync::{Arc, OnceLock};
 
@@ -13,7 +13,7 @@ pub use tidegate_keystore::Identity as ClientIdentity;
 
 use super::renewal::StoreFiles;
 
-/// What handshakes ask for by ALPN, best first; nothing for what is not HTTP.
+/// ALPN protocols in order of preference; empty for protocols other than HTTP.
 pub(super) type Protocols = &'static [&'static [u8]];
 
 /// TLS settings of a target.
@@ -25,11 +25,11 @@ pub struct TlsOptions {
     pub roots: Option<Vec<CertificateDer<'static>>>,
     /// Whether the system's roots are trusted besides `roots`.
     pub adds_system_roots: bool,
-    /// Certificate shown to the upstream.
+    /// Client certificate presented to the upstream.
     pub client_identity: Option<ClientIdentity>,
     /// Name for SNI and certificate check if it is not the target's host.
     pub server_name: Option<String>,
-    /// Where roots and client identity are from, if that may change.
+    /// Source files of the roots and client identity, for reloading.
     pub files: Option<StoreFiles>,
 }
 
@@ -41,7 +41,7 @@ pub enum Verification {
     Full,
     /// Chain and validity, any name.
     AnyName,
-    /// Nothing (`trustAll`): the connection is encrypted but anybody may be at its end.
+    /// Nothing (`trustAll`): the connection is encrypted but the peer is not authenticated.
     TrustAll,
 }
 
@@ -54,7 +54,7 @@ pub enum TlsError {
     /// The system's root certificates cannot be read.
     #[error("no usable root certificate on this system")]
     NoSystemRoots,
-    /// rustls refuses the material.
+    /// rustls rejects the material.
     #[error("unusable certificate or key")]
     Rustls(#[source] rustls::Error),
 }
@@ -88,7 +88,7 @@ pub(super) fn client_config(
             };
             builder
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(Lenient { roots, provider }))
+                .with_custom_certificate_verifier(Arc::new(LenientVerifier { roots, provider }))
         }
     };
     let mut config = match &options.client_identity {
@@ -105,7 +105,7 @@ pub(super) fn client_config(
     Ok(Arc::new(config))
 }
 
-/// Builds the configuration of handshakes that ask for no protocol, for what is not HTTP.
+/// Builds a client configuration without ALPN, for protocols other than HTTP.
 ///
 /// # Errors
 /// The material cannot be used.
@@ -153,15 +153,15 @@ fn system_roots() -> Result<Arc<RootCertStore>, TlsError> {
     }
 }
 
-/// Checks no name, and the chain only if there are roots; always that the peer holds the key of the
-/// certificate it shows.
+/// Skips name verification, and verifies the chain only if there are roots. Always verifies that
+/// the peer holds its certificate's key.
 #[derive(Debug)]
-struct Lenient {
+struct LenientVerifier {
     roots: Option<Arc<RootCertStore>>,
     provider: Arc<CryptoProvider>,
 }
 
-impl ServerCertVerifier for Lenient {
+impl ServerCertVerifier for LenientVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

@@ -1,16 +1,15 @@
-//! The URI of the call to an endpoint: its base path, the request's path behind the context path,
-//! and the queries of both.
+//! Joins an endpoint's base path, the request path after the context path, and the queries of both.
 
 use bytes::Bytes;
 use http::{Uri, uri::PathAndQuery};
 use tidegate_policy::escape_query;
 
-/// Path and query an endpoint's target brings along.
+/// Path and query of an endpoint's target URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TargetPath {
     /// Base path without a trailing slash: empty or `/…`.
     base: Box<str>,
-    /// Whether it was written with one, which counts where nothing follows it.
+    /// Whether the path had a trailing slash, which matters when nothing is appended.
     ends_in_slash: bool,
     /// Query without `?`; empty if there is none.
     query: Box<str>,
@@ -34,10 +33,11 @@ impl TargetPath {
     }
 }
 
-/// Joins target, path and query; `None` if the result is no URI (a policy may have written anything).
+/// Joins target, path and query; `None` if the result is not a valid URI (a policy may have written
+/// anything).
 ///
-/// Without a `path` the target is asked for as it is written. Queries are joined with `&` as raw text: nothing is
-/// decoded, encoded or reordered.
+/// With an empty `path`, the target is requested as written. Queries are joined with `&` as raw
+/// text: nothing is decoded, encoded or reordered.
 #[must_use]
 pub fn upstream_uri(target: &TargetPath, path: &str, query: Option<&str>) -> Option<Uri> {
     parse(join(target, path, query))
@@ -64,7 +64,7 @@ fn join(target: &TargetPath, path: &str, query: Option<&str>) -> String {
         "" => target.base.is_empty() || target.ends_in_slash,
         path => !path.starts_with('/'),
     };
-    // An empty query is not none (RFC 3986 §6.2.3).
+    // An empty query differs from no query (RFC 3986 §6.2.3).
     let (mark, query, joint) = match (query, &*target.query) {
         (None, "") => ("", "", ""),
         (Some(query), "") => ("?", query, ""),

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use http_body_util::BodyExt as _;
 use tidegate_edge_transport::server::Limits;
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::rig::{self, Behaviour, Rig, read_all, read_head, read_response, upstream_script};
 
 #[tokio::test]
-async fn keep_alive_and_pipelined_requests_are_answered_in_order() {
+async fn pipelined_responses_are_in_order() {
     let rig = Rig::start(Behaviour::Echo).await;
     let mut client = rig.client().await;
     let requests = b"POST /1 HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nab\
@@ -33,7 +33,7 @@ async fn keep_alive_and_pipelined_requests_are_answered_in_order() {
 }
 
 #[tokio::test]
-async fn refused_messages_get_their_status_and_the_connection_closes() {
+async fn rejected_message_gets_status_and_close() {
     let rig = Rig::start(Behaviour::Echo).await;
     let long_target = format!("GET /{} HTTP/1.1\r\nHost: a\r\n\r\n", "a".repeat(20_000));
     let long_head = format!(
@@ -66,35 +66,42 @@ async fn refused_messages_get_their_status_and_the_connection_closes() {
     for (request, status) in cases {
         let mut client = rig.client().await;
         client.write_all(request.as_bytes()).await.unwrap();
-        let answer = read_all(&mut client).await;
-        let answer = String::from_utf8_lossy(&answer);
+        let response = read_all(&mut client).await;
+        let response = String::from_utf8_lossy(&response);
         let start = &request[..request.len().min(60)];
         assert!(
-            answer.starts_with(&format!("HTTP/1.1 {status} ")),
-            "{start:?}: {answer}"
+            response.starts_with(&format!("HTTP/1.1 {status} ")),
+            "{start:?}: {response}"
         );
-        assert!(answer.contains("connection: close"), "{start:?}: {answer}");
-        assert_eq!(answer.matches("HTTP/1.1").count(), 1, "{start:?}: {answer}");
+        assert!(
+            response.contains("connection: close"),
+            "{start:?}: {response}"
+        );
+        assert_eq!(
+            response.matches("HTTP/1.1").count(),
+            1,
+            "{start:?}: {response}"
+        );
     }
-    assert_eq!(rig.refused(), 11);
+    assert_eq!(rig.rejected(), 11);
 }
 
 #[tokio::test]
-async fn an_early_answer_survives_a_large_upload() {
+async fn early_response_survives_large_upload() {
     let refusing = Rig::start(Behaviour::Echo).await;
-    let answering = Behaviour::Slow(Duration::ZERO);
-    let answering = Rig::with_limits(answering, Limits::default()).await;
-    for (rig, status) in [(refusing, "413"), (answering, "200")] {
+    let responding = Behaviour::Slow(Duration::ZERO);
+    let responding = Rig::with_limits(responding, Limits::default()).await;
+    for (rig, status) in [(refusing, "413"), (responding, "200")] {
         let mut client = rig.client().await;
         let content = vec![b'a'; 8 << 20];
         let length = content.len();
         let head = format!("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: {length}\r\n\r\n");
         client.write_all(head.as_bytes()).await.unwrap();
         client.write_all(&content).await.unwrap();
-        let answer = String::from_utf8(read_all(&mut client).await).unwrap();
+        let response = String::from_utf8(read_all(&mut client).await).unwrap();
         assert!(
-            answer.starts_with(&format!("HTTP/1.1 {status} ")),
-            "{answer:?}"
+            response.starts_with(&format!("HTTP/1.1 {status} ")),
+            "{response:?}"
         );
     }
 }
@@ -107,9 +114,9 @@ async fn http_1_0_is_served_without_chunks_and_closed() {
         .write_all(b"POST / HTTP/1.0\r\nContent-Length: 5\r\n\r\nhello")
         .await
         .unwrap();
-    let answer = String::from_utf8(read_all(&mut client).await).unwrap();
-    assert!(!answer.contains("transfer-encoding"), "{answer}");
-    assert!(answer.ends_with("\r\n\r\nhello"), "{answer}");
+    let response = String::from_utf8(read_all(&mut client).await).unwrap();
+    assert!(!response.contains("transfer-encoding"), "{response}");
+    assert!(response.ends_with("\r\n\r\nhello"), "{response}");
     let rig = Rig::start(Behaviour::Echo).await;
     let mut client = rig.client().await;
     let kept = b"GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n";
@@ -119,7 +126,7 @@ async fn http_1_0_is_served_without_chunks_and_closed() {
 }
 
 #[tokio::test]
-async fn the_body_is_asked_for_with_100_continue_when_it_is_read() {
+async fn reading_body_sends_100_continue() {
     let rig = Rig::start(Behaviour::Collect).await;
     let mut client = rig.client().await;
     let head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n";
@@ -133,14 +140,14 @@ async fn the_body_is_asked_for_with_100_continue_when_it_is_read() {
 }
 
 #[tokio::test]
-async fn no_100_continue_is_sent_once_the_answer_has_begun() {
+async fn no_100_continue_after_response_starts() {
     let rig = Rig::start(Behaviour::EchoAfterHead).await;
     let mut client = rig.client().await;
     let head = b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n";
     client.write_all(head).await.unwrap();
     let head = read_head(&mut client).await;
     assert!(head.contains("connection: close"), "{head}");
-    // This leaves when the request's body has been found missing.
+    // This is sent once the request body turns out to be missing.
     let mut first = [0; 10];
     client.read_exact(&mut first).await.unwrap();
     assert_eq!(String::from_utf8_lossy(&first), "5\r\nfirst\r\n");
@@ -149,7 +156,7 @@ async fn no_100_continue_is_sent_once_the_answer_has_begun() {
 }
 
 #[tokio::test]
-async fn a_silent_client_gets_408_and_an_idle_one_is_closed() {
+async fn stalled_client_gets_408_and_idle_one_is_closed() {
     let limits = Limits {
         head_timeout: Duration::from_secs(1),
         idle_timeout: Duration::from_secs(1),
@@ -167,9 +174,13 @@ async fn a_silent_client_gets_408_and_an_idle_one_is_closed() {
     ] {
         let mut client = rig.client().await;
         client.write_all(sent.as_bytes()).await.unwrap();
-        let answer = String::from_utf8(read_all(&mut client).await).unwrap();
-        assert!(answer.starts_with(status), "{sent:?}: {answer}");
-        assert_eq!(answer.is_empty(), status.is_empty(), "{sent:?}: {answer}");
+        let response = String::from_utf8(read_all(&mut client).await).unwrap();
+        assert!(response.starts_with(status), "{sent:?}: {response}");
+        assert_eq!(
+            response.is_empty(),
+            status.is_empty(),
+            "{sent:?}: {response}"
+        );
     }
 }
 
@@ -208,7 +219,7 @@ async fn forwarding_streams_both_ways_and_strips_hop_by_hop_fields() {
 }
 
 #[tokio::test]
-async fn a_response_that_breaks_off_never_looks_complete() {
+async fn truncated_response_never_looks_complete() {
     for script in [
         &b"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf"[..],
         b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n",
@@ -221,9 +232,9 @@ async fn a_response_that_breaks_off_never_looks_complete() {
             .write_all(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
             .await
             .unwrap();
-        let answer = String::from_utf8(read_all(&mut client).await).unwrap();
-        assert!(answer.contains("half"), "{answer}");
-        assert!(!answer.contains("\r\n0\r\n"), "{answer}");
+        let response = String::from_utf8(read_all(&mut client).await).unwrap();
+        assert!(response.contains("half"), "{response}");
+        assert!(!response.contains("\r\n0\r\n"), "{response}");
     }
 }
 
@@ -293,7 +304,7 @@ async fn a_client_that_leaves_cancels_the_upstream_exchange() {
         .unwrap();
     tokio::time::sleep(Duration::from_millis(500)).await;
     drop(client);
-    // Later the silence of the upstream would end it.
+    // Later, the upstream's read timeout would cancel it anyway.
     tokio::time::timeout(Duration::from_secs(5), closed)
         .await
         .unwrap()
@@ -323,7 +334,7 @@ async fn an_upgrade_is_passed_through_and_bytes_flow_both_ways() {
 }
 
 #[tokio::test]
-async fn a_slow_reader_holds_the_upstream_back() {
+async fn slow_reader_applies_backpressure() {
     let (address, sent) = rig::flooding_upstream().await;
     let rig = Rig::start(Behaviour::Forward(address)).await;
     let mut client = rig.client().await;
@@ -340,7 +351,7 @@ async fn a_slow_reader_holds_the_upstream_back() {
 }
 
 #[tokio::test]
-async fn a_client_that_takes_nothing_does_not_hold_an_upstream_for_ever() {
+async fn write_timeout_releases_upstream() {
     let limits = Limits {
         write_timeout: Duration::from_millis(300),
         ..Limits::default()
@@ -352,14 +363,14 @@ async fn a_client_that_takes_nothing_does_not_hold_an_upstream_for_ever() {
         .write_all(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
         .await
         .unwrap();
-    let closed = tokio::time::timeout(HANGING, closed).await;
+    let closed = tokio::time::timeout(HANG_TIMEOUT, closed).await;
     closed.expect("HTTP/1 in time").unwrap();
     let (address, closed) = rig::endless_upstream().await;
     let rig = Rig::with_limits(Behaviour::Forward(address), limits).await;
     let mut response = rig::http2_unread(rig.address).await;
-    let closed = tokio::time::timeout(HANGING, closed).await;
+    let closed = tokio::time::timeout(HANG_TIMEOUT, closed).await;
     closed.expect("HTTP/2 in time").unwrap();
-    // What was sent can still be read; then it shows that there is no end.
+    // What was sent can still be read; then the truncation shows.
     let end = loop {
         match response.body_mut().frame().await {
             Some(Ok(_)) => {}

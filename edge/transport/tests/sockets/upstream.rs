@@ -24,7 +24,7 @@ use tidegate_edge_transport::{
     },
 };
 use tidegate_keystore::pem_certificates;
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
     net::TcpListener,
@@ -41,7 +41,8 @@ fn run<T>(future: impl Future<Output = T>) -> T {
         .block_on(future)
 }
 
-/// Starts an upstream whose connections are served by `serve`, which is told the connection's number.
+/// Starts an upstream whose connections are served by `serve`, which receives the connection's
+/// index.
 async fn upstream<F: Future<Output = ()> + 'static>(
     serve: impl Fn(usize, tokio::net::TcpStream) -> F + 'static,
 ) -> SocketAddr {
@@ -68,7 +69,7 @@ async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> bool {
     true
 }
 
-async fn answer_all(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) {
+async fn respond_to_all(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) {
     while read_request(stream).await && stream.write_all(OK).await.is_ok() {}
 }
 
@@ -114,9 +115,9 @@ fn a_busy_pool_makes_exchanges_wait_and_fail_in_time() {
         let pools = UpstreamPools::new(1);
         let open = pools.send(&target, request(Method::GET)).await.unwrap();
         let started = Instant::now();
-        let refused = pools.send(&target, request(Method::GET)).await.unwrap_err();
+        let rejected = pools.send(&target, request(Method::GET)).await.unwrap_err();
         assert!(matches!(
-            refused,
+            rejected,
             UpstreamError::PoolExhausted { connections_max: 1 }
         ));
         assert!(started.elapsed() >= Duration::from_secs(2));
@@ -126,17 +127,14 @@ fn a_busy_pool_makes_exchanges_wait_and_fail_in_time() {
         });
         tokio::time::sleep(Duration::from_millis(50)).await;
         drop(open);
-        assert!(
-            waiting.await.unwrap(),
-            "the freed place goes to whoever waits"
-        );
+        assert!(waiting.await.unwrap(), "the freed slot goes to the waiter");
     });
 }
 
 #[test]
-fn a_worker_uses_what_others_leave_of_a_target() {
+fn worker_uses_spare_connection_capacity() {
     run(async {
-        // Answers once four requests are there at the same time.
+        // Responds once four requests are in flight.
         let together = Rc::new(tokio::sync::Barrier::new(4));
         let address = upstream(move |_, mut stream| {
             let together = Rc::clone(&together);
@@ -151,8 +149,8 @@ fn a_worker_uses_what_others_leave_of_a_target() {
         });
         let mut options = options(address.await);
         options.connections_max = 4;
-        options.connect_timeout = PATIENCE;
-        options.read_timeout = PATIENCE;
+        options.connect_timeout = TEST_TIMEOUT;
+        options.read_timeout = TEST_TIMEOUT;
         let target = UpstreamTarget::intern(options).unwrap();
         let workers = [UpstreamPools::new(2), UpstreamPools::new(2)];
         for worker in [0, 1, 0] {
@@ -177,15 +175,15 @@ fn the_limit_of_a_target_holds_for_all_workers() {
         let [one, other] = [UpstreamPools::new(2), UpstreamPools::new(2)];
         let open = join_all((0..2).map(|_| one.send(&target, request(Method::GET)))).await;
         assert!(open.iter().all(Result::is_ok));
-        let refused = other.send(&target, request(Method::GET)).await;
-        assert!(matches!(refused, Err(UpstreamError::PoolExhausted { .. })));
+        let rejected = other.send(&target, request(Method::GET)).await;
+        assert!(matches!(rejected, Err(UpstreamError::PoolExhausted { .. })));
         drop(open);
         other.send(&target, request(Method::GET)).await.unwrap();
     });
 }
 
 #[test]
-fn who_waits_for_a_busy_pool_is_served_in_turn() {
+fn pool_waiters_are_served_in_order() {
     run(async {
         let address = upstream(|number, mut stream| async move {
             if number == 0 {
@@ -193,7 +191,7 @@ fn who_waits_for_a_busy_pool_is_served_in_turn() {
                 let half = b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nhe";
                 stream.write_all(half).await.unwrap();
             }
-            answer_all(&mut stream).await;
+            respond_to_all(&mut stream).await;
         });
         let mut options = options(address.await);
         options.connections_max = 1;
@@ -230,7 +228,7 @@ fn slow(pieces: Vec<Result<&'static str, BodyError>>, pause: Duration) -> Body {
     Body::stream(StreamBody::new(pieces))
 }
 
-/// Reads requests with bodies whole, and answers them unless it is `silent`.
+/// Reads requests with their bodies, and responds unless it is `silent`.
 async fn reading_upstream(version: UpstreamVersion, silent: bool) -> SocketAddr {
     upstream(move |_, mut stream| async move {
         if version == UpstreamVersion::Http1 {
@@ -290,7 +288,7 @@ fn an_upload_may_be_slower_than_the_upstream() {
 }
 
 #[test]
-fn an_upload_that_fails_is_not_the_fault_of_the_upstream() {
+fn failed_upload_is_not_an_upstream_error() {
     for version in [UpstreamVersion::Http1, UpstreamVersion::Http2] {
         run(async {
             let pieces = vec![Ok("first"), Err(BodyError::Timeout)];
@@ -304,7 +302,7 @@ fn an_upload_that_fails_is_not_the_fault_of_the_upstream() {
 #[test]
 fn requests_to_an_upstream_that_cannot_be_reached_fail_together() {
     run(async {
-        // Accepts connections and never answers the handshake.
+        // Accepts connections and never completes the handshake.
         let address = upstream(|_, mut stream| async move {
             let _ = stream.read_to_end(&mut Vec::new()).await;
         });
@@ -314,12 +312,12 @@ fn requests_to_an_upstream_that_cannot_be_reached_fail_together() {
             verification: Verification::TrustAll,
             ..TlsOptions::default()
         });
-        let patience = options.connect_timeout * 4;
+        let timeout = options.connect_timeout * 4;
         let target = UpstreamTarget::intern(options).unwrap();
         let pools = UpstreamPools::new(1);
-        let begun = Instant::now();
+        let started = Instant::now();
         let sent = join_all((0..5).map(|_| pools.send(&target, request(Method::GET)))).await;
-        assert!(begun.elapsed() < patience, "{:?}", begun.elapsed());
+        assert!(started.elapsed() < timeout, "{:?}", started.elapsed());
         for failure in sent {
             let is_timeout = matches!(failure, Err(UpstreamError::Timeout(TimeoutPhase::Connect)));
             assert!(is_timeout, "{failure:?}");
@@ -330,14 +328,14 @@ fn requests_to_an_upstream_that_cannot_be_reached_fail_together() {
 #[test]
 fn a_get_on_a_kept_connection_that_dies_is_sent_again() {
     run(async {
-        // The first connection answers once, takes a second request and closes without a word.
+        // The first connection responds once, then reads a second request and closes.
         let address = upstream(|number, mut stream| async move {
             if number == 0 {
                 read_request(&mut stream).await;
                 stream.write_all(OK).await.unwrap();
                 read_request(&mut stream).await;
             } else {
-                answer_all(&mut stream).await;
+                respond_to_all(&mut stream).await;
             }
         });
         let target = UpstreamTarget::intern(options(address.await)).unwrap();
@@ -368,7 +366,7 @@ fn a_post_on_a_connection_that_dies_is_not_sent_twice() {
 }
 
 #[test]
-fn what_an_http2_upstream_did_not_look_at_is_sent_again_and_nothing_else() {
+fn retries_only_unprocessed_http2_requests() {
     for (reason, is_repeated) in [
         (h2::Reason::REFUSED_STREAM, true),
         (h2::Reason::INTERNAL_ERROR, false),
@@ -382,8 +380,8 @@ fn what_an_http2_upstream_did_not_look_at_is_sent_again_and_nothing_else() {
                     if std::mem::take(&mut is_first) {
                         respond.send_reset(reason);
                     } else {
-                        let answered = respond.send_response(http::Response::new(()), true);
-                        answered.unwrap();
+                        let responded = respond.send_response(http::Response::new(()), true);
+                        responded.unwrap();
                     }
                 }
             });
@@ -398,7 +396,7 @@ fn what_an_http2_upstream_did_not_look_at_is_sent_again_and_nothing_else() {
 }
 
 #[test]
-fn silence_and_refusal_are_told_apart() {
+fn distinguishes_timeout_from_connection_refused() {
     run(async {
         let silent = upstream(|_, mut stream| async move {
             let _ = stream.read_to_end(&mut Vec::new()).await;
@@ -420,7 +418,7 @@ fn silence_and_refusal_are_told_apart() {
         let error = get(&pools, &target).await.unwrap_err();
         assert!(matches!(error, UpstreamError::Connect(_)), "{error:?}");
         let mut unknown = TargetOptions::new("no-such-name.invalid", 80);
-        unknown.connect_timeout = PATIENCE;
+        unknown.connect_timeout = TEST_TIMEOUT;
         let target = UpstreamTarget::intern(unknown).unwrap();
         let error = get(&pools, &target).await.unwrap_err();
         assert!(matches!(error, UpstreamError::Resolve(_)), "{error:?}");
@@ -449,9 +447,9 @@ fn a_body_that_stalls_ends_with_a_timeout() {
 }
 
 #[test]
-fn a_body_larger_than_asked_for_is_not_collected() {
+fn collect_rejects_oversized_body() {
     run(async {
-        let address = upstream(|_, mut stream| async move { answer_all(&mut stream).await });
+        let address = upstream(|_, mut stream| async move { respond_to_all(&mut stream).await });
         let target = UpstreamTarget::intern(options(address.await)).unwrap();
         let reply = UpstreamPools::new(1)
             .send(&target, request(Method::GET))
@@ -482,7 +480,7 @@ async fn tls_upstream() -> (SocketAddr, Vec<u8>) {
         let acceptor = acceptor.clone();
         async move {
             if let Ok(mut stream) = acceptor.accept(stream).await {
-                answer_all(&mut stream).await;
+                respond_to_all(&mut stream).await;
             }
         }
     });
@@ -511,7 +509,7 @@ fn certificates_are_checked_as_configured() {
         ];
         for (verification, roots, name, accepted) in cases {
             let mut options = options(address);
-            options.connect_timeout = PATIENCE;
+            options.connect_timeout = TEST_TIMEOUT;
             options.tls = Some(TlsOptions {
                 verification,
                 roots: roots.map(|pem| pem_certificates(pem).unwrap()),
@@ -540,7 +538,7 @@ fn an_upstream_that_declines_http_2_is_served_over_http_1() {
     run(async {
         let (address, pem) = tls_upstream().await;
         let mut options = options(address);
-        options.connect_timeout = PATIENCE;
+        options.connect_timeout = TEST_TIMEOUT;
         options.version = UpstreamVersion::Http2;
         options.tls = Some(TlsOptions {
             roots: Some(pem_certificates(&pem).unwrap()),

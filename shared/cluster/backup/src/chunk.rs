@@ -1,41 +1,42 @@
-//! Records of the state, cut into chunks where their keys say so. Pure.
+//! Content-defined chunking of state records, with boundaries chosen by key. Pure.
 //!
-//! A record is: table number (1 byte), key length and value length (4 bytes each, big-endian), key, value.
+//! A record is: table number (1 byte), key length and value length (4 bytes each, big-endian), key,
+//! value.
 
 use bytes::Bytes;
 
 use crate::Hash;
 
-/// Bytes from which on a chunk may end: small enough that a change costs little, large enough that an index of a large
-/// state stays small.
+/// Minimum chunk size for a boundary: small enough that a change costs little, large enough that
+/// the index of a large state stays small.
 const CHUNK_BYTES_MIN: usize = 64 * 1024;
-/// Bytes at which a chunk ends in any case.
+/// Size at which a chunk is closed regardless of its keys.
 const CHUNK_BYTES_SOFT: usize = 1024 * 1024;
 /// Largest chunk: one more record of the largest size may follow the soft limit.
 pub const CHUNK_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// A key out of so many ends a chunk.
-const MARKS: u8 = 64;
+/// One in this many keys is a chunk boundary.
+const BOUNDARY_DIVISOR: u8 = 64;
 const PREFIX_BYTES: usize = 9;
 
-/// Names a chunk.
+/// Returns the content hash that identifies a chunk.
 #[must_use]
 pub fn chunk_id(chunk: &[u8]) -> Hash {
     *blake3::hash(chunk).as_bytes()
 }
 
-/// Puts records together to chunks.
+/// Groups records into chunks.
 #[derive(Debug, Default)]
 pub struct Chunker {
     chunk: Vec<u8>,
     table: u8,
-    /// The chunk is whole; the next record begins another.
-    ends: bool,
+    /// The chunk is complete; the next record starts another.
+    is_complete: bool,
 }
 
 impl Chunker {
-    /// Takes the next record; gives the chunk before it when that is whole.
+    /// Adds a record. Returns the previous chunk if it is complete.
     pub fn push(&mut self, table: u8, key: &[u8], value: &[u8]) -> Option<Bytes> {
-        let before = if self.ends || table != self.table {
+        let before = if self.is_complete || table != self.table {
             self.finish()
         } else {
             None
@@ -49,21 +50,22 @@ impl Chunker {
         self.chunk.extend(key);
         self.chunk.extend(value);
         let length = self.chunk.len();
-        self.ends = length >= CHUNK_BYTES_SOFT || (length >= CHUNK_BYTES_MIN && is_mark(key));
+        self.is_complete =
+            length >= CHUNK_BYTES_SOFT || (length >= CHUNK_BYTES_MIN && is_boundary(key));
         before
     }
 
-    /// Gives what is left.
+    /// Returns the remaining chunk, if any.
     pub fn finish(&mut self) -> Option<Bytes> {
-        self.ends = false;
+        self.is_complete = false;
         let chunk = std::mem::take(&mut self.chunk);
         (!chunk.is_empty()).then(|| chunk.into())
     }
 }
 
-/// The same keys end chunks in every backup.
-fn is_mark(key: &[u8]) -> bool {
-    blake3::hash(key).as_bytes()[0].is_multiple_of(MARKS)
+/// Depends only on the key, so boundaries are the same in every backup.
+fn is_boundary(key: &[u8]) -> bool {
+    blake3::hash(key).as_bytes()[0].is_multiple_of(BOUNDARY_DIVISOR)
 }
 
 /// One record of a chunk.
@@ -77,7 +79,7 @@ pub struct Record<'a> {
     pub value: &'a [u8],
 }
 
-/// The records of a chunk, in order; `None` in place of one that is cut off, which then is the last.
+/// Iterates over the records of a chunk. A truncated record yields a final `None`.
 pub fn records(chunk: &[u8]) -> impl Iterator<Item = Option<Record<'_>>> {
     let mut rest = chunk;
     std::iter::from_fn(move || {
@@ -85,7 +87,7 @@ pub fn records(chunk: &[u8]) -> impl Iterator<Item = Option<Record<'_>>> {
             return None;
         }
         let record = split_record(rest);
-        rest = record.map_or(&[], |(_, behind)| behind);
+        rest = record.map_or(&[], |(_, tail)| tail);
         Some(record.map(|(record, _)| record))
     })
 }
@@ -127,7 +129,7 @@ mod tests {
         chunks
     }
 
-    /// Records with values longer than the least that a chunk holds.
+    /// Records whose values may exceed the minimum chunk size.
     fn some_records() -> impl Strategy<Value = Records> {
         let key = (0..4_u8, prop::collection::vec(any::<u8>(), 0..9));
         let value = (any::<u8>(), 0..90_000_usize).prop_map(|(byte, length)| vec![byte; length]);
@@ -136,7 +138,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn records_come_back_as_they_were(all in some_records()) {
+        fn records_round_trip(all in some_records()) {
             let mut read = Records::new();
             for chunk in chunks(&all) {
                 for record in records(&chunk) {
@@ -148,7 +150,7 @@ mod tests {
         }
 
         #[test]
-        fn nonsense_ends_and_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+        fn garbage_terminates_without_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
             prop_assert!(records(&bytes).count() <= bytes.len());
         }
     }

@@ -1,6 +1,7 @@
-//! Backups as files: a magic number, chunks with their ids, the signed index at the end.
+//! Backup file format: a magic number, chunks with their IDs, then the signed index.
 //!
-//! A file appears under its name when it is whole. An incremental one lacks chunks that older files have.
+//! A file gets its final name only when complete. An incremental one omits chunks that older files
+//! have.
 
 use std::{
     collections::HashMap,
@@ -23,7 +24,7 @@ const INDEX_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Why a backup cannot be written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// The file system refuses.
+    /// An I/O error.
     #[error("cannot {action} {}", path.display())]
     Io {
         /// What was tried.
@@ -34,16 +35,16 @@ pub enum FileError {
         #[source]
         source: io::Error,
     },
-    /// The bytes are not those that were written.
-    #[error("{} is damaged: {detail}", path.display())]
-    Damaged {
+    /// The file is corrupt.
+    #[error("{} is corrupt: {detail}", path.display())]
+    Corrupt {
         /// The file.
         path: PathBuf,
         /// What is wrong.
         detail: &'static str,
     },
     /// A chunk is in none of the files.
-    #[error("a part of the backup is missing: give the file it was made incremental from, too")]
+    #[error("a part of the backup is missing: also pass the backup that it is incremental from")]
     Missing,
 }
 
@@ -56,7 +57,7 @@ fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> FileErro
     }
 }
 
-/// Writes one backup; what is not finished leaves no file.
+/// Writes one backup. An unfinished one leaves no file.
 #[derive(Debug)]
 pub struct BackupWriter {
     path: PathBuf,
@@ -98,16 +99,16 @@ impl BackupWriter {
     /// Adds a chunk.
     ///
     /// # Errors
-    /// When the disk refuses.
+    /// Fails on an I/O error.
     pub fn chunk(&mut self, chunk: &[u8]) -> Result<(), FileError> {
         let length = u32::try_from(chunk.len()).unwrap_or(u32::MAX);
         self.write(&[&[CHUNK], &length.to_be_bytes(), &chunk_id(chunk), chunk])
     }
 
-    /// Adds the index and gives the file its name, durably.
+    /// Adds the index and durably renames the file to its final name.
     ///
     /// # Errors
-    /// When the disk refuses.
+    /// Fails on an I/O error.
     pub fn finish(mut self, index: &SignedIndex) -> Result<(), FileError> {
         let parts: [&[u8]; 3] = [index.key_id.as_bytes(), &index.signature, &index.index];
         let bytes: usize = parts.iter().map(|part| part.len() + 4).sum();
@@ -145,7 +146,7 @@ impl BackupWriter {
 impl Drop for BackupWriter {
     fn drop(&mut self) {
         if !self.finished {
-            // Nothing can be done about a file that stays, and its name says that it is no backup.
+            // Best effort. A leftover file's `.part` suffix shows that it is not a backup.
             let _ = fs::remove_file(&self.partial);
         }
     }
@@ -156,28 +157,28 @@ impl Drop for BackupWriter {
 pub struct BackupFile {
     path: PathBuf,
     file: File,
-    /// Place and length of each chunk.
+    /// Offset and length of each chunk.
     chunks: HashMap<Hash, (u64, usize)>,
     index: SignedIndex,
 }
 
 impl BackupFile {
-    /// Opens a file and finds its parts. Chunks are checked when they are read, the index by
+    /// Opens a file and locates its parts. Chunks are verified when read, the index by
     /// [`SignedIndex::verify`].
     ///
     /// # Errors
-    /// When the file cannot be read or is no whole backup.
+    /// Fails if the file cannot be read or is not a complete backup.
     pub fn open(path: &Path) -> Result<Self, FileError> {
         let file = File::open(path).map_err(io_error("open", path))?;
         let mut reader = BufReader::new(&file);
-        let damaged = |detail| FileError::Damaged {
+        let corrupt = |detail| FileError::Corrupt {
             path: path.to_owned(),
             detail,
         };
         let fill = |reader: &mut BufReader<&File>, buffer: &mut [u8]| {
             reader.read_exact(buffer).map_err(|error| {
                 if error.kind() == io::ErrorKind::UnexpectedEof {
-                    damaged("it is cut off")
+                    corrupt("it is truncated")
                 } else {
                     io_error("read", path)(error)
                 }
@@ -186,7 +187,7 @@ impl BackupFile {
         let mut magic = [0; MAGIC.len()];
         fill(&mut reader, &mut magic)?;
         if magic != *MAGIC {
-            return Err(damaged("it is no backup, or one of a newer release"));
+            return Err(corrupt("it is not a backup, or is from a newer release"));
         }
         let mut chunks = HashMap::new();
         loop {
@@ -198,17 +199,18 @@ impl BackupFile {
                 CHUNK if length <= CHUNK_BYTES_MAX => {
                     let mut id = Hash::default();
                     fill(&mut reader, &mut id)?;
-                    let place = reader.stream_position().map_err(io_error("read", path))?;
-                    chunks.insert(id, (place, length));
-                    let behind = place.saturating_add(u64::try_from(length).unwrap_or(u64::MAX));
+                    let offset = reader.stream_position().map_err(io_error("read", path))?;
+                    chunks.insert(id, (offset, length));
+                    let chunk_end =
+                        offset.saturating_add(u64::try_from(length).unwrap_or(u64::MAX));
                     reader
-                        .seek(SeekFrom::Start(behind))
+                        .seek(SeekFrom::Start(chunk_end))
                         .map_err(io_error("read", path))?;
                 }
                 INDEX if length <= INDEX_BYTES_MAX => {
                     let mut bytes = vec![0; length];
                     fill(&mut reader, &mut bytes)?;
-                    let index = split_index(&bytes).ok_or_else(|| damaged("its index"))?;
+                    let index = split_index(&bytes).ok_or_else(|| corrupt("invalid index"))?;
                     drop(reader);
                     return Ok(Self {
                         path: path.to_owned(),
@@ -217,7 +219,7 @@ impl BackupFile {
                         index,
                     });
                 }
-                _ => return Err(damaged("an unknown part")),
+                _ => return Err(corrupt("unknown part")),
             }
         }
     }
@@ -234,27 +236,27 @@ impl BackupFile {
     }
 
     fn chunk(&self, id: &Hash) -> Result<Option<Bytes>, FileError> {
-        let Some((place, length)) = self.chunks.get(id) else {
+        let Some((offset, length)) = self.chunks.get(id) else {
             return Ok(None);
         };
         let mut bytes = vec![0; *length];
         self.file
-            .read_exact_at(&mut bytes, *place)
+            .read_exact_at(&mut bytes, *offset)
             .map_err(io_error("read", &self.path))?;
         if chunk_id(&bytes) != *id {
-            return Err(FileError::Damaged {
+            return Err(FileError::Corrupt {
                 path: self.path.clone(),
-                detail: "a chunk is not what was written",
+                detail: "a chunk does not match its hash",
             });
         }
         Ok(Some(bytes.into()))
     }
 }
 
-/// Finds a chunk in the first file that has it.
+/// Reads a chunk from the first file that has it.
 ///
 /// # Errors
-/// [`FileError::Missing`] when none has it; other errors when it cannot be read or is damaged.
+/// [`FileError::Missing`] if none has it; other errors if it is unreadable or corrupt.
 pub fn find_chunk(files: &[BackupFile], id: &Hash) -> Result<Bytes, FileError> {
     for file in files {
         if let Some(chunk) = file.chunk(id)? {
@@ -267,10 +269,10 @@ pub fn find_chunk(files: &[BackupFile], id: &Hash) -> Result<Bytes, FileError> {
 fn split_index(bytes: &[u8]) -> Option<SignedIndex> {
     let mut rest = bytes;
     let mut part = || {
-        let (length, behind) = rest.split_first_chunk::<4>()?;
+        let (length, tail) = rest.split_first_chunk::<4>()?;
         let length = usize::try_from(u32::from_be_bytes(*length)).ok()?;
-        let (part, behind) = behind.split_at_checked(length)?;
-        rest = behind;
+        let (part, tail) = tail.split_at_checked(length)?;
+        rest = tail;
         Some(part)
     };
     let (key_id, signature, index) = (part()?, part()?, part()?);
@@ -295,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn an_incremental_backup_is_whole_with_the_file_it_builds_on() {
+    fn incremental_backup_needs_its_base() {
         let folder = tempfile::tempdir().unwrap();
         let (full, later) = (folder.path().join("full"), folder.path().join("later"));
         let index = signed(vec![chunk_id(b"one"), chunk_id(b"two")]);
@@ -313,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_damaged_or_unfinished_is_no_backup() {
+    fn rejects_corrupt_or_unfinished_backup() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("backup");
         drop(BackupWriter::create(&path).unwrap());
@@ -332,6 +334,6 @@ mod tests {
         fs::write(&path, flipped).unwrap();
         let file = BackupFile::open(&path).unwrap();
         let read = find_chunk(&[file], &chunk_id(b"content"));
-        assert!(matches!(read, Err(FileError::Damaged { .. })));
+        assert!(matches!(read, Err(FileError::Corrupt { .. })));
     }
 }

@@ -9,9 +9,9 @@ use tidegate_view::{
 
 use crate::Hash;
 
-/// Version of the format; others are refused.
+/// Format version. Other versions are rejected.
 const FORMAT: u32 = 1;
-/// Most chunks: a state of the largest size, in the smallest ones.
+/// Maximum chunks: the largest state split into the smallest chunks.
 const CHUNKS_MAX: usize = 1_000_000;
 
 /// What a backup holds and where it is from.
@@ -48,16 +48,16 @@ pub struct SignedIndex {
     pub key_id: String,
 }
 
-/// Why an index is not believed.
+/// Why an index failed verification.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
     /// Not an index, or one of a newer release.
-    #[error("the index of the backup is damaged: {0}")]
+    #[error("the index of the backup is corrupt: {0}")]
     Malformed(String),
-    /// The keys of the cluster do not follow from the pinned roots.
+    /// The keyset chain does not verify against the pinned roots.
     #[error("the backup is of another cluster, or its keys were tampered with")]
     Keyset(#[from] KeysetError),
-    /// The signature does not fit.
+    /// The signature is invalid.
     #[error("the backup was not signed by its cluster")]
     Signature(#[from] VerifyError),
 }
@@ -83,13 +83,13 @@ impl SignedIndex {
         })
     }
 
-    /// Gives the index if its cluster signed it, and the pin of that cluster's roots.
+    /// Verifies the signature and returns the index with the pin of the cluster's roots.
     ///
-    /// Without a `pin` the roots are those that the backup itself names: it is whole, but only who compares the pin
-    /// that comes back knows whose it is.
+    /// Without a `pin`, the backup's own roots are used. That proves integrity only: the caller
+    /// must compare the returned pin to establish its origin.
     ///
     /// # Errors
-    /// When the index is damaged, or anybody else signed it.
+    /// Fails if the index is corrupt or was not signed by its cluster.
     pub fn verify(&self, pin: Option<&RootPin>) -> Result<(Index, RootPin), IndexError> {
         let index = Index::decode(&self.index)?;
         let keysets: Vec<SignedKeyset> = index
@@ -141,7 +141,7 @@ impl Index {
         }
         let (chunks, rest) = wire.chunks.as_chunks::<32>();
         if !rest.is_empty() || chunks.len() > CHUNKS_MAX {
-            return Err(malformed("its list of chunks"));
+            return Err(malformed("invalid chunk list"));
         }
         Ok(Self {
             cluster_id: wire.cluster_id,
@@ -152,7 +152,7 @@ impl Index {
             digest: wire
                 .digest
                 .try_into()
-                .map_err(|_wrong_length| malformed("its digest"))?,
+                .map_err(|_wrong_length| malformed("invalid digest"))?,
             next_node_id: wire.next_node_id,
             chunks: chunks.to_vec(),
             keysets: wire.keysets,
@@ -229,7 +229,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn only_the_cluster_itself_vouches_for_its_backups() {
+    fn verifies_only_own_cluster_signature() {
         let ours = signed(vec![[3; 32], [4; 32]]);
         let (index, pin) = ours.verify(None).unwrap();
         assert_eq!((index.revision, index.chunks.len()), (7, 2));

@@ -1,12 +1,12 @@
-//! Backups of the control plane: the whole replicated state as of one revision.
+//! Control-plane backups: the whole replicated state at one revision.
 //!
-//! The records of the state, in order, are cut into chunks that are named by their hash. Where a cut falls depends on
-//! the records around it alone, so a small change leaves most chunks as they were: a later backup needs to hold only
-//! the new ones and finds the rest in older files. A signed [`Index`] lists all chunks in order; it is what makes them
-//! a backup.
+//! The state's records, in order, are split into content-addressed chunks. Boundaries depend only
+//! on nearby records, so a small change leaves most chunks unchanged: a later backup holds only the
+//! new chunks and finds the rest in older files. A signed [`Index`] lists all chunks of a backup in
+//! order.
 //!
 //! - [`Chunker`], [`records`]: records to chunks and back.
-//! - [`Index`], [`SignedIndex`]: what the chunks are, vouched for by the keys that sign configuration.
+//! - [`Index`], [`SignedIndex`]: the chunk list, signed with the keys that sign configuration.
 //! - [`BackupWriter`], [`BackupFile`]: backups as files.
 
 #![warn(missing_docs)]

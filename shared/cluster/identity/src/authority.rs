@@ -1,4 +1,4 @@
-//! The certificate authority of a cluster: makes certificates, and hands over to the next authority.
+//! The cluster's CA: issues certificates and cross-signs its successor.
 
 use std::net::IpAddr;
 
@@ -16,24 +16,24 @@ use crate::{
     certificate::{TAGS_OID, tags_der},
 };
 
-/// Certificates are valid from a little earlier, for clocks that are behind.
-pub const BACKDATED: Duration = Duration::minutes(5);
+/// How far certificates are backdated, to tolerate clock skew.
+pub const BACKDATE: Duration = Duration::minutes(5);
 
-/// Why there is no certificate.
+/// Why a certificate cannot be issued.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthorityError {
     /// A name or a key that certificates cannot hold, or a key that cannot sign.
-    #[error("cannot make a certificate")]
-    Make(#[from] rcgen::Error),
+    #[error("cannot issue a certificate")]
+    Issue(#[from] rcgen::Error),
     /// The authority's own certificate does not decode.
-    #[error("the certificate of the authority is malformed")]
+    #[error("the CA certificate is malformed")]
     Malformed,
-    /// The authority has ended, at this time: nothing may outlive it.
-    #[error("the certificate of the authority ended on {}", .0.date())]
-    Ended(OffsetDateTime),
+    /// The CA expired at this time. No certificate may outlive it.
+    #[error("the CA certificate expired on {}", .0.date())]
+    Expired(OffsetDateTime),
 }
 
-/// An authority with its key, wherever that is.
+/// A CA and its signing key.
 pub struct Authority<K> {
     issuer: Issuer<'static, K>,
     not_after: OffsetDateTime,
@@ -47,21 +47,21 @@ impl<K> std::fmt::Debug for Authority<K> {
     }
 }
 
-/// What the certificate of an edge lets it do.
+/// Permissions carried in an edge certificate.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Grant<'a> {
     /// Sharding tags it may claim; empty for any.
     pub tags: &'a [String],
-    /// Whether other edges may follow through it.
+    /// Whether it may act as a relay.
     pub relays: bool,
 }
 
-/// The certificates of an authority that takes over.
+/// The certificates of a successor CA.
 #[derive(Debug, Clone)]
 pub struct Successor {
     /// Its own certificate.
     pub certificate: CertificateDer<'static>,
-    /// The same name and key, certified by the authority before: a bridge for whoever trusts only that one.
+    /// The same name and key signed by the previous CA, for peers that trust only that one.
     pub cross_certificate: CertificateDer<'static>,
 }
 
@@ -73,9 +73,9 @@ pub fn first_authority(
     key: &impl SigningKey,
     cluster: &str,
     now: OffsetDateTime,
-    life: Duration,
+    lifetime: Duration,
 ) -> Result<CertificateDer<'static>, AuthorityError> {
-    let params = authority_params(cluster, 1, now, now + life);
+    let params = authority_params(cluster, 1, now, now + lifetime);
     Ok(params.self_signed(key)?.into())
 }
 
@@ -94,49 +94,51 @@ impl<K: SigningKey> Authority<K> {
         })
     }
 
-    /// When it ends, and everything it has issued.
+    /// Returns the CA's expiry, which also bounds everything it issued.
     pub fn not_after(&self) -> OffsetDateTime {
         self.not_after
     }
 
-    /// Certifies the next authority, which is the `number`th of the cluster.
+    /// Issues the certificates of the cluster's next CA, which has the given `number`.
     ///
     /// # Errors
-    /// When a key cannot sign, or this authority has ended.
-    pub fn succeed(
+    /// Fails if a key cannot sign or this CA has expired.
+    pub fn issue_successor(
         &self,
         key: &impl SigningKey,
         cluster: &str,
         number: u64,
         now: OffsetDateTime,
-        life: Duration,
+        lifetime: Duration,
     ) -> Result<Successor, AuthorityError> {
-        let certificate = authority_params(cluster, number, now, now + life).self_signed(key)?;
-        let end = self.end(now, life)?;
-        let cross = authority_params(cluster, number, now, end).signed_by(key, &self.issuer)?;
+        let certificate =
+            authority_params(cluster, number, now, now + lifetime).self_signed(key)?;
+        let not_after = self.expiry(now, lifetime)?;
+        let cross =
+            authority_params(cluster, number, now, not_after).signed_by(key, &self.issuer)?;
         Ok(Successor {
             certificate: certificate.into(),
             cross_certificate: cross.into(),
         })
     }
 
-    /// Certifies an edge, for the key that signed its request.
+    /// Issues an edge certificate for the key that signed `request`.
     ///
     /// # Errors
-    /// When the name or a tag cannot stand in a certificate, or this authority has ended.
-    pub fn edge(
+    /// Fails if the name or a tag cannot be encoded, or this CA has expired.
+    pub fn issue_edge(
         &self,
         edge: &Peer,
         request: &Request,
         Grant { tags, relays }: Grant<'_>,
         now: OffsetDateTime,
-        life: Duration,
+        lifetime: Duration,
     ) -> Result<CertificateDer<'static>, AuthorityError> {
         let mut params = peer_params(edge, &request.key, now)?;
-        params.not_after = self.end(now, life)?;
+        params.not_after = self.expiry(now, lifetime)?;
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         if relays {
-            // By this name only: an edge must never pass for a control-plane node.
+            // Only this name, so that an edge can never impersonate a control-plane node.
             let host = SanType::DnsName(RELAY_HOST.try_into()?);
             params.subject_alt_names.push(host);
             let serves = ExtendedKeyUsagePurpose::ServerAuth;
@@ -150,20 +152,20 @@ impl<K: SigningKey> Authority<K> {
         Ok(params.signed_by(&request.key, &self.issuer)?.into())
     }
 
-    /// Certifies a node, which is reached at `hosts`: names or IP addresses.
+    /// Issues a node certificate for `hosts`, which are DNS names or IP addresses.
     ///
     /// # Errors
-    /// When a name cannot stand in a certificate, or this authority has ended.
-    pub fn node(
+    /// Fails if a name cannot be encoded or this CA has expired.
+    pub fn issue_node(
         &self,
         node: &Peer,
         key: &impl PublicKeyData,
         hosts: &[String],
         now: OffsetDateTime,
-        life: Duration,
+        lifetime: Duration,
     ) -> Result<CertificateDer<'static>, AuthorityError> {
         let mut params = peer_params(node, key, now)?;
-        params.not_after = self.end(now, life)?;
+        params.not_after = self.expiry(now, lifetime)?;
         params.extended_key_usages = vec![
             ExtendedKeyUsagePurpose::ServerAuth,
             ExtendedKeyUsagePurpose::ClientAuth,
@@ -177,12 +179,16 @@ impl<K: SigningKey> Authority<K> {
         Ok(params.signed_by(key, &self.issuer)?.into())
     }
 
-    /// Nothing outlives its issuer.
-    fn end(&self, now: OffsetDateTime, life: Duration) -> Result<OffsetDateTime, AuthorityError> {
+    /// Returns the expiry of a new certificate, capped at the CA's own.
+    fn expiry(
+        &self,
+        now: OffsetDateTime,
+        lifetime: Duration,
+    ) -> Result<OffsetDateTime, AuthorityError> {
         if self.not_after <= now {
-            return Err(AuthorityError::Ended(self.not_after));
+            return Err(AuthorityError::Expired(self.not_after));
         }
-        Ok(self.not_after.min(now + life))
+        Ok(self.not_after.min(now + lifetime))
     }
 }
 
@@ -190,7 +196,7 @@ fn authority_params(
     cluster: &str,
     number: u64,
     now: OffsetDateTime,
-    end: OffsetDateTime,
+    not_after: OffsetDateTime,
 ) -> CertificateParams {
     let mut params = CertificateParams::default();
     let mut name = DistinguishedName::new();
@@ -201,8 +207,8 @@ fn authority_params(
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params.use_authority_key_identifier_extension = true;
-    params.not_before = now - BACKDATED;
-    params.not_after = end;
+    params.not_before = now - BACKDATE;
+    params.not_after = not_after;
     params
 }
 
@@ -221,12 +227,12 @@ fn peer_params(
         .push(SanType::URI(peer.to_string().try_into()?));
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.use_authority_key_identifier_extension = true;
-    params.not_before = now - BACKDATED;
+    params.not_before = now - BACKDATE;
     params.serial_number = Some(serial(key, now));
     Ok(params)
 }
 
-/// One key gets many certificates, each with a number of its own (RFC 5280 §4.1.2.2).
+/// Derives a unique serial number, since one key gets many certificates (RFC 5280 §4.1.2.2).
 fn serial(key: &impl PublicKeyData, now: OffsetDateTime) -> SerialNumber {
     let mut hasher = blake3::Hasher::new();
     hasher

@@ -1,4 +1,4 @@
-//! What a newcomer is given to join: where the cluster is, what to believe of it, and one secret.
+//! The join bundle: cluster addresses, trust anchors and a join token.
 
 use std::fmt;
 
@@ -20,9 +20,9 @@ pub struct JoinBundle {
     kind: String,
     /// Addresses of control-plane nodes, `https://host:port`.
     pub control: Vec<String>,
-    /// Certificates of the cluster's authorities, PEM: nothing is sent to anybody else.
+    /// The cluster's CA certificates, PEM. Nothing is sent to a server that they do not verify.
     pub authorities: String,
-    /// Pin of the roots that vouch for signed views, 64 hexadecimal digits.
+    /// Pin of the root keys that signed views are verified against, 64 hexadecimal digits.
     pub trust: String,
     /// Environment an edge serves.
     #[serde(default)]
@@ -43,7 +43,7 @@ impl fmt::Debug for JoinBundle {
     }
 }
 
-/// Why a text is no join bundle.
+/// Why a join bundle is invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidBundle {
     /// Larger than any real one.
@@ -55,18 +55,18 @@ pub enum InvalidBundle {
     /// Written by a newer release.
     #[error("the bundle has version {0}, this release reads {VERSION}")]
     Version(u32),
-    /// Meant for somebody else.
-    #[error("the bundle is of kind {found}, and one of kind {wanted} is needed")]
+    /// The bundle is for the other kind of peer.
+    #[error("the bundle is of kind {found}, and one of kind {expected} is needed")]
     Kind {
-        /// Who it is for.
+        /// The bundle's kind.
         found: String,
-        /// Who reads it.
-        wanted: &'static str,
+        /// The required kind.
+        expected: &'static str,
     },
 }
 
 impl JoinBundle {
-    /// A bundle for a newcomer of a kind, to be filled in.
+    /// Creates a bundle of a kind, to be filled in.
     #[must_use]
     pub fn new(kind: PeerKind, token: String) -> Self {
         Self {
@@ -81,10 +81,10 @@ impl JoinBundle {
         }
     }
 
-    /// Reads a bundle that must be for `kind`.
+    /// Parses a bundle that must be for `kind`.
     ///
     /// # Errors
-    /// Says what is wrong with it, without quoting it.
+    /// The error describes the problem without quoting the bundle.
     pub fn parse(text: &str, kind: PeerKind) -> Result<Self, InvalidBundle> {
         if text.len() > BUNDLE_BYTES_MAX {
             return Err(InvalidBundle::TooLarge);
@@ -97,7 +97,7 @@ impl JoinBundle {
         if bundle.kind != kind.as_str() {
             return Err(InvalidBundle::Kind {
                 found: bundle.kind,
-                wanted: kind.as_str(),
+                expected: kind.as_str(),
             });
         }
         Ok(bundle)

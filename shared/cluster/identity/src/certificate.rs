@@ -1,4 +1,4 @@
-//! What a certificate of the cluster says. Whether it is genuine is for TLS to check.
+//! Parsing of cluster certificates. Verification is left to TLS.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use rustls_pki_types::CertificateDer;
@@ -9,30 +9,30 @@ use x509_parser::{
     extensions::GeneralName,
 };
 
-use crate::{BACKDATED, InvalidName, Peer};
+use crate::{BACKDATE, InvalidName, Peer};
 
-/// Extension with the sharding tags an edge may claim, as one text with commas. The arc 2.25 is open to everybody
-/// (ITU-T X.667).
+/// Extension with the comma-separated sharding tags that an edge may claim. The arc 2.25 needs no
+/// registration (ITU-T X.667).
 pub(crate) const TAGS_OID: [u64; 3] = [2, 25, 4_815_920_356_437_120_911];
 
 /// Characters in a line of PEM.
 const PEM_COLUMNS: usize = 64;
 
-/// Why a certificate is none of an edge or a node.
+/// Why a certificate is not a valid edge or node certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidCertificate {
-    /// Bytes that are no certificate.
+    /// The bytes are not a certificate.
     #[error("malformed certificate")]
     Malformed,
-    /// It names nobody, or several.
+    /// It does not have exactly one valid SPIFFE ID.
     #[error(transparent)]
     Name(#[from] InvalidName),
 }
 
-/// The facts of one certificate.
+/// A parsed certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificate {
-    /// Whose it is.
+    /// Its subject.
     pub peer: Peer,
     /// Sharding tags an edge may claim; empty for any.
     pub tags: Vec<String>,
@@ -79,14 +79,15 @@ impl Certificate {
         })
     }
 
-    /// When a new one should be asked for: after two thirds of its life.
+    /// Returns the renewal time: two thirds into its lifetime.
     #[must_use]
     pub fn renewal(&self) -> OffsetDateTime {
-        let issued = self.not_before + BACKDATED;
+        let issued = self.not_before + BACKDATE;
         issued + (self.not_after - issued) * 2 / 3
     }
 
-    /// Says whether it is time for a new one, also if this one is not valid yet: the clock of whoever issued it was wrong.
+    /// Returns whether renewal is due. It also is if the certificate is not valid yet, since the
+    /// issuer's clock was then wrong.
     #[must_use]
     pub fn is_due(&self, now: OffsetDateTime) -> bool {
         now >= self.renewal() || now < self.not_before

@@ -1,8 +1,8 @@
-//! Who is who inside a cluster: names of edges and nodes, the certificates that carry them, requests for
-//! certificates, and the bundle with which a newcomer joins.
+//! Cluster identities: names of edges and nodes, their certificates, certificate requests, and join
+//! bundles.
 //!
-//! Nothing here reads clocks, files or sockets: times and keys are arguments. Whether somebody may have a certificate
-//! is decided elsewhere; here it is made and read.
+//! Nothing here reads clocks, files or sockets: times and keys are arguments. This crate creates
+//! and parses certificates; authorisation is decided elsewhere.
 
 #![warn(missing_docs)]
 
@@ -14,7 +14,7 @@ mod request;
 #[cfg(test)]
 mod tests;
 
-pub use authority::{Authority, AuthorityError, BACKDATED, Grant, Successor, first_authority};
+pub use authority::{Authority, AuthorityError, BACKDATE, Grant, Successor, first_authority};
 pub use bundle::{InvalidBundle, JoinBundle};
 pub use certificate::{Certificate, InvalidCertificate, certificate_pem};
 pub use name::{InvalidName, NODE_HOST, Peer, PeerKind, RELAY_HOST, is_edge_name};

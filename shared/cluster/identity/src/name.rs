@@ -2,15 +2,16 @@
 
 use std::{fmt, str::FromStr};
 
-/// A host name that every control-plane node's certificate is valid for, whatever its address: edges and other nodes
-/// ask for a node of their cluster, not for a machine. `internal` is reserved for such names (ICANN, 2024).
+/// Host name in every control-plane node's certificate, whatever its address: edges and peers
+/// verify cluster membership, not a machine. `internal` is reserved for such names (ICANN, 2024).
 pub const NODE_HOST: &str = "control.tidegate.internal";
-/// The same for relays: an edge asks for one only where configuration may come from anybody.
+/// The equivalent for relays. An edge accepts it only for configuration, which may come from any
+/// source.
 pub const RELAY_HOST: &str = "relay.tidegate.internal";
-/// Characters of the name of an edge.
+/// Maximum length of an edge name.
 const NAME_CHARS_MAX: usize = 128;
 
-/// What somebody is.
+/// The kind of a peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum PeerKind {
     /// An edge gateway.
@@ -35,13 +36,13 @@ impl PeerKind {
 pub struct Peer {
     /// Trust domain: the id of the cluster.
     pub cluster: String,
-    /// What it is.
+    /// Its kind.
     pub kind: PeerKind,
     /// Name of an edge, number of a node.
     pub name: String,
 }
 
-/// Text that names nobody.
+/// The text is not a valid edge or node name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not the name of an edge or a node")]
 pub struct InvalidName;
@@ -86,6 +87,6 @@ impl FromStr for Peer {
 /// True for 1 to 128 letters, digits, `.`, `_` and `-`: what a SPIFFE id may hold between two slashes.
 #[must_use]
 pub fn is_edge_name(name: &str) -> bool {
-    let fine = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-');
-    (1..=NAME_CHARS_MAX).contains(&name.len()) && name.bytes().all(fine)
+    let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-');
+    (1..=NAME_CHARS_MAX).contains(&name.len()) && name.bytes().all(is_allowed)
 }

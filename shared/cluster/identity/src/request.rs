@@ -1,4 +1,4 @@
-//! Requests for certificates (PKCS#10, RFC 2986): the proof that somebody has the key the certificate is for.
+//! Certificate signing requests (PKCS#10, RFC 2986), which prove possession of the key.
 
 use rcgen::{
     CertificateParams, CertificateSigningRequestParams, DistinguishedName, DnType, DnValue,
@@ -9,24 +9,24 @@ use rustls_pki_types::CertificateSigningRequestDer;
 /// Largest accepted request, in bytes; a real one has about 250.
 const REQUEST_BYTES_MAX: usize = 4096;
 
-/// Why a request is not answered with a certificate.
+/// Why a certificate request is invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidRequest {
     /// Larger than any real one.
     #[error("larger than {REQUEST_BYTES_MAX} bytes")]
     TooLarge,
-    /// Malformed, not signed by its own key, or asking for what nobody gets here.
+    /// Malformed, not signed by its own key, or with unsupported extensions.
     #[error("not a valid certificate request")]
     Malformed(#[from] rcgen::Error),
-    /// It says not for whom.
-    #[error("the request names nobody")]
+    /// It has no common name.
+    #[error("the request has no common name")]
     NoName,
     /// An algorithm that certificates of a cluster do not use.
-    #[error("keys are ECDSA on P-256, or Ed25519")]
+    #[error("the key must be ECDSA P-256 or Ed25519")]
     Algorithm,
 }
 
-/// Asks for a certificate for `key`, which stays where it is. `name` is the name of an edge; nodes have none yet.
+/// Creates a certificate request for `key`. `name` is an edge's name; nodes have none yet.
 ///
 /// # Errors
 /// When the key cannot sign.
@@ -37,7 +37,7 @@ pub fn request(key: &KeyPair, name: &str) -> Result<Vec<u8>, rcgen::Error> {
     Ok(params.serialize_request(key)?.der().to_vec())
 }
 
-/// A request whose signature was found good. Nothing but its name and key counts.
+/// A request with a verified signature. Only its name and key are used.
 #[derive(Debug, Clone)]
 pub struct Request {
     name: String,
@@ -45,10 +45,10 @@ pub struct Request {
 }
 
 impl Request {
-    /// Reads a request and checks that its own key signed it.
+    /// Parses a request and verifies its self-signature.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Fails if it is too large, malformed, unnamed, or uses an unsupported algorithm.
     pub fn read(der: &[u8]) -> Result<Self, InvalidRequest> {
         if der.len() > REQUEST_BYTES_MAX {
             return Err(InvalidRequest::TooLarge);
@@ -57,8 +57,8 @@ impl Request {
         let CertificateSigningRequestParams {
             params, public_key, ..
         } = CertificateSigningRequestParams::from_der(&der)?;
-        let known = [&rcgen::PKCS_ECDSA_P256_SHA256, &rcgen::PKCS_ED25519];
-        if !known.contains(&public_key.algorithm()) {
+        let supported = [&rcgen::PKCS_ECDSA_P256_SHA256, &rcgen::PKCS_ED25519];
+        if !supported.contains(&public_key.algorithm()) {
             return Err(InvalidRequest::Algorithm);
         }
         let name = match params.distinguished_name.get(&DnType::CommonName) {
@@ -72,7 +72,7 @@ impl Request {
         })
     }
 
-    /// For whom the certificate is asked.
+    /// Returns the requested name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name

@@ -1,4 +1,4 @@
-//! Certificates hold what was granted, for whom, and no longer than they may.
+//! Certificates carry the granted identity and permissions, and respect their lifetime.
 
 use proptest::prelude::*;
 use rcgen::KeyPair;
@@ -20,30 +20,30 @@ fn edge(name: &str) -> Peer {
     }
 }
 
-fn authority(life: Duration) -> Authority<KeyPair> {
+fn authority(lifetime: Duration) -> Authority<KeyPair> {
     let key = KeyPair::generate().unwrap();
-    let certificate = first_authority(&key, "c1", now(), life).unwrap();
+    let certificate = first_authority(&key, "c1", now(), lifetime).unwrap();
     Authority::new(&certificate, key).unwrap()
 }
 
 #[test]
-fn a_certificate_says_whose_it_is_and_what_was_granted() {
+fn certificate_carries_identity_and_grants() {
     let key = KeyPair::generate().unwrap();
-    let asked = Request::read(&request(&key, "fra-1").unwrap()).unwrap();
-    assert_eq!(asked.name(), "fra-1");
+    let csr = Request::read(&request(&key, "fra-1").unwrap()).unwrap();
+    assert_eq!(csr.name(), "fra-1");
     let tags = ["eu".to_owned(), "!internal".to_owned()];
     let peer = edge("fra-1");
     let grant = Grant {
         tags: &tags,
         relays: false,
     };
-    let made = authority(10 * HOUR).edge(&peer, &asked, grant, now(), HOUR);
+    let made = authority(10 * HOUR).issue_edge(&peer, &csr, grant, now(), HOUR);
     let read = Certificate::read(&made.unwrap()).unwrap();
     assert_eq!(read.peer, peer);
     assert_eq!(read.peer.to_string(), "spiffe://c1/edge/fra-1");
     assert_eq!(read.tags, tags);
-    assert_eq!(read.key_hash, asked.key_hash());
-    assert_eq!(read.not_before, now() - BACKDATED);
+    assert_eq!(read.key_hash, csr.key_hash());
+    assert_eq!(read.not_before, now() - BACKDATE);
     assert_eq!(read.not_after, now() + HOUR);
     assert_eq!(read.renewal(), now() + Duration::minutes(40));
     for (minutes, is_due) in [(-6, true), (-4, false), (39, false), (40, true)] {
@@ -53,13 +53,13 @@ fn a_certificate_says_whose_it_is_and_what_was_granted() {
 }
 
 #[test]
-fn a_relay_serves_by_its_own_name_and_no_edge_by_that_of_a_node() {
+fn relay_certificate_cannot_impersonate_node() {
     let key = KeyPair::generate().unwrap();
-    let asked = Request::read(&request(&key, "a").unwrap()).unwrap();
+    let csr = Request::read(&request(&key, "a").unwrap()).unwrap();
     let authority = authority(HOUR);
     let hosts = |relays| {
         let grant = Grant { tags: &[], relays };
-        let made = authority.edge(&edge("a"), &asked, grant, now(), HOUR);
+        let made = authority.issue_edge(&edge("a"), &csr, grant, now(), HOUR);
         let made = made.unwrap();
         let (_, read) = x509_parser::parse_x509_certificate(&made).unwrap();
         let usage = read.extended_key_usage().unwrap().unwrap().value.clone();
@@ -82,13 +82,13 @@ fn a_relay_serves_by_its_own_name_and_no_edge_by_that_of_a_node() {
 fn nothing_outlives_its_issuer() {
     let authority = authority(HOUR / 2);
     let key = KeyPair::generate().unwrap();
-    let asked = Request::read(&request(&key, "a").unwrap()).unwrap();
-    let made = |now| authority.edge(&edge("a"), &asked, Grant::default(), now, HOUR);
+    let csr = Request::read(&request(&key, "a").unwrap()).unwrap();
+    let made = |now| authority.issue_edge(&edge("a"), &csr, Grant::default(), now, HOUR);
     let read = Certificate::read(&made(now()).unwrap()).unwrap();
     assert_eq!(read.not_after, now() + HOUR / 2);
     let late = made(now() + HOUR);
-    assert!(matches!(late, Err(AuthorityError::Ended(_))), "{late:?}");
-    let next = authority.succeed(&key, "c1", 2, now(), 10 * HOUR);
+    assert!(matches!(late, Err(AuthorityError::Expired(_))), "{late:?}");
+    let next = authority.issue_successor(&key, "c1", 2, now(), 10 * HOUR);
     let next = next.unwrap();
     let end = |der: &[u8]| {
         let (_, read) = x509_parser::parse_x509_certificate(der).unwrap();
@@ -99,14 +99,14 @@ fn nothing_outlives_its_issuer() {
 }
 
 #[test]
-fn a_request_that_was_changed_is_refused() {
+fn rejects_tampered_request() {
     let key = KeyPair::generate().unwrap();
-    let asked = request(&key, "a").unwrap();
-    let name = asked.windows(3).position(|part| part == b"\x0c\x01a");
-    let mut forged = asked.clone();
+    let csr = request(&key, "a").unwrap();
+    let name = csr.windows(3).position(|part| part == b"\x0c\x01a");
+    let mut forged = csr.clone();
     forged[name.unwrap() + 2] = b'b';
     assert!(Request::read(&forged).is_err());
-    assert!(Request::read(&asked).is_ok());
+    assert!(Request::read(&csr).is_ok());
     assert!(matches!(
         Request::read(&[0; 5000]),
         Err(InvalidRequest::TooLarge)
@@ -117,7 +117,7 @@ fn a_request_that_was_changed_is_refused() {
 }
 
 #[test]
-fn names_that_could_mean_another_are_none() {
+fn rejects_ambiguous_names() {
     for wrong in [
         "",
         "spiffe://c1/edge/",
@@ -153,7 +153,7 @@ proptest! {
         let _ = JoinBundle::parse(&String::from_utf8_lossy(&bytes), PeerKind::Edge);
     }
 
-    /// Bytes that begin like the real thing get further into the decoder.
+    /// Mutations of a valid request get deeper into the decoder than random bytes.
     #[test]
     fn flipped_requests_are_never_taken(position in 0..200_usize, flip in 1..=255_u8) {
         let key = KeyPair::generate().unwrap();

@@ -1,12 +1,12 @@
-//! The names of counters and of those who share or hold them.
+//! IDs of counters, edges and tenants.
 
 use std::fmt;
 
 use siphasher::sip128::SipHasher13;
 
-/// Names one counter everywhere: the 128-bit hash of its key.
+/// Global ID of a counter: the 128-bit hash of its key.
 ///
-/// Keys are of any length and may hold what clients sent; what travels and is kept has 16 bytes.
+/// Keys have any length and may contain client input; only these 16 bytes are sent and stored.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CounterId(pub u128);
 
@@ -22,17 +22,19 @@ impl fmt::Display for CounterId {
     }
 }
 
-/// Names counters under a secret that all edges of an environment and the owners of its counters have.
+/// Derives counter IDs with a secret shared by the edges of an environment and the owners of its
+/// counters.
 ///
-/// Which shard and which place in memory a counter gets follows from its name. Clients often choose a part of the key:
-/// without the secret, none can find keys that crowd out the counter of another.
+/// A counter's shard and memory slot follow from its ID. Clients often choose part of the key;
+/// without the secret, they cannot find keys that crowd out another client's counter.
 #[derive(Clone, Copy, Default)]
-pub struct Names {
+pub struct CounterHasher {
     keys: (u64, u64),
 }
 
-impl Names {
-    /// Begins with a secret of any length. The same names on every machine and in every version.
+impl CounterHasher {
+    /// Creates a hasher from a secret of any length. IDs are the same on every machine and in every
+    /// version.
     #[must_use]
     pub fn new(secret: &[u8]) -> Self {
         Self {
@@ -40,30 +42,30 @@ impl Names {
         }
     }
 
-    /// Names the counter of a key.
+    /// Returns the ID of the counter with `key`.
     #[must_use]
-    pub fn of(&self, key: &str) -> CounterId {
+    pub fn counter_id(&self, key: &str) -> CounterId {
         let hasher = SipHasher13::new_with_keys(self.keys.0, self.keys.1);
         CounterId(hasher.hash(key.as_bytes()).as_u128())
     }
 }
 
-impl fmt::Debug for Names {
+impl fmt::Debug for CounterHasher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Names").finish_non_exhaustive()
+        f.debug_struct("CounterHasher").finish_non_exhaustive()
     }
 }
 
-/// Names one life of an edge: a process that starts again comes with another one, because it no longer knows
-/// which tokens it had.
+/// ID of one edge process. A restarted edge gets a new one, because it no longer knows which tokens
+/// it had.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EdgeId(pub u64);
 
-/// Names those who share a bound on the number of counters, such as an environment: a flood of keys at one of
-/// them leaves the others alone.
+/// A scope with its own bound on the number of counters, such as an environment. A flood of keys in
+/// one tenant does not affect the others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TenantId(pub u64);
 
-/// Names a part of a tenant, such as an API, that may use only a part of the tenant's room.
+/// A part of a tenant, such as an API, that may use only part of the tenant's capacity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GroupId(pub u64);

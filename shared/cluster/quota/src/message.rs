@@ -1,54 +1,56 @@
-//! What edges and owners say to each other.
+//! Messages between edges and owners.
 //!
-//! Each message holds the whole state of one account, never a change: a lost one is replaced by the next, one
-//! that comes twice or late changes nothing.
+//! Each message carries the whole state of one account, never a delta. A lost one is replaced by
+//! the next, and a duplicate or late one changes nothing.
 
 use crate::time::CALENDAR_MS;
 use crate::{CounterId, GroupId, TenantId};
 
-/// An edge tells the owner of a counter what it did with its tokens and what it needs.
+/// An edge's report to the owner of a counter: its token usage and demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Report {
     /// The counter.
     pub counter: CounterId,
-    /// Who shares the bound on the number of counters with it.
+    /// Tenant whose capacity the counter uses.
     pub tenant: TenantId,
-    /// The part of the tenant that uses it.
+    /// Group within the tenant.
     pub group: GroupId,
-    /// Which of the edge's accounts for this counter this is: an edge that forgot a counter and meets it again
-    /// begins to count from zero in a new account with a higher number.
+    /// Number of the edge's account for this counter. An edge that evicts a counter and uses it
+    /// again starts from zero in a new account with a higher number.
     pub account: u64,
-    /// The window `used` and `returned` belong to; 0 if the edge knows none.
+    /// The window that `used` and `returned` belong to; 0 if the edge knows none.
     pub window: u64,
-    /// When the edge sent this, in milliseconds of its own clock. The owner only sends it back.
+    /// Send time in milliseconds on the edge's clock. The owner only echoes it.
     pub sent_ms: u64,
-    /// Most tokens in a window.
+    /// Maximum tokens per window.
     pub limit: u64,
-    /// How long a window is that opens now, in milliseconds. Calendar and time zone are the edge's affair.
+    /// Length of a window that opens now, in milliseconds. The edge handles calendars and time
+    /// zones.
     pub length_ms: u64,
-    /// Tokens the edge used in this window, all together.
+    /// Total tokens that the edge used in this window.
     pub used: u64,
-    /// Tokens the edge gave back in this window, all together.
+    /// Total tokens that the edge returned in this window.
     pub returned: u64,
-    /// Tokens the edge must have in hand for the requests that wait right now.
+    /// Tokens that the edge needs for the requests now waiting.
     pub needed: u64,
-    /// Tokens the edge would like to have in hand, so that the next requests need not wait.
+    /// Tokens that the edge would like to hold, so that upcoming requests need not wait.
     pub wanted: u64,
 }
 
 impl Report {
-    /// Whether the edge neither needs anything nor has used anything.
+    /// Returns whether the edge has neither demand nor usage.
     pub(crate) fn is_settled(&self) -> bool {
         self.needed == 0 && self.wanted == 0 && self.used == 0
     }
 
-    /// Whether a window may open for this report: always if its length is known, otherwise only with requests.
+    /// Returns whether this report may open a window: always if its length is fixed, otherwise only
+    /// with requests.
     pub(crate) fn may_open(&self) -> bool {
-        let has_used_without = self.window == 0 && self.used > 0;
-        self.length_ms < CALENDAR_MS || self.needed > 0 || has_used_without
+        let used_without_window = self.window == 0 && self.used > 0;
+        self.length_ms < CALENDAR_MS || self.needed > 0 || used_without_window
     }
 
-    /// The answer that nobody can decide at present.
+    /// Returns a grant that means that the owner cannot decide now.
     pub(crate) fn undecided(&self, retry_ms: u64) -> Grant {
         Grant {
             counter: self.counter,
@@ -60,48 +62,50 @@ impl Report {
             remaining_ms: 0,
             others: 0,
             retry_ms,
-            is_crowded: false,
+            is_over_capacity: false,
         }
     }
 
-    /// The answer that there is no room for the counter.
-    pub(crate) fn crowded(&self, retry_ms: u64) -> Grant {
+    /// Returns a grant that means that the owner has no capacity for the counter.
+    pub(crate) fn over_capacity(&self, retry_ms: u64) -> Grant {
         Grant {
-            is_crowded: true,
+            is_over_capacity: true,
             ..self.undecided(retry_ms)
         }
     }
 }
 
-/// The owner of a counter tells an edge what it may use.
+/// An owner's grant of tokens to an edge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Grant {
     /// The counter.
     pub counter: CounterId,
     /// The edge's account, from its report; see [`Grant::reset`] for 0.
     pub account: u64,
-    /// The window, numbered by owners in rising order. 0: nobody can decide at present, because the owner is new
-    /// and waits for windows of the old one to end, or has no room; the edge decides without an owner until `retry_ms` have
-    /// passed.
+    /// Window number, assigned by owners in increasing order. 0 means that the owner cannot decide
+    /// now, because it is new and waits for the old owner's windows to expire, or has no capacity;
+    /// the edge then decides locally for `retry_ms`.
     pub window: u64,
-    /// `sent_ms` of the newest report the owner had: all times count from then or later.
+    /// `sent_ms` of the latest report that the owner had. All durations count from then or later.
     pub sent_ms: u64,
-    /// Tokens the edge was given in this window, all together.
+    /// Total tokens granted to the edge in this window.
     pub granted: u64,
     /// Time until the window opens; 0 if it is open.
     pub opens_ms: u64,
-    /// Time until the window ends.
+    /// Time until the window expires.
     pub remaining_ms: u64,
-    /// Tokens of this window that all others used or hold.
+    /// Tokens of this window that other edges used or hold.
     pub others: u64,
-    /// If not 0, nothing more can be had before so much time has passed.
+    /// If not 0, no more tokens are available for this long.
     pub retry_ms: u64,
-    /// With window 0: whether that is for want of room. The edge then keeps the limit by itself.
-    pub is_crowded: bool,
+    /// With window 0, whether the cause is lack of capacity. The edge then enforces the limit
+    /// locally.
+    pub is_over_capacity: bool,
 }
 
 impl Grant {
-    /// Tells any edge that an operator has reset a counter. No account has the number 0, so older edges ignore it.
+    /// Returns the grant that tells any edge that an operator has reset a counter. No account has
+    /// the number 0, so older edges ignore it.
     #[must_use]
     pub fn reset(counter: CounterId) -> Self {
         Self {
@@ -114,7 +118,7 @@ impl Grant {
             remaining_ms: 0,
             others: 0,
             retry_ms: 0,
-            is_crowded: false,
+            is_over_capacity: false,
         }
     }
 

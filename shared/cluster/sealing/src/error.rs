@@ -10,13 +10,13 @@ pub struct SealError;
 pub enum OpenError {
     /// It does not have the form of a sealed value.
     #[error("the value was not encrypted by Tidegate")]
-    Foreign,
+    NotSealed,
     /// It was sealed under another key.
     #[error(
         "the value was encrypted with another key: by another cluster or in another environment"
     )]
     OtherKey,
-    /// It was changed, or sealed for another place.
+    /// It was modified, or sealed for another API or property.
     #[error("the value was encrypted for another API or property, or was changed")]
-    OtherPlace,
+    OtherProperty,
 }

@@ -9,12 +9,12 @@ use crate::error::{OpenError, SealError};
 pub const KEY_BYTES: usize = 32;
 
 const PREFIX: &str = "tidegate:v1:";
-/// Hexadecimal digits of a key id: enough to tell the few keys of one installation apart.
+/// Hexadecimal digits in a key ID: enough to distinguish the few keys of one installation.
 const KEY_ID_DIGITS: usize = 8;
 
-/// The place a value is sealed for.
+/// The API and property that a value is bound to.
 #[derive(Debug, Clone, Copy)]
-pub struct Place<'a> {
+pub struct PropertyRef<'a> {
     /// Id of the API.
     pub api: &'a str,
     /// Key of the property.
@@ -50,12 +50,12 @@ impl SealingKey {
         })
     }
 
-    /// Seals `value` for one place. The same value at the same place gives the same text.
+    /// Seals `value` for one property. The same value and property give the same text.
     ///
     /// # Errors
-    /// When the cipher fails, which it does for values of many gigabytes only.
-    pub fn seal(&self, place: Place<'_>, value: &str) -> Result<String, SealError> {
-        let context = place.context();
+    /// Fails only for values of many gigabytes.
+    pub fn seal(&self, target: PropertyRef<'_>, value: &str) -> Result<String, SealError> {
+        let context = target.context();
         let mut text = value.as_bytes().to_vec();
         self.key
             .seal_in_place_append_tag(nonce(&context), Aad::from(&context), &mut text)
@@ -67,36 +67,36 @@ impl SealingKey {
         ))
     }
 
-    /// Opens what [`Self::seal`] gave for the same place.
+    /// Opens a value that [`Self::seal`] produced for the same property.
     ///
     /// # Errors
-    /// Says why the value is none that this key opens here.
-    pub fn open(&self, place: Place<'_>, sealed: &str) -> Result<String, OpenError> {
-        let (id, text) = parts(sealed).ok_or(OpenError::Foreign)?;
+    /// Fails if the value is not sealed, or was sealed with another key or for another property.
+    pub fn open(&self, target: PropertyRef<'_>, sealed: &str) -> Result<String, OpenError> {
+        let (id, text) = parts(sealed).ok_or(OpenError::NotSealed)?;
         if id != self.id {
             return Err(OpenError::OtherKey);
         }
-        let context = place.context();
+        let context = target.context();
         let mut text = URL_SAFE_NO_PAD
             .decode(text)
-            .map_err(|_malformed| OpenError::OtherPlace)?;
-        let clear = self
+            .map_err(|_malformed| OpenError::OtherProperty)?;
+        let plaintext = self
             .key
             .open_in_place(nonce(&context), Aad::from(&context), &mut text)
-            .map_err(|_unspecified| OpenError::OtherPlace)?;
-        String::from_utf8(clear.to_vec()).map_err(|_not_text| OpenError::OtherPlace)
+            .map_err(|_unspecified| OpenError::OtherProperty)?;
+        String::from_utf8(plaintext.to_vec()).map_err(|_not_text| OpenError::OtherProperty)
     }
 }
 
-impl Place<'_> {
-    /// Both names with the length of the first, so that no two places read the same.
+impl PropertyRef<'_> {
+    /// Encodes both names with a length prefix, so that the encoding is unambiguous.
     fn context(self) -> Vec<u8> {
         let length = self.api.len().to_be_bytes();
         [&length, self.api.as_bytes(), self.property.as_bytes()].concat()
     }
 }
 
-/// True if `text` has the form of a sealed value, whoever sealed it.
+/// Returns true if `text` has the form of a sealed value, under any key.
 #[must_use]
 pub fn is_sealed(text: &str) -> bool {
     parts(text).is_some()
@@ -107,7 +107,8 @@ fn parts(sealed: &str) -> Option<(&str, &str)> {
     (id.len() == KEY_ID_DIGITS && !text.is_empty()).then_some((id, text))
 }
 
-/// One nonce per place. The cipher stands that (RFC 8452 §9): it shows no more than whether two texts are equal.
+/// One fixed nonce per property. The cipher tolerates nonce reuse (RFC 8452 §9): it reveals only
+/// whether two plaintexts are equal.
 fn nonce(context: &[u8]) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
     let digest = blake3::hash(context);
@@ -121,7 +122,7 @@ fn nonce(context: &[u8]) -> Nonce {
 mod tests {
     use super::*;
 
-    const PLACE: Place<'static> = Place {
+    const TARGET: PropertyRef<'static> = PropertyRef {
         api: "orders",
         property: "token",
     };
@@ -131,47 +132,47 @@ mod tests {
     }
 
     #[test]
-    fn a_value_opens_where_it_was_sealed_and_nowhere_else() {
-        let sealed = key(1).seal(PLACE, "s3cret ü").unwrap();
+    fn opens_only_for_same_property() {
+        let sealed = key(1).seal(TARGET, "s3cret ü").unwrap();
         assert!(is_sealed(&sealed) && !sealed.contains("s3cret"), "{sealed}");
-        assert_eq!(key(1).open(PLACE, &sealed).as_deref(), Ok("s3cret ü"));
-        assert_eq!(key(2).open(PLACE, &sealed), Err(OpenError::OtherKey));
+        assert_eq!(key(1).open(TARGET, &sealed).as_deref(), Ok("s3cret ü"));
+        assert_eq!(key(2).open(TARGET, &sealed), Err(OpenError::OtherKey));
         for (api, property) in [("other", "token"), ("orders", "other"), ("order", "stoken")] {
-            let place = Place { api, property };
-            assert_eq!(key(1).open(place, &sealed), Err(OpenError::OtherPlace));
+            let target = PropertyRef { api, property };
+            assert_eq!(key(1).open(target, &sealed), Err(OpenError::OtherProperty));
         }
     }
 
     #[test]
-    fn sealing_again_changes_nothing_and_hides_equal_values_of_different_places() {
-        let sealed = key(1).seal(PLACE, "a").unwrap();
-        assert_eq!(key(1).seal(PLACE, "a").unwrap(), sealed);
-        let elsewhere = Place {
+    fn sealing_is_deterministic_per_property() {
+        let sealed = key(1).seal(TARGET, "a").unwrap();
+        assert_eq!(key(1).seal(TARGET, "a").unwrap(), sealed);
+        let elsewhere = PropertyRef {
             property: "other",
-            ..PLACE
+            ..TARGET
         };
         assert_ne!(key(1).seal(elsewhere, "a").unwrap(), sealed);
-        assert_ne!(key(1).seal(PLACE, "b").unwrap(), sealed);
+        assert_ne!(key(1).seal(TARGET, "b").unwrap(), sealed);
     }
 
     #[test]
     fn a_changed_character_is_noticed() {
-        let sealed = key(1).seal(PLACE, "value").unwrap();
+        let sealed = key(1).seal(TARGET, "value").unwrap();
         let start = sealed.rfind(':').unwrap() + 1;
         for at in start..sealed.len() {
             let mut changed = sealed.clone().into_bytes();
             changed[at] = if changed[at] == b'A' { b'Q' } else { b'A' };
             let changed = String::from_utf8(changed).unwrap();
             assert_eq!(
-                key(1).open(PLACE, &changed),
-                Err(OpenError::OtherPlace),
+                key(1).open(TARGET, &changed),
+                Err(OpenError::OtherProperty),
                 "{at}"
             );
         }
     }
 
     #[test]
-    fn other_texts_are_foreign() {
+    fn rejects_unsealed_text() {
         for text in [
             "",
             "clear",
@@ -179,7 +180,11 @@ mod tests {
             "tidegate:v1:12345678:",
             "kBZLq+0hXw5pWcOdfb1OtA==",
         ] {
-            assert_eq!(key(1).open(PLACE, text), Err(OpenError::Foreign), "{text}");
+            assert_eq!(
+                key(1).open(TARGET, text),
+                Err(OpenError::NotSealed),
+                "{text}"
+            );
             assert!(!is_sealed(text));
         }
         assert!(SealingKey::new(&[0; 16]).is_none());

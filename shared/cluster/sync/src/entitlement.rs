@@ -4,42 +4,43 @@ use std::collections::BTreeSet;
 
 use tidegate_model::{TagError, TagSelector};
 
-/// Why an edge gets no view.
+/// Why an edge is not entitled to any view.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum TagsRefused {
+pub enum EntitlementError {
     /// The tags are malformed.
     #[error(transparent)]
     Malformed(#[from] TagError),
-    /// None of the tags it includes is allowed; an empty rest would mean everything.
+    /// None of its inclusions is allowed. An empty result would otherwise mean everything.
     #[error("the token of this edge allows none of its tags")]
     NothingAllowed,
 }
 
-/// The tags of the view: inclusions are cut down to `allowed`, exclusions only narrow and stay.
+/// Returns the tags of the edge's view: inclusions are intersected with `allowed`; exclusions only
+/// narrow the view, so they are retained.
 ///
-/// An empty `allowed` allows everything. An edge that includes nothing asks for everything, and
-/// gets what is allowed.
+/// An empty `allowed` allows everything. An edge without inclusions requests everything and gets
+/// what is allowed.
 ///
 /// # Errors
 /// Fails on malformed tags, or if nothing is left of the inclusions.
-pub fn granted(tags: &[String], allowed: &[String]) -> Result<TagSelector, TagsRefused> {
-    let asked = TagSelector::parse(tags)?;
+pub fn granted(tags: &[String], allowed: &[String]) -> Result<TagSelector, EntitlementError> {
+    let requested = TagSelector::parse(tags)?;
     let allowed = TagSelector::parse(allowed)?;
     if allowed.inclusions().is_empty() && allowed.exclusions().is_empty() {
-        return Ok(asked);
+        return Ok(requested);
     }
-    let included: BTreeSet<&String> = match (asked.inclusions(), allowed.inclusions()) {
-        (asked, allowed) if allowed.is_empty() => asked.iter().collect(),
-        (asked, allowed) if asked.is_empty() => allowed.iter().collect(),
-        (asked, allowed) => {
-            let both: BTreeSet<&String> = asked.intersection(allowed).collect();
+    let included: BTreeSet<&String> = match (requested.inclusions(), allowed.inclusions()) {
+        (requested, allowed) if allowed.is_empty() => requested.iter().collect(),
+        (requested, allowed) if requested.is_empty() => allowed.iter().collect(),
+        (requested, allowed) => {
+            let both: BTreeSet<&String> = requested.intersection(allowed).collect();
             if both.is_empty() {
-                return Err(TagsRefused::NothingAllowed);
+                return Err(EntitlementError::NothingAllowed);
             }
             both
         }
     };
-    let excluded: BTreeSet<&String> = asked.exclusions().union(allowed.exclusions()).collect();
+    let excluded: BTreeSet<&String> = requested.exclusions().union(allowed.exclusions()).collect();
     let had_inclusions = !included.is_empty();
     let tags: Vec<String> = included
         .difference(&excluded)
@@ -48,7 +49,7 @@ pub fn granted(tags: &[String], allowed: &[String]) -> Result<TagSelector, TagsR
         .collect();
     let selector = TagSelector::parse(&tags)?;
     if had_inclusions && selector.inclusions().is_empty() {
-        return Err(TagsRefused::NothingAllowed);
+        return Err(EntitlementError::NothingAllowed);
     }
     Ok(selector)
 }
@@ -59,7 +60,7 @@ pub fn view_id(environment: &str, selector: &TagSelector) -> String {
     format!("{environment}/{selector}")
 }
 
-/// Tags of a view, which its name tells; `None` if this is not the name of a view.
+/// Parses the tags out of a view ID. Returns `None` if it is not a view ID.
 #[must_use]
 pub fn tags_of_view(view_id: &str) -> Option<TagSelector> {
     let (_environment, tags) = view_id.split_once('/')?;
@@ -67,19 +68,20 @@ pub fn tags_of_view(view_id: &str) -> Option<TagSelector> {
     TagSelector::parse(&tags).ok()
 }
 
-/// True if `view_id` is what an edge with these tags may be given: the same environment, and the
-/// same tags or fewer. The edge checks it, so that a node cannot hand it another tenant's view.
+/// Returns true if an edge with these tags may be served `view_id`: the same environment, and the
+/// same tags or fewer. The edge checks this so that a node cannot send it another tenant's view.
 #[must_use]
 pub fn grants_view(environment: &str, tags: &[String], view_id: &str) -> bool {
     let view_environment = view_id.split('/').next();
-    let (Ok(asked), Some(given)) = (TagSelector::parse(tags), tags_of_view(view_id)) else {
+    let (Ok(requested), Some(offered)) = (TagSelector::parse(tags), tags_of_view(view_id)) else {
         return false;
     };
-    let narrower = asked.inclusions().is_empty()
-        || (!given.inclusions().is_empty() && given.inclusions().is_subset(asked.inclusions()));
+    let narrower = requested.inclusions().is_empty()
+        || (!offered.inclusions().is_empty()
+            && offered.inclusions().is_subset(requested.inclusions()));
     view_environment == Some(environment)
         && narrower
-        && given.exclusions().is_superset(asked.exclusions())
+        && offered.exclusions().is_superset(requested.exclusions())
 }
 
 #[cfg(test)]
@@ -95,7 +97,7 @@ mod tests {
 
     #[test]
     fn tags_are_narrowed_to_what_the_token_allows() {
-        for (asked, allowed, expected) in [
+        for (requested, allowed, expected) in [
             ("a,!b", "", Some("a,!b")),
             ("", "", Some("")),
             ("a,c", "a,b", Some("a")),
@@ -105,14 +107,18 @@ mod tests {
             ("a", "!a", None),
             ("a", "!x", Some("a,!x")),
         ] {
-            let granted = granted(&list(asked), &list(allowed));
+            let granted = granted(&list(requested), &list(allowed));
             let granted = granted.ok().map(|selector| selector.canonical());
-            assert_eq!(granted.as_deref(), expected, "{asked:?} within {allowed:?}");
+            assert_eq!(
+                granted.as_deref(),
+                expected,
+                "{requested:?} within {allowed:?}"
+            );
         }
     }
 
     #[test]
-    fn an_edge_takes_only_a_view_it_could_have_asked_for() {
+    fn edge_accepts_only_requested_or_narrower_view() {
         for (tags, view, expected) in [
             ("a,!b", "DEFAULT/a,!b", true),
             ("a,c", "DEFAULT/a", true),
@@ -132,15 +138,15 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_granted_is_also_taken() {
-        for (asked, allowed) in [("a,!b", ""), ("", "a,b"), ("!b", "a,b"), ("a,c", "a,b,!x")] {
-            let granted = granted(&list(asked), &list(allowed)).unwrap();
+    fn granted_view_is_accepted() {
+        for (requested, allowed) in [("a,!b", ""), ("", "a,b"), ("!b", "a,b"), ("a,c", "a,b,!x")] {
+            let granted = granted(&list(requested), &list(allowed)).unwrap();
             let view = view_id("DEFAULT", &granted);
             assert_eq!(tags_of_view(&view).as_ref(), Some(&granted));
             assert_eq!(TagSelector::parse(&granted.to_list()), Ok(granted));
             assert!(
-                grants_view("DEFAULT", &list(asked), &view),
-                "{asked:?} {allowed:?} {view:?}"
+                grants_view("DEFAULT", &list(requested), &view),
+                "{requested:?} {allowed:?} {view:?}"
             );
         }
     }

@@ -1,10 +1,10 @@
-//! The protocol between a control-plane node and an edge, as two state machines without I/O.
+//! The sync protocol between a control-plane node and an edge, as two sans-I/O state machines.
 //!
-//! Each half is `handle(input, now) -> effects`: sockets, timers, disks, compilation and signatures'
-//! keys belong to the programs that drive them. What an edge accepts is decided in
-//! [`edge::EdgeSession`]; what a node sends, and when, in [`node::NodeSession`].
+//! Each side is `handle(input, now) -> effects`. Sockets, timers, disks, compilation and signing
+//! keys belong to the drivers. [`edge::EdgeSession`] decides what an edge accepts;
+//! [`node::NodeSession`] decides what a node sends, and when.
 //!
-//! Times are milliseconds of a monotonic clock with an arbitrary origin, given by the caller.
+//! Times are milliseconds of the caller's monotonic clock, with an arbitrary origin.
 
 #![warn(missing_docs)]
 
@@ -12,14 +12,14 @@ pub mod edge;
 mod entitlement;
 pub mod limits;
 pub mod node;
-mod pace;
+mod timers;
 pub mod version_cache;
 mod wire;
 
-pub use entitlement::{TagsRefused, granted, grants_view, tags_of_view, view_id};
+pub use entitlement::{EntitlementError, granted, grants_view, tags_of_view, view_id};
 pub use wire::{
-    keyset_from_wire, keyset_to_wire, manifest_from_wire, manifest_to_wire, order_from_wire,
-    order_to_wire,
+    debug_request_from_wire, debug_request_to_wire, keyset_from_wire, keyset_to_wire,
+    manifest_from_wire, manifest_to_wire,
 };
 
 #[cfg(test)]

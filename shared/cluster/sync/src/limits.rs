@@ -1,10 +1,12 @@
-//! Bounds of the protocol. A message beyond them ends the stream; no peer can make the other grow.
+//! Protocol limits. A message that exceeds them closes the stream, so a peer cannot cause unbounded
+//! memory use.
 
-/// Nodes an edge is told of at a time: the largest cluster.
+/// Maximum node addresses sent to an edge: the size of the largest cluster.
 pub const SOURCES_MAX: usize = 32;
-/// Target size of one chunk of objects or tree nodes; a single larger object travels alone.
+/// Target size of one chunk of objects or tree nodes. A larger object is sent on its own.
 pub const CHUNK_BYTES: usize = 256 * 1024;
-/// Most object bytes of one delta, which a node holds as a whole. More is given by walking the tree, a piece at a time.
+/// Maximum object bytes in one delta, which a node holds in memory. Larger changes use the
+/// incremental Merkle diff.
 pub const DELTA_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Largest object.
 pub const OBJECT_BYTES_MAX: usize = tidegate_view::OBJECT_BYTES_MAX;
@@ -12,19 +14,19 @@ pub const OBJECT_BYTES_MAX: usize = tidegate_view::OBJECT_BYTES_MAX;
 pub const MESSAGE_BYTES_MAX: usize = OBJECT_BYTES_MAX + 64 * 1024;
 /// Unacknowledged payload a node keeps in flight on one stream.
 pub const CREDIT_BYTES: u32 = 1024 * 1024;
-/// Largest view an edge takes, by the sum of its object bytes.
+/// Maximum view size that an edge accepts, as the sum of its object bytes.
 pub const VIEW_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
-/// Most objects in one view.
+/// Maximum objects in one view.
 pub const VIEW_OBJECTS_MAX: u64 = 5_000_000;
-/// Paths and objects of one `Want`, each.
+/// Maximum paths in one `Want`, and likewise objects.
 pub const WANT_ITEMS_MAX: usize = 4096;
 /// Depth of the tree in nibbles: keys are 32-byte hashes.
 pub const PATH_NIBBLES_MAX: usize = 64;
-/// Tree nodes answered in one `Nodes` message; 64 full nodes stay below [`CHUNK_BYTES`].
+/// Maximum tree nodes in one `Nodes` message; 64 full nodes stay below [`CHUNK_BYTES`].
 pub const NODES_PER_MESSAGE: usize = 64;
-/// Objects an edge reports as refused in one `Nack`.
+/// Maximum rejected objects in one `Nack`.
 pub const NACK_ITEMS_MAX: usize = 131_072;
-/// Those of them that it names, with reasons; of the others it gives the hashes.
+/// How many of those carry a name and reason. The rest carry only a hash.
 pub const NACK_NAMED_MAX: usize = 1024;
 /// Characters kept of any text a peer sends for display.
 pub const TEXT_CHARS_MAX: usize = 512;
@@ -36,16 +38,16 @@ pub const MAP_ENTRIES_MAX: usize = 32;
 pub const TAGS_MAX: usize = 64;
 /// Keysets in one chain.
 pub const KEYSET_CHAIN_MAX: usize = 64;
-/// Interval of beats unless configured otherwise.
-pub const BEAT_MS: u32 = 10_000;
+/// Default heartbeat interval.
+pub const HEARTBEAT_MS: u32 = 10_000;
 /// Acknowledgements an edge sends per second, also the burst.
 pub const ACKS_PER_SECOND: u32 = 5;
-/// A transfer without any progress for so long is given up.
+/// A transfer is aborted after this long without progress.
 pub const TRANSFER_STALL_MS: u64 = 60_000;
 /// Highest feature level of the objects this build reads.
 pub const FEATURE_LEVEL: u32 = 1;
-/// Feature level an edge needs to read what nodes of this build write. It follows [`FEATURE_LEVEL`] one release later: nodes are
-/// upgraded before the edges, which go on meanwhile.
+/// Feature level that an edge needs to read what nodes of this build write. It trails
+/// [`FEATURE_LEVEL`] by one release, since nodes are upgraded before edges.
 pub const FEATURE_LEVEL_WRITTEN: u32 = 1;
 
 /// Shortens `text` to [`TEXT_CHARS_MAX`] characters.
@@ -54,7 +56,8 @@ pub fn shorten(text: &str) -> String {
     text.chars().take(TEXT_CHARS_MAX).collect()
 }
 
-/// Milliseconds of silence after which the peer counts as dead: two and a half beats.
+/// Returns the idle time in milliseconds after which a peer counts as dead: 2.5 heartbeat
+/// intervals.
 #[must_use]
 pub const fn dead_after_ms(beat_ms: u32) -> u64 {
     // `u64::from` is not const yet.

@@ -1,4 +1,4 @@
-//! What a relay has to give: the last versions of its view, and the differences between them.
+//! Version cache of a relay: the recent versions of its view, and the deltas between them.
 
 use std::{
     collections::{BTreeMap, HashMap, VecDeque},
@@ -12,12 +12,14 @@ use tidegate_view::{
 
 use crate::{
     keyset_to_wire,
-    node::{Delta, ObjectChange, PublishedView, Wanted, delta_changes},
+    node::{Delta, ObjectChange, PublishedView, WantedObject, delta_changes},
 };
 
-/// Versions that a delta can start from; edges that are further behind compare trees. They share what did not change.
+/// Number of versions that a delta can start from; edges further behind compare trees. Versions
+/// share unchanged objects.
 const VERSIONS_MAX: usize = 64;
-/// Deltas remembered; they live only as long as a stream sends them.
+/// Number of cached deltas above which dead entries are pruned; a delta lives only while a stream
+/// sends it.
 const DELTAS_MAX: usize = 64;
 
 /// One verified version.
@@ -29,22 +31,22 @@ pub struct Version {
 }
 
 impl Version {
-    /// The view it is a version of.
+    /// Returns the ID of the view.
     pub fn view_id(&self) -> &str {
         &self.view.manifest().view_id
     }
 }
 
-/// All there is to hand on.
+/// Versions, keysets and deltas available to relayed edges.
 #[derive(Debug, Default)]
-pub struct Shelf {
+pub struct VersionCache {
     versions: Mutex<VecDeque<Version>>,
     /// From the pinned root to the newest one, by version.
     keysets: Mutex<BTreeMap<u64, SignedKeyset>>,
     deltas: Mutex<HashMap<(Hash, Hash, u64), Weak<Delta>>>,
 }
 
-impl Shelf {
+impl VersionCache {
     /// Adds a verified version and returns it. The caller notifies the streams that wait for one.
     pub fn put(&self, view: &Arc<VerifiedView>, signed: &SignedManifest) -> Version {
         let published = PublishedView {
@@ -64,13 +66,13 @@ impl Shelf {
         version
     }
 
-    /// Takes the keysets that lead from the pinned root to the newest one.
-    pub fn keep_keysets(&self, chain: &[SignedKeyset]) {
-        let known = chain.iter().filter_map(|signed| {
+    /// Sets the keyset chain from the pinned root to the newest keyset.
+    pub fn set_keysets(&self, chain: &[SignedKeyset]) {
+        let by_version = chain.iter().filter_map(|signed| {
             let version = Keyset::decode(&signed.keyset).ok()?.version;
             Some((version, signed.clone()))
         });
-        *self.keysets.lock().unwrap_or_else(PoisonError::into_inner) = known.collect();
+        *self.keysets.lock().unwrap_or_else(PoisonError::into_inner) = by_version.collect();
     }
 
     /// Keysets after a version, oldest first, and the version they lead to.
@@ -84,7 +86,8 @@ impl Shelf {
         (newer.collect(), newest.max(version))
     }
 
-    /// The changes from a root to a version; `None` if one of them is not here any more, or if they are too many.
+    /// Returns the delta from a root to a version; `None` if either has been evicted, or there are
+    /// too many changes.
     pub fn delta(&self, from: Hash, to: &PublishedView) -> Option<Arc<Delta>> {
         let target = self.find(|version| version.published.position == to.position)?;
         let base = if from == EMPTY_ROOT {
@@ -93,7 +96,8 @@ impl Shelf {
             let base = self.find(|version| version.published.position.root == from)?;
             base.published.tree.clone()
         };
-        // Held while it is made: edges that want the same wait, and then have it.
+        // The lock is held while encoding, so that edges that need the same delta wait and reuse
+        // it.
         let mut deltas = self.deltas.lock().unwrap_or_else(PoisonError::into_inner);
         let key = (from, to.position.root, to.position.revision);
         if let Some(delta) = deltas.get(&key).and_then(Weak::upgrade) {
@@ -112,10 +116,14 @@ impl Shelf {
         Some(delta)
     }
 
-    /// Objects of a version; `None` if it is not here any more.
-    pub fn objects(&self, of: &PublishedView, wanted: Vec<Wanted>) -> Option<Vec<ObjectChange>> {
+    /// Returns objects of a version; `None` if it has been evicted.
+    pub fn objects(
+        &self,
+        of: &PublishedView,
+        requested: Vec<WantedObject>,
+    ) -> Option<Vec<ObjectChange>> {
         let version = self.find(|version| version.published.position == of.position)?;
-        let objects = wanted.into_iter().map(|Wanted { kind, id, .. }| {
+        let objects = requested.into_iter().map(|WantedObject { kind, id, .. }| {
             let object = version.view.get(&kind, &id)?.clone();
             Some(ObjectChange {
                 kind,
@@ -126,10 +134,10 @@ impl Shelf {
         objects.collect()
     }
 
-    fn find(&self, is_wanted: impl Fn(&Version) -> bool) -> Option<Version> {
+    fn find(&self, predicate: impl Fn(&Version) -> bool) -> Option<Version> {
         let versions = self.versions.lock().unwrap_or_else(PoisonError::into_inner);
         let mut newest_first = versions.iter().rev();
-        newest_first.find(|version| is_wanted(version)).cloned()
+        newest_first.find(|version| predicate(version)).cloned()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1 as proto;
-use tidegate_view::{Hash, KeysetSignature, SignedKeyset, SignedManifest, SignedOrder};
+use tidegate_view::{Hash, KeysetSignature, SignedDebugRequest, SignedKeyset, SignedManifest};
 
 use crate::edge::Position;
 
@@ -26,21 +26,21 @@ pub fn manifest_from_wire(message: proto::SignedManifest) -> SignedManifest {
     }
 }
 
-/// Puts an order into a message.
+/// Converts a signed debug request to its message.
 #[must_use]
-pub fn order_to_wire(signed: SignedOrder) -> proto::SignedOrder {
+pub fn debug_request_to_wire(signed: SignedDebugRequest) -> proto::SignedOrder {
     proto::SignedOrder {
-        order: signed.order,
+        order: signed.request,
         signature: signed.signature.into(),
         key_id: signed.key_id,
     }
 }
 
-/// Takes an order out of a message; nothing is verified yet.
+/// Converts a message to a signed debug request, without verifying it.
 #[must_use]
-pub fn order_from_wire(message: proto::SignedOrder) -> SignedOrder {
-    SignedOrder {
-        order: message.order,
+pub fn debug_request_from_wire(message: proto::SignedOrder) -> SignedDebugRequest {
+    SignedDebugRequest {
+        request: message.order,
         signature: message.signature.to_vec(),
         key_id: message.key_id,
     }

@@ -20,7 +20,8 @@ pub enum TreeChange {
     },
 }
 
-/// Lists what leads from `old` to `new`, each object once. Costs what differs: equal subtrees are skipped.
+/// Returns the changes from `old` to `new`, one per object. Equal subtrees are skipped, so the cost
+/// is proportional to the difference.
 pub fn diff(old: &ViewTree, new: &ViewTree) -> Vec<TreeChange> {
     let mut changes = Vec::new();
     compare(old.root_slot(), new.root_slot(), 0, &mut changes);

@@ -30,10 +30,10 @@ const ID_BYTES_MAX: usize = 1024;
 #[error("object kind or id is empty, too long, or has control characters")]
 pub struct ObjectKeyError;
 
-/// Demands a kind of 1 to 64 and an id of 1 to 1024 bytes, both without control characters.
+/// Requires a kind of 1 to 64 bytes and an ID of 1 to 1024 bytes, both without control characters.
 ///
 /// # Errors
-/// When one of them is not so.
+/// Fails if either is invalid.
 pub fn check_object_key(kind: &str, id: &str) -> Result<(), ObjectKeyError> {
     let fits = |text: &str, bytes_max: usize| {
         // A zero byte inside would make two keys hash alike.
@@ -81,7 +81,7 @@ pub(crate) fn inner_hash(children: impl Iterator<Item = Hash>) -> Hash {
     *hasher.finalize().as_bytes()
 }
 
-/// Gives the nibble of a path at a depth below [`DEPTH_MAX`]; 0 beyond.
+/// Returns the nibble of a path at `depth`, or 0 from [`DEPTH_MAX`] on.
 pub(crate) fn nibble(path: &Hash, depth: usize) -> u8 {
     let byte = path.get(depth / 2).copied().unwrap_or_default();
     if depth.is_multiple_of(2) {
@@ -91,7 +91,7 @@ pub(crate) fn nibble(path: &Hash, depth: usize) -> u8 {
     }
 }
 
-/// Says whether a path begins with these nibbles.
+/// Returns whether a path starts with these nibbles.
 pub(crate) fn starts_with(path: &Hash, nibbles: &[u8]) -> bool {
     nibbles.len() <= DEPTH_MAX
         && nibbles

@@ -1,4 +1,4 @@
-//! Which keys may sign, vouched for by offline roots.
+//! Keysets: the keys that may sign, certified by offline roots.
 
 use std::{collections::BTreeSet, fmt, str::FromStr};
 
@@ -12,11 +12,11 @@ use crate::{
 
 /// Largest keyset, in bytes.
 const KEYSET_BYTES_MAX: usize = 64 * 1024;
-/// Most roots, and most online keys.
+/// Maximum roots, and likewise online keys.
 const KEYS_MAX: usize = 64;
-/// Most revoked keys.
+/// Maximum revoked keys.
 const REVOKED_MAX: usize = 1024;
-/// Most signatures beside a keyset: the roots of two versions.
+/// Maximum signatures on a keyset: the roots of two versions.
 const SIGNATURES_MAX: usize = 2 * KEYS_MAX;
 
 /// The keys of one trust domain.
@@ -58,9 +58,9 @@ pub struct OnlineKey {
     /// Ed25519 public key, 32 bytes.
     #[prost(bytes = "vec", tag = "2")]
     pub public_key: Vec<u8>,
-    /// Manifests issued later are refused, milliseconds since the Unix epoch; 0 for no end.
+    /// Manifests issued later are rejected. Milliseconds since the Unix epoch; 0 for no expiry.
     ///
-    /// Compared with the manifest's own time: an edge with a wrong clock goes on serving.
+    /// Compared with the manifest's own time, so an edge with a wrong clock keeps serving.
     #[prost(uint64, tag = "3")]
     pub not_after_ms: u64,
 }
@@ -74,7 +74,7 @@ pub struct KeysetSignature {
     pub signature: Vec<u8>,
 }
 
-/// A keyset as it travels: exact bytes, and signatures over [`KEYSET_CONTEXT`] followed by them.
+/// A keyset in wire form: exact bytes, and signatures over [`KEYSET_CONTEXT`] followed by them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedKeyset {
     /// Encoded [`Keyset`].
@@ -83,13 +83,13 @@ pub struct SignedKeyset {
     pub signatures: Vec<KeysetSignature>,
 }
 
-/// Why a keyset is not accepted. The one trusted before stays.
+/// Why a keyset is rejected. The previously trusted one remains.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeysetError {
-    /// There is no keyset to begin with.
+    /// The chain is empty.
     #[error("no keyset given")]
     Empty,
-    /// Bytes that do not decode, or keys that cannot be.
+    /// The bytes do not decode, or the keys are invalid.
     #[error(transparent)]
     Malformed(#[from] Malformed),
     /// The roots are not the pinned ones.
@@ -107,7 +107,7 @@ pub enum KeysetError {
         /// Signatures needed.
         needed: u32,
     },
-    /// A version is missing, and the roots are others.
+    /// A version is missing and the roots have changed.
     #[error("version {found} does not follow {trusted}")]
     OutOfSequence {
         /// Version that is trusted.
@@ -129,20 +129,20 @@ pub enum KeysetError {
     },
 }
 
-/// Where a keyset stands among those of its cluster: by epoch, then version.
+/// Order of a cluster's keysets: by epoch, then version.
 ///
-/// Versions alone would not do. A cluster that is made of a backup goes on from the keyset of that time, and edges may have
-/// followed others since; the roots have vouched for the higher epoch.
+/// Versions alone are not enough. A cluster restored from a backup continues from the backup's
+/// keyset, while edges may have followed later ones; the roots have signed the higher epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KeysetPosition {
     /// Highest epoch that manifests may have.
     pub epoch: u64,
-    /// Version within the epoch; the first one of an epoch goes on from those before.
+    /// Version within the epoch. The first of an epoch continues from an earlier epoch's versions.
     pub version: u64,
 }
 
 impl Keyset {
-    /// Gives where the keyset stands among those of its cluster.
+    /// Returns the keyset's position.
     pub const fn position(&self) -> KeysetPosition {
         KeysetPosition {
             epoch: self.epoch,
@@ -164,11 +164,11 @@ impl Keyset {
         .encode_to_vec()
     }
 
-    /// Decodes a keyset and checks that its keys can be. Unknown fields are ignored.
+    /// Decodes and validates a keyset. Unknown fields are ignored.
     ///
     /// # Errors
-    /// When the bytes are no such message, a limit is exceeded, a key is weak or there twice, or the threshold cannot
-    /// be met.
+    /// Fails if the bytes are malformed, a limit is exceeded, a key is weak or duplicated, or the
+    /// threshold cannot be met.
     pub fn decode(bytes: &[u8]) -> Result<Keyset, Malformed> {
         if bytes.len() > KEYSET_BYTES_MAX {
             return Err(Malformed::new("keyset", "longer than 64 KiB"));
@@ -190,7 +190,7 @@ impl Keyset {
         Ok(keyset)
     }
 
-    /// Gives the pin of the roots.
+    /// Returns the pin of the roots.
     pub fn pin(&self) -> RootPin {
         let mut hasher = blake3::Hasher::new_derive_key("tidegate root pin v1");
         let mut roots: Vec<_> = self.roots.iter().map(|root| &root.public_key).collect();
@@ -203,9 +203,9 @@ impl Keyset {
         RootPin(*hasher.finalize().as_bytes())
     }
 
-    /// True if this is the next version of `previous` and nothing but the keys that sign manifests differs.
+    /// Returns true if this is the next version of `previous` and only the online keys differ.
     ///
-    /// Whoever has a root should sign nothing else that an online system asks for.
+    /// The holder of a root key should sign nothing else that an online system requests.
     pub fn only_replaces_online_keys(&self, previous: &Keyset) -> bool {
         let expected = Keyset {
             version: previous.version.saturating_add(1),
@@ -215,12 +215,13 @@ impl Keyset {
         *self == expected
     }
 
-    /// The keyset after this one if the keys that sign manifests may be in wrong hands: nothing they ever signed is
-    /// believed any more, and `next` signs alone.
+    /// Returns the next keyset after a key compromise: all current online keys are revoked, and
+    /// `next` is the only one.
     ///
-    /// The epoch rises, so that what edges get from then on is newer than anything a thief has published.
+    /// The epoch is raised, so that new manifests are newer than anything an attacker has
+    /// published.
     #[must_use]
-    pub fn after_theft(&self, next: OnlineKey) -> Keyset {
+    pub fn after_compromise(&self, next: OnlineKey) -> Keyset {
         let stolen = self.online_keys.iter().map(|key| key.id.clone());
         Keyset {
             version: self.version.saturating_add(1),
@@ -231,7 +232,7 @@ impl Keyset {
         }
     }
 
-    /// Demands signatures of enough different roots.
+    /// Requires signatures from enough distinct roots.
     pub(crate) fn check_signed(
         &self,
         signed: &SignedKeyset,
@@ -288,7 +289,7 @@ impl Keyset {
                 return Err("a key has no id or is weak");
             }
             if !ids.insert(id) || !keys.insert(key) {
-                return Err("a key is there twice");
+                return Err("duplicate key");
             }
         }
         Ok(())
@@ -350,15 +351,16 @@ impl SignedKeyset {
     }
 }
 
-/// What an edge is given to trust: a hash of the first keyset's roots and their threshold. 64 hexadecimal digits.
+/// An edge's trust anchor: a hash of the first keyset's roots and their threshold. 64 hexadecimal
+/// digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RootPin(pub Hash);
 
 impl RootPin {
-    /// Gives the part of a chain that is needed to trust its end: from the newest keyset with the pinned roots on. Trust
-    /// can begin with that one as well as with the first.
+    /// Returns the suffix of a chain that is needed to trust its last keyset, starting at the
+    /// newest one with the pinned roots.
     #[must_use]
-    pub fn needed<'chain>(&self, chain: &'chain [SignedKeyset]) -> &'chain [SignedKeyset] {
+    pub fn required_suffix<'chain>(&self, chain: &'chain [SignedKeyset]) -> &'chain [SignedKeyset] {
         let has_pin = |signed: &SignedKeyset| {
             Keyset::decode(&signed.keyset).is_ok_and(|keyset| keyset.pin() == *self)
         };
@@ -367,7 +369,7 @@ impl RootPin {
     }
 }
 
-/// Text that is no pin.
+/// The text is not a valid pin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("expected 64 hexadecimal digits")]
 pub struct RootPinError;

@@ -1,9 +1,11 @@
-//! Signed views: what an edge is entitled to run, and how it knows that nobody changed it on the way.
+//! Signed views: what an edge is entitled to run, and how it verifies that nothing was changed in
+//! transit.
 //!
-//! A view is a set of objects. Its [`ViewTree`] gives it one root hash; a [`Manifest`] names root, epoch and
-//! revision; an online key of the [`Keyset`] signs the manifest; the offline roots sign the keyset; the edge pins the
-//! roots ([`RootPin`]). Everything else (deltas, caches, relays) is untrusted bytes: only [`StagedView::finish`] makes
-//! a [`VerifiedView`], and only when the staged tree has the signed root.
+//! A view is a set of objects. Its [`ViewTree`] gives it one root hash; a [`Manifest`] names root,
+//! epoch and revision; an online key of the [`Keyset`] signs the manifest; the offline roots sign
+//! the keyset; the edge pins the roots ([`RootPin`]). Everything else (deltas, caches, relays) is
+//! untrusted bytes: only [`StagedView::finish`] creates a [`VerifiedView`], and only if the staged
+//! tree has the signed root.
 //!
 //! No clock, I/O or randomness, except for [`FileSigner::generate`].
 
@@ -24,17 +26,18 @@
     )
 )]
 
+mod debug_request;
 mod diff;
 mod hash;
 mod keyset;
 mod manifest;
-mod order;
 mod signature;
 mod staged;
 mod tree;
 mod trust;
 mod walk;
 
+pub use debug_request::{DebugRequest, SignedDebugRequest, VerifiedDebugRequest};
 pub use diff::{TreeChange, diff};
 pub use hash::{EMPTY_ROOT, Hash, ObjectKeyError, check_object_key, object_hash};
 pub use keyset::{
@@ -44,10 +47,9 @@ pub use keyset::{
 pub use manifest::{
     FORMAT, Malformed, Manifest, Position, SignedManifest, VerifiedManifest, VerifyError,
 };
-pub use order::{Order, SignedOrder, VerifiedOrder};
 pub use signature::{
-    BACKUP_CONTEXT, FileSigner, KEYSET_CONTEXT, MANIFEST_CONTEXT, ORDER_CONTEXT, SignError, Signer,
-    key_id_of,
+    BACKUP_CONTEXT, DEBUG_REQUEST_CONTEXT, FileSigner, KEYSET_CONTEXT, MANIFEST_CONTEXT, SignError,
+    Signer, key_id_of,
 };
 pub use staged::{OBJECT_BYTES_MAX, StagedView, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, VerifiedView};
 pub use tree::{Child, Leaf, LeafRef, ViewTree};

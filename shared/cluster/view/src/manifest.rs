@@ -16,7 +16,7 @@ const MANIFEST_BYTES_MAX: usize = 64 * 1024;
 /// One version of a view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
-    /// [`FORMAT`]; an edge refuses others.
+    /// [`FORMAT`]. An edge rejects other values.
     pub format: u32,
     /// Cluster the view belongs to; two of them never accept each other's manifests.
     pub trust_domain: String,
@@ -42,7 +42,7 @@ pub struct Manifest {
     pub key_id: String,
 }
 
-/// Bytes that are not what they should be.
+/// A decoding error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed {what}: {detail}")]
 pub struct Malformed {
@@ -61,7 +61,7 @@ impl Malformed {
     }
 }
 
-/// A point in the life of a view.
+/// A position in the history of a view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
     /// Epoch of the cluster.
@@ -73,13 +73,14 @@ pub struct Position {
 }
 
 impl Position {
-    /// Says whether this comes before `other`: by epoch, then revision.
+    /// Returns whether this precedes `other`, by epoch and then revision.
     pub fn is_before(&self, other: &Position) -> bool {
         (self.epoch, self.revision) < (other.epoch, other.revision)
     }
 }
 
-/// A manifest as it travels: exact bytes, and a signature over [`MANIFEST_CONTEXT`] followed by them.
+/// A manifest in wire form: exact bytes, and a signature over [`MANIFEST_CONTEXT`] followed by
+/// them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedManifest {
     /// Encoded [`Manifest`].
@@ -97,10 +98,10 @@ pub struct VerifiedManifest {
     manifest: Manifest,
 }
 
-/// Why a manifest or a view is not accepted. What is active stays active.
+/// Why a manifest or a view is rejected. The active view is unaffected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VerifyError {
-    /// Bytes that do not decode, or a value that cannot be.
+    /// The bytes do not decode, or a value is invalid.
     #[error("malformed: {0}")]
     Malformed(String),
     /// Larger than a limit.
@@ -124,8 +125,8 @@ pub enum VerifyError {
         /// Key the manifest names.
         key_id: String,
     },
-    /// Issued after the key's end.
-    #[error("key {key_id} had ended when this was signed")]
+    /// Issued after the key expired.
+    #[error("key {key_id} had expired when this was signed")]
     KeyExpired {
         /// Key the manifest names.
         key_id: String,
@@ -136,20 +137,20 @@ pub enum VerifyError {
         /// Trust domain of the manifest.
         found: String,
     },
-    /// A view the edge did not ask for.
+    /// A view that the edge did not request.
     #[error("manifest of view {found}")]
     WrongView {
         /// View of the manifest.
         found: String,
     },
-    /// An order for another edge.
-    #[error("order for the edge {found}")]
+    /// A debug request for another edge.
+    #[error("debug request for the edge {found}")]
     WrongEdge {
-        /// Edge of the order.
+        /// The edge that it names.
         found: String,
     },
-    /// An order whose challenge was used, has ended, or was never given out.
-    #[error("the order came too late, or a second time")]
+    /// A debug request whose challenge was used, has expired, or was never issued.
+    #[error("the debug request has expired or was replayed")]
     Stale,
     /// An epoch that the roots have not announced in a keyset.
     #[error("epoch {found} is not announced by the keyset, which has {announced}")]
@@ -167,7 +168,7 @@ pub enum VerifyError {
         /// Revision of the manifest.
         revision: u64,
     },
-    /// Two roots for one position: somebody with the key signs two histories.
+    /// Two roots for one position: the key was used to sign two histories.
     #[error("epoch {epoch}, revision {revision} has another root than the one held")]
     Equivocation {
         /// Epoch of both.
@@ -194,7 +195,7 @@ pub enum VerifyError {
 }
 
 impl VerifyError {
-    /// Gives the stable code for alarms and refusals.
+    /// Returns the stable code for alarms and rejections.
     pub const fn code(&self) -> &'static str {
         match self {
             VerifyError::Malformed(_) | VerifyError::TooLarge { .. } => "MALFORMED",
@@ -235,10 +236,11 @@ impl Manifest {
         .encode_to_vec()
     }
 
-    /// Decodes a manifest. Unknown fields are ignored: what an edge must understand is said by `min_edge_level`.
+    /// Decodes a manifest. Unknown fields are ignored; `min_edge_level` states what an edge must
+    /// support.
     ///
     /// # Errors
-    /// When the bytes are longer than 64 KiB, no such message, or a root is not 32 bytes.
+    /// Fails if the bytes exceed 64 KiB or are malformed, or a root is not 32 bytes.
     pub fn decode(bytes: &[u8]) -> Result<Manifest, Malformed> {
         let malformed = |detail: &dyn ToString| Malformed::new("manifest", detail.to_string());
         if bytes.len() > MANIFEST_BYTES_MAX {
@@ -264,7 +266,7 @@ impl Manifest {
         })
     }
 
-    /// Gives where in the life of the view this is.
+    /// Returns the manifest's position.
     pub fn position(&self) -> Position {
         Position {
             epoch: self.epoch,
@@ -281,8 +283,8 @@ impl SignedManifest {
     /// When it names another key, or the signer fails.
     pub fn sign(manifest: &Manifest, signer: &dyn Signer) -> Result<SignedManifest, SignError> {
         if manifest.key_id != signer.key_id() {
-            let (wanted, held) = (manifest.key_id.clone(), signer.key_id().to_owned());
-            return Err(SignError::OtherKey { wanted, held });
+            let (expected, actual) = (manifest.key_id.clone(), signer.key_id().to_owned());
+            return Err(SignError::OtherKey { expected, actual });
         }
         let bytes = manifest.encode();
         let signature = signer.sign(MANIFEST_CONTEXT, &bytes)?;

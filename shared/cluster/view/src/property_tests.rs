@@ -48,18 +48,19 @@ fn tree_of(content: &Content) -> ViewTree {
     tree
 }
 
-/// Walks with a peer that answers from `target`, each answer changed by `lie`; gives the tree if the walk completes.
+/// Walks against a peer that serves `target`, with each response modified by `tamper`. Returns the
+/// tree if the walk completes.
 fn walk(
     local: &ViewTree,
     target: &ViewTree,
     root: Hash,
-    mut lie: impl FnMut(&mut [Child; 16]),
+    mut tamper: impl FnMut(&mut [Child; 16]),
 ) -> Option<ViewTree> {
     let mut walk = DiffWalk::new(local.clone(), root);
     while !walk.is_complete() {
         for path in walk.wants() {
             let mut children = target.node(&path)?;
-            lie(&mut children);
+            tamper(&mut children);
             walk.accept(&path, &children).ok()?;
         }
     }
@@ -158,10 +159,10 @@ proptest! {
         lie in 0..4_u8,
     ) {
         let (local, target) = (tree_of(&old), tree_of(&new));
-        let mut answers = 0;
+        let mut response_count = 0;
         let mut lied = false;
         let reached = walk(&local, &target, target.root(), |children| {
-            if answers == when {
+            if response_count == when {
                 let before = children.clone();
                 match lie {
                     0 => children[slot] = Child::Empty,
@@ -173,7 +174,7 @@ proptest! {
                 }
                 lied = *children != before;
             }
-            answers += 1;
+            response_count += 1;
         });
         prop_assert_eq!(reached.is_none(), lied);
         // A whole other tree instead of the signed one.

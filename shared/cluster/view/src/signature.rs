@@ -1,4 +1,4 @@
-//! Ed25519 signatures with domain separation: a signature for one context is worth nothing in another.
+//! Ed25519 signatures with domain separation: a signature for one context is invalid in another.
 
 use std::fmt;
 
@@ -8,8 +8,8 @@ use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublic
 pub const MANIFEST_CONTEXT: &[u8] = b"tidegate/manifest/v1";
 /// Context of keyset signatures.
 pub const KEYSET_CONTEXT: &[u8] = b"tidegate/keyset/v1";
-/// Context of order signatures.
-pub const ORDER_CONTEXT: &[u8] = b"tidegate/order/v1";
+/// Context of debug request signatures.
+pub const DEBUG_REQUEST_CONTEXT: &[u8] = b"tidegate/order/v1";
 
 /// Context of backup signatures.
 pub const BACKUP_CONTEXT: &[u8] = b"tidegate/backup/v1";
@@ -23,31 +23,31 @@ pub enum SignError {
     /// The private key is not a usable PKCS#8 Ed25519 key.
     #[error("not a PKCS#8 Ed25519 private key")]
     BadKey,
-    /// The system gave no randomness for a new key.
-    #[error("cannot make a key")]
+    /// The system random source failed.
+    #[error("cannot generate a key")]
     NoRandomness,
     /// The manifest names another key than the signer has.
-    #[error("manifest is for key {wanted}, the signer has {held}")]
+    #[error("manifest is for key {expected}, the signer has {actual}")]
     OtherKey {
         /// Key the manifest names.
-        wanted: String,
+        expected: String,
         /// Key of the signer.
-        held: String,
+        actual: String,
     },
     /// A signer outside of this process failed.
     #[error("signer failed: {0}")]
     Signer(String),
 }
 
-/// Holds a private key, here or elsewhere.
+/// Holder of a private key, local or remote.
 pub trait Signer: Send + Sync {
     /// Names the key, as keysets do.
     fn key_id(&self) -> &str;
 
-    /// Gives the public key, 32 bytes.
+    /// Returns the 32-byte public key.
     fn public_key(&self) -> Vec<u8>;
 
-    /// Signs `context` followed by `message`. No context in use is the beginning of another.
+    /// Signs `context` followed by `message`. No context in use is a prefix of another.
     ///
     /// # Errors
     /// When the key cannot be used.
@@ -66,10 +66,10 @@ pub struct FileSigner {
 }
 
 impl FileSigner {
-    /// Makes a new private key, as PKCS#8. Whoever has it can sign: keep it in a file of mode 0600.
+    /// Generates a private key as PKCS#8. Store it in a file of mode 0600.
     ///
     /// # Errors
-    /// When the system gives no randomness.
+    /// Fails if the system random source fails.
     pub fn generate() -> Result<zeroize::Zeroizing<Vec<u8>>, SignError> {
         let pair = Ed25519KeyPair::generate().map_err(|_unspecified| SignError::NoRandomness)?;
         let document = pair
@@ -117,7 +117,8 @@ impl fmt::Debug for FileSigner {
     }
 }
 
-/// Verifies a signature. The library refuses scalars out of range; [`is_acceptable_key`] refuses weak keys.
+/// Verifies a signature. The library rejects out-of-range scalars; [`is_acceptable_key`] rejects
+/// weak keys.
 pub(crate) fn is_valid(
     public_key: &[u8],
     context: &[u8],
@@ -130,7 +131,8 @@ pub(crate) fn is_valid(
             .is_ok()
 }
 
-/// Refuses keys of a wrong length, and points of small order: for those, one signature fits many messages.
+/// Rejects keys of the wrong length, and small-order points, for which one signature fits many
+/// messages.
 pub(crate) fn is_acceptable_key(public_key: &[u8]) -> bool {
     let Ok(mut y) = <[u8; PUBLIC_KEY_BYTES]>::try_from(public_key) else {
         return false;
@@ -199,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scalar_out_of_range_is_refused() {
+    fn rejects_out_of_range_scalar() {
         let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
         let mut signature = signer.sign(MANIFEST_CONTEXT, b"message").unwrap();
         // Adds the group order to the scalar: the same signature to a lenient verifier.
@@ -222,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn points_of_small_order_are_no_keys() {
+    fn rejects_small_order_keys() {
         for mut key in SMALL_ORDER {
             assert!(!is_acceptable_key(&key));
             key[31] |= 0x80;
@@ -237,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signer_shows_no_private_key() {
+    fn debug_output_hides_private_key() {
         let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
         assert_eq!(
             format!("{signer:?}"),

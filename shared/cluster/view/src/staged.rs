@@ -6,9 +6,9 @@ use crate::{DiffWalk, Hash, VerifiedManifest, VerifyError, ViewTree, check_objec
 
 /// Largest object, in bytes: a definition of 4 MiB with room for its canonical form.
 pub const OBJECT_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Most objects of a view.
+/// Maximum objects in a view.
 pub const VIEW_OBJECTS_MAX: u64 = 4 * 1024 * 1024;
-/// Most bytes of a view.
+/// Maximum bytes of a view.
 pub const VIEW_BYTES_MAX: u64 = 16 * 1024 * 1024 * 1024;
 
 /// A view under construction. Nothing in it is trusted, and no object can be read from it.
@@ -37,7 +37,7 @@ impl StagedView {
     ) -> Result<(), VerifyError> {
         check_object_key(kind, id).map_err(|error| VerifyError::Malformed(error.to_string()))?;
         let Some(object) = object else {
-            // An object that is not there was removed already; the root says whether that is right.
+            // A missing object was already removed; the root hash verifies the result.
             self.tree.remove(kind, id);
             return Ok(());
         };
@@ -57,7 +57,7 @@ impl StagedView {
         DiffWalk::new(self.tree.clone(), target_root)
     }
 
-    /// Gives the number of objects so far.
+    /// Returns the number of objects so far.
     pub fn object_count(&self) -> u64 {
         self.tree.len()
     }
@@ -96,22 +96,22 @@ pub struct VerifiedView {
 }
 
 impl VerifiedView {
-    /// Gives the manifest the view was verified against.
+    /// Returns the manifest that the view was verified against.
     pub fn manifest(&self) -> &VerifiedManifest {
         &self.manifest
     }
 
-    /// Gives the tree, for comparing with other versions.
+    /// Returns the tree, for comparing with other versions.
     pub fn tree(&self) -> &ViewTree {
         &self.tree
     }
 
-    /// Gives the root.
+    /// Returns the root hash.
     pub fn root(&self) -> Hash {
         self.manifest.root
     }
 
-    /// Gives the bytes of one object.
+    /// Returns the bytes of one object.
     pub fn get(&self, kind: &str, id: &str) -> Option<&Bytes> {
         self.tree.object(kind, id)
     }

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 
 use crate::{
-    EMPTY_ROOT, FORMAT, FileSigner, Hash, Keyset, KeysetError, Manifest, OnlineKey, Order,
-    Position, PublicKey, RootPin, SignedKeyset, SignedManifest, SignedOrder, Signer, StagedView,
-    TrustedKeyset, VerifiedManifest, VerifyError, ViewTree, object_hash,
+    DebugRequest, EMPTY_ROOT, FORMAT, FileSigner, Hash, Keyset, KeysetError, Manifest, OnlineKey,
+    Position, PublicKey, RootPin, SignedDebugRequest, SignedKeyset, SignedManifest, Signer,
+    StagedView, TrustedKeyset, VerifiedManifest, VerifyError, ViewTree, object_hash,
 };
 
 /// A trust domain with its private keys.
@@ -174,19 +174,19 @@ fn a_view_becomes_verified_only_with_the_signed_root() {
 }
 
 #[test]
-fn staging_is_bounded_and_refuses_keys_that_collide() {
+fn staging_is_bounded_and_rejects_ambiguous_keys() {
     let mut staged = StagedView::empty();
     let object = || Some(Bytes::from_static(b"x"));
     for (kind, id) in [("", "a"), ("api", ""), ("a\0b", "c"), ("api", "a\nb")] {
-        let refused = staged.apply(kind, id, object());
+        let rejected = staged.apply(kind, id, object());
         assert!(
-            matches!(refused, Err(VerifyError::Malformed(_))),
+            matches!(rejected, Err(VerifyError::Malformed(_))),
             "{kind:?} {id:?}"
         );
     }
     let large = Bytes::from(vec![0; crate::OBJECT_BYTES_MAX + 1]);
-    let refused = staged.apply("api", "a", Some(large));
-    assert!(matches!(refused, Err(VerifyError::TooLarge { .. })));
+    let rejected = staged.apply("api", "a", Some(large));
+    assert!(matches!(rejected, Err(VerifyError::TooLarge { .. })));
 }
 
 #[test]
@@ -276,14 +276,14 @@ fn positions_only_move_forward() {
             None,
         ),
     ];
-    for (floor, expected) in cases {
+    for (min_position, expected) in cases {
         let result = domain
             .trusted()
-            .verify(&signed, "DEFAULT/", Some(&floor), 1);
+            .verify(&signed, "DEFAULT/", Some(&min_position), 1);
         assert_eq!(
             result.err().map(|error| error.code()),
             expected,
-            "{floor:?}"
+            "{min_position:?}"
         );
     }
 }
@@ -326,7 +326,7 @@ fn only_online_keys_in_force_sign_manifests() {
     let revoked = verify(&domain.sign(&manifest), &next);
     assert!(matches!(revoked, Err(VerifyError::Revoked { .. })));
     let first = domain.keyset(1);
-    let after_theft = first.after_theft(OnlineKey {
+    let after_theft = first.after_compromise(OnlineKey {
         id: "new".into(),
         public_key: signer().public_key(),
         not_after_ms: 0,
@@ -388,12 +388,12 @@ fn keysets_follow_one_another_under_old_and_new_roots() {
             ..
         })
     ));
-    // What is between can only be known to whoever has the same roots.
+    // Versions can be skipped only if the root keys are unchanged.
     assert_eq!(advance(&domain.keyset(3), 2).unwrap().version(), 3);
     let heirs = Domain::new();
     let mut later = heirs.signed(&heirs.keyset(3), 2);
-    let vouched = domain.signed(&heirs.keyset(3), 2);
-    later.signatures.extend(vouched.signatures);
+    let endorsed = domain.signed(&heirs.keyset(3), 2);
+    later.signatures.extend(endorsed.signatures);
     assert!(matches!(
         trusted.advance(&[later]),
         Err(KeysetError::OutOfSequence {
@@ -441,7 +441,8 @@ fn keysets_follow_one_another_under_old_and_new_roots() {
     assert_eq!(TrustedKeyset::establish(&pin, &chain).unwrap().version(), 2);
 }
 
-/// A cluster that was made of a backup goes on from the keyset of that time. Edges have followed others since.
+/// A cluster restored from a backup continues from the backup's keyset, while edges have followed
+/// later ones.
 #[test]
 fn a_higher_epoch_wins_over_a_higher_version() {
     let domain = Domain::new();
@@ -456,7 +457,7 @@ fn a_higher_epoch_wins_over_a_higher_version() {
     for version in [2, 4] {
         let restored = ahead.advance(&[keyset(2, version)]).unwrap();
         assert_eq!(restored.keyset().epoch, 2);
-        // Nodes that were left behind take nobody back.
+        // Nodes left out of the recovery cannot roll an edge back.
         let same = restored.advance(&[keyset(1, 5)]).unwrap();
         assert_eq!(same, restored);
     }
@@ -467,10 +468,10 @@ fn a_higher_epoch_wins_over_a_higher_version() {
         ..heirs.keyset(2)
     };
     let mut strange_signed = heirs.signed(&strange, 2);
-    let vouched = domain.signed(&strange, 2);
-    strange_signed.signatures.extend(vouched.signatures);
-    let refused = ahead.advance(&[strange_signed]);
-    assert!(matches!(refused, Err(KeysetError::OutOfSequence { .. })));
+    let endorsed = domain.signed(&strange, 2);
+    strange_signed.signatures.extend(endorsed.signatures);
+    let rejected = ahead.advance(&[strange_signed]);
+    assert!(matches!(rejected, Err(KeysetError::OutOfSequence { .. })));
 }
 
 #[test]
@@ -480,19 +481,19 @@ fn trust_needs_a_chain_from_the_newest_pinned_roots_only() {
     let mut chain: Vec<_> = (1..=3)
         .map(|version| domain.signed(&domain.keyset(version), 2))
         .collect();
-    assert_eq!(pin.needed(&chain), &chain[2..]);
+    assert_eq!(pin.required_suffix(&chain), &chain[2..]);
     let mut handover = heirs.signed(&heirs.keyset(4), 2);
-    let vouched = domain.signed(&heirs.keyset(4), 2);
-    handover.signatures.extend(vouched.signatures);
+    let endorsed = domain.signed(&heirs.keyset(4), 2);
+    handover.signatures.extend(endorsed.signatures);
     chain.extend([handover, heirs.signed(&heirs.keyset(5), 2)]);
-    assert_eq!(pin.needed(&chain), &chain[2..]);
-    let trusted = TrustedKeyset::establish(&pin, pin.needed(&chain)).unwrap();
+    assert_eq!(pin.required_suffix(&chain), &chain[2..]);
+    let trusted = TrustedKeyset::establish(&pin, pin.required_suffix(&chain)).unwrap();
     assert_eq!(trusted.version(), 5);
-    assert!(pin.needed(&[]).is_empty());
+    assert!(pin.required_suffix(&[]).is_empty());
 }
 
 #[test]
-fn keysets_that_cannot_be_are_malformed() {
+fn rejects_invalid_keysets() {
     let domain = Domain::new();
     type Change = fn(&mut Keyset);
     let cases: [Change; 7] = [
@@ -533,37 +534,37 @@ fn unknown_fields_are_tolerated_under_the_signature() {
 }
 
 #[test]
-fn an_order_runs_on_its_edge_once_and_only_if_it_is_signed() {
+fn debug_request_is_signed_bound_and_single_use() {
     let domain = Domain::new();
     let trusted = domain.trusted();
     let open: [Hash; 2] = [[1; 32], [2; 32]];
-    let order = Order {
+    let order = DebugRequest {
         trust_domain: "test".into(),
         edge_id: "edge-1".into(),
         challenge: [2; 32],
         issued_ms: 1_000,
         content: Bytes::from_static(b"{}"),
     };
-    let verify = |order: &Order, signer: &FileSigner, open: &[Hash]| {
-        let signed = SignedOrder::sign(order, signer).unwrap();
-        trusted.verify_order(&signed, "edge-1", open)
+    let verify = |order: &DebugRequest, signer: &FileSigner, open: &[Hash]| {
+        let signed = SignedDebugRequest::sign(order, signer).unwrap();
+        trusted.verify_debug_request(&signed, "edge-1", open)
     };
     let accepted = verify(&order, &domain.online, &open).unwrap();
     assert_eq!(*accepted, order);
-    let code = |order: &Order, signer: &FileSigner, open: &[Hash]| {
+    let code = |order: &DebugRequest, signer: &FileSigner, open: &[Hash]| {
         verify(order, signer, open).unwrap_err().code()
     };
     assert_eq!(code(&order, &domain.online, &open[..1]), "STALE");
     assert_eq!(code(&order, &signer(), &open), "SIGNATURE");
-    let elsewhere = Order {
+    let elsewhere = DebugRequest {
         edge_id: "edge-2".into(),
         ..order.clone()
     };
-    let foreign = Order {
+    let foreign = DebugRequest {
         trust_domain: "other".into(),
         ..order.clone()
     };
-    let late = Order {
+    let late = DebugRequest {
         issued_ms: 5_001,
         ..order.clone()
     };
@@ -574,8 +575,8 @@ fn an_order_runs_on_its_edge_once_and_only_if_it_is_signed() {
             "{wrong:?}"
         );
     }
-    let mut forged = SignedOrder::sign(&order, &domain.online).unwrap();
-    forged.order = forged.order.iter().map(|byte| byte ^ 1).collect();
-    let refused = trusted.verify_order(&forged, "edge-1", &open);
-    assert_eq!(refused, Err(VerifyError::Signature));
+    let mut forged = SignedDebugRequest::sign(&order, &domain.online).unwrap();
+    forged.request = forged.request.iter().map(|byte| byte ^ 1).collect();
+    let rejected = trusted.verify_debug_request(&forged, "edge-1", &open);
+    assert_eq!(rejected, Err(VerifyError::Signature));
 }

@@ -1,8 +1,8 @@
-//! The Merkle tree of a view: persistent, 16-ary, its shape given by its content alone.
+//! The Merkle tree of a view: persistent, 16-ary, with a shape determined only by its content.
 //!
-//! A subtree with one leaf is that leaf; a subtree with more is an inner node. Nodes are shared between versions and
-//! copied when a shared one changes; hashes of changed nodes are computed when the root is next asked for, so a batch
-//! of changes hashes each node once.
+//! A subtree with one leaf is that leaf; a subtree with more is an inner node. Nodes are shared
+//! between versions and copied on write; hashes of changed nodes are computed when the root is next
+//! requested, so a batch of changes hashes each node once.
 
 use std::sync::{Arc, OnceLock};
 
@@ -62,7 +62,7 @@ impl ViewTree {
         ViewTree::default()
     }
 
-    /// Gives the root hash; [`EMPTY_ROOT`] for the empty view.
+    /// Returns the root hash; [`EMPTY_ROOT`] for the empty view.
     pub fn root(&self) -> Hash {
         self.root.hash()
     }
@@ -72,7 +72,7 @@ impl ViewTree {
         self.root.weight().objects
     }
 
-    /// Says whether there is no object.
+    /// Returns true if there are no objects.
     pub fn is_empty(&self) -> bool {
         matches!(self.root, Slot::Empty)
     }
@@ -82,10 +82,11 @@ impl ViewTree {
         self.root.weight().bytes
     }
 
-    /// Puts an object, replacing the one with the same key.
+    /// Inserts an object, replacing the one with the same key.
     ///
-    /// Keys must satisfy [`check_object_key`](crate::check_object_key); the doors for untrusted bytes
-    /// ([`StagedView`](crate::StagedView), [`DiffWalk`](crate::DiffWalk)) demand it themselves.
+    /// Keys must satisfy [`check_object_key`](crate::check_object_key). The entry points for
+    /// untrusted bytes ([`StagedView`](crate::StagedView), [`DiffWalk`](crate::DiffWalk)) check
+    /// that themselves.
     pub fn insert(&mut self, kind: &str, id: &str, object_hash: Hash, object_len: u64) {
         self.root
             .insert(0, Entry::new(kind, id, object_hash, object_len, None));
@@ -111,7 +112,7 @@ impl ViewTree {
         self.entry(kind, id).map(Entry::to_leaf)
     }
 
-    /// Gives the bytes of an object, if the tree keeps them.
+    /// Returns the bytes of an object, if the tree stores them.
     pub(crate) fn object(&self, kind: &str, id: &str) -> Option<&Bytes> {
         self.entry(kind, id)?.content.as_deref()
     }
@@ -129,9 +130,9 @@ impl ViewTree {
         })
     }
 
-    /// Gives the children of the inner node at a path of nibbles; `None` when none is there.
+    /// Returns the children of the inner node at a nibble path, or `None` if there is none.
     ///
-    /// The root is a node even when the view has one object only: the object is its single child then.
+    /// The root is a node even if the view has only one object, which is then its single child.
     pub fn node(&self, path: &[u8]) -> Option<[Child; FAN_OUT]> {
         match self.slot_at(path) {
             SlotAt::Inner(branch) => Some(branch.children.each_ref().map(Slot::to_child)),
@@ -145,7 +146,7 @@ impl ViewTree {
         }
     }
 
-    /// Gives the hash of the inner node at a path of nibbles.
+    /// Returns the hash of the inner node at a nibble path.
     pub(crate) fn inner_hash_at(&self, path: &[u8]) -> Option<Hash> {
         match self.slot_at(path) {
             SlotAt::Inner(branch) => Some(branch.hash()),
@@ -177,7 +178,8 @@ impl ViewTree {
         self.root.find(0, &path_of(kind, id))
     }
 
-    /// Finds what lies below a path: a leaf hangs as high as it can, so it may be met on the way.
+    /// Finds the subtree at a path. A leaf is stored as high as possible, so it may be reached
+    /// early.
     fn slot_at(&self, path: &[u8]) -> SlotAt<'_> {
         let mut slot = &self.root;
         for step in path {
@@ -203,7 +205,7 @@ enum SlotAt<'a> {
     Inner(&'a Branch),
 }
 
-/// What hangs below one nibble.
+/// The subtree under one nibble.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Slot {
     #[default]
@@ -248,7 +250,7 @@ impl Slot {
         }
     }
 
-    /// Says whether two slots are one object in memory, which makes them equal without hashing.
+    /// Returns whether two slots are the same allocation, and so equal without hashing.
     pub(crate) fn is_shared_with(&self, other: &Slot) -> bool {
         match (self, other) {
             (Slot::Empty, Slot::Empty) => true,
@@ -355,7 +357,7 @@ impl Branch {
             .get_or_init(|| inner_hash(self.children.iter().map(Slot::hash)))
     }
 
-    /// Changes one child and what follows from it: the weight, and the hash that is no longer known.
+    /// Modifies one child, updates the weight and invalidates the cached hash.
     fn change(&mut self, step: u8, change: impl FnOnce(&mut Slot)) {
         let Some(child) = self.children.get_mut(usize::from(step)) else {
             return;

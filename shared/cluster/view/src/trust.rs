@@ -3,9 +3,9 @@
 use bytes::Bytes;
 
 use crate::{
-    Hash, Keyset, KeysetError, MANIFEST_CONTEXT, Manifest, ORDER_CONTEXT, OnlineKey, Order,
-    Position, RootPin, SignedKeyset, SignedManifest, SignedOrder, VerifiedManifest, VerifiedOrder,
-    VerifyError, manifest::FORMAT, signature::is_valid,
+    DEBUG_REQUEST_CONTEXT, DebugRequest, Hash, Keyset, KeysetError, MANIFEST_CONTEXT, Manifest,
+    OnlineKey, Position, RootPin, SignedDebugRequest, SignedKeyset, SignedManifest,
+    VerifiedDebugRequest, VerifiedManifest, VerifyError, manifest::FORMAT, signature::is_valid,
 };
 
 /// A keyset that follows from the pinned roots.
@@ -16,11 +16,11 @@ pub struct TrustedKeyset {
 }
 
 impl TrustedKeyset {
-    /// Begins with pinned roots: the first keyset has exactly them and is signed by enough of them; each later one
-    /// follows as in [`TrustedKeyset::advance`].
+    /// Establishes trust from pinned roots: the first keyset must have exactly those roots and be
+    /// signed by enough of them. Later ones are checked as in [`TrustedKeyset::advance`].
     ///
     /// # Errors
-    /// When the chain is empty or does not follow.
+    /// Fails if the chain is empty or invalid.
     pub fn establish(pin: &RootPin, chain: &[SignedKeyset]) -> Result<TrustedKeyset, KeysetError> {
         let (first, rest) = chain.split_first().ok_or(KeysetError::Empty)?;
         let keyset = Keyset::decode(&first.keyset)?;
@@ -35,22 +35,22 @@ impl TrustedKeyset {
         .advance(rest)
     }
 
-    /// Follows a chain to its end. What is [older](crate::KeysetPosition) than the trusted one is skipped; each of the
-    /// others is signed by enough roots of the one before and by enough of its own. A version may be missing, or be there
-    /// again in a higher epoch, only while the roots stay the same: whoever could forge that could forge the next version
-    /// as well.
+    /// Advances along a chain. Keysets [older](crate::KeysetPosition) than the trusted one are
+    /// skipped. Each other one must be signed by enough of the previous roots and enough of its
+    /// own. A version may be missing, or repeat in a higher epoch, only while the roots are
+    /// unchanged: an attacker who could forge that could also forge the next version.
     ///
     /// # Errors
-    /// When the chain does not follow; this keyset stays as it is.
+    /// Fails if the chain is invalid; this keyset is unchanged.
     pub fn advance(&self, chain: &[SignedKeyset]) -> Result<TrustedKeyset, KeysetError> {
         let mut trusted = self.clone();
         for signed in chain {
             let next = Keyset::decode(&signed.keyset)?;
-            let (given, known) = (next.position(), trusted.keyset.position());
-            if given < known || signed.keyset == trusted.bytes {
+            let (candidate, current) = (next.position(), trusted.keyset.position());
+            if candidate < current || signed.keyset == trusted.bytes {
                 continue;
             }
-            if given == known {
+            if candidate == current {
                 let version = next.version;
                 return Err(KeysetError::Fork { version });
             }
@@ -63,31 +63,31 @@ impl TrustedKeyset {
         Ok(trusted)
     }
 
-    /// Gives the version.
+    /// Returns the version.
     pub fn version(&self) -> u64 {
         self.keyset.version
     }
 
-    /// Gives the keyset.
+    /// Returns the keyset.
     pub fn keyset(&self) -> &Keyset {
         &self.keyset
     }
 
-    /// Accepts a manifest, or says why not.
+    /// Verifies a manifest.
     ///
-    /// `floor` is the position below which nothing may go: the highest one ever active. An equal position is fine with
-    /// the same root. `level` is the feature level of the edge.
+    /// `min_position` is the highest position ever active. An equal position is accepted if the
+    /// root is the same. `level` is the edge's feature level.
     ///
     /// # Errors
-    /// One variant per broken rule; signatures are checked before anything the manifest says is believed.
+    /// One variant per broken rule. The signature is verified before any content is trusted.
     pub fn verify(
         &self,
         signed: &SignedManifest,
         view_id: &str,
-        floor: Option<&Position>,
+        min_position: Option<&Position>,
         level: u32,
     ) -> Result<VerifiedManifest, VerifyError> {
-        let manifest = self.authentic(signed)?;
+        let manifest = self.verify_signature(signed)?;
         if manifest.trust_domain != self.keyset.trust_domain {
             return Err(VerifyError::WrongTrustDomain {
                 found: manifest.trust_domain,
@@ -104,65 +104,65 @@ impl TrustedKeyset {
         }
         let (epoch, revision) = (manifest.epoch, manifest.revision);
         if epoch > self.keyset.epoch {
-            // An online key alone must not be able to outbid every later manifest.
+            // An online key alone must not be able to supersede every later manifest.
             let announced = self.keyset.epoch;
             return Err(VerifyError::UnknownEpoch {
                 found: epoch,
                 announced,
             });
         }
-        if let Some(floor) = floor {
+        if let Some(min_position) = min_position {
             let position = manifest.position();
-            if position.is_before(floor) {
+            if position.is_before(min_position) {
                 return Err(VerifyError::Rollback { epoch, revision });
             }
-            if !floor.is_before(&position) && position.root != floor.root {
+            if !min_position.is_before(&position) && position.root != min_position.root {
                 return Err(VerifyError::Equivocation { epoch, revision });
             }
         }
         Ok(VerifiedManifest::new(manifest))
     }
 
-    /// Accepts an order for the edge `edge_id`, or says why not. `open` are the challenges that the edge gave out and
-    /// that nobody has used.
+    /// Verifies a debug request for the edge `edge_id`. `challenges` are those that the edge issued
+    /// and that are still unused.
     ///
     /// # Errors
-    /// One variant per broken rule; signatures are checked before anything the order says is believed.
-    pub fn verify_order(
+    /// One variant per broken rule. The signature is verified before any content is trusted.
+    pub fn verify_debug_request(
         &self,
-        signed: &SignedOrder,
+        signed: &SignedDebugRequest,
         edge_id: &str,
-        open: &[Hash],
-    ) -> Result<VerifiedOrder, VerifyError> {
-        let SignedOrder {
-            order,
+        challenges: &[Hash],
+    ) -> Result<VerifiedDebugRequest, VerifyError> {
+        let SignedDebugRequest {
+            request,
             signature,
             key_id,
         } = signed;
-        let key = self.signed_by(key_id, ORDER_CONTEXT, order, signature)?;
-        let order =
-            Order::decode(order).map_err(|error| VerifyError::Malformed(error.to_string()))?;
-        in_force(key, order.issued_ms)?;
-        if order.trust_domain != self.keyset.trust_domain {
+        let key = self.signed_by(key_id, DEBUG_REQUEST_CONTEXT, request, signature)?;
+        let request = DebugRequest::decode(request)
+            .map_err(|error| VerifyError::Malformed(error.to_string()))?;
+        check_not_expired(key, request.issued_ms)?;
+        if request.trust_domain != self.keyset.trust_domain {
             return Err(VerifyError::WrongTrustDomain {
-                found: order.trust_domain,
+                found: request.trust_domain,
             });
         }
-        if order.edge_id != edge_id {
+        if request.edge_id != edge_id {
             return Err(VerifyError::WrongEdge {
-                found: order.edge_id,
+                found: request.edge_id,
             });
         }
-        if !open.contains(&order.challenge) {
+        if !challenges.contains(&request.challenge) {
             return Err(VerifyError::Stale);
         }
-        Ok(VerifiedOrder::new(order))
+        Ok(VerifiedDebugRequest::new(request))
     }
 
-    /// Checks that an online key in force signed `message` at `issued_ms`, for a `context` of its own.
+    /// Verifies that a valid online key signed `message` at `issued_ms` under `context`.
     ///
     /// # Errors
-    /// When the key is unknown, revoked or ended, or the signature does not fit.
+    /// Fails if the key is unknown, revoked or expired, or the signature is invalid.
     pub fn verify_bytes(
         &self,
         context: &[u8],
@@ -171,14 +171,14 @@ impl TrustedKeyset {
         signature: &[u8],
         issued_ms: u64,
     ) -> Result<(), VerifyError> {
-        in_force(
+        check_not_expired(
             self.signed_by(key_id, context, message, signature)?,
             issued_ms,
         )
     }
 
-    /// Checks that an online key in force signed these bytes.
-    fn authentic(&self, signed: &SignedManifest) -> Result<Manifest, VerifyError> {
+    /// Verifies the signature of a manifest and decodes it.
+    fn verify_signature(&self, signed: &SignedManifest) -> Result<Manifest, VerifyError> {
         let SignedManifest {
             manifest,
             signature,
@@ -188,10 +188,10 @@ impl TrustedKeyset {
         let manifest = Manifest::decode(manifest)
             .map_err(|error| VerifyError::Malformed(error.to_string()))?;
         if manifest.key_id != *key_id {
-            let detail = "the manifest names another key than signed it".to_owned();
+            let detail = "the manifest names a key other than the one that signed it".to_owned();
             return Err(VerifyError::Malformed(detail));
         }
-        in_force(key, manifest.issued_ms)?;
+        check_not_expired(key, manifest.issued_ms)?;
         Ok(manifest)
     }
 
@@ -232,8 +232,8 @@ impl TrustedKeyset {
     }
 }
 
-/// Compared with what the signed bytes say themselves: an edge with a wrong clock goes on serving.
-fn in_force(key: &OnlineKey, issued_ms: u64) -> Result<(), VerifyError> {
+/// Checks key expiry against the signed time, so that an edge with a wrong clock keeps serving.
+fn check_not_expired(key: &OnlineKey, issued_ms: u64) -> Result<(), VerifyError> {
     if key.not_after_ms != 0 && issued_ms > key.not_after_ms {
         return Err(VerifyError::KeyExpired {
             key_id: key.id.clone(),

@@ -1,7 +1,8 @@
-//! The edge side of a Merkle exchange: from an own tree to a signed root, asking only for what differs.
+//! The edge side of a Merkle diff: from the local tree to a signed root, requesting only what
+//! differs.
 //!
-//! Every node is checked against the hash its parent gave, from the signed root down, so a peer can stop the walk but
-//! not bend it.
+//! Every node is checked against the hash in its parent, from the signed root down, so a peer can
+//! stall the walk but not redirect it.
 
 use std::collections::BTreeMap;
 
@@ -11,33 +12,33 @@ use crate::{
     staged::VIEW_OBJECTS_MAX,
 };
 
-/// Most paths that [`DiffWalk::wants`] gives at once.
+/// Maximum paths that [`DiffWalk::wants`] returns at once.
 pub const WALK_WANTS_MAX: usize = 4096;
 
-/// Why an answer of a peer cannot be used. Its connection is not worth keeping.
+/// Why a peer's response is invalid. The connection should be closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WalkError {
-    /// The walk did not want this path.
-    #[error("a tree node that was not asked for")]
+    /// This path was not requested.
+    #[error("unrequested tree node")]
     NotWanted,
-    /// The children do not hash to what the parent said.
-    #[error("a tree node that does not have the announced hash")]
+    /// The children do not match the hash in the parent.
+    #[error("a tree node does not match its hash")]
     WrongHash,
     /// A leaf lies where its key does not belong.
-    #[error("a leaf outside of its place")]
+    #[error("a leaf is at the wrong path")]
     Misplaced,
     /// A node that a tree of this shape cannot have.
-    #[error("a tree node in the wrong shape")]
+    #[error("a tree node has an invalid shape")]
     WrongShape,
     /// A key that cannot be part of a view.
     #[error("a leaf with an invalid key")]
     Key(#[from] ObjectKeyError),
     /// More objects or nodes than a view may have.
-    #[error("a tree that is larger than a view may be")]
+    #[error("the tree exceeds the view size limit")]
     TooLarge,
 }
 
-/// What leads from the own tree to the target.
+/// The changes from the local tree to the target.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Difference {
     /// Objects to fetch and put.
@@ -46,17 +47,18 @@ pub struct Difference {
     pub removals: Vec<(Box<str>, Box<str>)>,
 }
 
-/// A walk under way.
+/// A Merkle diff in progress.
 #[derive(Clone, Debug)]
 pub struct DiffWalk {
     local: ViewTree,
-    /// Inner nodes of the target that differ from the own tree and are not known yet, with their hashes.
+    /// Inner nodes of the target that differ from the local tree and are not fetched yet, with
+    /// their hashes.
     pending: BTreeMap<Vec<u8>, Hash>,
     difference: Difference,
 }
 
 impl DiffWalk {
-    /// Starts from the own tree towards the root of a verified manifest.
+    /// Starts from the local tree towards the root of a verified manifest.
     pub fn new(local: ViewTree, target_root: Hash) -> DiffWalk {
         let mut walk = DiffWalk {
             local,
@@ -71,14 +73,14 @@ impl DiffWalk {
         walk
     }
 
-    /// Gives paths to ask the peer for, at most [`WALK_WANTS_MAX`]; none once the walk is complete.
+    /// Returns up to [`WALK_WANTS_MAX`] paths to request; none once the walk is complete.
     ///
-    /// A path is wanted until it is accepted, so asking again is safe.
+    /// A path is returned until it is accepted, so retrying is safe.
     pub fn wants(&self) -> Vec<Vec<u8>> {
         self.pending.keys().take(WALK_WANTS_MAX).cloned().collect()
     }
 
-    /// Says whether all differences are known.
+    /// Returns whether all differences are known.
     pub fn is_complete(&self) -> bool {
         self.pending.is_empty()
     }
@@ -121,7 +123,8 @@ impl DiffWalk {
         Ok(())
     }
 
-    /// Gives the differences found so far: all of them when the walk [is complete](DiffWalk::is_complete).
+    /// Returns the differences found so far, which are final once the walk [is
+    /// complete](DiffWalk::is_complete).
     pub fn difference(&self) -> Difference {
         self.difference.clone()
     }
@@ -151,8 +154,8 @@ fn check_node(path: &[u8], children: &[Child; 16], expected: &Hash) -> Result<()
             Child::Leaf(leaf) => {
                 objects = objects.saturating_add(1);
                 check_object_key(&leaf.kind, &leaf.id)?;
-                let place = [path, &[step]].concat();
-                if !starts_with(&path_of(&leaf.kind, &leaf.id), &place) {
+                let prefix = [path, &[step]].concat();
+                if !starts_with(&path_of(&leaf.kind, &leaf.id), &prefix) {
                     return Err(WalkError::Misplaced);
                 }
                 only_leaf = Some(hash_of(child));

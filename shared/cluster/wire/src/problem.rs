@@ -1,6 +1,6 @@
-//! An error as the REST API answers it, made from the gRPC status that tells of it.
+//! REST error bodies, built from gRPC statuses.
 //!
-//! The members are those of Gravitee's management API, so that its clients can show what went wrong.
+//! The fields are those of Gravitee's management API, so that its clients can display them.
 
 use std::collections::BTreeMap;
 
@@ -12,24 +12,24 @@ use tonic::Status;
 
 use crate::status::{self, FieldViolation};
 
-/// Why a request was not done.
+/// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Problem {
     /// The status of the response.
     #[schemars(range(min = 400, max = 599))]
     pub http_status: u16,
-    /// A sentence for people.
+    /// Human-readable message.
     pub message: String,
     /// Stable name of the error for programs, in upper snake case.
     pub technical_code: String,
-    /// Facts about the error, such as both etags of a conflict.
+    /// Details of the error, such as both etags of a conflict.
     pub parameters: BTreeMap<String, String>,
     /// What exactly is wrong, and where.
     pub details: Vec<ProblemDetail>,
 }
 
-/// One wrong place of a request.
+/// One invalid field of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ProblemDetail {
     /// Where, such as `listeners[0].paths[0].path`; empty for the whole.
@@ -50,7 +50,7 @@ impl Problem {
         }
     }
 
-    /// A problem of HTTP itself, which no other API knows.
+    /// Creates a problem with an HTTP-specific status that has no gRPC equivalent.
     pub fn of_http(status: StatusCode, key: &str, message: impl Into<String>) -> Self {
         Self {
             http_status: status.as_u16(),
@@ -58,7 +58,7 @@ impl Problem {
         }
     }
 
-    /// What a gRPC status says; one that is no error is an internal one.
+    /// Converts a gRPC status. An OK status becomes an internal error.
     pub fn of(found: &Status) -> Self {
         let kind = status::kind_of(found.code()).unwrap_or(ErrorKind::Internal);
         let key = status::key_of(found).unwrap_or_else(|| "INTERNAL".to_owned());
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_problem_names_every_wrong_place() {
+    fn problem_lists_every_violation() {
         let violation = Violation::new("plans[0].name", "\"\"", "1 to 512 characters");
         let problem = Problem::of(&status::violations_status(&[violation]));
         assert_eq!(problem.http_status, 400);
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_of_somebody_else_is_still_a_problem() {
+    fn converts_foreign_status() {
         assert_eq!(Problem::of(&Status::ok("")).http_status, 500);
         assert_eq!(Problem::of(&Status::not_found("gone")).http_status, 404);
     }

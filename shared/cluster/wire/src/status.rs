@@ -9,7 +9,8 @@ use tonic_types::{ErrorDetails, StatusExt as _};
 
 /// Domain of the `google.rpc.ErrorInfo` of all our errors.
 const DOMAIN: &str = "tidegate";
-/// Details travel in a trailer; peers refuse more than 16 KiB of trailers, and base64 adds a third.
+/// Details are sent in a trailer. Peers reject more than 16 KiB of trailers, and base64 adds a
+/// third.
 const DETAILS_BYTES_MAX: usize = 10 * 1024;
 /// Bytes a detail takes besides its text.
 const DETAIL_OVERHEAD_BYTES: usize = 16;
@@ -20,7 +21,7 @@ const CURRENT: &str = "current";
 const YOURS: &str = "yours";
 const CHANGES: &str = "changes";
 
-/// Gives the HTTP status of an error. Where policies know a better one, they say it themselves.
+/// Returns the HTTP status of an error. Policies may choose a more specific one.
 pub const fn http_status(kind: ErrorKind) -> StatusCode {
     match kind {
         ErrorKind::InvalidArgument | ErrorKind::OutOfRange => StatusCode::BAD_REQUEST,
@@ -38,7 +39,7 @@ pub const fn http_status(kind: ErrorKind) -> StatusCode {
     }
 }
 
-/// Gives the gRPC code of an error.
+/// Returns the gRPC code of an error.
 pub const fn grpc_code(kind: ErrorKind) -> Code {
     match kind {
         ErrorKind::InvalidArgument => Code::InvalidArgument,
@@ -59,9 +60,9 @@ pub const fn grpc_code(kind: ErrorKind) -> Code {
     }
 }
 
-/// Gives the exit code of a command that ends with an error: 1 refused or failed, 3 unreachable.
+/// Returns the exit code of a failed command: 1 for rejected or failed, 3 for unreachable.
 ///
-/// 0 (done) is no error, and 2 (wrong usage) is found before anything is sent.
+/// 0 is success, and 2 (usage error) is detected before anything is sent.
 pub const fn exit_code(kind: ErrorKind) -> u8 {
     match kind {
         ErrorKind::Unavailable => 3,
@@ -82,7 +83,7 @@ pub const fn exit_code(kind: ErrorKind) -> u8 {
     }
 }
 
-/// Gives the kind a gRPC status stands for; `None` when it is no error.
+/// Returns the error kind of a gRPC code, or `None` for OK.
 pub const fn kind_of(code: Code) -> Option<ErrorKind> {
     match code {
         Code::Ok => None,
@@ -116,7 +117,7 @@ pub struct FieldViolation {
 /// Both sides of a change that was based on another version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Conflict {
-    /// Etag of what is stored; empty when nothing is.
+    /// Stored etag; empty if the resource does not exist.
     pub current: String,
     /// Etag the change was based on.
     pub yours: String,
@@ -136,7 +137,7 @@ pub fn invalid(key: &str, message: &str, violations: &[Violation]) -> Status {
 }
 
 /// Makes FAILED_PRECONDITION with one `google.rpc.BadRequest` field violation per violation.
-pub fn refused(key: &str, message: &str, violations: &[Violation]) -> Status {
+pub fn failed_precondition(key: &str, message: &str, violations: &[Violation]) -> Status {
     with_violations(ErrorKind::FailedPrecondition, key, message, violations)
 }
 
@@ -149,9 +150,10 @@ pub fn violations_status(violations: &[Violation]) -> Status {
     invalid("INVALID", &message, violations)
 }
 
-/// Makes ABORTED with both etags and the changes in the metadata of `google.rpc.ErrorInfo`.
+/// Builds an ABORTED status with both etags and the changes in the metadata of
+/// `google.rpc.ErrorInfo`.
 ///
-/// Changes that do not fit a trailer are left out; the last line says how many.
+/// Changes that do not fit in a trailer are omitted; the last line has their count.
 pub fn conflict(message: &str, conflict: &Conflict) -> Status {
     let mut space = DETAILS_BYTES_MAX;
     let mut lines = Vec::new();
@@ -293,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn violations_say_place_value_expectation_and_source() {
+    fn violations_include_path_value_expectation_and_source() {
         let violation =
             Violation::new("plans[0].name", "\"\"", "1 to 512 characters").in_source("a.yaml:3");
         let status = violations_status(&[violation]);
@@ -310,7 +312,7 @@ mod tests {
         let many: Vec<_> = (0..1000)
             .map(|n| Violation::new(format!("flows[{n}]"), "x", "y".repeat(200)))
             .collect();
-        let status = refused("UNDEPLOYABLE", "1000 violations", &many);
+        let status = failed_precondition("UNDEPLOYABLE", "1000 violations", &many);
         assert_eq!(status.code(), Code::FailedPrecondition);
         assert!(
             status.details().len() < 11 * 1024,

@@ -41,7 +41,7 @@ const CHANGES_KEY: u8 = (4 << 3) | 2;
 
 /// The messages of an edge.
 pub type Inbound = Streaming<EdgeMessage>;
-/// The messages to an edge. The stream ends after an error.
+/// The messages to an edge. The stream closes after an error.
 pub type Outbound = BoxStream<'static, Result<NodeMessage, Status>>;
 
 type Open = dyn Fn(Request<Inbound>) -> Result<Outbound, Status> + Send + Sync;
@@ -60,7 +60,7 @@ impl fmt::Debug for SyncServer {
 }
 
 impl SyncServer {
-    /// Calls `open` for every stream. A longer message than `message_bytes_max` ends the stream of its edge.
+    /// Calls `open` for every stream. A message longer than `message_bytes_max` closes its stream.
     pub fn new(
         message_bytes_max: usize,
         open: impl Fn(Request<Inbound>) -> Result<Outbound, Status> + Send + Sync + 'static,
@@ -109,9 +109,9 @@ struct MessageBody {
     messages: Outbound,
     /// The rest of the last message, if it is large.
     large: Option<Bytes>,
-    /// How the stream ends.
+    /// The final status.
     end: Option<Status>,
-    is_over: bool,
+    is_done: bool,
 }
 
 impl MessageBody {
@@ -120,7 +120,7 @@ impl MessageBody {
             messages,
             large: None,
             end: None,
-            is_over: false,
+            is_done: false,
         }
     }
 }
@@ -137,66 +137,67 @@ impl http_body::Body for MessageBody {
         if let Some(large) = body.large.take() {
             return Poll::Ready(Some(Ok(Frame::data(large))));
         }
-        let mut together = Vec::new();
-        while body.large.is_none() && body.end.is_none() && together.len() < LARGE_BYTES {
+        let mut buffer = Vec::new();
+        while body.large.is_none() && body.end.is_none() && buffer.len() < LARGE_BYTES {
             match body.messages.as_mut().poll_next(context) {
-                Poll::Ready(Some(Ok(message))) => body.large = put(message, &mut together),
+                Poll::Ready(Some(Ok(message))) => body.large = put(message, &mut buffer),
                 Poll::Ready(Some(Err(status))) => body.end = Some(status),
                 Poll::Ready(None) => body.end = Some(Status::ok("")),
-                Poll::Pending if together.is_empty() => return Poll::Pending,
+                Poll::Pending if buffer.is_empty() => return Poll::Pending,
                 Poll::Pending => break,
             }
         }
-        if !together.is_empty() {
-            return Poll::Ready(Some(Ok(Frame::data(together.into()))));
+        if !buffer.is_empty() {
+            return Poll::Ready(Some(Ok(Frame::data(buffer.into()))));
         }
-        let end = match body.is_over {
+        let end = match body.is_done {
             true => None,
             false => body.end.as_ref(),
         };
-        body.is_over = true;
+        body.is_done = true;
         Poll::Ready(end.map(|status| Ok(Frame::trailers(trailers(status)))))
     }
 }
 
-/// Appends a message to `together`. Of a large one only the beginning: the rest is returned, and has to follow at once.
-fn put(message: NodeMessage, together: &mut Vec<u8>) -> Option<Bytes> {
+/// Appends a message to `buffer`. For a large one, appends only the prefix and returns the rest,
+/// which must be sent next.
+fn put(message: NodeMessage, buffer: &mut Vec<u8>) -> Option<Bytes> {
     match message.kind {
         // Already encoded, once for all streams.
         Some(Kind::Changes(chunk)) => {
             let key = changes_key(chunk.len());
-            put_head(key.len() + chunk.len(), together);
-            together.extend(key);
+            put_head(key.len() + chunk.len(), buffer);
+            buffer.extend(key);
             if chunk.len() >= LARGE_BYTES {
                 return Some(chunk);
             }
-            together.extend_from_slice(&chunk);
+            buffer.extend_from_slice(&chunk);
         }
         kind => {
             let message = NodeMessage { kind };
             let length = message.encoded_len();
-            put_head(length, together);
+            put_head(length, buffer);
             if length >= LARGE_BYTES {
                 return Some(message.encode_to_vec().into());
             }
-            // A `Vec` always has room.
-            let _ = message.encode(together);
+            // Encoding into a `Vec` cannot fail.
+            let _ = message.encode(buffer);
         }
     }
     None
 }
 
-fn put_head(length: usize, together: &mut Vec<u8>) {
-    together.reserve(HEAD_BYTES + length.min(LARGE_BYTES));
+fn put_head(length: usize, buffer: &mut Vec<u8>) {
+    buffer.reserve(HEAD_BYTES + length.min(LARGE_BYTES));
     // Not compressed.
-    together.put_u8(0);
+    buffer.put_u8(0);
     // No message is larger than an object and its framing.
-    together.put_u32(u32::try_from(length).unwrap_or(u32::MAX));
+    buffer.put_u32(u32::try_from(length).unwrap_or(u32::MAX));
 }
 
 fn changes_key(length: usize) -> Vec<u8> {
     let mut key = vec![CHANGES_KEY];
-    // A `Vec` always has room.
+    // Encoding into a `Vec` cannot fail.
     let _ = prost::encode_length_delimiter(length, &mut key);
     key
 }
@@ -304,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_methods_are_refused() {
+    fn rejects_unknown_methods() {
         let mut server = SyncServer::new(1, |_| Ok(Box::pin(stream::empty())));
         let mut begins = |method: &str| {
             let uri = format!("/{SERVICE_NAME}/{method}");

@@ -9,22 +9,22 @@ use tidegate_model::{
 
 use crate::{expressions, inheritance, patterns, stores, unresolved};
 
-/// Most violations that are reported of one definition.
+/// Maximum number of violations reported per definition.
 const VIOLATIONS_MAX: usize = 200;
 
-/// What came out of checking a definition.
+/// Result of checking a definition.
 #[derive(Debug)]
 pub struct Checked {
-    /// The API, as far as it could be read; `None` when the document is no object.
+    /// The API, as far as it could be parsed; `None` if the document is not an object.
     pub api: Option<Api>,
     /// Every violation, at most 200.
     pub violations: Vec<Violation>,
-    /// Remarks on what is kept without being understood.
+    /// Notices about settings that are stored but not understood.
     pub notices: Vec<Notice>,
 }
 
-/// Checks a canonical document, also against the listeners of the `others` in its environment; claims of the API
-/// itself among them are ignored.
+/// Checks a canonical document, including listener conflicts with `others` in its environment. The
+/// API's own claims in `others` are ignored.
 #[must_use]
 pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
     let validate::Checked {
@@ -33,15 +33,15 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
     } = validate::check_api(document, others);
     let mut notices = Vec::new();
     if let Some(api) = &api {
-        let (of_policies, remarks) = tidegate_policies::validate_api(api);
-        violations.extend(of_policies);
-        notices = remarks;
+        let (policy_violations, policy_notices) = tidegate_policies::validate_api(api);
+        violations.extend(policy_violations);
+        notices = policy_notices;
         expressions::check(api, &mut violations);
         inheritance::check(api, &mut notices);
         patterns::check(api, &mut violations);
         stores::check(api, &mut violations);
     }
-    unresolved::excuse(document, &mut violations);
+    unresolved::suppress_unresolved(document, &mut violations);
     violations.truncate(VIOLATIONS_MAX);
     Checked {
         api,

@@ -1,5 +1,5 @@
-//! Every place of a definition outside of policies that may hold expressions: they are compiled here, so that a
-//! mistake is found where it is made.
+//! Compiles the expressions outside of policies, so that errors are reported when the definition is
+//! saved.
 
 use serde_json::Value;
 use tidegate_expression::{CompileError, Condition, Template};
@@ -10,45 +10,45 @@ use tidegate_model::{
 };
 
 pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
-    let mut places = Places(violations);
+    let mut checker = ExpressionChecker(violations);
     for (index, group) in api.endpoint_groups.iter().enumerate() {
-        places.group(group, &format!("endpointGroups[{index}]"));
+        checker.group(group, &format!("endpointGroups[{index}]"));
     }
     for (key, by_media_type) in &api.response_templates {
         for (media_type, template) in by_media_type {
             let path = format!("responseTemplates.{key}.{media_type}.body");
-            places.template(template.body.as_deref().unwrap_or_default(), &path);
+            checker.template(template.body.as_deref().unwrap_or_default(), &path);
         }
     }
     for name in ["condition", "messageCondition"] {
         let source = api.analytics.logging.get(name).and_then(Value::as_str);
         let path = format!("analytics.logging.{name}");
-        places.condition(source.unwrap_or_default(), &path);
+        checker.condition(source.unwrap_or_default(), &path);
     }
     let dynamic = api.services.dynamic_property.as_ref();
     if let Some(service) = dynamic.filter(|service| service.enabled) {
-        places.dynamic_properties(service, "services.dynamicProperty");
+        checker.dynamic_properties(service, "services.dynamicProperty");
     }
 }
 
-struct Places<'v>(&'v mut Vec<Violation>);
+struct ExpressionChecker<'v>(&'v mut Vec<Violation>);
 
-impl Places<'_> {
-    /// Adds a violation that is not there yet: what endpoints inherit is checked with each of them.
+impl ExpressionChecker<'_> {
+    /// Adds a violation unless it is a duplicate: inherited settings are checked once per endpoint.
     fn add(&mut self, violation: Violation) {
         if !self.0.contains(&violation) {
             self.0.push(violation);
         }
     }
 
-    fn wrong(&mut self, path: &str, error: CompileError) {
+    fn report_error(&mut self, path: &str, error: CompileError) {
         let found = format!("{} at position {}", error.found, error.position);
         self.add(Violation::new(path, found, error.expected));
     }
 
     fn template(&mut self, source: &str, path: &str) {
         if let Err(error) = Template::compile(source) {
-            self.wrong(path, error);
+            self.report_error(path, error);
         }
     }
 
@@ -57,7 +57,7 @@ impl Places<'_> {
             return;
         }
         if let Err(error) = Condition::compile(source.trim()) {
-            self.wrong(path, error);
+            self.report_error(path, error);
         }
     }
 
@@ -71,23 +71,32 @@ impl Places<'_> {
         let check = group.services.health_check.as_ref();
         self.health_check(check, &format!("{path}.services.healthCheck"));
         for (index, endpoint) in group.endpoints.iter().enumerate() {
-            let place = format!("{path}.endpoints[{index}]");
+            let field_path = format!("{path}.endpoints[{index}]");
             if endpoint.kind == HTTP_PROXY {
-                self.endpoint(group, endpoint, path, &place);
+                self.endpoint(group, endpoint, path, &field_path);
             }
             let own = endpoint.services.health_check.as_ref();
             let own = own.filter(|check| check.override_configuration);
-            self.health_check(own, &format!("{place}.services.healthCheck"));
+            self.health_check(own, &format!("{field_path}.services.healthCheck"));
         }
     }
 
-    /// What cannot be read was reported by the model.
-    fn endpoint(&mut self, group: &EndpointGroup, endpoint: &Endpoint, group_at: &str, at: &str) {
+    /// Skips an unparsable configuration, which model validation has already reported.
+    fn endpoint(
+        &mut self,
+        group: &EndpointGroup,
+        endpoint: &Endpoint,
+        group_path: &str,
+        endpoint_path: &str,
+    ) {
         let Ok(configuration) = endpoint.http_configuration(group) else {
             return;
         };
-        self.template(&configuration.target, &format!("{at}.configuration.target"));
-        let shared = shared_place(endpoint, group_at, at);
+        self.template(
+            &configuration.target,
+            &format!("{endpoint_path}.configuration.target"),
+        );
+        let shared = shared_config_path(endpoint, group_path, endpoint_path);
         self.headers(&configuration.headers, &format!("{shared}.headers"));
     }
 
@@ -114,16 +123,20 @@ impl Places<'_> {
         else {
             return;
         };
-        let place = format!("{path}.transformation");
+        let field_path = format!("{path}.transformation");
         match serde_json::from_str(transformation) {
             Err(error) => {
-                let found = format!("text that is no JSON ({error})");
-                self.add(Violation::new(place, found, "a list of JOLT operations"));
+                let found = format!("invalid JSON ({error})");
+                self.add(Violation::new(
+                    field_path,
+                    found,
+                    "a list of JOLT operations",
+                ));
             }
             Ok(specification) => {
                 if let Err(error) = Transformation::compile(&specification) {
-                    let place = format!("{place}{}", error.path);
-                    self.add(Violation::new(place, error.found, error.expected));
+                    let field_path = format!("{field_path}{}", error.path);
+                    self.add(Violation::new(field_path, error.found, error.expected));
                 }
             }
         }
@@ -131,10 +144,14 @@ impl Places<'_> {
 }
 
 /// The path of the shared configuration that applies to an endpoint.
-pub(crate) fn shared_place(endpoint: &Endpoint, group_at: &str, at: &str) -> String {
+pub(crate) fn shared_config_path(
+    endpoint: &Endpoint,
+    group_path: &str,
+    endpoint_path: &str,
+) -> String {
     if endpoint.inherit_configuration {
-        format!("{group_at}.sharedConfiguration")
+        format!("{group_path}.sharedConfiguration")
     } else {
-        format!("{at}.sharedConfigurationOverride")
+        format!("{endpoint_path}.sharedConfigurationOverride")
     }
 }

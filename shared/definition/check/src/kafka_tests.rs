@@ -45,7 +45,7 @@ fn security_that_no_endpoint_inherits_gets_a_notice() {
 }
 
 #[test]
-fn every_spelling_that_a_policy_reads_is_valid() {
+fn accepts_all_policy_config_spellings() {
     let with_step = |phase: &str, policy: &str, configuration: Value| {
         let mut document = api(&json!({"type": "NONE"}), true);
         document["flows"] = json!([{phase: [{"policy": policy, "configuration": configuration}]}]);
@@ -68,7 +68,7 @@ fn every_spelling_that_a_policy_reads_is_valid() {
 }
 
 #[test]
-fn the_key_of_a_sasl_extension_has_letters_only() {
+fn sasl_extension_key_must_be_alphabetic() {
     for (key, is_valid) in [
         ("pool", true),
         ("extension_pool", true),

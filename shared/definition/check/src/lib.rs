@@ -1,9 +1,9 @@
-//! Every check of a definition that needs no edge, in one call: the rules of the model, the configurations of
-//! policies, plans and resources, every expression, pattern and store of certificates.
+//! Runs every check of an API definition that does not need an edge: model rules, policy, plan and
+//! resource configurations, expressions, patterns and certificate stores.
 //!
-//! Who saves a definition learns everything that is wrong with it at once; what can only be known on an edge, such
-//! as files that lie there, is left to the edge. What is kept although no edge can run it is no violation here but
-//! a reason against deployment, which [`undeployable`] lists.
+//! All violations are reported at once when the definition is saved. Checks that depend on an edge,
+//! such as local files, are left to the edge. Constructs that can be stored but not run are not
+//! violations; [`undeployable`] lists them as deployment blockers.
 
 #![warn(missing_docs)]
 

@@ -1,5 +1,4 @@
-//! Regular expressions of listeners and selectors. Edges compile the same text; what does not compile there is found
-//! here.
+//! Validates the regular expressions of listeners and selectors by compiling them as edges do.
 
 use tidegate_model::{
     Violation,
@@ -9,7 +8,7 @@ use tidegate_pattern::Pattern;
 
 /// What a `:name` segment matches (as in Gravitee APIM 4.6).
 const PARAMETER: &str = r"[a-zA-Z0-9\-._~%!$&'()* +,;=:@|]+";
-/// The origin that stands for every origin.
+/// The wildcard origin.
 const ANY: &str = "*";
 
 pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
@@ -32,12 +31,13 @@ pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
     }
 }
 
-/// An origin with the signs of a pattern is one, of whole origins (as in Gravitee APIM 4.6).
+/// An origin with regex metacharacters is a pattern that must match the whole origin (as in
+/// Gravitee APIM 4.6).
 fn check_origin(origin: &str, path: String, violations: &mut Vec<Violation>) {
     if origin == ANY || !origin.contains(['(', '[', '*']) {
         return;
     }
-    if let Err(reason) = Pattern::whole(origin) {
+    if let Err(reason) = Pattern::compile_whole(origin) {
         let expected = format!("an origin, or a regular expression of origins ({reason})");
         violations.push(Violation::new(path, format!("{origin:?}"), expected));
     }
@@ -50,16 +50,20 @@ fn check_flows(flows: &[Flow], path: &str, violations: &mut Vec<Violation>) {
                 continue;
             };
             if let Err(reason) = Pattern::compile(&selector_pattern(pattern)) {
-                let place = format!("{path}[{flow_index}].selectors[{index}].path");
+                let selector_path = format!("{path}[{flow_index}].selectors[{index}].path");
                 let expected =
                     format!("a path; its segments may be regular expressions ({reason})");
-                violations.push(Violation::new(place, format!("{pattern:?}"), expected));
+                violations.push(Violation::new(
+                    selector_path,
+                    format!("{pattern:?}"),
+                    expected,
+                ));
             }
         }
     }
 }
 
-/// Segments stand in the expression unescaped, except parameters.
+/// Builds the regex of a selector path. Segments are inserted unescaped, except for parameters.
 fn selector_pattern(path: &str) -> String {
     let mut pattern = String::new();
     for segment in path.split('/').filter(|segment| !segment.is_empty()) {

@@ -1,4 +1,4 @@
-//! What is kept and cannot be deployed: constructs that no edge of this release runs, each named with its place.
+//! Finds constructs that can be stored but that edges of this release cannot run.
 
 use serde_json::Value;
 use tidegate_model::{
@@ -10,8 +10,8 @@ use tidegate_model::{
 
 use crate::unresolved::unresolved;
 
-/// Lists what keeps a definition from being deployed. `document` is the part that edges would get, `api` what was
-/// read of it.
+/// Lists the deployment blockers of a definition. `document` is the part sent to edges, `api` its
+/// parsed form.
 #[must_use]
 pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     let mut reasons = deployable(api).err().unwrap_or_default();
@@ -20,9 +20,9 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
         reasons.push(Violation::new("type", "message", expected));
     }
     if api.kind == ApiKind::Proxy {
-        foreign_connectors(api, &mut reasons);
+        check_connector_types(api, &mut reasons);
     }
-    reasons.extend(unknown_mechanism(api));
+    reasons.extend(unsupported_mechanism(api));
     for (index, property) in api.properties.iter().enumerate() {
         if property.encrypted && !tidegate_sealing::is_sealed(&property.value) {
             let path = format!("properties[{index}].value");
@@ -33,24 +33,24 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     }
     reasons.extend(tidegate_policies::undeployable(api));
     reasons.extend(unknown_security_settings(document));
-    unknown_discoveries(api, &mut reasons);
+    check_discovery_providers(api, &mut reasons);
     reasons.extend(unresolved(document));
     reasons
 }
 
-/// Finds entrypoints and endpoints that are not those of the API's listener: an edge would take them for what they are
-/// not, or reach nothing.
-fn foreign_connectors(api: &Api, reasons: &mut Vec<Violation>) {
+/// Finds entrypoints and endpoints whose type does not match the listener. An edge would
+/// misinterpret them or fail to connect.
+fn check_connector_types(api: &Api, reasons: &mut Vec<Violation>) {
     for (index, listener) in api.listeners.iter().enumerate() {
         let kind = listener.kind();
         let connector = match kind {
             ListenerKind::Http => HTTP_PROXY,
             ListenerKind::Tcp => TCP_PROXY,
-            // No proxy API has them, which is checked when it is saved.
+            // Proxy APIs cannot have these; that is checked on save.
             ListenerKind::Subscription | ListenerKind::Kafka => continue,
         };
         let expected = format!(
-            "{connector}: edges have nothing else for a listener of type {}",
+            "{connector}: the only connector supported for a listener of type {}",
             kind.as_str()
         );
         let entrypoints = listener.entrypoints().iter().enumerate();
@@ -71,8 +71,8 @@ fn foreign_connectors(api: &Api, reasons: &mut Vec<Violation>) {
     }
 }
 
-/// Finds a login to a Kafka cluster that edges cannot do.
-fn unknown_mechanism(api: &Api) -> Option<Violation> {
+/// Finds a Kafka SASL mechanism that edges do not support.
+fn unsupported_mechanism(api: &Api) -> Option<Violation> {
     let group = api.endpoint_groups.first()?;
     let endpoint = group.endpoints.first()?;
     let configuration =
@@ -80,21 +80,22 @@ fn unknown_mechanism(api: &Api) -> Option<Violation> {
     let KafkaSasl::Other(mechanism) = configuration?.ok()?.sasl else {
         return None;
     };
-    let place = if endpoint.inherit_configuration {
+    let config_path = if endpoint.inherit_configuration {
         "endpointGroups[0].sharedConfiguration"
     } else {
         "endpointGroups[0].endpoints[0].sharedConfigurationOverride"
     };
     Some(Violation::new(
-        format!("{place}.security.sasl.mechanism.type"),
+        format!("{config_path}.security.sasl.mechanism.type"),
         mechanism.as_str(),
-        "NONE, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, OAUTHBEARER_TOKEN, DELEGATE_TO_BROKER, or AWS_MSK_IAM \
-         with an accessKey: edges speak no other mechanism and have no account at AWS",
+        "NONE, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, OAUTHBEARER_TOKEN, \
+         DELEGATE_TO_BROKER, or AWS_MSK_IAM with an accessKey: edges support no other mechanism \
+         and have no AWS credentials of their own",
     ))
 }
 
-/// Finds discovery providers that edges do not have.
-fn unknown_discoveries(api: &Api, reasons: &mut Vec<Violation>) {
+/// Finds unsupported discovery providers.
+fn check_discovery_providers(api: &Api, reasons: &mut Vec<Violation>) {
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let unknown = group
             .discovery()

@@ -1,4 +1,4 @@
-//! A valid definition is broken in one place each.
+//! Tests that each break one field of a valid definition.
 
 use rcgen::{CertificateParams, KeyPair};
 use serde_json::{Value, json};
@@ -44,7 +44,7 @@ fn a_valid_definition_passes_and_can_be_deployed() {
 }
 
 #[test]
-fn an_unknown_setting_that_asks_for_tls_or_authentication_is_kept_and_not_deployed() {
+fn unknown_security_setting_blocks_deployment() {
     let redis = |enabled| json!([{"name": "r", "type": "cache-redis", "enabled": enabled, "configuration": {"username": "hush"}}]);
     let callout =
         json!({"method": "GET", "url": "https://b", "ssl": {"keyStore": {"path": "hush"}}});
@@ -84,13 +84,13 @@ fn an_unknown_setting_that_asks_for_tls_or_authentication_is_kept_and_not_deploy
 }
 
 #[test]
-fn paths_of_selectors_may_say_what_java_expressions_can() {
+fn selector_paths_accept_java_regex() {
     let path = changed("/flows/0/selectors/0/path", json!("/(?!admin).*"));
     assert_eq!(found(&path), Vec::<String>::new());
 }
 
 #[test]
-fn a_property_that_another_installation_encrypted_is_kept_and_not_deployed() {
+fn foreign_encrypted_property_blocks_deployment() {
     let property = |value: &str| json!([{"key": "a", "value": value, "encrypted": true}]);
     let reasons = |value: &str| {
         let document = changed("/properties", property(value));
@@ -104,7 +104,7 @@ fn a_property_that_another_installation_encrypted_is_kept_and_not_deployed() {
 }
 
 #[test]
-fn a_broken_expression_is_named_with_its_place_and_position_wherever_it_stands() {
+fn reports_invalid_expression_with_path_and_position() {
     let group = "/endpointGroups/0";
     let check = |configuration: Value| {
         let mut configuration = configuration;
@@ -167,7 +167,7 @@ fn a_broken_expression_is_named_with_its_place_and_position_wherever_it_stands()
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn other_mistakes_are_found_before_an_edge_meets_them() {
+fn reports_other_errors_on_save() {
     let cases = [
         (
             "/listeners/0/cors",
@@ -246,7 +246,7 @@ fn other_mistakes_are_found_before_an_edge_meets_them() {
 }
 
 #[test]
-fn all_mistakes_are_told_at_once() {
+fn reports_all_violations_at_once() {
     let mut document = valid();
     document["listeners"][0]["cors"] = json!({"enabled": true, "allowOrigin": ["(", "["]});
     document["plans"][0]["selectionRule"] = json!("#a ==");
@@ -256,7 +256,7 @@ fn all_mistakes_are_told_at_once() {
 }
 
 #[test]
-fn stores_that_open_pass_and_what_is_in_them_is_never_shown() {
+fn validates_stores_without_leaking_content() {
     let key = KeyPair::generate().unwrap();
     let params = CertificateParams::new(vec!["a".to_owned()]).unwrap();
     let certificate = params.self_signed(&key).unwrap().pem();
@@ -274,13 +274,13 @@ fn stores_that_open_pass_and_what_is_in_them_is_never_shown() {
         found.iter().all(|line| line.contains("(not shown)")),
         "{found:?}"
     );
-    // A file lies on the edge.
+    // Files are opened on the edge.
     let file = json!({"trustStore": {"type": "JKS", "path": "/none", "password": "p"}});
     assert_eq!(self::found(&changed(pointer, file)), [""; 0]);
 }
 
 #[test]
-fn templates_of_the_operator_are_kept_and_named_when_deployed() {
+fn operator_templates_block_deployment() {
     let document = changed(
         "/plans/0/security/type",
         json!("[[ secret `shop/security` ]]"),
@@ -298,7 +298,7 @@ fn templates_of_the_operator_are_kept_and_named_when_deployed() {
 }
 
 #[test]
-fn what_no_edge_has_is_kept_and_named_when_deployed() {
+fn unsupported_features_block_deployment() {
     let selector =
         json!([{"type": "http", "path": "/"}, {"type": "mcp", "methods": ["tools/call"]}]);
     let flow = |enabled: bool| json!([{"enabled": enabled, "selectors": selector}]);

@@ -1,6 +1,8 @@
-//! Values that only Gravitee can resolve: templates of its Kubernetes operator, and expressions that read `#secrets`.
+//! Values that only Gravitee can resolve: Kubernetes operator templates and expressions that read
+//! `#secrets`.
 //!
-//! What they stand for is unknown, so they break no rule and the document is stored. They block its deployment.
+//! Their real values are unknown, so they violate no rule and the document is stored, but they
+//! block deployment.
 
 use serde_json::Value;
 use tidegate_expression::Template;
@@ -9,7 +11,7 @@ use tidegate_model::{
     validate::{find_strings, is_template, is_within, operator_templates},
 };
 
-/// Lists the unresolved values of a document, as reasons against its deployment.
+/// Lists the unresolved values of a document as deployment blockers.
 #[must_use]
 pub fn unresolved(document: &Value) -> Vec<Violation> {
     let expected = "an expression without #secrets: edges have no secret provider";
@@ -19,14 +21,16 @@ pub fn unresolved(document: &Value) -> Vec<Violation> {
     reasons
 }
 
-/// Removes the violations of unresolved values, and of the parts of a configuration that hold one, such as a key store.
-pub(crate) fn excuse(document: &Value, violations: &mut Vec<Violation>) {
+/// Removes violations of unresolved values and of configuration objects that contain one, such as a
+/// key store.
+pub(crate) fn suppress_unresolved(document: &Value, violations: &mut Vec<Violation>) {
     if violations.is_empty() {
         return;
     }
     let values = find_strings(document, |text| is_template(text) || reads_secrets(text));
     violations.retain(|violation| {
-        // A configuration is deployed whole. A plan or an API is not, so its violation must not hide behind a description.
+        // Only configurations are deployed whole. A template in a description must not suppress a
+        // violation of its plan or API.
         let is_configuration = violation
             .path
             .to_ascii_lowercase()

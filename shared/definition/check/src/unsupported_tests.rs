@@ -1,4 +1,4 @@
-//! What Gravitee accepts and edges cannot run is stored, and blocks only the deployment.
+//! Tests that features Gravitee accepts but edges cannot run are stored and only block deployment.
 
 use serde_json::{Value, json};
 use tidegate_model::{Asset, AssetKind, SourceDocument, Violation, parse_source};
@@ -10,7 +10,7 @@ const UNRESOLVED: [&str; 2] = [
     "{#secrets.get('/kubernetes/shop', 'value')}",
 ];
 
-/// The reasons against the deployment of a document that must be fit to store.
+/// Returns the deployment blockers of a document, asserting that it has no violations.
 fn reasons(document: &Value) -> Vec<Violation> {
     let checked = check(document, &[]);
     assert_eq!(checked.violations, [], "{document}");
@@ -18,7 +18,7 @@ fn reasons(document: &Value) -> Vec<Violation> {
 }
 
 #[test]
-fn an_unresolved_value_blocks_only_the_deployment_wherever_it_stands() {
+fn unresolved_value_blocks_only_deployment() {
     for value in UNRESOLVED {
         let jwt = json!({"signature": "RSA_RS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": value});
         let ssl = "/endpointGroups/0/sharedConfiguration/ssl";
@@ -51,7 +51,7 @@ fn an_unresolved_value_blocks_only_the_deployment_wherever_it_stands() {
 }
 
 #[test]
-fn many_templates_are_all_excused_and_other_mistakes_are_not() {
+fn suppresses_only_template_violations() {
     let step =
         |schema: &str| json!({"policy": "json-validation", "configuration": {"schema": schema}});
     let mut steps = vec![step(UNRESOLVED[0]); 60];
@@ -77,7 +77,7 @@ fn a_shared_policy_group_is_treated_like_an_api() {
 }
 
 #[test]
-fn an_unknown_discovery_provider_is_named() {
+fn reports_unknown_discovery_provider() {
     let new = changed(
         "/endpointGroups/0/services",
         json!({"discovery": {"type": "zookeeper"}}),

@@ -1,16 +1,16 @@
-//! What can go wrong when compiling or evaluating; positions are byte offsets into the source text.
+//! Compilation and evaluation errors. Positions are byte offsets into the source text.
 
 use thiserror::Error;
 
-/// An expression that cannot be compiled.
+/// An expression compilation error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("at position {position}: found {found}, expected {expected}")]
 pub struct CompileError {
     /// Byte offset into the template text.
     pub position: usize,
-    /// What stands there, shortened.
+    /// The offending input, truncated.
     pub found: String,
-    /// What could have stood there.
+    /// Description of the expected input.
     pub expected: String,
 }
 
@@ -22,19 +22,19 @@ impl CompileError {
     ) -> Self {
         Self {
             position,
-            found: shorten(found.into()),
+            found: truncate(found.into()),
             expected: expected.into(),
         }
     }
 }
 
-/// An expression that failed on the values it met.
+/// An expression evaluation error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("at position {position}: {kind}")]
 pub struct EvalError {
     /// Byte offset into the template text.
     pub position: usize,
-    /// What went wrong.
+    /// The cause.
     pub kind: EvalErrorKind,
 }
 
@@ -44,45 +44,45 @@ pub enum EvalErrorKind {
     /// A property, index or method of null.
     #[error("{what} of null")]
     NullTarget {
-        /// What was asked of null.
+        /// The access that was attempted.
         what: String,
     },
-    /// An operand of a type that the operation does not take.
+    /// An operand has a type that the operation does not accept.
     #[error("{operation} does not take {found}")]
     WrongType {
         /// The operator, method or function.
         operation: String,
-        /// Names of the types met.
+        /// Names of the operand types.
         found: String,
     },
     /// A property that the value does not have.
     #[error("no property '{name}' on {target}")]
     NoProperty {
-        /// The name asked for.
+        /// The property name.
         name: String,
         /// Type of the value, or the variable.
         target: String,
     },
-    /// A position outside of a list or text.
+    /// An index outside of a list or string.
     #[error("index {index} out of range, length {length}")]
     OutOfRange {
-        /// The position asked for.
+        /// The index.
         index: i64,
         /// Length of the list or text.
         length: usize,
     },
-    /// Text that does not parse as what is needed.
+    /// A string cannot be parsed as the required type.
     #[error("{text:?} is not {expected}")]
     Unparsable {
-        /// The text, shortened.
+        /// The string, truncated.
         text: String,
-        /// What it should have been.
+        /// The expected format.
         expected: String,
     },
     /// A character set, time zone or format that Java has and Tidegate does not.
     #[error("{text:?} is not {expected}")]
     Unsupported {
-        /// The name or format, shortened.
+        /// The name or format, truncated.
         text: String,
         /// What is supported.
         expected: &'static str,
@@ -101,14 +101,14 @@ pub enum EvalErrorKind {
 impl EvalErrorKind {
     pub(crate) fn unsupported(text: &str, expected: &'static str) -> Self {
         Self::Unsupported {
-            text: shorten(text.to_owned()),
+            text: truncate(text.to_owned()),
             expected,
         }
     }
 }
 
 impl EvalError {
-    /// Tells whether the expression failed because something that it reads is absent, not because a value is invalid.
+    /// Returns `true` if evaluation failed because a value is absent rather than invalid.
     #[must_use]
     pub fn is_missing_value(&self) -> bool {
         matches!(
@@ -140,21 +140,23 @@ impl EvalError {
     }
 }
 
-impl From<tidegate_pattern::TooMuchWork> for EvalErrorKind {
-    fn from(error: tidegate_pattern::TooMuchWork) -> Self {
+impl From<tidegate_pattern::MatchLimitError> for EvalErrorKind {
+    fn from(error: tidegate_pattern::MatchLimitError) -> Self {
         Self::Limit(match error {
-            tidegate_pattern::TooMuchWork::Text => {
+            tidegate_pattern::MatchLimitError::InputTooLong => {
                 "length of text for a regular expression with lookaround or backreferences"
             }
-            tidegate_pattern::TooMuchWork::Backtracks => "backtracking of a regular expression",
+            tidegate_pattern::MatchLimitError::Backtracking => {
+                "backtracking of a regular expression"
+            }
         })
     }
 }
 
-/// Longest quotation in an error: enough to recognise the place, little enough for a log line.
+/// Maximum length of input quoted in an error: enough to recognise it, short enough for a log line.
 const QUOTED_CHARS_MAX: usize = 60;
 
-pub(crate) fn shorten(text: String) -> String {
+pub(crate) fn truncate(text: String) -> String {
     if text.chars().nth(QUOTED_CHARS_MAX).is_none() {
         return text;
     }

@@ -1,14 +1,16 @@
-//! The expression language: text with embedded expressions, compiled once and evaluated per request.
+//! The expression language: text with embedded expressions, compiled once and evaluated per
+//! request.
 //!
-//! Source text → [pieces](Template) → tokens → syntax tree → program. Compiling resolves methods,
-//! functions, regular expressions and paths and folds constants; evaluating is pure, bounded in steps
-//! and sizes, and asks a [`Scope`] for everything that changes.
+//! Source text → [pieces](Template) → tokens → syntax tree → program. Compilation resolves methods,
+//! functions, regular expressions and paths, and folds constants. Evaluation is pure, bounded in
+//! steps and sizes, and reads all variable input from a [`Scope`].
 //!
-//! Types: whole numbers have 64 bits and overflow is an error; `int` and `long` are one type. A number
-//! with a fraction makes arithmetic fractional, `/` on whole numbers truncates. `+` concatenates as
-//! soon as one side is text. Equality between different types is false; `<` and the like take two
-//! numbers, two texts or two booleans, and null is below everything. `and`, `or`, `not` and `?:` take
-//! booleans and text that spells one, or a list that begins with such. Text positions count Unicode characters.
+//! Types: integers have 64 bits and overflow is an error; `int` and `long` are one type. A
+//! floating-point operand makes arithmetic floating-point, and `/` on integers truncates. `+`
+//! concatenates if either side is a string. Values of different types are never equal; `<` and the
+//! like take two numbers, two strings or two booleans, and null sorts first. `and`, `or`, `not` and
+//! `?:` take a boolean, a string that parses as one, or a list that starts with either. String
+//! positions count Unicode characters.
 
 #![warn(missing_docs)]
 
@@ -25,7 +27,7 @@ mod value;
 
 pub use error::{CompileError, EvalError, EvalErrorKind};
 pub use methods::DatePattern;
-pub use needs::{Evaluation, Needs};
+pub use needs::{EvalCost, Needs};
 pub use scope::{Ambient, Key, Lookup, Scope, Segment};
 pub use template::{Condition, Piece, Template};
 pub use value::{Object, Text, Value, ValueMap, parse_json, parse_xml};

@@ -1,30 +1,33 @@
-//! Every bound of the language, in one place.
+//! Limits of the expression language.
 
-/// Longest template text in bytes; real ones are below 4 KiB, large ones are response bodies.
+/// Maximum template size in bytes. Typical templates are below 4 KiB; large ones are response
+/// bodies.
 pub const SOURCE_BYTES_MAX: usize = 256 * 1024;
 
-/// Deepest nesting of an expression; bounds the recursion of parser and evaluator.
+/// Maximum nesting depth of an expression; bounds parser and evaluator recursion.
 pub const DEPTH_MAX: usize = 96;
 
-/// Most nodes of one expression.
+/// Maximum number of nodes in an expression.
 pub const NODES_MAX: usize = 4096;
 
-/// Most evaluation steps of one template; an element of a selection or projection counts as steps.
+/// Maximum evaluation steps per template. Each element of a selection or projection counts.
 pub const STEPS_MAX: u32 = 100_000;
 
-/// Longest text an expression may build, in bytes: above any body the gateway buffers by default.
+/// Maximum size in bytes of a string built by an expression; larger than the default body buffer
+/// limit.
 pub const TEXT_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Longest list or map an expression may build.
+/// Maximum length of a list or map built by an expression.
 pub const ITEMS_MAX: usize = 100_000;
 
-/// Most pairs of elements of two lists that are compared; both may come from a client.
+/// Maximum number of element comparisons between two lists, both of which may come from a client.
 pub(crate) const COMPARISONS_MAX: usize = 1_000_000;
 
-/// Most values that one JSON path reads. A filter that reads from the root reads the same ones for every element.
+/// Maximum number of values read by one JSON path. A filter that refers to the root re-reads values
+/// for every element.
 pub(crate) const READS_MAX: usize = 5_000_000;
 
-/// Bounds of `#xpath`.
+/// Limits of `#xpath`.
 pub(crate) const XPATH: tidegate_xpath::Limits = tidegate_xpath::Limits {
     steps: 1_000_000,
     depth: 0,
@@ -32,5 +35,5 @@ pub(crate) const XPATH: tidegate_xpath::Limits = tidegate_xpath::Limits {
     time: std::time::Duration::from_millis(100),
 };
 
-/// Largest constant that folding may create, in bytes or items: folding must not bloat programs.
+/// Maximum size of a folded constant, in bytes or items, so that folding does not bloat programs.
 pub(crate) const FOLDED_SIZE_MAX: usize = 4096;

@@ -1,28 +1,29 @@
-//! What a compiled expression reads and how long it may take, found at compile time.
+//! Compile-time analysis of which bodies an expression reads and what it costs to evaluate.
 
 use std::ops::{BitOr, BitOrAssign};
 
-/// Bodies that must be buffered before evaluation, and how long that may take.
+/// The bodies that must be buffered before evaluation, and the evaluation cost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Needs {
     /// The request body is read.
     pub request_content: bool,
     /// The response body is read.
     pub response_content: bool,
-    /// How long the expressions may take.
-    pub evaluation: Evaluation,
+    /// Worst-case cost of the expressions.
+    pub cost: EvalCost,
 }
 
-/// How long evaluating may take.
+/// Worst-case evaluation cost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Evaluation {
-    /// No time worth mentioning: no body and no attribute is read.
+pub enum EvalCost {
+    /// Negligible: no body or attribute is read.
     #[default]
-    Instant,
+    Negligible,
     /// Linear time in the length of the bodies and attributes that are read.
     Linear,
-    /// Perhaps much longer, however short these are, as with `#xpath` and regular expressions that backtrack.
-    Searching,
+    /// Potentially much worse than linear, even on short input, as with `#xpath` and backtracking
+    /// regular expressions.
+    Superlinear,
 }
 
 impl Needs {
@@ -30,14 +31,15 @@ impl Needs {
     pub const NONE: Self = Self {
         request_content: false,
         response_content: false,
-        evaluation: Evaluation::Instant,
+        cost: EvalCost::Negligible,
     };
 
-    /// The same bodies, for steps that see to the time of evaluation themselves.
+    /// Returns the same body requirements without the cost, for steps that manage evaluation time
+    /// themselves.
     #[must_use]
-    pub fn without_evaluation(self) -> Self {
+    pub fn without_cost(self) -> Self {
         Self {
-            evaluation: Evaluation::Instant,
+            cost: EvalCost::Negligible,
             ..self
         }
     }
@@ -50,7 +52,7 @@ impl BitOr for Needs {
         Self {
             request_content: self.request_content || other.request_content,
             response_content: self.response_content || other.response_content,
-            evaluation: self.evaluation.max(other.evaluation),
+            cost: self.cost.max(other.cost),
         }
     }
 }

@@ -1,6 +1,6 @@
-//! What an expression may ask of its surroundings: variables, time and randomness.
+//! The evaluation environment: variables, time and randomness.
 //!
-//! A scope answers whole paths (`request`, `headers`, `X`, `0`) instead of handing out maps, so that
+//! A scope resolves whole paths (`request`, `headers`, `X`, `0`) instead of returning maps, so that
 //! `#request.headers['X'][0]` costs one header lookup.
 
 use http::HeaderName;
@@ -16,7 +16,7 @@ pub enum Segment {
     Index(i64),
 }
 
-/// A path step by name, with the header name it spells where it spells one.
+/// A named path segment, also parsed as a header name if it is a valid one.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Key {
     text: Text,
@@ -45,7 +45,7 @@ impl Key {
 }
 
 impl Segment {
-    /// Returns the name if this step is by name.
+    /// Returns the name if this is a key segment.
     #[must_use]
     pub fn as_key(&self) -> Option<&str> {
         match self {
@@ -54,7 +54,7 @@ impl Segment {
         }
     }
 
-    /// Returns the position if this step is by position.
+    /// Returns the index if this is an index segment.
     #[must_use]
     pub fn as_index(&self) -> Option<i64> {
         match self {
@@ -64,24 +64,24 @@ impl Segment {
     }
 }
 
-/// Answer to [`Scope::lookup`].
+/// Result of [`Scope::lookup`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum Lookup {
-    /// The value after the first `used` segments; the evaluator takes the remaining ones itself.
+    /// The value after the first `used` segments; the evaluator resolves the remaining ones.
     Found {
         /// The value found.
         value: Value,
-        /// How many segments it accounts for.
+        /// Number of segments consumed.
         used: usize,
     },
     /// The scope has no such variable; it evaluates to null.
     Undefined,
-    /// The variable exists, but the segment at this position names nothing it has.
+    /// The variable exists, but the segment at this index does not.
     NoProperty(usize),
 }
 
 impl Lookup {
-    /// A value that accounts for `used` segments.
+    /// Creates a result that consumed `used` segments.
     #[must_use]
     pub fn found(value: impl Into<Value>, used: usize) -> Self {
         Self::Found {
@@ -91,19 +91,19 @@ impl Lookup {
     }
 }
 
-/// Time and randomness, so that evaluation itself stays pure and a simulation can steer it.
+/// Source of time and randomness, injected so that evaluation stays pure and can be simulated.
 pub trait Ambient: Send + Sync + std::fmt::Debug {
     /// Milliseconds since 1970-01-01T00:00:00Z.
     fn now_ms(&self) -> u64;
 
-    /// Nanoseconds of a clock that only moves forward.
+    /// Monotonic clock in nanoseconds.
     fn nanos(&self) -> u64;
 
     /// Sixty-four random bits, good enough for UUIDs.
     fn random(&self) -> u64;
 }
 
-/// The variables an expression sees.
+/// The variables available to an expression.
 pub trait Scope {
     /// Resolves `#variable` followed by `path` as far as the scope can.
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup;

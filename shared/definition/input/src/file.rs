@@ -8,7 +8,7 @@ use std::{
 
 use tidegate_model::text::{DecodeError, decode};
 
-/// The largest file of settings, certificates, keys or tokens, in bytes.
+/// Maximum size in bytes of a settings, certificate, key or token file.
 pub const TEXT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// A file that cannot be read. The message names the file and includes the cause.
@@ -30,20 +30,21 @@ enum Cause {
 }
 
 impl ReadError {
-    fn of(path: &Path, cause: Cause) -> Self {
+    fn new(path: &Path, cause: Cause) -> Self {
         let name = path.display().to_string();
         Self { name, cause }
     }
 }
 
-/// Reads a file as it is. The limit also holds for pipes and devices, whose size is not known beforehand.
+/// Reads a file without decoding it. The limit also applies to pipes and devices, whose size is not
+/// known in advance.
 ///
 /// # Errors
 /// Fails if the file cannot be read or has more than `bytes_max` bytes.
 pub fn read_bytes(path: &Path, bytes_max: usize) -> Result<Vec<u8>, ReadError> {
     let file = File::open(path).map_err(Cause::Io);
     let content = file.and_then(|file| read_bounded(file, bytes_max));
-    content.map_err(|cause| ReadError::of(path, cause))
+    content.map_err(|cause| ReadError::new(path, cause))
 }
 
 /// Reads standard input to its end.
@@ -65,7 +66,7 @@ pub fn read_text(path: &Path) -> Result<String, ReadError> {
     let content = read_bytes(path, TEXT_BYTES_MAX)?;
     match decode(&content) {
         Ok(text) => Ok(text.into_owned()),
-        Err(error) => Err(ReadError::of(path, Cause::Encoding(error))),
+        Err(error) => Err(ReadError::new(path, Cause::Encoding(error))),
     }
 }
 

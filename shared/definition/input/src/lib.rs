@@ -1,6 +1,7 @@
-//! Reads the files that people give to the three programs, with one size limit per kind and the same messages.
+//! Reads user-supplied files for all three programs, with one size limit per kind of file and
+//! consistent errors.
 //!
-//! Encodings and line endings are left to [`tidegate_model::text`].
+//! Encodings and line endings are handled by [`tidegate_model::text`].
 
 #![warn(missing_docs)]
 

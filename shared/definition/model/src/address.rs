@@ -1,15 +1,15 @@
-//! Addresses that nobody else may make this machine call.
+//! Detection of link-local and cloud metadata addresses, for SSRF protection.
 
 use std::net::IpAddr;
 
-/// The metadata service of one large cloud over IPv6; all others are link-local.
+/// The AWS metadata service over IPv6. All other metadata addresses are link-local.
 const METADATA_V6: [u16; 8] = [0xfd00, 0xec2, 0, 0, 0, 0, 0, 0x254];
 
-/// True for addresses where clouds serve the credentials of the machine: 169.254.0.0/16, fe80::/10 and fd00:ec2::254,
-/// in every spelling.
+/// Returns `true` for addresses at which clouds serve instance credentials: 169.254.0.0/16,
+/// fe80::/10 and fd00:ec2::254, in any notation.
 #[must_use]
 pub fn is_link_local(address: IpAddr) -> bool {
-    // An IPv4 address has IPv6 spellings that lead to the same machine.
+    // IPv4-mapped and IPv4-compatible IPv6 addresses reach the same host.
     match address.to_canonical() {
         IpAddr::V4(address) => address.is_link_local(),
         IpAddr::V6(address) => {

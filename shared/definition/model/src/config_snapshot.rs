@@ -1,6 +1,6 @@
-//! What one edge runs: the objects of one view at one point in time.
+//! An edge's configuration: the objects of one view at one revision.
 //!
-//! Objects travel and are hashed as JSON; members unknown to an older edge are ignored.
+//! Objects are transmitted and hashed as JSON. Older edges ignore unknown fields.
 
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 
@@ -11,7 +11,7 @@ use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
 };
 
-/// What an object of a view is.
+/// The kind of an object in a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ObjectKind {
     /// An [`ApiObject`].
@@ -52,8 +52,8 @@ impl ObjectKind {
         }
     }
 
-    /// The kind under which a view holds an older version of such an object, for edges that reject the current one. Edges
-    /// that do not know the kind ignore it.
+    /// Returns the kind under which a view stores an older version of the object, for edges that
+    /// reject the current one. Edges that do not know the kind ignore it.
     #[must_use]
     pub const fn fallback(self) -> Option<&'static str> {
         match self {
@@ -87,16 +87,16 @@ impl FromStr for ObjectKind {
     }
 }
 
-/// A deployed API. Edges keep thousands, with their definitions as text; the control plane works on one at a time, as a
-/// [`Value`].
+/// A deployed API. Edges hold thousands and keep their definitions as text; the control plane
+/// handles one at a time, as a [`Value`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ApiObject<Definition = DefinitionText> {
     /// Identifier of the API.
     pub id: ApiId,
     /// Environment it belongs to.
     pub environment: String,
-    /// Canonical document with published and deprecated plans only, without members that only
-    /// matter to management.
+    /// Canonical document with only published and deprecated plans, and without management-only
+    /// fields.
     pub definition: Definition,
     /// False for an API that is deployed but stopped.
     pub started: bool,
@@ -104,7 +104,7 @@ pub struct ApiObject<Definition = DefinitionText> {
     pub deployment_number: u64,
     /// When it was deployed, Unix milliseconds.
     pub deployed_ms: u64,
-    /// The shared policy groups its steps name: what they call each → its id.
+    /// IDs of the shared policy groups used by its steps, keyed by the reference in the step.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<String, String>,
 }
@@ -125,7 +125,7 @@ pub struct SharedPolicyGroupObject {
 pub struct DictionaryObject {
     /// Identifier of the dictionary.
     pub id: String,
-    /// What expressions call it.
+    /// The name used in expressions.
     pub key: String,
     /// Its entries.
     pub entries: BTreeMap<String, String>,
@@ -153,12 +153,12 @@ pub struct OrganizationObject {
     pub deployment_number: u64,
 }
 
-/// Properties of an API that were fetched since it was deployed.
+/// Dynamic properties of an API, fetched since its deployment.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PropertiesObject {
     /// The API.
     pub api: ApiId,
-    /// Its fetched properties; those of its definition come first.
+    /// The fetched properties. Properties in the definition take precedence.
     pub entries: BTreeMap<String, String>,
 }
 
@@ -184,7 +184,7 @@ pub struct SubscriptionObject {
     pub plan: PlanId,
     /// Application that subscribed.
     pub application: ApplicationId,
-    /// OAuth client id of the application.
+    /// OAuth client ID of the application.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_id: Option<String>,
     /// Client certificate of the application: 64 hexadecimal digits of the SHA-256 of its DER.
@@ -196,7 +196,7 @@ pub struct SubscriptionObject {
     /// Valid until, Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ending_ms: Option<u64>,
-    /// Free text of the subscriber.
+    /// Metadata supplied by the subscriber.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub metadata: BTreeMap<String, String>,
     /// Keys that are not revoked.
@@ -214,7 +214,7 @@ pub struct KeyObject {
     /// Usable until, Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_ms: Option<u64>,
-    /// What SCRAM needs of a key of a native API, sealed under the pepper.
+    /// SCRAM credentials for a key of a native API, sealed under the pepper.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scram: Option<String>,
 }
@@ -228,19 +228,19 @@ pub struct ConfigSnapshot {
     pub epoch: Epoch,
     /// Revision of the manifest.
     pub revision: Revision,
-    /// Root of the view; names the content exactly.
+    /// Root hash of the view, which identifies its content.
     pub root: [u8; 32],
     /// Deployed APIs.
     pub apis: Vec<Arc<ApiObject>>,
     /// Accepted subscriptions.
     pub subscriptions: Vec<Arc<SubscriptionObject>>,
-    /// What APIs share.
+    /// Objects shared between APIs.
     pub shared: SharedObjects,
     /// HMAC key under which API keys are hashed.
     pub api_key_pepper: Secret<Vec<u8>>,
 }
 
-/// What the APIs of a view share, and what was fetched for them.
+/// The shared objects and dynamic properties of a view.
 #[derive(Debug, Clone, Default)]
 pub struct SharedObjects {
     /// Deployed shared policy groups.
@@ -249,7 +249,7 @@ pub struct SharedObjects {
     pub dictionaries: Vec<Arc<DictionaryObject>>,
     /// Fetched properties of APIs.
     pub properties: Vec<Arc<PropertiesObject>>,
-    /// The flows of the organisation, if it has some.
+    /// The organisation's flows, if any.
     pub organization: Option<Arc<OrganizationObject>>,
     /// Key under which encrypted properties are sealed; empty if there is none.
     pub property_key: Secret<Vec<u8>>,
@@ -260,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_of_a_newer_control_plane_are_ignored() {
+    fn ignores_unknown_fields() {
         let text = r#"{"id":"s","api":"a","plan":"p","application":"x","fromTheFuture":1}"#;
         let subscription: SubscriptionObject = serde_json::from_str(text).unwrap();
         assert_eq!(*subscription.keys, []);

@@ -1,4 +1,4 @@
-//! The definition of a deployed API, as an edge keeps it between two compilations.
+//! Compact form of a deployed API definition, kept by edges between compilations.
 
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{
@@ -6,26 +6,27 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
-/// A canonical document as JSON text. A tree of values takes ten times the memory, and is needed only while the API is
-/// compiled.
+/// A canonical document as JSON text. A parsed tree takes ten times the memory and is needed only
+/// while the API is compiled.
 ///
-/// It is written and read as the document itself, not as a string.
+/// Serialises as the document itself, not as a string.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(from = "Value")]
 pub struct DefinitionText {
     json: Box<RawValue>,
-    /// Types of its listeners, by which every protocol finds its APIs at each activation.
+    /// Listener types, which each protocol uses to find its APIs on every activation.
     listeners: Box<[Box<str>]>,
 }
 
 impl DefinitionText {
-    /// The document. Null, which no compiler takes for a definition, if it is nested deeper than JSON may be.
+    /// Parses the document. Returns null, which every compiler rejects, if it exceeds the JSON
+    /// nesting limit.
     #[must_use]
     pub fn parse(&self) -> Value {
         serde_json::from_str(self.json.get()).unwrap_or_default()
     }
 
-    /// Whether it has a listener of a type such as `kafka`, ignoring case.
+    /// Returns `true` if the API has a listener of a type such as `kafka`, ignoring case.
     #[must_use]
     pub fn has_listener(&self, kind: &str) -> bool {
         let mut kinds = self.listeners.iter();
@@ -38,7 +39,7 @@ impl From<Value> for DefinitionText {
         let listeners = document.get("listeners").and_then(Value::as_array);
         let listeners = listeners.into_iter().flatten();
         let kinds = listeners.filter_map(|listener| listener.get("type")?.as_str());
-        #[expect(clippy::expect_used, reason = "only keys that are no strings can fail")]
+        #[expect(clippy::expect_used, reason = "only non-string keys can fail")]
         let json = to_raw_value(&document).expect("a value can be written");
         Self {
             json,
@@ -66,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_travels_as_the_document_itself() {
+    fn serializes_as_the_document() {
         let document = json!({"name": "ü\n", "listeners": [], "a": {"z": 0.1, "b": u64::MAX}});
         let text = DefinitionText::from(document.clone());
         let written = serde_json::to_string(&text).unwrap();

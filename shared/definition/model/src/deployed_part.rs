@@ -1,14 +1,14 @@
-//! What of a draft edges run, and what only management knows.
+//! Separates the deployed part of a draft from its management-only fields.
 
 use serde_json::{Map, Value};
 
-use crate::{read::is_same_label, validate::unserved, violation::Violation};
+use crate::{read::is_same_label, validate::describe_unserved, violation::Violation};
 
-/// Prefix of members that Tidegate itself keeps beside a definition.
-pub const OWN_PREFIX: &str = "x-tidegate";
-/// Members that only management knows: they are no part of what an edge runs, and a rollback keeps
-/// them as they are in the draft (as in Gravitee APIM 4.6).
-const MANAGEMENT_MEMBERS: &[&str] = &[
+/// Prefix of the fields that Tidegate itself adds to a definition.
+pub const EXTENSION_PREFIX: &str = "x-tidegate";
+/// Management-only fields. They are not sent to edges, and a rollback keeps the draft's values (as
+/// in Gravitee APIM 4.6).
+const MANAGEMENT_FIELDS: &[&str] = &[
     "_links",
     "apiBackground",
     "apiMedia",
@@ -37,8 +37,8 @@ const MANAGEMENT_MEMBERS: &[&str] = &[
     "visibility",
     "workflowState",
 ];
-/// Members of a plan that only management knows (as in Gravitee APIM 4.6).
-const MANAGEMENT_PLAN_MEMBERS: &[&str] = &[
+/// Management-only fields of a plan (as in Gravitee APIM 4.6).
+const MANAGEMENT_PLAN_FIELDS: &[&str] = &[
     "characteristics",
     "closedAt",
     "commentMessage",
@@ -55,19 +55,19 @@ const MANAGEMENT_PLAN_MEMBERS: &[&str] = &[
     "validation",
 ];
 
-/// True for a member of a definition that no edge gets.
+/// Returns `true` for a management-only field of a definition.
 #[must_use]
-pub fn is_management(member: &str) -> bool {
-    MANAGEMENT_MEMBERS.contains(&member) || member.starts_with(OWN_PREFIX)
+pub fn is_management_field(field: &str) -> bool {
+    MANAGEMENT_FIELDS.contains(&field) || field.starts_with(EXTENSION_PREFIX)
 }
 
-/// True for a member of a plan that no edge gets.
+/// Returns `true` for a management-only field of a plan.
 #[must_use]
-pub fn is_plan_management(member: &str) -> bool {
-    MANAGEMENT_PLAN_MEMBERS.contains(&member) || member.starts_with(OWN_PREFIX)
+pub fn is_plan_management_field(field: &str) -> bool {
+    MANAGEMENT_PLAN_FIELDS.contains(&field) || field.starts_with(EXTENSION_PREFIX)
 }
 
-/// True for a plan that edges get: published or deprecated.
+/// Returns `true` if the plan is published or deprecated, and therefore sent to edges.
 #[must_use]
 pub fn is_served(plan: &Value) -> bool {
     let status = plan.get("status").and_then(Value::as_str);
@@ -75,17 +75,18 @@ pub fn is_served(plan: &Value) -> bool {
     status.is_some_and(|status| served.iter().any(|label| is_same_label(label, status)))
 }
 
-/// The part of a draft that edges run: no members of management, only published and deprecated plans.
+/// Returns the part of a draft that edges run: no management-only fields, and only published and
+/// deprecated plans.
 #[must_use]
 pub fn deployed_part(draft: &Value) -> Value {
-    let Value::Object(members) = draft else {
+    let Value::Object(fields) = draft else {
         return draft.clone();
     };
     let mut part = Map::new();
-    for (name, value) in members {
+    for (name, value) in fields {
         if name == "plans" {
             part.insert(name.clone(), Value::Array(served_plans(value)));
-        } else if !is_management(name) {
+        } else if !is_management_field(name) {
             part.insert(name.clone(), value.clone());
         }
     }
@@ -97,18 +98,18 @@ fn served_plans(plans: &Value) -> Vec<Value> {
     let served = plans.filter(|plan| is_served(plan)).cloned();
     served
         .map(|mut plan| {
-            if let Value::Object(members) = &mut plan {
-                members.retain(|name, _| !is_plan_management(name));
+            if let Value::Object(fields) = &mut plan {
+                fields.retain(|name, _| !is_plan_management_field(name));
             }
             plan
         })
         .collect()
 }
 
-/// What is wrong with the [`deployed_part`] of a draft, with the places that plans have in the draft: others may stand before
-/// them there.
+/// Maps violations of a draft's [`deployed_part`] back to the draft, where unserved plans may shift
+/// the plan indexes.
 #[must_use]
-pub fn in_draft(draft: &Value, violations: Vec<Violation>) -> Vec<Violation> {
+pub fn map_to_draft(draft: &Value, violations: Vec<Violation>) -> Vec<Violation> {
     let plans = || {
         draft
             .get("plans")
@@ -117,42 +118,42 @@ pub fn in_draft(draft: &Value, violations: Vec<Violation>) -> Vec<Violation> {
             .flatten()
     };
     let served = plans().enumerate().filter(|(_, plan)| is_served(plan));
-    let places: Vec<usize> = served.map(|(place, _)| place).collect();
-    let placed = |violation: Violation| match violation.path.as_str() {
-        // What the draft has instead is no part of what edges get.
+    let indexes: Vec<usize> = served.map(|(draft_index, _)| draft_index).collect();
+    let remap = |violation: Violation| match violation.path.as_str() {
+        // Describe the draft's plans, which the deployed part omits.
         "plans" => Violation {
-            value: unserved(plans().map(status)),
+            value: describe_unserved(plans().map(status)),
             ..violation
         },
         path => Violation {
-            path: path_in_draft(path, &places).unwrap_or_else(|| path.to_owned()),
+            path: path_in_draft(path, &indexes).unwrap_or_else(|| path.to_owned()),
             ..violation
         },
     };
-    violations.into_iter().map(placed).collect()
+    violations.into_iter().map(remap).collect()
 }
 
-/// The status of a plan; staging unless it says otherwise.
+/// Returns the status of a plan, which defaults to staging.
 fn status(plan: &Value) -> &str {
     let status = plan.get("status").and_then(Value::as_str);
     status.unwrap_or("staging")
 }
 
-/// `None` for a path that leads to no plan.
-fn path_in_draft(path: &str, places: &[usize]) -> Option<String> {
+/// Rewrites the plan index in a path; `None` if the path is not under a plan.
+fn path_in_draft(path: &str, indexes: &[usize]) -> Option<String> {
     let (index, rest) = path.strip_prefix("plans[")?.split_once(']')?;
-    let place = places.get(index.parse::<usize>().ok()?)?;
-    Some(format!("plans[{place}]{rest}"))
+    let draft_index = indexes.get(index.parse::<usize>().ok()?)?;
+    Some(format!("plans[{draft_index}]{rest}"))
 }
 
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
-    use super::{Violation, deployed_part, in_draft};
+    use super::{Violation, deployed_part, map_to_draft};
 
     #[test]
-    fn violations_name_plans_by_their_place_in_the_draft() {
+    fn violations_use_draft_plan_indexes() {
         let plan = |status: &str| json!({"status": status});
         let plans = ["staging", "published", "closed", "deprecated"].map(plan);
         let draft = json!({"plans": plans});
@@ -162,13 +163,13 @@ mod tests {
             ("plans", "plans"),
             ("flows[0].name", "flows[0].name"),
         ] {
-            let found = in_draft(&draft, vec![Violation::new(path, "", "another")]);
+            let found = map_to_draft(&draft, vec![Violation::new(path, "", "another")]);
             assert_eq!(found[0].path, expected);
         }
     }
 
     #[test]
-    fn a_draft_without_served_plans_tells_those_that_it_has() {
+    fn reports_statuses_of_unserved_plans() {
         for (plans, expected) in [
             (json!([]), "none"),
             (
@@ -178,14 +179,14 @@ mod tests {
         ] {
             let none = Violation::new("plans", "none", "a plan");
             assert_eq!(
-                in_draft(&json!({"plans": plans}), vec![none])[0].value,
+                map_to_draft(&json!({"plans": plans}), vec![none])[0].value,
                 expected
             );
         }
     }
 
     #[test]
-    fn only_served_plans_and_what_runs_are_deployed() {
+    fn strips_unserved_plans_and_management_fields() {
         let draft = json!({
             "id": "a", "name": "A", "description": "d", "labels": ["x"], "x-tidegate-gko": {},
             "plans": [

@@ -1,12 +1,12 @@
-//! Comparing definitions: whether a draft differs from what is deployed, and in what.
+//! Diffs of definitions, and detection of drafts that are out of sync with their deployment.
 
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::{deployed_part::is_served, read::member_path};
+use crate::{deployed_part::is_served, read::field_path};
 
-/// The members whose change makes a deployment necessary, besides `plans`.
-const DEPLOYED_MEMBERS: &[&str] = &[
+/// Fields whose change requires a deployment, besides `plans`.
+const DEPLOYED_FIELDS: &[&str] = &[
     "tags",
     "listeners",
     "endpointGroups",
@@ -19,8 +19,8 @@ const DEPLOYED_MEMBERS: &[&str] = &[
     "responseTemplates",
     "services",
 ];
-/// The members of a plan whose change makes a deployment necessary.
-const DEPLOYED_PLAN_MEMBERS: &[&str] = &[
+/// Plan fields whose change requires a deployment.
+const DEPLOYED_PLAN_FIELDS: &[&str] = &[
     "id",
     "crossId",
     "name",
@@ -32,13 +32,14 @@ const DEPLOYED_PLAN_MEMBERS: &[&str] = &[
     "flows",
     "definitionVersion",
 ];
-/// The members by which items of lists are recognised, best first.
-const IDENTITY_MEMBERS: &[&str] = &["id", "name", "key"];
+/// Fields that identify list items, in order of preference.
+const IDENTITY_FIELDS: &[&str] = &["id", "name", "key"];
 
-/// One place where two documents differ.
+/// A difference between two documents.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Difference {
-    /// Where, as a dotted path; items with an identity are named by it: `plans[name=Gold].status`.
+    /// Dotted path. List items are named by their identity if they have one:
+    /// `plans[name=Gold].status`.
     pub path: String,
     /// The value in the first document; `None` when it is absent there.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -48,39 +49,39 @@ pub struct Difference {
     pub to: Option<Value>,
 }
 
-/// True if a draft must be deployed again to take effect.
+/// Returns `true` if a draft must be redeployed to take effect.
 ///
-/// Only what runs counts: tags, listeners, endpoint groups, analytics, failover, properties, resources, plans that are
-/// or were served, flows and their execution, response templates, services. Names, descriptions, labels and
-/// the like do not. An absent member equals an empty one.
+/// Only runtime fields count: tags, listeners, endpoint groups, analytics, failover, properties,
+/// resources, plans that are or were served, flows and their execution, response templates and
+/// services. Names, descriptions, labels and the like do not. An absent field equals an empty one.
 #[must_use]
 pub fn out_of_sync(deployed: &Value, draft: &Value) -> bool {
     let differs = |name: &&str| !is_same(deployed.get(*name), draft.get(*name));
-    DEPLOYED_MEMBERS.iter().any(differs) || running_plans(deployed) != running_plans(draft)
+    DEPLOYED_FIELDS.iter().any(differs) || running_plans(deployed) != running_plans(draft)
 }
 
 fn is_same(a: Option<&Value>, b: Option<&Value>) -> bool {
-    let present = |value: Option<&Value>| value.filter(|value| !is_nothing(value)).cloned();
+    let present = |value: Option<&Value>| value.filter(|value| !is_empty(value)).cloned();
     present(a) == present(b)
 }
 
-fn is_nothing(value: &Value) -> bool {
+fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Array(items) => items.is_empty(),
-        Value::Object(members) => members.is_empty(),
+        Value::Object(fields) => fields.is_empty(),
         Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
     }
 }
 
-/// What edges see of the plans that are served, in document order.
+/// Returns the runtime fields of the served plans, in document order.
 fn running_plans(document: &Value) -> Vec<Map<String, Value>> {
     let running = |plan: &Value| {
-        let member = |name: &&str| {
-            let value = plan.get(*name).filter(|value| !is_nothing(value))?;
+        let field = |name: &&str| {
+            let value = plan.get(*name).filter(|value| !is_empty(value))?;
             Some(((*name).to_owned(), value.clone()))
         };
-        DEPLOYED_PLAN_MEMBERS.iter().filter_map(member).collect()
+        DEPLOYED_PLAN_FIELDS.iter().filter_map(field).collect()
     };
     let plans = document.get("plans").and_then(Value::as_array);
     plans
@@ -91,10 +92,10 @@ fn running_plans(document: &Value) -> Vec<Map<String, Value>> {
         .collect()
 }
 
-/// Everything in which two documents differ, in the order of the first, then of the second.
+/// Returns all differences between two documents, in the order of the first and then of the second.
 ///
-/// Items of lists are matched by `id`, `name` or `key` when every item of both lists has one and none
-/// appears twice; other lists are compared item by item.
+/// List items are matched by `id`, `name` or `key` if that is present and unique in both lists;
+/// otherwise by index.
 #[must_use]
 pub fn differences(from: &Value, to: &Value) -> Vec<Difference> {
     let mut found = Vec::new();
@@ -106,10 +107,10 @@ fn compare(path: &str, from: Option<&Value>, to: Option<&Value>, found: &mut Vec
     match (from, to) {
         (Some(Value::Object(from)), Some(Value::Object(to))) => {
             for (name, value) in from {
-                compare(&member_path(path, name), Some(value), to.get(name), found);
+                compare(&field_path(path, name), Some(value), to.get(name), found);
             }
             for (name, value) in to.iter().filter(|(name, _)| !from.contains_key(*name)) {
-                compare(&member_path(path, name), None, Some(value), found);
+                compare(&field_path(path, name), None, Some(value), found);
             }
         }
         (Some(Value::Array(from)), Some(Value::Array(to))) => compare_lists(path, from, to, found),
@@ -123,9 +124,9 @@ fn compare(path: &str, from: Option<&Value>, to: Option<&Value>, found: &mut Vec
 }
 
 fn compare_lists(path: &str, from: &[Value], to: &[Value], found: &mut Vec<Difference>) {
-    let identity = IDENTITY_MEMBERS
+    let identity = IDENTITY_FIELDS
         .iter()
-        .find(|name| identifies(name, from) && identifies(name, to));
+        .find(|name| is_unique_key(name, from) && is_unique_key(name, to));
     let Some(identity) = identity else {
         for index in 0..from.len().max(to.len()) {
             compare(
@@ -173,8 +174,8 @@ fn compare_lists(path: &str, from: &[Value], to: &[Value], found: &mut Vec<Diffe
     }
 }
 
-/// True if every item has a text under `name` and no two have the same.
-fn identifies(name: &str, items: &[Value]) -> bool {
+/// Returns `true` if every item has a unique string in the field `name`.
+fn is_unique_key(name: &str, items: &[Value]) -> bool {
     let mut seen = std::collections::HashSet::new();
     items.iter().all(|item| {
         item.get(name)
@@ -190,7 +191,7 @@ mod tests {
     use super::{differences, out_of_sync};
 
     #[test]
-    fn only_what_runs_makes_a_draft_out_of_sync() {
+    fn only_runtime_fields_make_draft_out_of_sync() {
         let deployed = json!({
             "name": "a", "tags": [],
             "plans": [{"name": "p", "status": "published", "description": "x"}]

@@ -1,38 +1,38 @@
-//! The closed set that every error of the system maps to; codes of protocols follow from it in one
-//! place (`tidegate-wire`).
+//! The closed set of error kinds that every error maps to. `tidegate-wire` derives protocol status
+//! codes from it.
 
-/// What went wrong, independent of any protocol.
+/// A protocol-independent error category.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ErrorKind {
-    /// The input breaks a rule.
+    /// The input is invalid.
     InvalidArgument,
-    /// The thing does not exist.
+    /// The resource does not exist.
     NotFound,
-    /// The thing exists already.
+    /// The resource already exists.
     AlreadyExists,
-    /// Somebody else changed it in between; read again and retry.
+    /// The resource was modified concurrently; read it again and retry.
     Conflict,
-    /// The state of the thing does not allow the operation now.
+    /// The resource's current state does not allow the operation.
     FailedPrecondition,
-    /// Nobody proved who is calling.
+    /// The caller is not authenticated.
     Unauthenticated,
     /// The caller may not do this.
     PermissionDenied,
     /// A limit was reached.
     ResourceExhausted,
-    /// The position asked for is no longer kept.
+    /// The requested position is no longer retained.
     OutOfRange,
-    /// Nobody can serve this right now; retrying may help.
+    /// The service is temporarily unavailable; a retry may succeed.
     Unavailable,
-    /// It took too long; the outcome may be unknown.
+    /// The operation timed out; its outcome may be unknown.
     DeadlineExceeded,
-    /// The caller went away.
+    /// The caller cancelled the operation or disconnected.
     Cancelled,
-    /// This build cannot do it.
+    /// This build does not support the operation.
     Unimplemented,
-    /// Stored or transmitted data is damaged.
+    /// Stored or transmitted data is corrupt.
     DataLoss,
-    /// A defect.
+    /// An internal bug.
     Internal,
 }
 
@@ -43,7 +43,7 @@ pub enum ErrorSource {
     Downstream,
     /// The backend.
     Upstream,
-    /// Ourselves.
+    /// Tidegate itself.
     Internal,
 }
 

@@ -1,17 +1,17 @@
-//! Identifiers and counters, one type each, so that none is taken for another; and what names of resources look like.
+//! Newtypes for identifiers and counters, and validation of resource names.
 
 use std::{fmt, str::FromStr, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-/// Longest identifier, in characters.
+/// Maximum identifier length in characters.
 pub const ID_CHARACTERS_MAX: usize = 128;
-/// Longest identifier in UTF-8: what the keys of the control plane's state have room for.
+/// Maximum identifier length in UTF-8 bytes, limited by the key size of the control plane's state.
 const ID_BYTES_MAX: usize = 256;
-/// Longest name in UTF-8, for the same reason.
+/// Maximum name length in UTF-8 bytes, for the same reason.
 const NAME_BYTES_MAX: usize = 512;
 
-/// Why a text is no identifier.
+/// An invalid identifier.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IdError {
     /// The text is empty.
@@ -20,7 +20,7 @@ pub enum IdError {
     /// The text is too long.
     #[error("{0} characters, expected at most {ID_CHARACTERS_MAX}")]
     TooLong(usize),
-    /// The text has few enough characters, but too many long ones.
+    /// The text is within the character limit but exceeds the byte limit.
     #[error("{0} bytes, expected at most {ID_BYTES_MAX}")]
     TooLarge(usize),
     /// The text holds a control character, which no log or key should carry.
@@ -45,16 +45,16 @@ fn check(text: &str) -> Result<(), IdError> {
     }
 }
 
-/// What a text was expected to be that no resource can be found by.
+/// An invalid resource name. The message describes what was expected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("at most {NAME_BYTES_MAX} bytes without line breaks, tabs or other control characters")]
 pub struct NameError;
 
-/// Checks a text by which the control plane finds a resource, such as its name or a client id. Whether it may be empty is
-/// up to the resource.
+/// Validates a string that the control plane uses as a lookup key, such as a resource name or a
+/// client ID. The caller decides whether it may be empty.
 ///
 /// # Errors
-/// Fails if it is too long or holds control characters.
+/// Fails if it is too long or contains control characters.
 pub fn check_name(text: &str) -> Result<(), NameError> {
     match text.len() > NAME_BYTES_MAX || text.chars().any(char::is_control) {
         true => Err(NameError),
@@ -72,10 +72,10 @@ macro_rules! identifiers {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Checks a text and takes it as an identifier.
+            /// Validates a string as an identifier.
             ///
             /// # Errors
-            /// Fails if it is empty, too long or holds control characters.
+            /// Fails if it is empty, too long or contains control characters.
             pub fn parse(text: impl Into<String>) -> Result<Self, IdError> {
                 let text = text.into();
                 check(&text)?;
@@ -88,7 +88,8 @@ macro_rules! identifiers {
                 &self.0
             }
 
-            /// The same without a copy, for those who keep it: an edge holds several identifiers for each subscription.
+            /// Returns the identifier without copying it. An edge holds several identifiers per
+            /// subscription.
             #[must_use]
             pub fn to_shared(&self) -> Arc<str> {
                 Arc::clone(&self.0)
@@ -132,19 +133,19 @@ macro_rules! identifiers {
 }
 
 identifiers! {
-    /// Names one API of an environment.
+    /// Identifies an API within an environment.
     ApiId,
-    /// Names one plan of an API; unique in its environment.
+    /// Identifies a plan; unique within its environment.
     PlanId,
-    /// Names one application.
+    /// Identifies an application.
     ApplicationId,
-    /// Names one subscription.
+    /// Identifies a subscription.
     SubscriptionId,
-    /// Names one API key; not the key itself.
+    /// Identifies an API key; not the key itself.
     KeyId,
-    /// Names one environment, such as `DEFAULT`.
+    /// Identifies an environment, such as `DEFAULT`.
     EnvironmentId,
-    /// Names one edge gateway.
+    /// Identifies an edge.
     EdgeId,
 }
 
@@ -174,7 +175,7 @@ macro_rules! counters {
 }
 
 counters! {
-    /// A point in the history of the control plane: the log index of a change. Only grows.
+    /// The Raft log index of a change. Increases monotonically.
     Revision,
     /// Counts disaster recoveries. A lower revision is acceptable only under a higher epoch.
     Epoch,

@@ -1,7 +1,7 @@
-//! The domain of Tidegate as plain data: definitions, their spellings and their validation.
+//! Tidegate's domain model as plain data: definitions, their document formats and their validation.
 //!
-//! No I/O, no async, no clock, no randomness, no wire format. The canonical JSON document is the truth about a
-//! definition; the typed [`api::Api`] is a reading of it.
+//! No I/O, async, clock, randomness or wire format. The canonical JSON document is the source of
+//! truth for a definition; [`api::Api`] is a typed view of it.
 
 #![warn(missing_docs)]
 
@@ -36,8 +36,8 @@ pub use config_snapshot::{
 pub use definition_text::DefinitionText;
 pub use deployment::{Difference, differences, out_of_sync};
 pub use document::{
-    ApiDocument, ApplicationDocument, AssetDocument, ExportFacts, SourceDocument, Spelling, export,
-    export_application, export_asset, parse_source, parse_value,
+    ApiDocument, ApplicationDocument, AssetDocument, DocumentFormat, ExportInfo, SourceDocument,
+    export, export_application, export_asset, parse_source, parse_value,
 };
 pub use error_kind::{ErrorKind, ErrorSource};
 pub use id::{

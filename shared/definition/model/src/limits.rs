@@ -1,7 +1,7 @@
-//! How much of everything a definition may hold. Far above real definitions, low enough that no definition can
-//! exhaust a program that reads it.
+//! Size limits of a definition: far above real definitions, but low enough that none can exhaust
+//! the program that parses it.
 
-/// Names of things, in characters.
+/// Names, in characters.
 pub(crate) const NAME: usize = 512;
 /// Short texts: versions, ids, hosts, headers, methods.
 pub(crate) const SHORT_TEXT: usize = 1024;

@@ -1,8 +1,8 @@
-//! Reads typed values out of a JSON document and collects every violation on the way.
+//! Reads typed values from a JSON document, collecting violations.
 //!
-//! A value that cannot be read is reported and replaced by a default, so that reading goes on and one pass finds all
-//! that is wrong. Scalars are converted where the meaning is plain: `"5"` is a number, `"true"` and `1` are flags, `5`
-//! is a text. An empty text is as good as no number and no flag.
+//! An invalid value is reported and replaced by a default, so that one pass finds all violations.
+//! Scalars are coerced where unambiguous: `"5"` to a number, `"true"` and `1` to booleans, `5` to a
+//! string. An empty string counts as an absent number or boolean.
 
 use std::{cell::RefCell, ops::RangeInclusive};
 
@@ -10,9 +10,9 @@ use serde_json::{Map, Value};
 
 use crate::{id::check_name, violation::Violation};
 
-/// The most violations reported for one document: more help nobody and cost memory.
+/// Maximum number of violations reported per document, to bound memory.
 pub(crate) const VIOLATIONS_MAX: usize = 200;
-/// Parts of member names whose values are never shown.
+/// Substrings of field names whose values are redacted.
 const SECRET_NAMES: &[&str] = &[
     "password",
     "secret",
@@ -28,10 +28,10 @@ const SECRET_NAMES: &[&str] = &[
 
 /// A closed set of names, read ignoring case and taking `-` and `_` as equal.
 pub(crate) trait Label: Copy + PartialEq + 'static {
-    /// Every member with its canonical name.
+    /// Every variant with its canonical name.
     const LABELS: &'static [(&'static str, Self)];
 
-    /// The member with this name.
+    /// Returns the variant with this name.
     fn from_label(text: &str) -> Option<Self> {
         Self::LABELS
             .iter()
@@ -72,10 +72,10 @@ pub(crate) fn is_same_label(a: &str, b: &str) -> bool {
 
 /// Collects violations, up to a bound.
 #[derive(Debug, Default)]
-pub(crate) struct Findings(RefCell<Vec<Violation>>);
+pub(crate) struct ViolationCollector(RefCell<Vec<Violation>>);
 
-impl Findings {
-    /// Adds one, unless there are too many already.
+impl ViolationCollector {
+    /// Adds a violation, unless the limit is reached.
     pub(crate) fn add(&self, violation: Violation) {
         let mut found = self.0.borrow_mut();
         if found.len() < VIOLATIONS_MAX {
@@ -83,15 +83,15 @@ impl Findings {
         }
     }
 
-    /// Adds one unless the same was added before.
+    /// Adds a violation, unless it is a duplicate.
     pub(crate) fn add_once(&self, violation: Violation) {
         if !self.0.borrow().contains(&violation) {
             self.add(violation);
         }
     }
 
-    /// True if something at a path or below it was found already.
-    pub(crate) fn mentions(&self, path: &str) -> bool {
+    /// Returns `true` if there already is a violation at or below the path.
+    pub(crate) fn has_violation_under(&self, path: &str) -> bool {
         self.0
             .borrow()
             .iter()
@@ -106,8 +106,8 @@ impl Findings {
         expected: impl Into<String>,
     ) {
         let path = path.into();
-        let shown = shown(&path, value);
-        self.add(Violation::new(path, shown, expected));
+        let display_value = display_value(&path, value);
+        self.add(Violation::new(path, display_value, expected));
     }
 
     /// Reports a text at a path.
@@ -120,7 +120,7 @@ impl Findings {
         self.report(path, &Value::from(text), expected);
     }
 
-    /// `value` if nothing was found, else the violations in the order of their discovery.
+    /// Returns `value` if there are no violations, or else the violations in order.
     pub(crate) fn finish<T>(self, value: T) -> Result<T, Vec<Violation>> {
         let found = self.0.into_inner();
         if found.is_empty() {
@@ -131,42 +131,46 @@ impl Findings {
     }
 }
 
-/// A value of a document with its path.
+/// A value in a document, with its path and the collector for its violations.
 #[derive(Clone, Debug)]
-pub(crate) struct At<'a> {
+pub(crate) struct JsonCursor<'a> {
     value: &'a Value,
     path: String,
-    findings: &'a Findings,
+    collector: &'a ViolationCollector,
 }
 
-impl<'a> At<'a> {
-    /// The document as a whole.
-    pub(crate) fn root(value: &'a Value, findings: &'a Findings) -> Self {
+impl<'a> JsonCursor<'a> {
+    /// Creates a cursor at the document root.
+    pub(crate) fn root(value: &'a Value, collector: &'a ViolationCollector) -> Self {
         Self {
             value,
             path: String::new(),
-            findings,
+            collector,
         }
     }
 
-    /// A part of a document, known by its path.
-    pub(crate) fn new(value: &'a Value, path: impl Into<String>, findings: &'a Findings) -> Self {
+    /// Creates a cursor at the given path.
+    pub(crate) fn new(
+        value: &'a Value,
+        path: impl Into<String>,
+        collector: &'a ViolationCollector,
+    ) -> Self {
         Self {
             value,
             path: path.into(),
-            findings,
+            collector,
         }
     }
 
-    /// Another value in the same place, for a part that is absent.
-    pub(crate) fn replaced_by<'b>(&self, value: &'b Value) -> At<'b>
+    /// Returns a cursor with the same path and another value, to stand in for an absent part.
+    pub(crate) fn replaced_by<'b>(&self, value: &'b Value) -> JsonCursor<'b>
     where
         'a: 'b,
     {
-        At {
+        JsonCursor {
             value,
             path: self.path.clone(),
-            findings: self.findings,
+            collector: self.collector,
         }
     }
 
@@ -175,61 +179,61 @@ impl<'a> At<'a> {
         self.value
     }
 
-    /// The path of a member of the value.
+    /// Returns the path of a field.
     pub(crate) fn path_of(&self, name: &str) -> String {
-        member_path(&self.path, name)
+        field_path(&self.path, name)
     }
 
-    /// Reports the value.
+    /// Reports the value as invalid.
     pub(crate) fn fail(&self, expected: impl Into<String>) {
-        self.findings
+        self.collector
             .report(self.path.as_str(), self.value, expected);
     }
 
-    /// Reports a missing member.
+    /// Reports a missing field.
     pub(crate) fn missing(&self, name: &str, expected: &str) {
-        self.findings
+        self.collector
             .add(Violation::new(self.path_of(name), "nothing", expected));
     }
 
-    /// The members; another kind of value is reported and has none.
-    pub(crate) fn members(&self) -> Option<&'a Map<String, Value>> {
-        let members = self.value.as_object();
-        if members.is_none() {
+    /// Returns the fields of an object. Any other value is reported.
+    pub(crate) fn fields(&self) -> Option<&'a Map<String, Value>> {
+        let fields = self.value.as_object();
+        if fields.is_none() {
             self.fail("an object");
         }
-        members
+        fields
     }
 
-    /// The member called `name`; null is as good as absent.
-    pub(crate) fn member(&self, name: &str) -> Option<At<'a>> {
+    /// Returns the field `name`. Null counts as absent.
+    pub(crate) fn field(&self, name: &str) -> Option<JsonCursor<'a>> {
         let value = self
             .value
             .as_object()?
             .get(name)
             .filter(|value| !value.is_null())?;
-        Some(At {
+        Some(JsonCursor {
             value,
             path: self.path_of(name),
-            findings: self.findings,
+            collector: self.collector,
         })
     }
 
-    /// Every member in document order.
-    pub(crate) fn entries(&self) -> Vec<(&'a str, At<'a>)> {
+    /// Returns all fields in document order.
+    pub(crate) fn entries(&self) -> Vec<(&'a str, JsonCursor<'a>)> {
         let entry = |(name, value): (&'a String, &'a Value)| {
-            let at = At {
+            let at = JsonCursor {
                 value,
                 path: self.path_of(name),
-                findings: self.findings,
+                collector: self.collector,
             };
             (name.as_str(), at)
         };
-        self.members().into_iter().flatten().map(entry).collect()
+        self.fields().into_iter().flatten().map(entry).collect()
     }
 
     /// The items of a list of at most `max`.
-    pub(crate) fn items(&self, max: usize) -> Vec<At<'a>> {
+    pub(crate) fn items(&self, max: usize) -> Vec<JsonCursor<'a>> {
         let Some(items) = self.value.as_array() else {
             self.fail("a list");
             return Vec::new();
@@ -237,17 +241,17 @@ impl<'a> At<'a> {
         if items.len() > max {
             self.fail(format!("at most {max} items"));
         }
-        let item = |(index, value)| At {
+        let item = |(index, value)| JsonCursor {
             value,
             path: format!("{}[{index}]", self.path),
-            findings: self.findings,
+            collector: self.collector,
         };
         items.iter().take(max).enumerate().map(item).collect()
     }
 
-    /// The items of the list `name`; absent is empty.
-    pub(crate) fn list(&self, name: &str, max: usize) -> Vec<At<'a>> {
-        self.member(name)
+    /// Returns the items of the list field `name`, or none if it is absent.
+    pub(crate) fn list(&self, name: &str, max: usize) -> Vec<JsonCursor<'a>> {
+        self.field(name)
             .map(|list| list.items(max))
             .unwrap_or_default()
     }
@@ -269,35 +273,35 @@ impl<'a> At<'a> {
         Some(text)
     }
 
-    /// The text `name`, if there is one.
+    /// Reads the optional string field `name`.
     pub(crate) fn text(&self, name: &str, max: usize) -> Option<String> {
-        self.member(name)?.as_text(max)
+        self.field(name)?.as_text(max)
     }
 
-    /// The text `name`, which must be there and not blank.
+    /// Reads the string field `name`, which must be present and not blank.
     pub(crate) fn required_text(&self, name: &str, max: usize) -> String {
-        let Some(member) = self.member(name) else {
+        let Some(field) = self.field(name) else {
             self.missing(name, "a text");
             return String::new();
         };
-        let Some(text) = member.as_text(max) else {
+        let Some(text) = field.as_text(max) else {
             return String::new();
         };
         if text.trim().is_empty() {
-            member.fail("a text that is not blank");
+            field.fail("a text that is not blank");
         }
         text
     }
 
-    /// Takes `text`, which was read from the member `name`, as the name that a resource is found by.
+    /// Validates `text`, read from the `name` field, as a resource name.
     pub(crate) fn resource_name(&self, text: String) -> String {
-        if let (Err(error), Some(member)) = (check_name(&text), self.member("name")) {
-            member.fail(error.to_string());
+        if let (Err(error), Some(field)) = (check_name(&text), self.field("name")) {
+            field.fail(error.to_string());
         }
         text
     }
 
-    /// The list of texts `name`.
+    /// Reads the field `name` as a list of strings.
     pub(crate) fn texts(&self, name: &str, items_max: usize, text_max: usize) -> Vec<String> {
         self.list(name, items_max)
             .iter()
@@ -305,19 +309,19 @@ impl<'a> At<'a> {
             .collect()
     }
 
-    /// The flag `name`.
+    /// Reads the boolean field `name`.
     pub(crate) fn flag(&self, name: &str, default: bool) -> bool {
-        let Some(member) = self.member(name) else {
+        let Some(field) = self.field(name) else {
             return default;
         };
-        match member.value {
+        match field.value {
             Value::Bool(flag) => *flag,
             Value::Number(number) if !number.is_f64() => number.as_i64() != Some(0),
             Value::String(text) if text.trim().is_empty() => default,
             Value::String(text) if text.eq_ignore_ascii_case("true") => true,
             Value::String(text) if text.eq_ignore_ascii_case("false") => false,
             _ => {
-                member.fail("true or false");
+                field.fail("true or false");
                 default
             }
         }
@@ -326,11 +330,11 @@ impl<'a> At<'a> {
     /// The integer `name`, which must be in `range`.
     pub(crate) fn integer(&self, name: &str, range: RangeInclusive<i64>, default: i64) -> i64 {
         let (min, max) = range.into_inner();
-        let Some(member) = self.member(name) else {
+        let Some(field) = self.field(name) else {
             return default;
         };
-        let number = match member.value {
-            Value::Number(number) => number.as_i64().or_else(|| whole(number.as_f64())),
+        let number = match field.value {
+            Value::Number(number) => number.as_i64().or_else(|| exact_integer(number.as_f64())),
             Value::String(text) if text.trim().is_empty() => return default,
             Value::String(text) => text.trim().parse().ok(),
             _ => None,
@@ -338,57 +342,58 @@ impl<'a> At<'a> {
         match number {
             Some(number) if (min..=max).contains(&number) => number,
             _ => {
-                member.fail(format!("a whole number from {min} to {max}"));
+                field.fail(format!("a whole number from {min} to {max}"));
                 default
             }
         }
     }
 
     /// The natural number `name`, which must be in `range`.
-    pub(crate) fn natural(&self, name: &str, range: RangeInclusive<u32>, default: u32) -> u32 {
+    pub(crate) fn unsigned(&self, name: &str, range: RangeInclusive<u32>, default: u32) -> u32 {
         let (min, max) = range.into_inner();
         let number = self.integer(name, min.into()..=max.into(), default.into());
         u32::try_from(number).unwrap_or(default)
     }
 
-    /// The label `name`.
+    /// Reads the enum field `name`.
     pub(crate) fn label<L: Label>(&self, name: &str, default: L) -> L {
         self.optional_label(name).unwrap_or(default)
     }
 
-    /// The label `name`, if there is one.
+    /// Reads the optional enum field `name`.
     pub(crate) fn optional_label<L: Label>(&self, name: &str) -> Option<L> {
-        let member = self.member(name)?;
-        let label = member.value.as_str().and_then(L::from_label);
+        let field = self.field(name)?;
+        let label = field.value.as_str().and_then(L::from_label);
         if label.is_none() {
-            member.fail(L::names());
+            field.fail(L::names());
         }
         label
     }
 
-    /// The free object `name` that belongs to a plugin; absent is an empty object, JSON in a text is read.
+    /// Reads a plugin's free-form object `name`. An absent field is an empty object, and a JSON
+    /// string is parsed.
     pub(crate) fn object(&self, name: &str) -> Value {
-        let Some(member) = self.member(name) else {
+        let Some(field) = self.field(name) else {
             return Value::Object(Map::new());
         };
-        match member.value {
-            Value::Object(_) => member.value.clone(),
+        match field.value {
+            Value::Object(_) => field.value.clone(),
             Value::String(text) => match object_in_text(text) {
                 Some(object) => object,
                 None => {
-                    member.fail("an object, or a text that holds one as JSON");
+                    field.fail("an object, or a text that holds one as JSON");
                     Value::Object(Map::new())
                 }
             },
             _ => {
-                member.fail("an object");
+                field.fail("an object");
                 Value::Object(Map::new())
             }
         }
     }
 }
 
-/// The object that a configuration written as JSON text holds; an empty text is an empty object.
+/// Parses a configuration given as a JSON string. A blank string is an empty object.
 pub(crate) fn object_in_text(text: &str) -> Option<Value> {
     if text.trim().is_empty() {
         return Some(Value::Object(Map::new()));
@@ -398,8 +403,8 @@ pub(crate) fn object_in_text(text: &str) -> Option<Value> {
         .filter(Value::is_object)
 }
 
-/// The path of a member below a path.
-pub(crate) fn member_path(parent: &str, name: &str) -> String {
+/// Joins a parent path and a field name.
+pub(crate) fn field_path(parent: &str, name: &str) -> String {
     if parent.is_empty() {
         name.to_owned()
     } else {
@@ -407,11 +412,11 @@ pub(crate) fn member_path(parent: &str, name: &str) -> String {
     }
 }
 
-/// The value as a message may show it.
-pub(crate) fn shown(path: &str, value: &Value) -> String {
+/// Formats a value for a message, redacting secrets.
+pub(crate) fn display_value(path: &str, value: &Value) -> String {
     match value {
         Value::Null => "null".to_owned(),
-        Value::Object(members) => format!("an object of {} members", members.len()),
+        Value::Object(fields) => format!("an object of {} members", fields.len()),
         Value::Array(items) => format!("a list of {} items", items.len()),
         Value::Bool(_) | Value::Number(_) | Value::String(_) if may_be_secret(path) => {
             "[redacted]".to_owned()
@@ -440,8 +445,8 @@ fn without_userinfo(text: &str) -> String {
     }
 }
 
-/// A float that is a whole number JSON can name exactly.
-fn whole(number: Option<f64>) -> Option<i64> {
+/// Converts a float to an integer if JSON can represent that exactly.
+fn exact_integer(number: Option<f64>) -> Option<i64> {
     let number = number.filter(|number| number.fract() == 0.0 && number.abs() < 9e15)?;
     format!("{number:.0}").parse().ok()
 }
@@ -450,7 +455,7 @@ fn whole(number: Option<f64>) -> Option<i64> {
 mod tests {
     use serde_json::json;
 
-    use super::{At, Findings, is_same_label, shown};
+    use super::{JsonCursor, ViolationCollector, display_value, is_same_label};
 
     #[test]
     fn labels_ignore_case_and_the_kind_of_dash() {
@@ -459,17 +464,17 @@ mod tests {
     }
 
     #[test]
-    fn scalars_are_converted_where_the_meaning_is_plain() {
+    fn coerces_unambiguous_scalars() {
         let document = json!({"number": " 5", "missing": "", "on": 1, "off": "False", "text": 5,
                               "wrong": "abc"});
-        let findings = Findings::default();
-        let at = At::root(&document, &findings);
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(&document, &collector);
         let numbers = ["number", "missing", "wrong"].map(|name| at.integer(name, 0..=9, 7));
         assert_eq!(numbers, [5, 7, 7]);
         let flags = ["on", "off", "missing"].map(|name| at.flag(name, true));
         assert_eq!(flags, [true, false, true]);
         assert_eq!(at.text("text", 9).as_deref(), Some("5"));
-        let found = findings.finish(()).unwrap_err();
+        let found = collector.finish(()).unwrap_err();
         let places: Vec<&str> = found.iter().map(|found| found.path.as_str()).collect();
         assert_eq!(places, ["wrong"]);
     }
@@ -485,10 +490,10 @@ mod tests {
             ),
         ];
         for (path, value) in cases {
-            assert_eq!(shown(path, &value), "[redacted]", "{path}");
+            assert_eq!(display_value(path, &value), "[redacted]", "{path}");
         }
         assert_eq!(
-            shown("target", &json!("ftp://u:p@host/x")),
+            display_value("target", &json!("ftp://u:p@host/x")),
             "\"ftp://[redacted]@host/x\""
         );
     }
@@ -496,16 +501,16 @@ mod tests {
     #[test]
     fn plain_conversions_are_made_and_others_reported() {
         let document = json!({"a": "5", "b": 5.0, "c": "true", "d": 7, "e": 1.5, "f": "x"});
-        let findings = Findings::default();
-        let at = At::root(&document, &findings);
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(&document, &collector);
         assert_eq!(at.integer("a", 0..=9, 0), 5);
         assert_eq!(at.integer("b", 0..=9, 0), 5);
         assert!(at.flag("c", false));
         assert_eq!(at.text("d", 9).as_deref(), Some("7"));
-        assert!(findings.0.borrow().is_empty());
+        assert!(collector.0.borrow().is_empty());
         assert_eq!(at.integer("e", 0..=9, 3), 3);
         assert!(at.flag("f", true));
         assert_eq!(at.text("e", 9), None);
-        assert_eq!(findings.finish(()).unwrap_err().len(), 3);
+        assert_eq!(collector.finish(()).unwrap_err().len(), 3);
     }
 }

@@ -1,4 +1,4 @@
-//! When recurring work is due: cron expressions of six fields, the first of them seconds.
+//! Six-field cron schedules, starting with seconds.
 
 use chrono::{DateTime, Utc};
 use croner::{
@@ -6,7 +6,7 @@ use croner::{
     parser::{CronParser, Seconds},
 };
 
-/// Longest expression; lists of every second of a minute fit.
+/// Maximum expression length; enough to list every second of a minute.
 const CHARS_MAX: usize = 256;
 
 /// A parsed cron expression: `second minute hour day-of-month month day-of-week`, in UTC.
@@ -18,7 +18,7 @@ pub struct Schedule {
     cron: Cron,
 }
 
-/// Text that is no schedule.
+/// An invalid cron expression.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a schedule of six fields: {0}")]
 pub struct ScheduleError(String);
@@ -27,7 +27,7 @@ impl Schedule {
     /// Parses an expression.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Describes the syntax error.
     pub fn parse(text: &str) -> Result<Self, ScheduleError> {
         if text.len() > CHARS_MAX {
             return Err(ScheduleError(format!("longer than {CHARS_MAX} bytes")));
@@ -36,7 +36,7 @@ impl Schedule {
             .seconds(Seconds::Required)
             .dom_and_dow(true)
             .build();
-        // A question mark says that a field does not matter, which a star says as well.
+        // `?` means "any value", like `*`.
         let cron = parser
             .parse(&text.trim().replace('?', "*"))
             .map_err(|error| ScheduleError(error.to_string()))?;
@@ -46,7 +46,7 @@ impl Schedule {
     /// The next time after `ms` milliseconds since 1970, in the same unit; `None` if there is none.
     #[must_use]
     pub fn next_after(&self, ms: u64) -> Option<u64> {
-        // The parser keeps the fraction of a second it starts from; schedules know whole seconds only.
+        // The cron library keeps the sub-second part of the start time, so truncate to seconds.
         let second = i64::try_from(ms / 1_000).ok()?;
         let from = DateTime::<Utc>::from_timestamp(second, 0)?;
         let next = self.cron.find_next_occurrence(&from, false).ok()?;
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_refused() {
+    fn rejects_invalid_expressions() {
         for text in ["", "* * * * *", "61 * * * * *", "a b c d e f"] {
             assert!(Schedule::parse(text).is_err(), "{text}");
         }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// Holds a secret: printing it shows nothing, and it cannot be serialised.
+/// Wraps a secret so that it is redacted when printed and cannot be serialised.
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct Secret<T>(T);
 
@@ -12,7 +12,7 @@ impl<T> Secret<T> {
         Self(value)
     }
 
-    /// Gives the secret to code that needs it.
+    /// Returns the secret value.
     pub const fn expose(&self) -> &T {
         &self.0
     }

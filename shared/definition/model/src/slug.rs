@@ -1,9 +1,10 @@
-//! Names made of names: what a text becomes where only a host label may stand.
+//! Converts names to DNS-label slugs.
 
-/// The longest name of a Kubernetes object that is also a host label.
+/// Maximum length of a Kubernetes object name that is also a DNS label.
 const CHARACTERS_MAX: usize = 63;
 
-/// Lower-case ASCII letters and digits of a text, with one dash for all between them; never empty.
+/// Keeps ASCII letters and digits in lower case, and replaces each run of other characters with a
+/// dash. Never empty.
 #[must_use]
 pub fn slug(text: &str) -> String {
     let mut slug = String::new();

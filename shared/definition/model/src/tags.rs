@@ -4,12 +4,12 @@ use std::{collections::BTreeSet, fmt};
 
 use unicode_normalization::{UnicodeNormalization as _, char::is_combining_mark};
 
-/// Most tags one edge may be configured with.
+/// Maximum number of tags per edge.
 pub const SELECTOR_TAGS_MAX: usize = 64;
-/// Longest tag, in characters.
+/// Maximum tag length in characters.
 pub const TAG_CHARACTERS_MAX: usize = 64;
 
-/// Why a list of tags selects nothing sensible.
+/// An invalid tag selector.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TagError {
     /// More tags than one edge may have.
@@ -35,10 +35,10 @@ pub struct TagSelector {
 }
 
 impl TagSelector {
-    /// Reads tags as configured, one per item; surrounding blanks and empty items are ignored.
+    /// Parses configured tags, one per item. Surrounding whitespace and empty items are ignored.
     ///
     /// # Errors
-    /// Fails on an invalid tag, too many of them, or a contradiction.
+    /// Fails on an invalid tag, too many tags, or a contradiction.
     pub fn parse<S: AsRef<str>>(tags: &[S]) -> Result<Self, TagError> {
         if tags.len() > SELECTOR_TAGS_MAX {
             return Err(TagError::TooMany(tags.len()));
@@ -74,7 +74,7 @@ impl TagSelector {
         &self.inclusions
     }
 
-    /// Tags of which an API may have none.
+    /// Tags that an API must not have.
     #[must_use]
     pub fn exclusions(&self) -> &BTreeSet<String> {
         &self.exclusions
@@ -87,15 +87,15 @@ impl TagSelector {
         self.inclusions.iter().cloned().chain(excluded).collect()
     }
 
-    /// One spelling for all selectors that are equal, such as `a,!b`; empty for the empty selector.
+    /// Returns the canonical form, such as `a,!b`; empty for the empty selector.
     #[must_use]
     pub fn canonical(&self) -> String {
         self.to_string()
     }
 
-    /// True if an edge with these tags accepts something tagged `tags`.
+    /// Returns `true` if the selector accepts a resource with these `tags`.
     ///
-    /// An untagged thing is refused by inclusions and accepted by exclusions.
+    /// An untagged resource is rejected by inclusions and accepted by exclusions.
     #[must_use]
     pub fn accepts(&self, tags: &BTreeSet<String>) -> bool {
         let folded: BTreeSet<String> = tags.iter().map(|tag| fold(tag)).collect();
@@ -128,7 +128,7 @@ impl fmt::Display for TagSelector {
     }
 }
 
-/// True if a text may be a tag.
+/// Returns `true` if the text is a valid tag.
 #[must_use]
 pub fn is_tag(text: &str) -> bool {
     let length = text.chars().count();
@@ -139,7 +139,7 @@ pub fn is_tag(text: &str) -> bool {
         && !fold(text).is_empty()
 }
 
-/// Removes what does not matter in a comparison: case and accents.
+/// Normalises a tag for comparison by removing case and accents.
 pub(crate) fn fold(tag: &str) -> String {
     tag.nfd()
         .filter(|character| !is_combining_mark(*character))
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn rejects_invalid_tags() {
         assert!(matches!(
             TagSelector::parse(&["a", "!A"]),
             Err(TagError::Contradiction(_))

@@ -1,4 +1,5 @@
-//! Decodes the bytes of a text file, whichever editor or shell wrote it. Every file that people supply goes through here.
+//! Decodes text files in any Unicode encoding and line-ending style. Used for every user-supplied
+//! file.
 
 use std::borrow::Cow;
 
@@ -29,10 +30,11 @@ impl DecodeError {
     }
 }
 
-/// Decodes UTF-8, UTF-16 or UTF-32, with or without a byte order mark, to text whose lines end with `\n`.
+/// Decodes UTF-8, UTF-16 or UTF-32, with or without a byte order mark, to text whose lines end with
+/// LF.
 ///
-/// # Errors
-/// Gives the position of the first invalid byte. Legacy code pages cannot be told apart, so they are not guessed.
+/// # Errors\nReturns the position of the first invalid byte. Legacy code pages are
+/// indistinguishable, so they are not guessed.
 pub fn decode(content: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
     let text = match transcode(content)? {
         Some(text) => Cow::Owned(text),
@@ -51,11 +53,11 @@ pub fn decode(content: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
     Ok(Cow::Owned(lines.collect()))
 }
 
-/// Converts UTF-16 and UTF-32 to UTF-8 and removes a leading byte order mark. Unlike [`decode`] it keeps all other bytes,
-/// for files that end with binary data.
+/// Converts UTF-16 and UTF-32 to UTF-8 and removes a leading byte order mark. Unlike [`decode`] it
+/// keeps all other bytes, for files that end with binary data.
 ///
 /// # Errors
-/// Gives the position of invalid UTF-16 or UTF-32.
+/// Returns the position of invalid UTF-16 or UTF-32.
 pub fn to_utf8(content: &[u8]) -> Result<Cow<'_, [u8]>, DecodeError> {
     Ok(match transcode(content)? {
         Some(text) => Cow::Owned(text.into_bytes()),
@@ -63,10 +65,10 @@ pub fn to_utf8(content: &[u8]) -> Result<Cow<'_, [u8]>, DecodeError> {
     })
 }
 
-/// Returns a remark for a syntax error in `line` (from 1) if a no-break space may be its cause. Text copied from web pages
-/// has them, and editors show them as spaces.
+/// Returns a hint for a syntax error in `line` (from 1) if a no-break space may be its cause. Text
+/// copied from web pages contains them, and editors show them as spaces.
 #[must_use]
-pub fn no_break_space_remark(text: &str, line: usize) -> Option<String> {
+pub fn no_break_space_hint(text: &str, line: usize) -> Option<String> {
     // A YAML parser notices a key without its space only in the next line.
     let mut suspects = (1..=line).zip(text.lines()).skip(line.saturating_sub(2));
     let (number, _) = suspects.find(|(_, line)| line.contains('\u{a0}'))?;

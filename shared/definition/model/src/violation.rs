@@ -1,14 +1,14 @@
-//! What a document did wrong, and remarks about what was kept or changed on the way in.
+//! Violations and notices produced by reading and validating a document.
 
 use std::fmt;
 
-/// Characters of an offending value that are repeated to the user.
+/// Maximum number of characters of an offending value shown to the user.
 const VALUE_CHARACTERS_MAX: usize = 80;
 
-/// One broken rule.
+/// A validation error.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Violation {
-    /// Where, such as `plans[0].security.type`; empty for the document as a whole.
+    /// Field path, such as `plans[0].security.type`; empty for the whole document.
     pub path: String,
     /// The offending value, shortened; empty when there is none to show. Never a secret.
     pub value: String,
@@ -27,7 +27,7 @@ impl Violation {
     ) -> Self {
         Self {
             path: path.into(),
-            value: shorten(&value.to_string()),
+            value: truncate(&value.to_string()),
             expected: expected.into(),
             source: String::new(),
         }
@@ -68,19 +68,19 @@ impl fmt::Display for Violation {
     }
 }
 
-/// A remark about something that did not stop a document.
+/// A non-fatal finding about a document.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Notice {
-    /// Stable, such as `unknown-field`, `unknown-policy`, `renamed-id`, `converted`.
+    /// Stable code, such as `unknown-field`, `unknown-policy`, `renamed-id` or `converted`.
     pub code: &'static str,
-    /// Where, as in [`Violation::path`].
+    /// Field path, as in [`Violation::path`].
     pub path: String,
-    /// For people.
+    /// Human-readable message.
     pub message: String,
 }
 
 impl Notice {
-    /// Makes a remark about a path.
+    /// Creates a notice about a path.
     pub fn new(code: &'static str, path: impl Into<String>, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -90,8 +90,8 @@ impl Notice {
     }
 }
 
-/// Cuts a value to a length that fits a message.
-fn shorten(value: &str) -> String {
+/// Truncates a value for use in a message.
+fn truncate(value: &str) -> String {
     match value.char_indices().nth(VALUE_CHARACTERS_MAX) {
         Some((end, _)) => format!("{}…", &value[..end]),
         None => value.to_owned(),
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_join_members_and_elements() {
+    fn paths_join_fields_and_indexes() {
         let at = |path: &str, parent: &str| Violation::new(path, "", "x").under(parent).path;
         assert_eq!(at("a", "b"), "b.a");
         assert_eq!(at("[0]", "b"), "b[0]");

@@ -2,7 +2,7 @@
 
 use crate::explain::list;
 
-/// One wrong field.
+/// An invalid field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cause {
     /// JSON pointer of the value; for a missing field, of its object.
@@ -36,7 +36,7 @@ impl Problem {
         }
     }
 
-    /// What a value may be, if the problem is that it is something else altogether.
+    /// Returns the allowed types or values, for a type or choice mismatch.
     pub(crate) fn choices(&self) -> Option<Vec<String>> {
         match self {
             Self::Type(types) => Some(types.iter().map(|name| format!("type {name}")).collect()),

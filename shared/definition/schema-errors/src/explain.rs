@@ -7,7 +7,7 @@ use crate::{
     keyword,
 };
 
-/// Most alternatives that a message lists.
+/// Maximum number of alternatives listed in a message.
 const LISTED_MAX: usize = 24;
 
 /// Whether the error is that of an `anyOf` or `oneOf`, whose own message names only the keyword.
@@ -41,7 +41,7 @@ fn closest(pointer: &str, mut alternatives: Vec<Vec<Cause>>) -> Vec<Cause> {
     if let Some(cause) = eliminate(&mut alternatives, is_of_value) {
         return vec![cause];
     }
-    // A field with fixed values, such as `type`, says which alternative an object is.
+    // A discriminator field, such as `type`, selects the alternative.
     let is_of_tag = |cause: &Cause| {
         let parent = cause.pointer.rsplit_once('/').map(|(parent, _)| parent);
         parent == Some(pointer) && matches!(cause.problem, Problem::Choice(_))
@@ -116,7 +116,8 @@ fn eliminate(
     Some(Cause { pointer, problem })
 }
 
-/// Writes `a, b or c`. Null is left out where there is something else: it is how schemas say that a field is optional.
+/// Formats `a, b or c`. Null is omitted if there are alternatives: schemas use it to mark a field
+/// as optional.
 pub(crate) fn list(all: &[String]) -> String {
     let is_null = |item: &str| matches!(item, "null" | "\"null\"" | "type \"null\"");
     let mut items: Vec<&str> = Vec::new();

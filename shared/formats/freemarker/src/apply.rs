@@ -4,19 +4,19 @@ use tidegate_expression::{Value, parse_json};
 
 use crate::RenderError;
 use crate::builtins::Builtin;
-use crate::evaluate::{Loop, Machine, equal, size, type_error};
+use crate::evaluate::{Evaluator, Loop, equal, size, type_error};
 use crate::expression::parse_expression;
 use crate::objects::{Special, downcast, items, object, scalar};
 use crate::search::{Search, flags_position};
 use crate::tree::Expression;
 
-/// The work of compiling a regular expression while rendering, as bytes of text.
+/// Cost of compiling a regular expression while rendering, in equivalent bytes of text.
 const COMPILE_BYTES: usize = 256 * 400;
 
-/// Longest expression for `?eval` that is no JSON, in bytes.
+/// Maximum size of a non-JSON expression for `?eval`, in bytes.
 const EVAL_BYTES_MAX: usize = 4096;
 
-impl Machine<'_> {
+impl Evaluator<'_> {
     pub(crate) fn builtin(
         &mut self,
         base: &Expression,
@@ -28,7 +28,7 @@ impl Machine<'_> {
         }
         let result = match (builtin.name, arguments) {
             ("has_content" | "exists" | "if_exists" | "default", _) => {
-                match (builtin.name, self.tolerant(base)?, arguments) {
+                match (builtin.name, self.allow_missing(base)?, arguments) {
                     ("exists", value, _) => value.is_some().into(),
                     ("has_content", None, _) => false.into(),
                     ("has_content", Some(value), _) => builtin.apply(&value, &[], &self.formats)?,
@@ -114,7 +114,9 @@ impl Machine<'_> {
         self.step(text.len())?;
         let error = match parse_json(text.as_bytes()) {
             Ok(value) => return Ok(value),
-            Err(error) => RenderError::Type(format!("?eval: text that is no JSON ({error})")),
+            Err(error) => {
+                RenderError::Type(format!("?eval: text that is not valid JSON ({error})"))
+            }
         };
         // Parsing a built-in may compile a regular expression.
         if text.len() > EVAL_BYTES_MAX || text.contains('?') {
@@ -169,7 +171,7 @@ impl Machine<'_> {
         Ok(out.into())
     }
 
-    /// `?index` and the like, of the element of a list being walked.
+    /// Evaluates loop built-ins such as `?index` on the current loop variable.
     fn loop_builtin(
         &mut self,
         base: &Expression,

@@ -1,4 +1,4 @@
-//! The built-ins: what stands behind `?`.
+//! The built-ins, which are written after `?`.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ use crate::formats::Formats;
 use crate::objects::{Special, downcast, items, object, scalar};
 use crate::{number, sequences, signatures, strings};
 
-/// What stays as it is in `?url`, besides letters and digits.
+/// Characters that `?url` leaves unescaped, besides letters and digits.
 const URL: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'-')
@@ -25,12 +25,12 @@ const URL: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b')')
     .remove(b'*');
 
-/// A built-in by its name.
+/// A built-in's name and allowed number of arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Builtin {
     pub(crate) name: &'static str,
-    pub(crate) least: usize,
-    pub(crate) most: usize,
+    pub(crate) arguments_min: usize,
+    pub(crate) arguments_max: usize,
 }
 
 impl Builtin {
@@ -46,11 +46,11 @@ impl Builtin {
             })
     }
 
-    pub(crate) fn takes(self, arguments: usize) -> bool {
-        (self.least..=self.most).contains(&arguments)
+    pub(crate) fn accepts_argument_count(self, arguments: usize) -> bool {
+        (self.arguments_min..=self.arguments_max).contains(&arguments)
     }
 
-    /// Applies the built-in to a value that is there.
+    /// Applies the built-in to a non-missing value.
     pub(crate) fn apply(
         self,
         value: &Value,
@@ -61,14 +61,14 @@ impl Builtin {
         if name == "string" {
             return formats.string(value, arguments);
         }
-        let of_type = match (
+        let typed_result = match (
             value,
             items(value),
             number::decimal(value),
             downcast::<Date>(value),
         ) {
-            (Value::Map(map), ..) => of_map(name, map),
-            (_, Some(items), ..) => of_list(name, &items, arguments, formats)?,
+            (Value::Map(map), ..) => map_builtin(name, map),
+            (_, Some(items), ..) => list_builtin(name, &items, arguments, formats)?,
             (_, _, Some(number), _) => match DateKind::named(name).zip(number::integer(value)) {
                 Some((kind, epoch_ms)) if name.starts_with("number_to") => {
                     Some(object(Date { kind, epoch_ms }))
@@ -78,19 +78,19 @@ impl Builtin {
             (.., Some(date)) => date.builtin(name)?,
             _ => None,
         };
-        if let Some(result) = of_type.or_else(|| of_any(name, value)) {
+        if let Some(result) = typed_result.or_else(|| any_builtin(name, value)) {
             return Ok(result);
         }
-        // Built-ins of strings take whatever can be printed.
+        // String built-ins accept any printable value.
         let result = match formats.print(value) {
-            Ok(text) => of_text(name, &text, arguments, formats)?,
+            Ok(text) => string_builtin(name, &text, arguments, formats)?,
             Err(_) => None,
         };
         result.ok_or_else(|| type_error(format!("?{name}"), value))
     }
 }
 
-fn of_any(name: &str, value: &Value) -> Option<Value> {
+fn any_builtin(name: &str, value: &Value) -> Option<Value> {
     let (plain, special) = (scalar(value), downcast::<Special>(value));
     Some(Value::from(match (name, &plain, special) {
         ("c", Value::Bool(flag), _) => return Some(flag.to_string().into()),
@@ -112,7 +112,7 @@ fn of_any(name: &str, value: &Value) -> Option<Value> {
     }))
 }
 
-fn of_text(
+fn string_builtin(
     name: &str,
     text: &str,
     arguments: &[Value],
@@ -138,19 +138,18 @@ fn of_text(
         "boolean" if text == "true" => true.into(),
         "boolean" if text == "false" => false.into(),
         "eval_json" => parse_json(text.as_bytes()).map_err(|error| {
-            RenderError::Type(format!("?{name}: text that is no JSON ({error})"))
+            RenderError::Type(format!("?{name}: text that is not valid JSON ({error})"))
         })?,
-        "substring" => substring(text, arguments).ok_or_else(|| {
-            RenderError::Type("?substring: positions outside of the text".to_owned())
-        })?,
+        "substring" => substring(text, arguments)
+            .ok_or_else(|| RenderError::Type("?substring: index out of bounds".to_owned()))?,
         _ => return strings::builtin(name, text, arguments),
     }))
 }
 
 fn first_letter<I: Iterator<Item = char>>(text: &str, change: fn(char) -> I) -> Value {
-    let blanks = text.len() - text.trim_start().len();
-    let mut chars = text[blanks..].chars();
-    let mut out = text[..blanks].to_owned();
+    let indent = text.len() - text.trim_start().len();
+    let mut chars = text[indent..].chars();
+    let mut out = text[..indent].to_owned();
     out.extend(chars.next().into_iter().flat_map(change));
     out.push_str(chars.as_str());
     out.into()
@@ -218,7 +217,7 @@ fn string_literal(name: &str, text: &str) -> String {
                 .any(|end| before.ends_with(end) || end.ends_with(before)),
             other => matches!(other, '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}'),
         };
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _ = match (char, u32::from(char)) {
             _ if !is_escaped => out.write_char(char),
             ('\n', _) => out.write_str("\\n"),
@@ -236,7 +235,7 @@ fn string_literal(name: &str, text: &str) -> String {
     out
 }
 
-fn of_list(
+fn list_builtin(
     name: &str,
     items: &[Value],
     arguments: &[Value],
@@ -275,7 +274,7 @@ fn join(items: &[Value], arguments: &[Value], formats: &Formats) -> Result<Value
     Ok(out.into())
 }
 
-fn of_map(name: &str, map: &ValueMap) -> Option<Value> {
+fn map_builtin(name: &str, map: &ValueMap) -> Option<Value> {
     Some(match name {
         "size" => map.len().into(),
         "has_content" => (!map.is_empty()).into(),

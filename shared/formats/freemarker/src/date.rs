@@ -73,7 +73,9 @@ impl Date {
                 .and_then(|pattern| parse(&pattern, text)),
         };
         let date = epoch_ms.map(|epoch_ms| object(Self { kind, epoch_ms }));
-        date.ok_or_else(|| RenderError::Type(format!("a text is no date of the format {format:?}")))
+        date.ok_or_else(|| {
+            RenderError::Type(format!("text does not match the date format {format:?}"))
+        })
     }
 
     /// Returns whether `format` is supported.
@@ -108,7 +110,8 @@ impl Date {
     }
 
     fn iso_time(self, options: &str) -> Option<String> {
-        // Milliseconds are shown without trailing zeros, and only if there are any, unless an option says otherwise.
+        // By default, milliseconds are shown only if non-zero, without trailing zeros; an option
+        // can override this.
         let fraction = format!(".{:03}", self.epoch_ms.rem_euclid(1000));
         let fraction = fraction.trim_end_matches('0').trim_end_matches('.');
         let (mut time, mut zone) = (format!("HH:mm:ss{fraction}"), "XXX");

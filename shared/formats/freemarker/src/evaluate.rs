@@ -1,4 +1,4 @@
-//! Evaluating expressions: members of the exchange, variables of the template, operators.
+//! Expression evaluation: exchange fields, template variables and operators.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
@@ -16,11 +16,11 @@ use crate::objects::{Special, downcast, items, object, scalar};
 use crate::sequences::{extent, slice};
 use crate::tree::{Expression, Operator, RangeEnd};
 
-/// Deepest nesting of a value that a template builds; dropping it recurses as deep.
+/// Maximum nesting depth of a value that a template builds; dropping it recurses as deep.
 const NESTING_MAX: usize = 256;
 
-/// What a template works with while it is rendered.
-pub(crate) struct Machine<'s> {
+/// Evaluation state of one render.
+pub(crate) struct Evaluator<'s> {
     scope: &'s dyn Scope,
     steps: u32,
     variables: Vec<(Text, Value)>,
@@ -28,11 +28,12 @@ pub(crate) struct Machine<'s> {
     /// The values of the enclosing lists that have `<#items>`.
     pub(crate) listed: Vec<Value>,
     pub(crate) formats: Formats,
-    /// Depths of nested values by address. Each value is kept so that its address is not used again.
+    /// Depths of nested values by address. Each value is retained so that its address is not
+    /// reused.
     depths: HashMap<usize, (usize, Value)>,
 }
 
-/// A list being walked, by the name of its element.
+/// State of a running loop, identified by its loop variable.
 pub(crate) struct Loop {
     pub(crate) item: (Text, Value),
     pub(crate) value: Option<(Text, Value)>,
@@ -40,7 +41,7 @@ pub(crate) struct Loop {
     pub(crate) has_next: bool,
 }
 
-impl<'s> Machine<'s> {
+impl<'s> Evaluator<'s> {
     pub(crate) fn new(scope: &'s dyn Scope) -> Self {
         Self {
             scope,
@@ -53,7 +54,7 @@ impl<'s> Machine<'s> {
         }
     }
 
-    /// Takes the work of a step that handles `bytes`.
+    /// Charges one step that handles `bytes` to the work budget.
     pub(crate) fn step(&mut self, bytes: usize) -> Result<(), RenderError> {
         if bytes > TEXT_BYTES_MAX {
             return Err(RenderError::Limit);
@@ -92,8 +93,12 @@ impl<'s> Machine<'s> {
     }
 
     pub(crate) fn assign(&mut self, name: &Text, value: Value) {
-        match self.variables.iter_mut().find(|(known, _)| known == name) {
-            Some((_, known)) => *known = value,
+        match self
+            .variables
+            .iter_mut()
+            .find(|(existing, _)| existing == name)
+        {
+            Some((_, existing)) => *existing = value,
             None => self.variables.push((name.clone(), value)),
         }
     }
@@ -101,7 +106,7 @@ impl<'s> Machine<'s> {
     /// Evaluates an expression that must have a value.
     pub(crate) fn value(&mut self, expression: &Expression) -> Result<Value, RenderError> {
         self.optional(expression)?
-            .ok_or_else(|| RenderError::Missing(spelled(expression)))
+            .ok_or_else(|| RenderError::Missing(display_path(expression)))
     }
 
     /// Evaluates an expression whose last step may be missing; in parentheses every step may.
@@ -113,12 +118,12 @@ impl<'s> Machine<'s> {
                 self.path(expression)
             }
             Expression::Group(inner) | Expression::Unsupported(inner, _) => self.optional(inner),
-            Expression::Default(inner, default) => match (self.tolerant(inner)?, default) {
+            Expression::Default(inner, default) => match (self.allow_missing(inner)?, default) {
                 (Some(value), _) => Ok(Some(value)),
                 (None, Some(default)) => self.optional(default),
                 (None, None) => Ok(Some(object(Special::Empty))),
             },
-            Expression::Exists(inner) => Ok(Some(self.tolerant(inner)?.is_some().into())),
+            Expression::Exists(inner) => Ok(Some(self.allow_missing(inner)?.is_some().into())),
             Expression::Builtin(base, builtin, arguments) => {
                 self.builtin(base, *builtin, arguments)
             }
@@ -126,8 +131,8 @@ impl<'s> Machine<'s> {
         }
     }
 
-    /// Evaluates what a default or a question is about.
-    pub(crate) fn tolerant(
+    /// Evaluates the operand of `!` or `??`, which may be missing.
+    pub(crate) fn allow_missing(
         &mut self,
         expression: &Expression,
     ) -> Result<Option<Value>, RenderError> {
@@ -147,7 +152,7 @@ impl<'s> Machine<'s> {
                 epoch_ms: i64::try_from(self.scope.ambient().now_ms()).unwrap_or_default(),
             }),
             Expression::Lambda(..) => {
-                return Err(RenderError::Type("a lambda is no value".to_owned()));
+                return Err(RenderError::Type("a lambda is not a value".to_owned()));
             }
             Expression::Bool(flag) => Value::Bool(*flag),
             Expression::Pieces(parts) => {
@@ -181,7 +186,7 @@ impl<'s> Machine<'s> {
                 arithmetic(Operator::Minus, &0.into(), &self.value(inner)?)?
             }
             Expression::Binary(operator, left, right) => self.binary(*operator, left, right)?,
-            // The rest may be missing and is evaluated where that counts.
+            // The remaining kinds may be missing, which `value` handles.
             other => return self.value(other),
         })
     }
@@ -199,12 +204,12 @@ impl<'s> Machine<'s> {
             if state.item.0.as_str() == name {
                 return Some(state.item.1.clone());
             }
-            if let Some((known, value)) = &state.value
-                && known.as_str() == name
+            if let Some((existing, value)) = &state.value
+                && existing.as_str() == name
             {
                 return Some(value.clone());
             }
-            // The names that old templates use.
+            // Legacy loop variable names.
             match name.strip_prefix(state.item.0.as_str()) {
                 Some("_index") => return Some(state.index.into()),
                 Some("_has_next") => return Some(state.has_next.into()),
@@ -214,11 +219,11 @@ impl<'s> Machine<'s> {
         let found = self
             .variables
             .iter()
-            .find(|(known, _)| known.as_str() == name);
+            .find(|(existing, _)| existing.as_str() == name);
         found.map(|(_, value)| value.clone())
     }
 
-    /// Follows a variable with members and indexes; every step but the last must be there.
+    /// Resolves a variable with members and indexes. Only the last step may be missing.
     fn path(&mut self, expression: &Expression) -> Result<Option<Value>, RenderError> {
         let mut steps = Vec::new();
         let mut base = expression;
@@ -258,7 +263,7 @@ impl<'s> Machine<'s> {
         for step in &steps[used..] {
             self.step(0)?;
             value = match value {
-                Value::Null => return Err(RenderError::Missing(spelled(expression))),
+                Value::Null => return Err(RenderError::Missing(display_path(expression))),
                 value => member(&value, step)?,
             };
         }
@@ -308,9 +313,9 @@ impl<'s> Machine<'s> {
             _ => {}
         }
         let (left, right) = (self.value(left)?, self.value(right)?);
-        let compared = |wanted: fn(Ordering) -> bool| {
+        let compared = |predicate: fn(Ordering) -> bool| {
             let order = order(&left, &right)?;
-            Ok(Value::from(wanted(order)))
+            Ok(Value::from(predicate(order)))
         };
         match operator {
             Operator::Equal => equal(&left, &right).map(Value::from),
@@ -329,7 +334,7 @@ impl<'s> Machine<'s> {
         }
     }
 
-    /// Adds numbers, and puts texts, lists and maps together.
+    /// Adds numbers, or concatenates strings, lists or maps.
     fn plus(&mut self, left: &Value, right: &Value) -> Result<Value, RenderError> {
         self.step(size(left).saturating_add(size(right)))?;
         let is_empty = |value| matches!(downcast(value), Some(Special::Empty));
@@ -417,12 +422,12 @@ fn order(left: &Value, right: &Value) -> Result<Ordering, RenderError> {
 
 pub(crate) fn type_error(operation: impl std::fmt::Display, found: &Value) -> RenderError {
     RenderError::Type(format!(
-        "{operation} cannot be had of a {}",
+        "{operation} is not supported for a {}",
         found.type_name()
     ))
 }
 
-/// Returns about how many bytes a value takes, without looking deep into it.
+/// Estimates the shallow size of a value in bytes.
 pub(crate) fn size(value: &Value) -> usize {
     match items(value).map_or_else(|| scalar(value), Value::List) {
         Value::Text(text) => text.len(),
@@ -432,18 +437,18 @@ pub(crate) fn size(value: &Value) -> usize {
     }
 }
 
-/// Spells a path for an error.
-fn spelled(expression: &Expression) -> String {
+/// Formats a path for an error message.
+fn display_path(expression: &Expression) -> String {
     match expression {
         Expression::Variable(name) => name.to_string(),
-        Expression::Member(base, name) => format!("{}.{name}", spelled(base)),
+        Expression::Member(base, name) => format!("{}.{name}", display_path(base)),
         Expression::Index(base, index) => match &**index {
-            Expression::Text(text) => format!("{}['{text}']", spelled(base)),
-            Expression::Integer(number) => format!("{}[{number}]", spelled(base)),
-            _ => format!("{}[…]", spelled(base)),
+            Expression::Text(text) => format!("{}['{text}']", display_path(base)),
+            Expression::Integer(number) => format!("{}[{number}]", display_path(base)),
+            _ => format!("{}[…]", display_path(base)),
         },
-        Expression::Group(inner) => format!("({})", spelled(inner)),
-        Expression::Builtin(base, builtin, _) => format!("{}?{}", spelled(base), builtin.name),
+        Expression::Group(inner) => format!("({})", display_path(inner)),
+        Expression::Builtin(base, builtin, _) => format!("{}?{}", display_path(base), builtin.name),
         _ => "a value".to_owned(),
     }
 }

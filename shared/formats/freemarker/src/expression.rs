@@ -1,4 +1,4 @@
-//! Expressions of templates: texts to trees.
+//! Parser for template expressions.
 
 use tidegate_expression::Text;
 
@@ -11,7 +11,7 @@ use crate::signatures::{WITH_LAMBDA, prepare};
 use crate::tokens::Token;
 use crate::tree::{Expression, Operator, RangeEnd};
 
-/// Parses a text that is one whole expression.
+/// Parses a string that consists of exactly one expression.
 pub(crate) fn parse_expression(source: &str, line: usize) -> Result<Expression, SyntaxError> {
     let mut parser = Parser::new(source, line)?;
     let expression = parser.expression()?;
@@ -19,7 +19,7 @@ pub(crate) fn parse_expression(source: &str, line: usize) -> Result<Expression, 
     Ok(expression)
 }
 
-/// Most parts of one expression; bounds the height of its tree.
+/// Maximum number of parts of one expression; bounds the height of its tree.
 const PARTS_MAX: usize = 512;
 
 pub(crate) struct Parser<'s> {
@@ -56,7 +56,7 @@ impl<'s> Parser<'s> {
         self.token == Token::End
     }
 
-    /// Takes a symbol if it is next.
+    /// Consumes a symbol if it is next.
     pub(crate) fn take_symbol(&mut self, symbol: &str) -> Result<bool, SyntaxError> {
         if matches!(self.token, Token::Symbol(next) if next == symbol) {
             self.advance()?;
@@ -117,9 +117,11 @@ impl<'s> Parser<'s> {
     }
 
     /// Parses operators of at least this precedence; equal ones group to the left.
-    fn binary(&mut self, least: u8) -> Result<Expression, SyntaxError> {
+    fn binary(&mut self, precedence_min: u8) -> Result<Expression, SyntaxError> {
         let mut left = self.unary()?;
-        while let Some((operator, precedence)) = self.operator().filter(|(_, own)| *own >= least) {
+        while let Some((operator, precedence)) =
+            self.operator().filter(|(_, own)| *own >= precedence_min)
+        {
             self.part()?;
             let end = match self.token {
                 Token::Symbol("..<" | "..!") => RangeEnd::Exclusive,
@@ -144,7 +146,7 @@ impl<'s> Parser<'s> {
         Ok(left)
     }
 
-    /// Returns the operator that is next, with its precedence; none is a range.
+    /// Returns the next operator and its precedence; an inner `None` is a range operator.
     fn operator(&self) -> Option<(Option<Operator>, u8)> {
         let (operator, precedence) = match &self.token {
             Token::Symbol("||") => (Operator::Or, 0),
@@ -216,12 +218,12 @@ impl<'s> Parser<'s> {
                 Token::Symbol("!") => {
                     self.advance()?;
                     // As in FreeMarker, everything that follows belongs to the default.
-                    let default = self.begins_expression().then(|| self.expression());
+                    let default = self.starts_expression().then(|| self.expression());
                     Expression::Default(base, default.transpose()?.map(Box::new))
                 }
                 Token::Symbol("(") => {
                     return Err(self.found(
-                        "a call of a method".to_owned(),
+                        "a method call".to_owned(),
                         "a member, an index or a built-in".to_owned(),
                     ));
                 }
@@ -258,8 +260,8 @@ impl<'s> Parser<'s> {
             .map_err(|expected| self.found(format!("the built-in ?{name}"), expected))?;
         self.advance()?;
         // `?string.iso` and `?string["0.00"]` are `?string("…")`.
-        let takes_format =
-            builtin.name == "string" || DateKind::named(builtin.name).is_some() && builtin.takes(1);
+        let takes_format = builtin.name == "string"
+            || DateKind::named(builtin.name).is_some() && builtin.accepts_argument_count(1);
         let mut arguments = if WITH_LAMBDA.contains(&builtin.name) {
             vec![self.lambda()?]
         } else if self.take_symbol("(")? {
@@ -271,7 +273,7 @@ impl<'s> Parser<'s> {
         } else {
             Vec::new()
         };
-        if !builtin.takes(arguments.len()) {
+        if !builtin.accepts_argument_count(arguments.len()) {
             let found = format!("{} arguments of ?{name}", arguments.len());
             return Err(self.found(found, "another number of arguments".to_owned()));
         }
@@ -329,7 +331,7 @@ impl<'s> Parser<'s> {
         }
     }
 
-    fn begins_expression(&self) -> bool {
+    fn starts_expression(&self) -> bool {
         match &self.token {
             Token::Name("and" | "or" | "lt" | "lte" | "gt" | "gte" | "as" | "in") | Token::End => {
                 false
@@ -362,7 +364,8 @@ impl<'s> Parser<'s> {
         })
     }
 
-    /// Moves on, unless the token can begin nothing: it then stays for the error.
+    /// Advances, unless the token cannot start an expression, in which case it is kept for the
+    /// error.
     fn advance_after(&mut self, token: &Token<'s>) -> Result<(), SyntaxError> {
         match token {
             Token::End => Ok(()),

@@ -21,7 +21,7 @@ pub(crate) enum Setting {
     Number(NumberFormat),
     Boolean(Text, Text),
     Date(DateKind, Text),
-    /// The value that is in effect anyway.
+    /// Sets the value that is already the default.
     Default,
 }
 
@@ -116,7 +116,9 @@ impl Formats {
             (Value::Bool(flag), [yes, no], ..) => Ok(if flag { yes } else { no }.clone()),
             (_, [Value::Text(format), ..], Some(number), _) => match NumberFormat::parse(format) {
                 Some(format) => Ok(format.format(&number).into()),
-                None => Err(RenderError::Type(format!("{format:?} is no number format"))),
+                None => Err(RenderError::Type(format!(
+                    "{format:?} is not a number format"
+                ))),
             },
             (_, [Value::Text(format)], _, Some(date)) => date.format(format).map(Value::from),
             _ => self.print(value).map(Value::from),

@@ -1,4 +1,4 @@
-//! Source text to text, interpolations and tags, with FreeMarker's stripping of lines.
+//! Splits source into text, interpolations and tags, with FreeMarker's whitespace stripping.
 
 use crate::SyntaxError;
 use crate::whitespace::stripped;
@@ -23,7 +23,7 @@ pub(crate) enum Kind<'s> {
     Comment,
 }
 
-/// Splits a template. Lines that have nothing but tags and blanks leave no text.
+/// Splits a template. Lines with only tags and whitespace produce no text.
 pub(crate) fn pieces(source: &str) -> Result<Vec<Piece<'_>>, SyntaxError> {
     if source.trim_start().starts_with("[#ftl") {
         return Err(SyntaxError {
@@ -70,7 +70,7 @@ impl<'s> Lexer<'s> {
         {
             self.tag()?;
         } else if self.rest.starts_with("<@") || self.rest.starts_with("</@") {
-            return Err(self.error("a call of a macro (<@…>)", DIRECTIVES));
+            return Err(self.error("a macro call (<@…>)", DIRECTIVES));
         } else if self.rest.starts_with("#{") {
             return Err(self.error("#{…}", "${…}"));
         }
@@ -131,11 +131,11 @@ impl<'s> Lexer<'s> {
     }
 }
 
-/// The directives there are, for error messages.
+/// The supported directives, for error messages.
 pub(crate) const DIRECTIVES: &str = "one of the directives assign, attempt, break, compress, continue, flush, global, if, items, list, lt, \
      noparse, nt, rt, sep, setting, stop, switch, t";
 
-/// Finds `end` outside of texts and parentheses.
+/// Finds `end` outside of string literals and brackets.
 pub(crate) fn end_of_expression(inside: &str, end: char) -> Option<usize> {
     let (mut depth, mut quote, mut is_escaped) = (0_usize, None, false);
     for (at, char) in inside.char_indices() {

@@ -1,8 +1,10 @@
-//! A subset of FreeMarker 2.3.32: its expressions, most built-ins, and the directives that need no macros or other files.
+//! A subset of FreeMarker 2.3.32: its expressions, most built-ins, and the directives that need no
+//! macros or other files.
 //!
-//! A template is compiled once; what is not in the subset is refused then, by its name. Rendering is
-//! bounded in steps and output. Null is a missing value, as in FreeMarker: printing one is an error,
-//! `!` gives a default and `??` asks. Numbers are printed without grouping unless a format asks for it.
+//! A template is compiled once, and unsupported features are rejected by name at that point.
+//! Rendering is bounded in steps and output size. As in FreeMarker, null is a missing value:
+//! printing it is an error, `!` supplies a default and `??` tests for it. Numbers are printed
+//! without grouping unless a format specifies it.
 
 #![warn(missing_docs)]
 

@@ -1,6 +1,6 @@
 //! Which bodies an expression reads, and how long its evaluation may take.
 
-use tidegate_expression::{Evaluation, Needs};
+use tidegate_expression::{EvalCost, Needs};
 
 use crate::signatures;
 use crate::tree::Expression;
@@ -8,22 +8,23 @@ use crate::tree::Expression;
 /// Finds a body in `request.content` or `response['jsonContent']`; a computed name could be one.
 pub(crate) fn needs_of(expression: &Expression) -> Needs {
     let mut needs = Needs::NONE;
-    let names = |part: &Expression, wanted: &str| matches!(part, Expression::Variable(name) if name.as_str() == wanted);
-    // Uses of `request` and `response` other than for a member: through another name, any member may be read.
+    let is_variable = |part: &Expression, expected: &str| matches!(part, Expression::Variable(name) if name.as_str() == expected);
+    // Count uses of `request` and `response` other than member access: through an alias, any member
+    // may be read.
     let mut aliases = [("request", 0_i32), ("response", 0)];
     expression.each(&mut |part| {
         for (name, count) in &mut aliases {
             *count += match part {
                 Expression::Member(base, _)
                 | Expression::Index(base, _)
-                | Expression::Exists(base) => -i32::from(names(base, name)),
-                other => i32::from(names(other, name)),
+                | Expression::Exists(base) => -i32::from(is_variable(base, name)),
+                other => i32::from(is_variable(other, name)),
             };
         }
         if let Expression::Builtin(_, builtin, arguments) = part
             && signatures::may_backtrack(builtin.name, arguments)
         {
-            needs.evaluation = Evaluation::Searching;
+            needs.cost = EvalCost::Superlinear;
         }
         let (Expression::Member(base, _) | Expression::Index(base, _)) = part else {
             return;
@@ -42,9 +43,9 @@ pub(crate) fn needs_of(expression: &Expression) -> Needs {
         needs |= Needs {
             request_content: is_content && name.as_str() == "request",
             response_content: is_content && name.as_str() == "response",
-            evaluation: match is_content {
-                true => Evaluation::Linear,
-                false => Evaluation::Instant,
+            cost: match is_content {
+                true => EvalCost::Linear,
+                false => EvalCost::Negligible,
             },
         };
     });
@@ -53,7 +54,7 @@ pub(crate) fn needs_of(expression: &Expression) -> Needs {
         needs |= Needs {
             request_content,
             response_content,
-            evaluation: Evaluation::Linear,
+            cost: EvalCost::Linear,
         };
     }
     needs

@@ -10,13 +10,13 @@ use crate::evaluate::type_error;
 use crate::objects::{downcast, object};
 use crate::tree::Operator;
 
-/// Most digits of a number, and of its exponent's value.
+/// Maximum number of digits of a number, and of its exponent's value.
 const DIGITS_MAX: u64 = 400;
 
 /// Fraction digits of a product or quotient.
 const SCALE: i64 = 12;
 
-/// A number that is no 64-bit integer.
+/// A number that is not a 64-bit integer.
 #[derive(Debug)]
 struct Decimal(BigDecimal);
 
@@ -38,7 +38,7 @@ impl Object for Decimal {
 pub(crate) fn decimal(value: &Value) -> Option<BigDecimal> {
     match value {
         Value::Integer(number) => Some((*number).into()),
-        // The shortest digits that stand for the float are those that the JSON had.
+        // The shortest round-trip form of the float has the digits of the original JSON.
         Value::Float(number) => number.to_string().parse().ok(),
         other => downcast::<Decimal>(other).map(|number| number.0.clone()),
     }

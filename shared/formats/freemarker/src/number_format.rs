@@ -2,7 +2,7 @@
 
 use bigdecimal::{BigDecimal, RoundingMode, Signed as _};
 
-/// Longest pattern, in bytes.
+/// Maximum pattern size in bytes.
 const PATTERN_BYTES_MAX: usize = 128;
 
 /// A parsed pattern.

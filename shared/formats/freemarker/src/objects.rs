@@ -16,7 +16,7 @@ pub(crate) fn downcast<T: 'static>(value: &Value) -> Option<&T> {
     }
 }
 
-/// A value of several types at once, or one that stands for a part of the exchange.
+/// A value that has several types at once, or that represents a part of the exchange.
 #[derive(Debug)]
 pub(crate) enum Special {
     /// `missing!`: an empty string, sequence and hash.

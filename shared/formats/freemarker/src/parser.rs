@@ -1,4 +1,4 @@
-//! Pieces of the source to nodes.
+//! Parses lexed pieces into nodes.
 
 use tidegate_expression::limits::SOURCE_BYTES_MAX;
 
@@ -40,7 +40,7 @@ pub(crate) struct Parser<'s> {
     awaits_items: bool,
 }
 
-/// The tag that ended a block.
+/// The tag that closed a block.
 pub(crate) struct End<'s> {
     pub(crate) line: usize,
     pub(crate) name: &'s str,
@@ -218,8 +218,8 @@ impl<'s> Parser<'s> {
         ))
     }
 
-    /// Parses what stands between elements, up to `</#sep>`; the end of the list, which may stand in its
-    /// place, stays for the list.
+    /// Parses a separator up to `</#sep>`. If the list's end tag closes it instead, that tag is
+    /// left for the list.
     fn separator(&mut self) -> Result<Vec<Node>, SyntaxError> {
         let rest = self.pieces.as_slice();
         let mut depth = 0_usize;
@@ -261,7 +261,7 @@ impl<'s> Parser<'s> {
     }
 }
 
-/// Spells a tag as it stands in a template.
+/// Formats a tag as it is written in a template.
 fn tag(name: &str) -> String {
     match name.strip_prefix('/') {
         Some(_) => name.to_owned(),

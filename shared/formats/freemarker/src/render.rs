@@ -1,124 +1,128 @@
-//! Nodes to text.
+//! Renders nodes to text.
 
 use tidegate_expression::limits::TEXT_BYTES_MAX;
 use tidegate_expression::{Scope, Text, Value};
 
 use crate::RenderError;
-use crate::evaluate::{Loop, Machine, equal, type_error};
+use crate::evaluate::{Evaluator, Loop, equal, type_error};
 use crate::objects;
 use crate::tree::{Branch, List, Node};
 
-/// Whether rendering goes on, or the list being walked ends.
+/// Control flow after rendering a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flow {
-    On,
+    Next,
     Break,
     Continue,
 }
 
 pub(crate) fn render(nodes: &[Node], scope: &dyn Scope) -> Result<String, RenderError> {
     let mut out = String::new();
-    block(nodes, &mut Machine::new(scope), &mut out)?;
+    block(nodes, &mut Evaluator::new(scope), &mut out)?;
     Ok(out)
 }
 
-fn block(nodes: &[Node], machine: &mut Machine<'_>, out: &mut String) -> Result<Flow, RenderError> {
+fn block(
+    nodes: &[Node],
+    evaluator: &mut Evaluator<'_>,
+    out: &mut String,
+) -> Result<Flow, RenderError> {
     for node in nodes {
-        machine.step(0)?;
+        evaluator.step(0)?;
         let flow = match node {
-            Node::Text(text) => print(text, machine, out)?,
+            Node::Text(text) => print(text, evaluator, out)?,
             Node::Print(expression) => {
-                let value = machine.value(expression)?;
-                print(&machine.formats.print(&value)?, machine, out)?
+                let value = evaluator.value(expression)?;
+                print(&evaluator.formats.print(&value)?, evaluator, out)?
             }
-            Node::If(branches) => condition(branches, machine, out)?,
+            Node::If(branches) => condition(branches, evaluator, out)?,
             Node::List(list) => {
-                let values = machine.value(&list.values)?;
+                let values = evaluator.value(&list.values)?;
                 match list.item.is_empty() {
-                    true => around_items(list, values, machine, out)?,
-                    false => walk(list, &values, machine, out)?,
+                    true => render_items_list(list, values, evaluator, out)?,
+                    false => render_loop(list, &values, evaluator, out)?,
                 }
             }
             Node::Items(list) => {
-                let values = machine.listed.last().cloned().unwrap_or_default();
-                walk(list, &values, machine, out)?
+                let values = evaluator.listed.last().cloned().unwrap_or_default();
+                render_loop(list, &values, evaluator, out)?
             }
-            Node::Switch(value, cases) => switch(&machine.value(value)?, cases, machine, out)?,
+            Node::Switch(value, cases) => switch(&evaluator.value(value)?, cases, evaluator, out)?,
             Node::Compress(body, is_single_line) => {
                 let mut text = String::new();
-                let flow = block(body, machine, &mut text)?;
-                print(&compressed(&text, *is_single_line), machine, out)?;
+                let flow = block(body, evaluator, &mut text)?;
+                print(&compressed(&text, *is_single_line), evaluator, out)?;
                 flow
             }
-            Node::Attempt(body, recovery) => attempt(body, recovery, machine, out)?,
+            Node::Attempt(body, recovery) => attempt(body, recovery, evaluator, out)?,
             Node::Setting(setting) => {
-                machine.formats.set(setting);
-                Flow::On
+                evaluator.formats.set(setting);
+                Flow::Next
             }
             Node::Stop => return Err(RenderError::Stopped),
             Node::Continue => Flow::Continue,
             Node::Assign(name, expression) => {
-                let value = machine.value(expression)?;
-                machine.assign(name, value);
-                Flow::On
+                let value = evaluator.value(expression)?;
+                evaluator.assign(name, value);
+                Flow::Next
             }
             Node::Capture(name, body) => {
                 let mut text = String::new();
-                let flow = block(body, machine, &mut text)?;
-                machine.assign(name, Value::from(text));
+                let flow = block(body, evaluator, &mut text)?;
+                evaluator.assign(name, Value::from(text));
                 flow
             }
-            Node::Separator(body) => match machine.loops.last() {
-                Some(state) if state.has_next => block(body, machine, out)?,
-                _ => Flow::On,
+            Node::Separator(body) => match evaluator.loops.last() {
+                Some(state) if state.has_next => block(body, evaluator, out)?,
+                _ => Flow::Next,
             },
             Node::Break => Flow::Break,
         };
-        if flow != Flow::On {
+        if flow != Flow::Next {
             return Ok(flow);
         }
     }
-    Ok(Flow::On)
+    Ok(Flow::Next)
 }
 
-fn print(text: &str, machine: &mut Machine<'_>, out: &mut String) -> Result<Flow, RenderError> {
+fn print(text: &str, evaluator: &mut Evaluator<'_>, out: &mut String) -> Result<Flow, RenderError> {
     if out.len().saturating_add(text.len()) > TEXT_BYTES_MAX {
         return Err(RenderError::Limit);
     }
-    machine.step(text.len())?;
+    evaluator.step(text.len())?;
     out.push_str(text);
-    Ok(Flow::On)
+    Ok(Flow::Next)
 }
 
 fn condition(
     branches: &[Branch],
-    machine: &mut Machine<'_>,
+    evaluator: &mut Evaluator<'_>,
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     for branch in branches {
-        let holds = match &branch.condition {
-            Some(condition) => machine.condition(condition)?,
+        let is_true = match &branch.condition {
+            Some(condition) => evaluator.condition(condition)?,
             None => true,
         };
-        if holds {
-            return block(&branch.body, machine, out);
+        if is_true {
+            return block(&branch.body, evaluator, out);
         }
     }
-    Ok(Flow::On)
+    Ok(Flow::Next)
 }
 
 /// Renders from the first case that matches up to a `<#break>`, or else the default.
 fn switch(
     value: &Value,
     cases: &[Branch],
-    machine: &mut Machine<'_>,
+    evaluator: &mut Evaluator<'_>,
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     let default = cases.iter().position(|case| case.condition.is_none());
     let mut chosen = default.map_or(&[][..], |at| &cases[at..=at]);
     for (at, case) in cases.iter().enumerate() {
-        if let Some(wanted) = &case.condition
-            && equal(value, &machine.value(wanted)?)?
+        if let Some(candidate) = &case.condition
+            && equal(value, &evaluator.value(candidate)?)?
         {
             chosen = &cases[at..];
             break;
@@ -126,39 +130,40 @@ fn switch(
     }
     for case in chosen {
         // In FreeMarker 2.3.32, `<#continue>` also only leaves the switch.
-        if block(&case.body, machine, out)? != Flow::On {
+        if block(&case.body, evaluator, out)? != Flow::Next {
             break;
         }
     }
-    Ok(Flow::On)
+    Ok(Flow::Next)
 }
 
 /// Replaces the output of a body that fails by that of the recovery. A limit cannot be recovered from.
 fn attempt(
     body: &[Node],
     recovery: &[Node],
-    machine: &mut Machine<'_>,
+    evaluator: &mut Evaluator<'_>,
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     let length = out.len();
-    match block(body, machine, out) {
+    match block(body, evaluator, out) {
         Err(error) if error != RenderError::Limit => {
             out.truncate(length);
-            block(recovery, machine, out)
+            block(recovery, evaluator, out)
         }
         result => result,
     }
 }
 
-/// Trims the text and reduces each run of white space to a line break, if it has one, or else a space.
+/// Trims the text and reduces each run of whitespace to a line break, if it has one, or else a
+/// space.
 fn compressed(text: &str, is_single_line: bool) -> String {
     let (mut out, mut rest) = (String::new(), text.trim_ascii());
     while let Some(at) = rest.find(|char: char| char.is_ascii_whitespace()) {
         let after = rest[at..].trim_ascii_start();
-        let blanks = &rest[at..rest.len() - after.len()];
+        let whitespace = &rest[at..rest.len() - after.len()];
         let line_break = ["\r\n", "\n", "\r"]
             .into_iter()
-            .find(|end| !is_single_line && blanks.contains(end));
+            .find(|end| !is_single_line && whitespace.contains(end));
         out.extend([&rest[..at], line_break.unwrap_or(" ")]);
         rest = after;
     }
@@ -166,10 +171,10 @@ fn compressed(text: &str, is_single_line: bool) -> String {
 }
 
 /// Renders a list with `<#items>`: its body once, unless there are no values.
-fn around_items(
+fn render_items_list(
     list: &List,
     values: Value,
-    machine: &mut Machine<'_>,
+    evaluator: &mut Evaluator<'_>,
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     let is_empty = match &values {
@@ -179,18 +184,18 @@ fn around_items(
             .is_empty(),
     };
     if is_empty {
-        return block(&list.otherwise, machine, out);
+        return block(&list.otherwise, evaluator, out);
     }
-    machine.listed.push(values);
-    let flow = block(&list.body, machine, out);
-    machine.listed.pop();
+    evaluator.listed.push(values);
+    let flow = block(&list.body, evaluator, out);
+    evaluator.listed.pop();
     flow
 }
 
-fn walk(
+fn render_loop(
     list: &List,
     values: &Value,
-    machine: &mut Machine<'_>,
+    evaluator: &mut Evaluator<'_>,
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     let values = objects::items(values).map_or_else(|| values.clone(), Value::List);
@@ -205,15 +210,15 @@ fn walk(
         }
         (other, _) => return Err(type_error("a list", &other)),
     };
-    machine.step(items.len().saturating_mul(size_of::<Value>()))?;
+    evaluator.step(items.len().saturating_mul(size_of::<Value>()))?;
     if items.is_empty() {
-        return block(&list.otherwise, machine, out);
+        return block(&list.otherwise, evaluator, out);
     }
     let count = items.len();
     for (index, (item, value)) in items.into_iter().enumerate() {
-        machine.step(0)?;
+        evaluator.step(0)?;
         let named = |name: &Text, value: Value| (name.clone(), value);
-        machine.loops.push(Loop {
+        evaluator.loops.push(Loop {
             item: named(&list.item, item),
             value: list
                 .value
@@ -223,11 +228,11 @@ fn walk(
             index,
             has_next: index + 1 < count,
         });
-        let flow = block(&list.body, machine, out);
-        machine.loops.pop();
+        let flow = block(&list.body, evaluator, out);
+        evaluator.loops.pop();
         if flow? == Flow::Break {
             break;
         }
     }
-    Ok(Flow::On)
+    Ok(Flow::Next)
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tidegate_expression::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use tidegate_expression::{Object, Text, Value};
-use tidegate_pattern::{Found, Pattern};
+use tidegate_pattern::{Pattern, PatternMatch};
 
 use crate::RenderError;
 use crate::objects::{Special, object};
@@ -66,7 +66,7 @@ impl Search {
             regex.push(char);
         }
         let pattern = needs_pattern.then(|| Pattern::compile(&regex));
-        let whole = (name == "matches").then(|| Pattern::whole(&regex));
+        let whole = (name == "matches").then(|| Pattern::compile_whole(&regex));
         Ok(Self {
             source: source.into(),
             pattern: pattern.transpose().map_err(failed)?,
@@ -135,7 +135,7 @@ impl Search {
                 tidegate_pattern::replace(text, pattern, &replacement, count, TEXT_BYTES_MAX)
                     .map_err(failed)
             }
-            // The length is checked before the text is made.
+            // Check the length before building the string.
             None => match text
                 .matches(&*self.source)
                 .take(count)
@@ -174,7 +174,7 @@ impl Search {
     }
 
     fn matches(&self, text: &str) -> Result<Value, RenderError> {
-        let groups = |found: Found<'_>| -> Arc<[Value]> {
+        let groups = |found: PatternMatch<'_>| -> Arc<[Value]> {
             let groups = (0..found.group_count()).map(|group| found.group(group));
             groups
                 .map(|group| group.unwrap_or_default().into())

@@ -18,15 +18,15 @@ pub(crate) fn builtin(
     items: &[Value],
     arguments: &[Value],
 ) -> Result<Option<Value>, RenderError> {
-    let is_wanted = |item: &Value| {
+    let is_target = |item: &Value| {
         arguments
             .first()
-            .is_some_and(|wanted| equal(item, wanted) == Ok(true))
+            .is_some_and(|target| equal(item, target) == Ok(true))
     };
     let from = arguments.get(1).and_then(integer);
     let mut found = (0_i64..)
         .zip(items)
-        .filter(|(_, item)| is_wanted(item))
+        .filter(|(_, item)| is_target(item))
         .map(|(index, _)| index);
     let present = items.iter().filter(|item| !item.is_null());
     Ok(Some(match name {
@@ -55,10 +55,10 @@ pub(crate) fn builtin(
             let size = size.filter(|size| (1..=ITEMS_MAX).contains(size));
             let size =
                 size.ok_or_else(|| RenderError::Type("?chunk needs a positive size".to_owned()))?;
-            let filling = arguments.get(1).into_iter().cycle();
+            let padding = arguments.get(1).into_iter().cycle();
             let chunks = items
                 .chunks(size)
-                .map(|chunk| chunk.iter().chain(filling.clone()));
+                .map(|chunk| chunk.iter().chain(padding.clone()));
             Value::list(chunks.map(|chunk| Value::list(chunk.take(size).cloned())))
         }
         _ => return Ok(None),
@@ -103,7 +103,7 @@ fn sorted<'v>(
     Ok(keyed.into_iter().map(|(_, item)| item.clone()).collect())
 }
 
-/// Most bytes of all strings in one sort; their keys take twelve times as much.
+/// Maximum number of bytes of all strings in one sort; their keys take twelve times as much.
 const KEY_BYTES_MAX: usize = 1024 * 1024;
 
 /// Follows Java's English collator: case, accents, spaces and hyphens only break ties, and punctuation precedes digits.

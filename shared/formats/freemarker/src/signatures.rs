@@ -1,4 +1,4 @@
-//! The built-ins that exist, and the checks of their arguments at compile time.
+//! Signatures of the built-ins, and compile-time checks of their arguments.
 
 use tidegate_expression::Value;
 
@@ -10,7 +10,7 @@ use crate::objects::object;
 use crate::search::{Search, flags_position};
 use crate::tree::Expression;
 
-/// Least and most arguments, and the names.
+/// Minimum and maximum number of arguments, and the names of the built-ins.
 const SIGNATURES: &[(usize, usize, &str)] = &[
     (
         0,
@@ -98,14 +98,18 @@ pub(crate) const WITH_LAMBDA: [&str; 4] = ["drop_while", "filter", "map", "take_
 
 /// Returns all built-ins.
 pub(crate) fn all() -> impl Iterator<Item = Builtin> {
-    SIGNATURES.iter().flat_map(|&(least, most, names)| {
-        names
-            .split(' ')
-            .map(move |name| Builtin { name, least, most })
-    })
+    SIGNATURES
+        .iter()
+        .flat_map(|&(arguments_min, arguments_max, names)| {
+            names.split(' ').map(move |name| Builtin {
+                name,
+                arguments_min,
+                arguments_max,
+            })
+        })
 }
 
-/// Spells a camel-case name such as `upperCase` as `upper_case`.
+/// Converts a camel-case name such as `upperCase` to `upper_case`.
 pub(crate) fn snake_case(name: &str) -> String {
     let mut out = String::new();
     for char in name.replace("NZ", "Nz").chars() {

@@ -14,14 +14,14 @@ pub(crate) fn builtin(
     text: &str,
     arguments: &[Value],
 ) -> Result<Option<Value>, RenderError> {
-    let wrong = |value: &Value| type_error(format!("?{name}"), value);
+    let type_mismatch = |value: &Value| type_error(format!("?{name}"), value);
     let string = |index: usize, default: &str| match arguments.get(index).map(scalar) {
         Some(Value::Text(text)) => Ok(text),
-        Some(other) => Err(wrong(&other)),
+        Some(other) => Err(type_mismatch(&other)),
         None => Ok(default.into()),
     };
     let number = |index: usize, default: i64| match arguments.get(index) {
-        Some(value) => integer(value).ok_or_else(|| wrong(value)),
+        Some(value) => integer(value).ok_or_else(|| type_mismatch(value)),
         None => Ok(default),
     };
     let count = |index: usize| number(index, 0).map(|count| usize::try_from(count).unwrap_or(0));
@@ -87,56 +87,59 @@ fn position(text: &str, offset: Option<usize>) -> Value {
     offset.map_or(Value::from(-1), |at| text[..at].chars().count().into())
 }
 
-/// The filling repeats from the start of the result, also when it is put on the right.
-fn padded(text: &str, width: usize, filling: &str, is_left: bool) -> Result<String, RenderError> {
+/// The padding repeats from the start of the result, even when it is added on the right.
+fn padded(text: &str, width: usize, padding: &str, is_left: bool) -> Result<String, RenderError> {
     if width > TEXT_BYTES_MAX / 4 {
         return Err(RenderError::Limit);
     }
-    if filling.is_empty() {
-        return Err(RenderError::Type("padding needs a filling".to_owned()));
+    if padding.is_empty() {
+        return Err(RenderError::Type("the padding string is empty".to_owned()));
     }
     let length = text.chars().count();
-    let filling = filling
+    let padding = padding
         .chars()
         .cycle()
         .skip(if is_left { 0 } else { length });
-    let filling: String = filling.take(width.saturating_sub(length)).collect();
+    let padding: String = padding.take(width.saturating_sub(length)).collect();
     Ok(if is_left {
-        filling + text
+        padding + text
     } else {
-        text.to_owned() + &filling
+        text.to_owned() + &padding
     })
 }
 
-/// Cuts at the end of a word if three quarters of `most` remain, else within a word; `_w` and `_c` choose.
-fn truncated(name: &str, text: &str, most: usize, terminator: &str) -> String {
-    if offset(text, most) == text.len() {
+/// Cuts at a word boundary if at least three quarters of `length_max` remain, else within a word.
+/// `_w` and `_c` force one or the other.
+fn truncated(name: &str, text: &str, length_max: usize, terminator: &str) -> String {
+    if offset(text, length_max) == text.len() {
         return text.to_owned();
     }
     let terminator_length = terminator.chars().count();
-    let room = most.saturating_sub(terminator_length);
+    let available = length_max.saturating_sub(terminator_length);
     let is_word_end = |kept: &str| {
         kept.ends_with(|last: char| !last.is_whitespace())
             && text[kept.len()..].starts_with(char::is_whitespace)
     };
     // A word is followed by a space, which needs room too.
-    let least = match name {
-        "truncate" => (most * 3).div_ceil(4).saturating_sub(terminator_length + 1),
+    let length_min = match name {
+        "truncate" => (length_max * 3)
+            .div_ceil(4)
+            .saturating_sub(terminator_length + 1),
         _ => 0,
     };
     let starts = text
         .char_indices()
-        .take(room)
-        .skip(least)
+        .take(available)
+        .skip(length_min)
         .map(|(at, _)| &text[..at]);
     match (name, starts.filter(|kept| is_word_end(kept)).last()) {
         ("truncate" | "truncate_w", Some(kept)) => return format!("{kept} {terminator}"),
         ("truncate_w", None) => return terminator.to_owned(),
         _ => {}
     }
-    let mut kept = &text[..offset(text, room)];
+    let mut kept = &text[..offset(text, available)];
     if is_word_end(kept) {
-        kept = &text[..offset(text, room - 1)];
+        kept = &text[..offset(text, available - 1)];
     }
     kept = kept.trim_end();
     while terminator.starts_with(['.', '…']) && kept.ends_with(['.', '…']) && !is_word_end(kept)

@@ -1,4 +1,4 @@
-//! What templates render, and what is refused.
+//! Tests for rendering and for rejected templates.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use http::Method;
 use http::uri::PathAndQuery;
 use proptest::prelude::*;
 use tidegate_expression::{Ambient, ValueMap};
-use tidegate_policy::{ApiFacts, Exchange, NodeFacts, RequestFacts, Services};
+use tidegate_policy::{ApiInfo, Exchange, ExchangeRequest, NodeInfo, Services};
 
 use crate::{RenderError, Template};
 
@@ -31,9 +31,9 @@ impl Ambient for FixedAmbient {
 /// `GET /shop/items?page=2` of the API `shop`.
 fn exchange() -> Exchange {
     let target = PathAndQuery::from_static("/shop/items?page=2");
-    let mut request = RequestFacts::new(Method::GET, target, Arc::from("/shop/"));
+    let mut request = ExchangeRequest::new(Method::GET, target, Arc::from("/shop/"));
     request.headers.insert("x-tenant", "acme".parse().unwrap());
-    let api = ApiFacts {
+    let api = ApiInfo {
         id: "shop".into(),
         name: "Shop".into(),
         version: "1".into(),
@@ -45,7 +45,7 @@ fn exchange() -> Exchange {
         dictionaries: Arc::new(ValueMap::new()),
         resources: Arc::default(),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge-1".into(),
         version: "0".into(),
         tenant: None,
@@ -222,7 +222,7 @@ fn lines_of_directives_leave_no_lines() {
 }
 
 #[test]
-fn built_ins_do_what_they_say() {
+fn built_ins_render_expected_output() {
     for (source, expected) in [
         ("'Ab c'?upper_case", "AB C"),
         ("'Ab c'?lower_case", "ab c"),
@@ -271,7 +271,7 @@ fn built_ins_do_what_they_say() {
 }
 
 #[test]
-fn what_is_wrong_is_refused_with_its_line() {
+fn syntax_errors_report_line() {
     for (source, line) in [
         ("a\nb ${", 2),
         ("${}", 1),
@@ -381,7 +381,7 @@ fn eval_of_a_computed_text_cannot_read_the_exchange() {
 }
 
 #[test]
-fn aliases_read_the_body_and_backtracking_leaves_the_worker() {
+fn aliases_need_body_and_backtracking_is_offloaded() {
     let needs = |source: &str| Template::compile(source).unwrap().needs();
     assert!(needs("<#assign r = request>${r.content}").request_content);
     assert!(needs("${request.getContent()}").request_content);
@@ -391,14 +391,14 @@ fn aliases_read_the_body_and_backtracking_leaves_the_worker() {
     );
     let backtracking = needs("${request.path?matches('(?=a)a')?c}");
     assert_eq!(
-        backtracking.evaluation,
-        tidegate_expression::Evaluation::Searching
+        backtracking.cost,
+        tidegate_expression::EvalCost::Superlinear
     );
 }
 
 proptest! {
     #[test]
-    fn no_template_does_harm(source in "(\\$\\{|\\}|<#if |<#list |<#else>|</#if>|</#list>|<#assign |>| as x|[a-c0-2.!?'\"()\\[\\]+*=\\n -]){0,24}") {
+    fn arbitrary_template_does_not_panic(source in "(\\$\\{|\\}|<#if |<#list |<#else>|</#if>|</#list>|<#assign |>| as x|[a-c0-2.!?'\"()\\[\\]+*=\\n -]){0,24}") {
         if let Ok(template) = Template::compile(&source) {
             let _ = template.render(&scope());
         }

@@ -10,13 +10,13 @@ pub(crate) enum Token<'s> {
     Name(&'s str),
     Integer(i64),
     Decimal(Value),
-    /// A text; the flag tells whether interpolations count in it.
+    /// A string literal; the flag is set if it contains interpolations.
     Text(String, bool),
     Symbol(&'static str),
     End,
 }
 
-/// Longer symbols first: the first that fits is taken.
+/// Longer symbols come first, because the first match is used.
 const SYMBOLS: &[&str] = &[
     "&gt;=",
     "&lt;=",
@@ -64,8 +64,8 @@ const SYMBOLS: &[&str] = &[
 impl<'s> Parser<'s> {
     pub(crate) fn advance(&mut self) -> Result<(), SyntaxError> {
         let trimmed = self.rest.trim_start();
-        let blanks = &self.rest[..self.rest.len() - trimmed.len()];
-        self.line += blanks.matches('\n').count();
+        let whitespace = &self.rest[..self.rest.len() - trimmed.len()];
+        self.line += whitespace.matches('\n').count();
         self.rest = trimmed;
         let Some(first) = trimmed.chars().next() else {
             self.token = Token::End;

@@ -1,4 +1,4 @@
-//! What a template is made of.
+//! Syntax tree of a template.
 
 use tidegate_expression::{Text, Value};
 
@@ -28,7 +28,7 @@ pub(crate) enum Node {
     Attempt(Vec<Node>, Vec<Node>),
     Setting(Setting),
     Stop,
-    /// `<#sep>`: what stands between two elements.
+    /// `<#sep>`: the separator between two elements.
     Separator(Vec<Node>),
 }
 

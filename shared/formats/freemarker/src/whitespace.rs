@@ -2,7 +2,7 @@
 
 use crate::lexer::{Kind, Piece};
 
-/// Drops the white space that only lays out tags. No piece of text has a line break before its end.
+/// Drops the whitespace that only lays out tags. No piece of text has a line break before its end.
 pub(crate) fn stripped<'s>(pieces: &[Piece<'s>]) -> Vec<Piece<'s>> {
     let ends_line = |kind: &Kind<'_>| matches!(kind, Kind::Text(text) if text.ends_with('\n'));
     let mut kinds: Vec<Kind<'s>> = pieces.iter().map(|piece| piece.kind).collect();
@@ -24,7 +24,7 @@ fn is_blank(kind: &Kind<'_>) -> bool {
     matches!(kind, Kind::Text(text) if text.trim().is_empty())
 }
 
-/// Empties white space between assignments, settings, comments and the ends of the template.
+/// Empties whitespace between assignments, settings, comments and the ends of the template.
 fn drop_between_definitions(kinds: &mut [Kind<'_>]) {
     let prints_nothing = |kind: Option<&Kind<'_>>| match kind {
         None | Some(Kind::Comment) => true,
@@ -45,9 +45,9 @@ fn drop_between_definitions(kinds: &mut [Kind<'_>]) {
 }
 
 fn strip_line(line: &mut [Kind<'_>]) {
-    let has = |wanted: &str| {
+    let has = |tag: &str| {
         line.iter()
-            .any(|kind| matches!(kind, Kind::Tag { name, .. } if *name == wanted))
+            .any(|kind| matches!(kind, Kind::Tag { name, .. } if *name == tag))
     };
     let (trims_left, trims_right) = (has("t") || has("lt"), has("t") || has("rt"));
     // What is captured by `<#assign x>…</#assign>` is no output of the line.
@@ -64,14 +64,14 @@ fn strip_line(line: &mut [Kind<'_>]) {
         Kind::Text(text) => !(text.is_empty() || is_blank(kind) && (at == 0 || at == last)),
         Kind::Print(_) => true,
     });
-    let has_tags_alone = has_tag && !has_output && !has("nt") && !trims_left && !trims_right;
+    let has_only_tags = has_tag && !has_output && !has("nt") && !trims_left && !trims_right;
     if let Some(Kind::Text(text)) = line.first_mut()
-        && (trims_left || has_tags_alone)
+        && (trims_left || has_only_tags)
     {
         *text = text.trim_start();
     }
     if let Some(Kind::Text(text)) = line.last_mut()
-        && (trims_right || has_tags_alone)
+        && (trims_right || has_only_tags)
     {
         *text = text.trim_end();
     }

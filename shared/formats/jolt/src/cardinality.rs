@@ -8,7 +8,7 @@ use crate::error::{CompileError, TransformError};
 use crate::key::{Key, alternatives};
 use crate::limits::Budget;
 use crate::transformation::kind;
-use crate::walk::{Level, Matched, Walked};
+use crate::walk::{KeyMatch, Level, WalkContext};
 
 /// A compiled `cardinality`.
 #[derive(Debug)]
@@ -16,7 +16,7 @@ pub(crate) struct Cardinality(Children);
 
 #[derive(Debug)]
 struct Children {
-    /// What becomes of the value that the children stand in.
+    /// Cardinality of the containing value itself (`@`).
     own: Option<Count>,
     /// Names first, then the more specific patterns.
     nodes: Vec<(Key, Node)>,
@@ -45,7 +45,7 @@ impl Cardinality {
         budget: &mut Budget,
     ) -> Result<Value, TransformError> {
         let mut walk = Walk {
-            levels: vec![Level::new(Matched::new(Cow::Borrowed("root")))],
+            levels: vec![Level::new(KeyMatch::new(Cow::Borrowed("root")))],
         };
         walk.children(&mut document, &self.0, budget)?;
         Ok(document)
@@ -53,14 +53,14 @@ impl Cardinality {
 }
 
 fn compile_children(spec: &Value, path: &str) -> Result<Children, CompileError> {
-    let Value::Object(members) = spec else {
+    let Value::Object(fields) = spec else {
         return Err(CompileError::new(path, kind(spec), "an object"));
     };
     let mut children = Children {
         own: None,
-        nodes: Vec::with_capacity(members.len()),
+        nodes: Vec::with_capacity(fields.len()),
     };
-    for (text, value) in members {
+    for (text, value) in fields {
         let path = format!("{path}.{text}");
         if text == "@" {
             children.own = Some(compile_count(value, &path)?);
@@ -68,7 +68,7 @@ fn compile_children(spec: &Value, path: &str) -> Result<Children, CompileError> 
         }
         for text in alternatives(text) {
             let key = match Key::parse(text) {
-                Ok(key @ (Key::Literal(_) | Key::Stars(_) | Key::Computed(_))) => key,
+                Ok(key @ (Key::Literal(_) | Key::Wildcard(_) | Key::Computed(_))) => key,
                 Ok(_) => {
                     let expected = "a name, with stars or not, or '@'";
                     return Err(CompileError::new(path, format!("{text:?}"), expected));
@@ -103,7 +103,7 @@ struct Walk {
     levels: Vec<Level<'static>>,
 }
 
-impl Walked for Walk {
+impl WalkContext for Walk {
     fn tree(&self, _up: usize) -> Option<&Value> {
         None
     }
@@ -125,9 +125,9 @@ impl Walk {
             count.apply(value);
         }
         match value {
-            Value::Object(members) => members
+            Value::Object(fields) => fields
                 .iter_mut()
-                .try_for_each(|(key, member)| self.child(key, member, children, budget)),
+                .try_for_each(|(key, field)| self.child(key, field, children, budget)),
             Value::Array(items) => items.iter_mut().enumerate().try_for_each(|(index, item)| {
                 self.child(&index.to_string(), item, children, budget)
             }),
@@ -145,7 +145,7 @@ impl Walk {
         let text: Cow<'static, str> = Cow::Owned(key.to_owned());
         for (key, node) in &children.nodes {
             budget.step(text.len())?;
-            let Some(matched) = key.matched(&text, self) else {
+            let Some(matched) = key.match_key(&text, self) else {
                 continue;
             };
             return match node {

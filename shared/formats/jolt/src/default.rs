@@ -12,7 +12,7 @@ use crate::transformation::kind;
 #[derive(Debug)]
 pub(crate) struct Default(Container);
 
-/// What a container gets. An array is marked by `[]` behind its key.
+/// The defaults of a container. A key suffix of `[]` marks an array.
 #[derive(Debug)]
 struct Container {
     is_array: bool,
@@ -23,28 +23,28 @@ struct Container {
 #[derive(Debug)]
 struct Child {
     keys: Keys,
-    filling: Filling,
+    default_value: DefaultValue,
 }
 
 #[derive(Debug)]
 enum Keys {
     Literal(String),
-    /// Those of the names that exist.
+    /// Those of the listed keys that exist.
     Existing(Vec<String>),
-    /// Every one that exists.
+    /// All existing keys.
     Star,
 }
 
 #[derive(Debug)]
-enum Filling {
+enum DefaultValue {
     Value(Value),
     Container(Container),
 }
 
 impl Default {
     pub(crate) fn compile(spec: &Value, path: &str) -> Result<Self, CompileError> {
-        let has_positions = spec.as_object().is_some_and(|members| {
-            !members.is_empty() && members.keys().all(|key| key == "*" || is_position(key))
+        let has_positions = spec.as_object().is_some_and(|fields| {
+            !fields.is_empty() && fields.keys().all(|key| key == "*" || is_position(key))
         });
         let children = compile_children(spec, has_positions, path)?;
         Ok(Self(Container {
@@ -73,11 +73,11 @@ fn is_position(key: &str) -> bool {
 }
 
 fn compile_children(spec: &Value, is_array: bool, path: &str) -> Result<Vec<Child>, CompileError> {
-    let Value::Object(members) = spec else {
+    let Value::Object(fields) = spec else {
         return Err(CompileError::new(path, kind(spec), "an object"));
     };
-    let mut children = Vec::with_capacity(members.len());
-    for (text, value) in members {
+    let mut children = Vec::with_capacity(fields.len());
+    for (text, value) in fields {
         let path = format!("{path}.{text}");
         let (text, fills_array) = match text.strip_suffix("[]") {
             Some(text) => (text, true),
@@ -96,14 +96,17 @@ fn compile_children(spec: &Value, is_array: bool, path: &str) -> Result<Vec<Chil
             [name] => Keys::Literal(name.clone()),
             _ => Keys::Existing(names),
         };
-        let filling = match value {
-            Value::Object(_) => Filling::Container(Container {
+        let default_value = match value {
+            Value::Object(_) => DefaultValue::Container(Container {
                 is_array: fills_array,
                 children: compile_children(value, fills_array, &path)?,
             }),
-            value => Filling::Value(value.clone()),
+            value => DefaultValue::Value(value.clone()),
         };
-        children.push(Child { keys, filling });
+        children.push(Child {
+            keys,
+            default_value,
+        });
     }
     children.sort_by_key(|child| match child.keys {
         Keys::Literal(_) => 0,
@@ -119,20 +122,20 @@ fn fill(
     budget: &mut Budget,
 ) -> Result<(), TransformError> {
     match value {
-        Value::Object(members) if !container.is_array => {
+        Value::Object(fields) if !container.is_array => {
             for child in &container.children {
                 let keys: Vec<String> = match &child.keys {
                     Keys::Literal(name) => vec![name.clone()],
                     Keys::Existing(names) => {
-                        let existing = names.iter().filter(|name| members.contains_key(*name));
+                        let existing = names.iter().filter(|name| fields.contains_key(*name));
                         existing.cloned().collect()
                     }
-                    Keys::Star => members.keys().cloned().collect(),
+                    Keys::Star => fields.keys().cloned().collect(),
                 };
                 for key in keys {
                     budget.step(key.len())?;
-                    let member = members.entry(key).or_insert(Value::Null);
-                    fill_child(member, &child.filling, budget)?;
+                    let field = fields.entry(key).or_insert(Value::Null);
+                    fill_child(field, &child.default_value, budget)?;
                 }
             }
             Ok(())
@@ -170,7 +173,7 @@ fn fill_array(
         for position in positions {
             budget.step(0)?;
             if let Some(item) = items.get_mut(position) {
-                fill_child(item, &child.filling, budget)?;
+                fill_child(item, &child.default_value, budget)?;
             }
         }
     }
@@ -179,17 +182,17 @@ fn fill_array(
 
 fn fill_child(
     value: &mut Value,
-    filling: &Filling,
+    default_value: &DefaultValue,
     budget: &mut Budget,
 ) -> Result<(), TransformError> {
-    match filling {
-        Filling::Value(default) => {
+    match default_value {
+        DefaultValue::Value(default) => {
             if value.is_null() {
                 *value = budget.copy(default)?;
             }
             Ok(())
         }
-        Filling::Container(container) => {
+        DefaultValue::Container(container) => {
             if value.is_null() {
                 *value = if container.is_array {
                     Value::Array(Vec::new())

@@ -1,4 +1,4 @@
-//! What is wrong with a specification, and why a document could not be transformed.
+//! Compilation and transformation errors.
 
 use thiserror::Error;
 
@@ -6,11 +6,11 @@ use thiserror::Error;
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{path}: found {found}, expected {expected}")]
 pub struct CompileError {
-    /// Place in the specification, such as `[0].spec.user.*`.
+    /// Path in the specification, such as `[0].spec.user.*`.
     pub path: String,
-    /// What stands there.
+    /// The offending input.
     pub found: String,
-    /// What could have stood there.
+    /// Description of the expected input.
     pub expected: String,
 }
 
@@ -31,16 +31,16 @@ impl CompileError {
 /// A document that could not be transformed.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 pub enum TransformError {
-    /// The document and what it becomes take more than [`crate::limits::WORK_MAX`].
+    /// The transformation exceeds [`crate::limits::WORK_MAX`].
     #[error("the transformation takes too much work")]
     Work,
     /// A document is nested deeper than [`crate::limits::DEPTH_MAX`].
     #[error("the document is nested too deep")]
     Depth,
-    /// A position in an array is above [`crate::limits::INDEX_MAX`].
+    /// An array index exceeds [`crate::limits::INDEX_MAX`].
     #[error("a position in an array is too high")]
     Index,
-    /// `default` got an array, and its specification names members.
+    /// `default` was applied to an array, but its specification names fields.
     #[error("the specification of default cannot handle an array")]
     DefaultOfArray,
 }

@@ -5,30 +5,30 @@ use std::borrow::Cow;
 use regex::Regex;
 
 use crate::path::{Reference, Template, Transpose, parse_reference, parse_template, unescaped};
-use crate::walk::{Matched, Walked};
+use crate::walk::{KeyMatch, WalkContext};
 
 /// A key that is matched with the keys of the document.
 #[derive(Debug)]
 pub(crate) enum Key {
-    /// A name; positions of arrays are names too.
+    /// A literal name or array index.
     Literal(String),
     /// A text with `&`.
     Computed(Template),
     /// A text with `*`.
-    Stars(Stars),
-    /// `$`: the key of a level as a value.
+    Wildcard(Wildcard),
+    /// `$`: the key of a level, used as a value.
     Dollar(Reference),
-    /// `@`: the value itself, once more.
+    /// `@`: the current value.
     At,
-    /// `@(1,a.b)`: a value from elsewhere.
+    /// `@(1,a.b)`: a value looked up in the document.
     Transpose(Transpose),
     /// `#text`: a constant.
     Constant(String),
 }
 
-/// A text with stars; each stands for at least one character, a lone star for any text.
+/// A wildcard pattern. Each star matches at least one character; a lone star matches anything.
 #[derive(Debug)]
-pub(crate) struct Stars {
+pub(crate) struct Wildcard {
     length: usize,
     form: Form,
 }
@@ -51,48 +51,48 @@ impl Key {
             Some('#') => return Ok(Self::Constant(unescaped(chars.as_str()))),
             _ => {}
         }
-        let has = |wanted| find_special(text, wanted).is_some();
+        let has = |needle| find_special(text, needle).is_some();
         match (has('*'), has('&')) {
             (true, true) => Err("a key has '*' or '&', not both".to_owned()),
-            (true, false) => Stars::parse(text).map(Self::Stars),
+            (true, false) => Wildcard::parse(text).map(Self::Wildcard),
             (false, true) => parse_template(text).map(Self::Computed),
             (false, false) => Ok(Self::Literal(unescaped(text))),
         }
     }
 
     /// Matches a key of the document.
-    pub(crate) fn matched<'a>(
+    pub(crate) fn match_key<'a>(
         &self,
         key: &Cow<'a, str>,
-        walked: &dyn Walked,
-    ) -> Option<Matched<'a>> {
+        context: &dyn WalkContext,
+    ) -> Option<KeyMatch<'a>> {
         match self {
-            Self::Literal(name) => (*name == **key).then(|| Matched::new(key.clone())),
+            Self::Literal(name) => (*name == **key).then(|| KeyMatch::new(key.clone())),
             Self::Computed(template) => {
-                let name = template.text(walked)?;
-                (name == **key).then(|| Matched::new(key.clone()))
+                let name = template.text(context)?;
+                (name == **key).then(|| KeyMatch::new(key.clone()))
             }
-            Self::Stars(stars) => {
+            Self::Wildcard(stars) => {
                 let parts = stars.captures(key)?;
-                Some(Matched::with_stars(key.clone(), parts))
+                Some(KeyMatch::with_captures(key.clone(), parts))
             }
             Self::Dollar(reference) => {
-                let text = reference.text(walked)?.to_owned();
-                Some(Matched::new(Cow::Owned(text)))
+                let text = reference.text(context)?.to_owned();
+                Some(KeyMatch::new(Cow::Owned(text)))
             }
-            Self::Constant(text) => Some(Matched::new(Cow::Owned(text.clone()))),
+            Self::Constant(text) => Some(KeyMatch::new(Cow::Owned(text.clone()))),
             Self::At | Self::Transpose(_) => {
-                let whole = walked.level(0)?.matched.part(0)?.to_owned();
-                Some(Matched::new(Cow::Owned(whole)))
+                let whole = context.level(0)?.matched.part(0)?.to_owned();
+                Some(KeyMatch::new(Cow::Owned(whole)))
             }
         }
     }
 
-    /// Order in which keys that are no names are tried: the more specific first.
+    /// Returns the matching order of non-literal keys, most specific first.
     pub(crate) fn rank(&self) -> (u8, std::cmp::Reverse<usize>) {
         let (rank, length) = match self {
             Self::Computed(_) => (0, 0),
-            Self::Stars(stars) => match stars.form {
+            Self::Wildcard(stars) => match stars.form {
                 Form::Many(_) => (1, stars.length),
                 Form::One { .. } => (2, stars.length),
                 Form::Any => (3, 0),
@@ -103,7 +103,7 @@ impl Key {
     }
 }
 
-impl Stars {
+impl Wildcard {
     fn parse(text: &str) -> Result<Self, String> {
         let mut literals = Vec::new();
         let mut rest = text;
@@ -161,15 +161,15 @@ pub(crate) fn alternatives(text: &str) -> Vec<&str> {
     parts
 }
 
-/// Finds a character that no backslash stands before.
-fn find_special(text: &str, wanted: char) -> Option<usize> {
+/// Finds an unescaped character.
+fn find_special(text: &str, needle: char) -> Option<usize> {
     let mut is_escaped = false;
     for (at, char) in text.char_indices() {
         if is_escaped {
             is_escaped = false;
         } else if char == '\\' {
             is_escaped = true;
-        } else if char == wanted {
+        } else if char == needle {
             return Some(at);
         }
     }

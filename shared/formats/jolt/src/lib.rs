@@ -1,9 +1,8 @@
-//! JOLT: transformations of JSON by a specification that is JSON itself.
+//! JOLT: JSON-to-JSON transformation driven by a JSON specification.
 //!
-//! A specification is a list of operations, each of which takes the document of the one before: `shift`,
-//! `default`, `remove`, `cardinality`, `sort` and the three `modify-…-beta` operations. It is compiled once;
-//! transforming parses nothing, is pure, and bounded in work, size and depth, whatever specification and
-//! document are.
+//! A specification is a chain of operations: `shift`, `default`, `remove`, `cardinality`, `sort`
+//! and the three `modify-…-beta` operations. It is compiled once. Transforming parses nothing, is
+//! pure, and is bounded in work, size and depth for any specification and document.
 //!
 //! ```
 //! let specification = serde_json::json!([

@@ -1,40 +1,40 @@
-//! Every bound of a transformation, in one place.
+//! Limits of a transformation.
 
 use serde_json::Value;
 
 use crate::error::TransformError;
 
-/// Most operations of one specification.
+/// Maximum number of operations per specification.
 pub const OPERATIONS_MAX: usize = 64;
 
-/// Most keys of one specification.
+/// Maximum number of keys per specification.
 pub const KEYS_MAX: usize = 10_000;
 
-/// Deepest nesting of a specification, and most elements of one path in it.
+/// Maximum nesting depth of a specification, and maximum length of a path in it.
 pub const SPEC_DEPTH_MAX: usize = 64;
 
-/// Deepest nesting of a document between two operations.
+/// Maximum nesting depth of a document between operations.
 pub const DEPTH_MAX: usize = 256;
 
-/// Highest position in an array that a path may write to.
+/// Maximum array index that a path may write to.
 pub const INDEX_MAX: usize = 100_000;
 
-/// Most work of one transformation: about the bytes of everything that is looked at or written.
+/// Maximum work per transformation: roughly the bytes read or written.
 pub const WORK_MAX: u64 = 128 * 1024 * 1024;
 
-/// What one value costs besides its text.
+/// Fixed cost of a value, in addition to its text.
 const VALUE_COST: u64 = 32;
 
-/// Counts work down.
+/// The remaining work budget.
 #[derive(Debug)]
 pub(crate) struct Budget(u64);
 
 impl Budget {
-    pub(crate) fn of(work: u64) -> Self {
+    pub(crate) fn new(work: u64) -> Self {
         Self(work)
     }
 
-    /// Takes the work of one step that handles `bytes` of text.
+    /// Charges one step that handles `bytes` of text.
     pub(crate) fn step(&mut self, bytes: usize) -> Result<(), TransformError> {
         self.take(VALUE_COST.saturating_add(bytes as u64))
     }
@@ -45,7 +45,7 @@ impl Budget {
         Ok(value.clone())
     }
 
-    /// Takes the work of handling a whole value.
+    /// Charges for a whole value.
     pub(crate) fn charge(&mut self, value: &Value) -> Result<(), TransformError> {
         match value {
             Value::Null | Value::Bool(_) | Value::Number(_) => self.step(0),
@@ -54,11 +54,11 @@ impl Budget {
                 self.step(0)?;
                 items.iter().try_for_each(|item| self.charge(item))
             }
-            Value::Object(members) => {
+            Value::Object(fields) => {
                 self.step(0)?;
-                members.iter().try_for_each(|(key, member)| {
+                fields.iter().try_for_each(|(key, field)| {
                     self.step(key.len())?;
-                    self.charge(member)
+                    self.charge(field)
                 })
             }
         }
@@ -70,16 +70,16 @@ impl Budget {
     }
 }
 
-/// Refuses a document that is nested too deep; looks no deeper than that itself.
+/// Rejects a document that exceeds the depth limit, without recursing beyond it.
 pub(crate) fn check_depth(value: &Value, left: usize) -> Result<(), TransformError> {
     let Some(left) = left.checked_sub(1) else {
         return Err(TransformError::Depth);
     };
     match value {
         Value::Array(items) => items.iter().try_for_each(|item| check_depth(item, left)),
-        Value::Object(members) => members
+        Value::Object(fields) => fields
             .values()
-            .try_for_each(|member| check_depth(member, left)),
+            .try_for_each(|field| check_depth(field, left)),
         _ => Ok(()),
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::limits::SPEC_DEPTH_MAX;
-use crate::walk::Walked;
+use crate::walk::WalkContext;
 
 /// `&(level,star)` and its short forms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,12 +13,12 @@ pub(crate) struct Reference {
 }
 
 impl Reference {
-    pub(crate) fn text(self, walked: &dyn Walked) -> Option<&str> {
-        walked.level(self.up)?.matched.part(self.part)
+    pub(crate) fn text(self, context: &dyn WalkContext) -> Option<&str> {
+        context.level(self.up)?.matched.part(self.part)
     }
 }
 
-/// A text with references.
+/// A string with references.
 #[derive(Debug)]
 pub(crate) struct Template(Vec<Part>);
 
@@ -31,13 +31,13 @@ enum Part {
 
 impl Template {
     /// Returns the text, unless something that it refers to is missing.
-    pub(crate) fn text(&self, walked: &dyn Walked) -> Option<String> {
+    pub(crate) fn text(&self, context: &dyn WalkContext) -> Option<String> {
         let mut text = String::new();
         for part in &self.0 {
             match part {
                 Part::Literal(literal) => text.push_str(literal),
-                Part::Reference(reference) => text.push_str(reference.text(walked)?),
-                Part::Transpose(transpose) => text.push_str(&scalar(transpose.value(walked)?)?),
+                Part::Reference(reference) => text.push_str(reference.text(context)?),
+                Part::Transpose(transpose) => text.push_str(&scalar(transpose.value(context)?)?),
             }
         }
         Some(text)
@@ -82,25 +82,25 @@ impl Transpose {
         Ok(Self { up, path })
     }
 
-    /// How many levels up the path begins.
+    /// Returns how many levels up the path starts.
     pub(crate) fn up(&self) -> usize {
         self.up
     }
 
     /// Returns the value, if there is one.
-    pub(crate) fn value<'w>(&self, walked: &'w dyn Walked) -> Option<&'w Value> {
-        self.descend(walked.tree(self.up)?, walked)
+    pub(crate) fn value<'w>(&self, context: &'w dyn WalkContext) -> Option<&'w Value> {
+        self.descend(context.tree(self.up)?, context)
     }
 
     /// Follows the path from the value of its level.
     pub(crate) fn descend<'v>(
         &self,
         mut value: &'v Value,
-        walked: &dyn Walked,
+        context: &dyn WalkContext,
     ) -> Option<&'v Value> {
         for element in &self.path {
-            value = match (element.step(walked)?, value) {
-                (Step::Key(key), Value::Object(members)) => members.get(&key)?,
+            value = match (element.step(context)?, value) {
+                (Step::Key(key), Value::Object(fields)) => fields.get(&key)?,
                 // Names of array elements are their positions, as on the left side.
                 (Step::Key(key), Value::Array(items)) => items.get(key.parse::<usize>().ok()?)?,
                 (Step::Index(index), Value::Array(items)) => items.get(index)?,
@@ -120,16 +120,16 @@ pub(crate) enum Element {
     Append,
 }
 
-/// A position in an array.
+/// An array index.
 #[derive(Debug)]
 pub(crate) enum Position {
     Number(usize),
     Computed(Template),
-    /// `[#2]`: how many children of a level have matched before.
+    /// `[#2]`: the number of children of a level that have matched so far.
     Count(usize),
 }
 
-/// An element of a path whose references are replaced.
+/// A path element with its references resolved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Key(String),
@@ -138,14 +138,14 @@ pub(crate) enum Step {
 }
 
 impl Element {
-    pub(crate) fn step(&self, walked: &dyn Walked) -> Option<Step> {
+    pub(crate) fn step(&self, context: &dyn WalkContext) -> Option<Step> {
         Some(match self {
-            Self::Key(template) => Step::Key(template.text(walked)?),
+            Self::Key(template) => Step::Key(template.text(context)?),
             Self::Index(Position::Number(index)) => Step::Index(*index),
             Self::Index(Position::Computed(template)) => {
-                Step::Index(template.text(walked)?.trim().parse().ok()?)
+                Step::Index(template.text(context)?.trim().parse().ok()?)
             }
-            Self::Index(Position::Count(up)) => Step::Index(walked.level(*up)?.count.get()),
+            Self::Index(Position::Count(up)) => Step::Index(context.level(*up)?.count.get()),
             Self::Append => Step::Append,
         })
     }
@@ -220,13 +220,13 @@ pub(crate) fn parse_template(text: &str) -> Result<Template, String> {
                 } else {
                     transpose_length(after)?
                 };
-                let (inside, behind) = after.split_at(length);
+                let (inside, remaining) = after.split_at(length);
                 parts.push(if char == '&' {
                     Part::Reference(parse_reference(inside)?)
                 } else {
                     Part::Transpose(Transpose::parse(&rest[..1 + length])?)
                 });
-                rest = behind;
+                rest = remaining;
                 continue;
             }
             _ => literal.push(char),
@@ -239,7 +239,7 @@ pub(crate) fn parse_template(text: &str) -> Result<Template, String> {
     Ok(Template(parts))
 }
 
-/// How long the numbers after `&` are.
+/// Returns the length of the reference after `&`.
 fn reference_length(after: &str) -> Result<usize, String> {
     if after.starts_with('(') {
         let end = after.find(')');
@@ -253,7 +253,7 @@ fn reference_length(after: &str) -> Result<usize, String> {
             .len())
 }
 
-/// How long the reference after `@` is: up to its parenthesis, or the whole rest.
+/// Returns the length of the reference after `@`: up to its closing parenthesis, or the whole rest.
 fn transpose_length(after: &str) -> Result<usize, String> {
     let Some(inner) = after.strip_prefix('(') else {
         return Ok(after.len());
@@ -306,7 +306,7 @@ pub(crate) fn unescaped(text: &str) -> String {
     out
 }
 
-/// Renders a value as part of a key; arrays and objects are none.
+/// Renders a scalar as part of a key; `None` for null, arrays and objects.
 pub(crate) fn scalar(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
@@ -331,14 +331,14 @@ pub(crate) fn split_outside(text: &str, separator: char) -> Result<Vec<&str>, St
     Ok(pieces)
 }
 
-fn find_outside(text: &str, wanted: char) -> Option<usize> {
+fn find_outside(text: &str, needle: char) -> Option<usize> {
     let (mut depth, mut is_escaped) = (0_usize, false);
     for (at, char) in text.char_indices() {
         if is_escaped {
             is_escaped = false;
             continue;
         }
-        if char == wanted && depth == 0 {
+        if char == needle && depth == 0 {
             return Some(at);
         }
         match char {
@@ -351,7 +351,7 @@ fn find_outside(text: &str, wanted: char) -> Option<usize> {
     None
 }
 
-/// Finds the bracket that ends a position.
+/// Finds the closing bracket of an index.
 fn closing(inner: &str) -> Option<usize> {
     let mut depth = 0_usize;
     for (at, char) in inner.char_indices() {

@@ -1,4 +1,4 @@
-//! `remove`: takes members and elements out.
+//! `remove`: deletes fields and elements.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use crate::error::{CompileError, TransformError};
 use crate::key::{Key, alternatives};
 use crate::limits::Budget;
 use crate::transformation::kind;
-use crate::walk::{Level, Walked};
+use crate::walk::{Level, WalkContext};
 
 /// A compiled `remove`.
 #[derive(Debug)]
@@ -17,7 +17,7 @@ pub(crate) struct Remove(Vec<Node>);
 #[derive(Debug)]
 struct Node {
     keys: Vec<Key>,
-    /// What is removed below; none means the whole.
+    /// Nested removals; `None` removes the whole value.
     children: Option<Vec<Node>>,
 }
 
@@ -37,16 +37,16 @@ impl Remove {
 }
 
 fn compile_nodes(spec: &Value, path: &str) -> Result<Vec<Node>, CompileError> {
-    let Value::Object(members) = spec else {
+    let Value::Object(fields) = spec else {
         return Err(CompileError::new(path, kind(spec), "an object"));
     };
-    let mut nodes = Vec::with_capacity(members.len());
-    for (text, value) in members {
+    let mut nodes = Vec::with_capacity(fields.len());
+    for (text, value) in fields {
         let path = format!("{path}.{text}");
         let keys = alternatives(text)
             .into_iter()
             .map(|text| match Key::parse(text) {
-                Ok(key @ (Key::Literal(_) | Key::Stars(_))) => Ok(key),
+                Ok(key @ (Key::Literal(_) | Key::Wildcard(_))) => Ok(key),
                 Ok(_) => Err("a name, with stars or not".to_owned()),
                 Err(expected) => Err(expected),
             });
@@ -66,10 +66,10 @@ fn compile_nodes(spec: &Value, path: &str) -> Result<Vec<Node>, CompileError> {
     Ok(nodes)
 }
 
-/// Names and stars refer to nothing.
-struct Nowhere;
+/// An empty context: names and wildcards contain no references.
+struct EmptyContext;
 
-impl Walked for Nowhere {
+impl WalkContext for EmptyContext {
     fn tree(&self, _up: usize) -> Option<&Value> {
         None
     }
@@ -84,10 +84,10 @@ impl Node {
         let key = Cow::Borrowed(key);
         self.keys
             .iter()
-            .any(|known| known.matched(&key, &Nowhere).is_some())
+            .any(|known| known.match_key(&key, &EmptyContext).is_some())
     }
 
-    /// Tells whether a child stays; takes out of it what is removed below.
+    /// Applies nested removals to a child and returns whether to keep it.
     fn keeps(
         &self,
         key: &str,
@@ -122,7 +122,7 @@ fn remove(value: &mut Value, nodes: &[Node], budget: &mut Budget) -> Result<(), 
             })
     };
     match value {
-        Value::Object(members) => members.retain(|key, member| keeps(key, member)),
+        Value::Object(fields) => fields.retain(|key, field| keeps(key, field)),
         Value::Array(items) => {
             let mut index = 0;
             items.retain_mut(|item| {

@@ -1,4 +1,4 @@
-//! What each operation does, what is refused, and that nothing gets out of bounds.
+//! Tests of each operation, of invalid specifications and of the limits.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -53,7 +53,7 @@ fn shift_moves_and_drops_what_is_not_named() {
 }
 
 #[test]
-fn shift_makes_lists_of_what_meets_in_one_place() {
+fn shift_collects_colliding_writes_into_list() {
     let input = json!({"a": 1, "b": 2, "c": [3]});
     check(
         "shift",
@@ -130,7 +130,7 @@ fn shift_matches_stars_alternatives_and_values() {
 }
 
 #[test]
-fn shift_reaches_up_and_across() {
+fn shift_resolves_references() {
     let input = json!({"id": 7, "kids": [{"n": "a"}], "labels": {"a": "A"}});
     check(
         "shift",
@@ -153,7 +153,7 @@ fn shift_reaches_up_and_across() {
 }
 
 #[test]
-fn shift_takes_special_characters_behind_backslashes() {
+fn shift_supports_escapes() {
     check(
         "shift",
         &json!({"\\@type": "a\\.b", "\\$x": "\\&c"}),
@@ -193,7 +193,7 @@ fn default_fills_what_is_missing_or_null() {
 }
 
 #[test]
-fn remove_takes_members_and_elements_out() {
+fn remove_deletes_fields_and_elements() {
     check(
         "remove",
         &json!({"a": "", "b|c": {"x-*": ""}, "list": {"*": {"secret": ""}, "1": ""}}),
@@ -213,7 +213,7 @@ fn cardinality_makes_one_or_many() {
 }
 
 #[test]
-fn sort_orders_members_at_every_depth() {
+fn sort_orders_fields_recursively() {
     let specification = json!([{"operation": "sort"}]);
     let transformation = Transformation::compile(&specification).unwrap();
     let output =
@@ -286,7 +286,7 @@ fn modify_modes_differ_in_what_they_replace() {
 }
 
 #[test]
-fn functions_give_what_they_say_or_nothing() {
+fn functions_return_result_or_none() {
     let input = json!({"t": "a,b,,", "l": [3, 1, 2], "d": ["x", "y", "x"], "s": "héllo", "n": null,
         "o": {"a": null, "b": {"c": null}}, "f": "2.50"});
     for (call, expected) in [
@@ -344,7 +344,7 @@ fn functions_give_what_they_say_or_nothing() {
 }
 
 #[test]
-fn what_is_wrong_is_refused_with_its_place() {
+fn rejects_invalid_spec_with_path() {
     for (specification, path) in [
         (json!("x"), ""),
         (json!([]), ""),
@@ -440,7 +440,7 @@ fn documents() -> impl Strategy<Value = Value> {
 
 proptest! {
     #[test]
-    fn no_specification_and_no_document_do_harm(
+    fn never_panics(
         operation in prop::sample::select(vec![
             "shift", "default", "remove", "cardinality", "sort",
             "modify-overwrite-beta", "modify-default-beta", "modify-define-beta",

@@ -27,7 +27,7 @@ enum Operation {
     Sort,
 }
 
-/// What an operation can be, for error messages.
+/// The supported operations, for error messages.
 const OPERATIONS: &str = "shift, default, remove, cardinality, sort, modify-overwrite-beta, \
      modify-default-beta or modify-define-beta";
 
@@ -35,7 +35,7 @@ impl Transformation {
     /// Compiles a list of operations, or a single operation.
     ///
     /// # Errors
-    /// Fails with the place in the specification that is wrong, or too large.
+    /// Fails with the path of the part that is invalid or too large.
     pub fn compile(specification: &Value) -> Result<Self, CompileError> {
         let operations = match specification {
             Value::Array(operations) => operations.as_slice(),
@@ -57,7 +57,7 @@ impl Transformation {
 
     /// Transforms a document.
     ///
-    /// A `shift` that matches nothing gives null.
+    /// A `shift` that matches nothing returns null.
     ///
     /// # Errors
     /// Fails if a limit of [`crate::limits`] is exceeded, or `default` cannot handle an array.
@@ -65,12 +65,13 @@ impl Transformation {
         self.apply_within(WORK_MAX, document)
     }
 
-    /// As [`Transformation::apply`], with less work than [`WORK_MAX`]: for those who cannot wait for all of it.
+    /// Like [`Transformation::apply`], with a work limit below [`WORK_MAX`], for callers that
+    /// cannot block that long.
     ///
     /// # Errors
-    /// [`TransformError::Work`] if that is not enough, else as [`Transformation::apply`].
+    /// [`TransformError::Work`] if the limit is exceeded, else as [`Transformation::apply`].
     pub fn apply_within(&self, work_max: u64, document: Value) -> Result<Value, TransformError> {
-        let mut budget = Budget::of(work_max);
+        let mut budget = Budget::new(work_max);
         check_depth(&document, DEPTH_MAX)?;
         let mut value = document;
         for operation in &self.0 {
@@ -92,7 +93,7 @@ impl Transformation {
 fn compile_operation(operation: &Value, index: usize) -> Result<Operation, CompileError> {
     let path = format!("[{index}]");
     let name = operation.get("operation").and_then(Value::as_str);
-    // The Java class names are how the reference engine spells built-in operations, too.
+    // The reference engine also accepts Java class names for the built-in operations.
     let name = name.map(|name| match name {
         "com.bazaarvoice.jolt.Shiftr" => "shift",
         "com.bazaarvoice.jolt.Defaultr" => "default",
@@ -107,26 +108,28 @@ fn compile_operation(operation: &Value, index: usize) -> Result<Operation, Compi
     if name == Some("sort") {
         return Ok(Operation::Sort);
     }
-    let place = format!("{path}.spec");
+    let spec_path = format!("{path}.spec");
     let spec = operation.get("spec");
     let spec = || {
-        let spec = spec.ok_or_else(|| CompileError::new(&place, "nothing", "an object"))?;
-        check_size(spec, &place)?;
+        let spec = spec.ok_or_else(|| CompileError::new(&spec_path, "nothing", "an object"))?;
+        check_size(spec, &spec_path)?;
         Ok(spec)
     };
     match name {
-        Some("shift") => Shift::compile(spec()?, &place).map(Operation::Shift),
-        Some("default") => Default::compile(spec()?, &place).map(Operation::Default),
-        Some("remove") => Remove::compile(spec()?, &place).map(Operation::Remove),
-        Some("cardinality") => Cardinality::compile(spec()?, &place).map(Operation::Cardinality),
+        Some("shift") => Shift::compile(spec()?, &spec_path).map(Operation::Shift),
+        Some("default") => Default::compile(spec()?, &spec_path).map(Operation::Default),
+        Some("remove") => Remove::compile(spec()?, &spec_path).map(Operation::Remove),
+        Some("cardinality") => {
+            Cardinality::compile(spec()?, &spec_path).map(Operation::Cardinality)
+        }
         Some("modify-overwrite-beta") => {
-            Modify::compile(spec()?, Mode::Overwrite, &place).map(Operation::Modify)
+            Modify::compile(spec()?, Mode::Overwrite, &spec_path).map(Operation::Modify)
         }
         Some("modify-default-beta") => {
-            Modify::compile(spec()?, Mode::Default, &place).map(Operation::Modify)
+            Modify::compile(spec()?, Mode::Default, &spec_path).map(Operation::Modify)
         }
         Some("modify-define-beta") => {
-            Modify::compile(spec()?, Mode::Define, &place).map(Operation::Modify)
+            Modify::compile(spec()?, Mode::Define, &spec_path).map(Operation::Modify)
         }
         found => {
             let found = found.unwrap_or("nothing");
@@ -141,7 +144,7 @@ fn check_size(spec: &Value, path: &str) -> Result<(), CompileError> {
         let left = left.checked_sub(1)?;
         let children: Box<dyn Iterator<Item = &Value>> = match value {
             Value::Array(items) => Box::new(items.iter()),
-            Value::Object(members) => Box::new(members.values()),
+            Value::Object(fields) => Box::new(fields.values()),
             _ => return Some(1),
         };
         children

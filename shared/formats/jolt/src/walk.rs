@@ -1,34 +1,34 @@
-//! The levels that a walk has gone down: what `&`, `$`, `#` and `@` refer to.
+//! The stack of levels of a document traversal, which `&`, `$`, `#` and `@` refer to.
 
 use std::borrow::Cow;
 use std::cell::Cell;
 
 use serde_json::Value;
 
-/// A key that matched, with what its stars stood for.
+/// A matched key with its wildcard captures.
 #[derive(Clone, Debug)]
-pub(crate) struct Matched<'a> {
+pub(crate) struct KeyMatch<'a> {
     whole: Cow<'a, str>,
-    stars: Vec<String>,
+    captures: Vec<String>,
 }
 
-impl<'a> Matched<'a> {
+impl<'a> KeyMatch<'a> {
     pub(crate) fn new(whole: Cow<'a, str>) -> Self {
         Self {
             whole,
-            stars: Vec::new(),
+            captures: Vec::new(),
         }
     }
 
-    pub(crate) fn with_stars(whole: Cow<'a, str>, stars: Vec<String>) -> Self {
-        Self { whole, stars }
+    pub(crate) fn with_captures(whole: Cow<'a, str>, captures: Vec<String>) -> Self {
+        Self { whole, captures }
     }
 
-    /// Returns the whole key (0), or what a star stood for (1 is the first).
+    /// Returns the whole key (0) or a wildcard capture (from 1).
     pub(crate) fn part(&self, number: usize) -> Option<&str> {
         match number.checked_sub(1) {
             None => Some(&self.whole),
-            Some(star) => self.stars.get(star).map(String::as_str),
+            Some(star) => self.captures.get(star).map(String::as_str),
         }
     }
 }
@@ -36,13 +36,13 @@ impl<'a> Matched<'a> {
 /// One level of a walk.
 #[derive(Debug)]
 pub(crate) struct Level<'a> {
-    pub(crate) matched: Matched<'a>,
+    pub(crate) matched: KeyMatch<'a>,
     /// How many children have matched so far.
     pub(crate) count: Cell<usize>,
 }
 
 impl<'a> Level<'a> {
-    pub(crate) fn new(matched: Matched<'a>) -> Self {
+    pub(crate) fn new(matched: KeyMatch<'a>) -> Self {
         Self {
             matched,
             count: Cell::new(0),
@@ -50,8 +50,8 @@ impl<'a> Level<'a> {
     }
 }
 
-/// What paths with references are evaluated against; level 0 is the deepest one.
-pub(crate) trait Walked {
+/// The context in which references are resolved. Level 0 is the innermost.
+pub(crate) trait WalkContext {
     /// Returns the value at a level.
     fn tree(&self, up: usize) -> Option<&Value>;
 

@@ -1,6 +1,6 @@
 //! Errors of reading a key store.
 
-/// A store that cannot be used. Says nothing of what is in it.
+/// A store error. It never reveals the store's content.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// A PEM document does not parse.
@@ -9,21 +9,21 @@ pub enum StoreError {
     /// Content of another format than PEM must be base64.
     #[error("the content is not base64")]
     Base64(#[source] base64::DecodeError),
-    /// A PKCS#12 store does not open: it is malformed, or the password is wrong.
+    /// A PKCS#12 store is malformed, or the password is wrong.
     #[error("the PKCS#12 store cannot be opened: {0}")]
     Pkcs12(String),
-    /// A Java key store is cut off or not one.
+    /// A Java key store is truncated or malformed.
     #[error("malformed Java key store")]
     Jks,
     /// The password of a Java key store or of a key in it is wrong, or the store was changed.
     #[error("wrong password, or the Java key store was changed")]
     Password,
-    /// Nothing of what is looked for.
+    /// The store has no matching entry.
     #[error("there is no {what}{}", alias.as_ref().map(|alias| format!(" called {alias:?}")).unwrap_or_default())]
     Missing {
-        /// What is looked for.
+        /// The kind of entry.
         what: &'static str,
-        /// Under which name.
+        /// The requested alias.
         alias: Option<String>,
     },
 }

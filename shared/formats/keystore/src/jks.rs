@@ -1,7 +1,8 @@
-//! The Java key store of Sun: `sun.security.provider.JavaKeyStore` and its `KeyProtector`.
+//! The JKS format: `sun.security.provider.JavaKeyStore` and its `KeyProtector`.
 //!
-//! Everything is big-endian and has a length before it. A SHA-1 over password and content ends the file. A key is
-//! covered by a stream of SHA-1 over password and salt, which is weak, but what such files are.
+//! All values are big-endian and length-prefixed. The file ends with a SHA-1 of password and
+//! content. Keys are encrypted with a SHA-1 keystream of password and salt, which is weak but fixed
+//! by the format.
 
 use std::fmt;
 
@@ -32,7 +33,7 @@ pub(super) fn is_jks(store: &[u8]) -> bool {
     store.starts_with(&MAGIC.to_be_bytes())
 }
 
-/// Reads all entries. Without a password, as in Java, nothing proves that the store was not changed.
+/// Reads all entries. Without a password, integrity is not verified, as in Java.
 pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<Entry>, StoreError> {
     let content_length = store.len().checked_sub(SHA1_OUTPUT_LEN);
     let (content, digest) = store.split_at(content_length.ok_or(StoreError::Jks)?);
@@ -42,11 +43,12 @@ pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<Entry>, S
             .map_err(|_different| StoreError::Password)?;
     }
     let mut reader = Reader(content);
-    if reader.number()? != MAGIC || reader.number()? != VERSION {
+    if reader.read_u32()? != MAGIC || reader.read_u32()? != VERSION {
         return Err(StoreError::Jks);
     }
-    let count = reader.number()?;
-    // An entry is at least a dozen bytes: the content bounds the count, and nothing is reserved by it.
+    let count = reader.read_u32()?;
+    // Do not preallocate from the untrusted count. Each entry takes at least a dozen bytes, so the
+    // content bounds the loop.
     let mut entries = Vec::new();
     for _ in 0..count {
         entries.push(entry(&mut reader)?);
@@ -55,15 +57,15 @@ pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<Entry>, S
 }
 
 fn entry(reader: &mut Reader<'_>) -> Result<Entry, StoreError> {
-    let kind = reader.number()?;
-    let alias = String::from_utf8_lossy(reader.short()?).into_owned();
-    // When it was made, in milliseconds.
+    let kind = reader.read_u32()?;
+    let alias = String::from_utf8_lossy(reader.bytes_u16()?).into_owned();
+    // Skip the creation time.
     reader.take(8)?;
     let content = match kind {
         KEY_ENTRY => {
-            let key = Key::Sealed(reader.long()?.to_vec());
+            let key = Key::Encrypted(reader.bytes_u32()?.to_vec());
             let mut chain = Vec::new();
-            for _ in 0..reader.number()? {
+            for _ in 0..reader.read_u32()? {
                 chain.push(certificate(reader)?);
             }
             Content::Key { chain, key }
@@ -75,28 +77,28 @@ fn entry(reader: &mut Reader<'_>) -> Result<Entry, StoreError> {
 }
 
 fn certificate(reader: &mut Reader<'_>) -> Result<CertificateDer<'static>, StoreError> {
-    if reader.short()? != b"X.509" {
+    if reader.bytes_u16()? != b"X.509" {
         return Err(StoreError::Jks);
     }
-    Ok(CertificateDer::from(reader.long()?.to_vec()))
+    Ok(CertificateDer::from(reader.bytes_u32()?.to_vec()))
 }
 
-/// Opens a key: an `EncryptedPrivateKeyInfo` whose content is salt, covered key, digest.
-pub(super) fn unseal(sealed: &[u8], password: &str) -> Result<Vec<u8>, StoreError> {
-    let mut outer = Reader(Reader(sealed).element(SEQUENCE)?);
+/// Decrypts a key: an `EncryptedPrivateKeyInfo` containing salt, ciphertext and digest.
+pub(super) fn decrypt_key(encrypted: &[u8], password: &str) -> Result<Vec<u8>, StoreError> {
+    let mut outer = Reader(Reader(encrypted).element(SEQUENCE)?);
     let mut algorithm = Reader(outer.element(SEQUENCE)?);
     if algorithm.element(OBJECT_IDENTIFIER)? != KEY_PROTECTOR {
         return Err(StoreError::Jks);
     }
     let content = outer.element(OCTET_STRING)?;
-    let covered_length = content.len().checked_sub(2 * SHA1_OUTPUT_LEN);
-    let covered_length = covered_length.ok_or(StoreError::Jks)?;
+    let ciphertext_length = content.len().checked_sub(2 * SHA1_OUTPUT_LEN);
+    let ciphertext_length = ciphertext_length.ok_or(StoreError::Jks)?;
     let (salt, rest) = content.split_at(SHA1_OUTPUT_LEN);
-    let (covered, digest) = rest.split_at(covered_length);
+    let (ciphertext, digest) = rest.split_at(ciphertext_length);
     let password = utf16(password);
-    let mut key = Vec::with_capacity(covered.len());
+    let mut key = Vec::with_capacity(ciphertext.len());
     let mut block = salt.to_vec();
-    for chunk in covered.chunks(SHA1_OUTPUT_LEN) {
+    for chunk in ciphertext.chunks(SHA1_OUTPUT_LEN) {
         block = sha1(&[&password, &block]).as_ref().to_vec();
         key.extend(chunk.iter().zip(&block).map(|(byte, pad)| byte ^ pad));
     }
@@ -117,7 +119,7 @@ pub(super) fn utf16(password: &str) -> Vec<u8> {
     password.encode_utf16().flat_map(u16::to_be_bytes).collect()
 }
 
-/// What is left to read. Everything read lies within it.
+/// A bounds-checked reader over the remaining bytes.
 struct Reader<'a>(&'a [u8]);
 
 impl fmt::Debug for Reader<'_> {
@@ -133,7 +135,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    fn number(&mut self) -> Result<u32, StoreError> {
+    fn read_u32(&mut self) -> Result<u32, StoreError> {
         let bytes = self.take(4)?;
         bytes
             .try_into()
@@ -141,14 +143,14 @@ impl<'a> Reader<'a> {
             .map_err(|_length| StoreError::Jks)
     }
 
-    /// Bytes behind a length of four bytes.
-    fn long(&mut self) -> Result<&'a [u8], StoreError> {
-        let length = self.number()?;
+    /// Reads bytes with a four-byte length prefix.
+    fn bytes_u32(&mut self) -> Result<&'a [u8], StoreError> {
+        let length = self.read_u32()?;
         self.take(usize::try_from(length).map_err(|_large| StoreError::Jks)?)
     }
 
-    /// Bytes behind a length of two bytes.
-    fn short(&mut self) -> Result<&'a [u8], StoreError> {
+    /// Reads bytes with a two-byte length prefix.
+    fn bytes_u16(&mut self) -> Result<&'a [u8], StoreError> {
         let length = self.take(2)?;
         let length = length
             .iter()

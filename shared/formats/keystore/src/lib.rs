@@ -1,6 +1,7 @@
-//! Stores of certificates and keys: PEM, PKCS#12 and the Java key store.
+//! Certificate and key stores: PEM, PKCS#12 and JKS.
 //!
-//! Java opens PKCS#12 files under the name JKS as well, since its tools write them by default; so do we.
+//! Like Java, whose tools write PKCS#12 by default, this crate also accepts PKCS#12 files declared
+//! as JKS.
 
 #![warn(missing_docs)]
 
@@ -17,4 +18,4 @@ pub use error::StoreError;
 pub use identity::Identity;
 pub use pem::{pem_certificates, pem_identity};
 pub use source::{decode_content, read_file};
-pub use store::{Access, identity, trusted};
+pub use store::{StoreAccess, identity, trusted_certificates};

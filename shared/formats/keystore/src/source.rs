@@ -8,10 +8,12 @@ use base64::prelude::BASE64_STANDARD;
 
 use crate::error::StoreError;
 
-/// Largest file of certificates or keys, in bytes; the whole store of a system is a quarter of it.
+/// Maximum size of a certificate or key file, in bytes. A system trust store is about a quarter of
+/// it.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Reads a file of certificates or keys. A definition may name any file: a device or a pipe would never end.
+/// Reads a certificate or key file. A definition may name any path, and reading a device or pipe
+/// could block forever.
 ///
 /// # Errors
 /// The file cannot be read, is not a regular file, or is longer than 1 MiB.
@@ -30,7 +32,7 @@ pub fn read_file(file: &str) -> io::Result<Vec<u8>> {
     Ok(content)
 }
 
-/// The bytes of content that a definition carries as text: PEM as it is, or base64.
+/// Decodes inline store content, which is PEM or base64.
 ///
 /// # Errors
 /// [`StoreError::Base64`] if it is neither.

@@ -29,16 +29,16 @@ pub(crate) enum Content {
 pub(crate) enum Key {
     /// PKCS#8.
     Plain(Vec<u8>),
-    /// With a password of its own.
-    Sealed(Vec<u8>),
+    /// Encrypted with its own password.
+    Encrypted(Vec<u8>),
 }
 
-/// What opens a store, and what is taken from it.
+/// The passwords and alias used to read a store.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Access<'a> {
-    /// Opens the store.
+pub struct StoreAccess<'a> {
+    /// The store password.
     pub password: Option<&'a str>,
-    /// Opens the key; the store's password if absent.
+    /// The key password; defaults to the store password.
     pub key_password: Option<&'a str>,
     /// The entry; `None` takes all certificates, or the first key.
     pub alias: Option<&'a str>,
@@ -49,13 +49,13 @@ pub struct Access<'a> {
 ///
 /// # Errors
 /// [`StoreError`] if the store does not open or has no certificate.
-pub fn trusted(
+pub fn trusted_certificates(
     store: &[u8],
-    access: Access<'_>,
+    access: StoreAccess<'_>,
 ) -> Result<Vec<CertificateDer<'static>>, StoreError> {
     let mut certificates = certificates(open(store, access.password, LINKED)?, access.alias);
     if certificates.is_empty() && !jks::is_jks(store) {
-        // OpenSSL does not mark certificates as trusted; those of no key are left out above.
+        // OpenSSL does not mark certificates as trusted, so those without a key were skipped above.
         let unlinked = open(store, access.password, Pkcs12ImportPolicy::Raw)?;
         certificates = self::certificates(unlinked, access.alias);
     }
@@ -66,8 +66,10 @@ pub fn trusted(
 }
 
 fn certificates(entries: Vec<Entry>, alias: Option<&str>) -> Vec<CertificateDer<'static>> {
-    let wanted = entries.into_iter().filter(|entry| is_wanted(entry, alias));
-    wanted
+    let matching = entries
+        .into_iter()
+        .filter(|entry| matches_alias(entry, alias));
+    matching
         .filter_map(|entry| match entry.content {
             Content::Certificate(certificate) => Some(certificate),
             Content::Key { chain, .. } => chain.into_iter().next(),
@@ -79,16 +81,16 @@ fn certificates(entries: Vec<Entry>, alias: Option<&str>) -> Vec<CertificateDer<
 ///
 /// # Errors
 /// [`StoreError`] if the store or the key does not open, or there is no key.
-pub fn identity(store: &[u8], access: Access<'_>) -> Result<Identity, StoreError> {
+pub fn identity(store: &[u8], access: StoreAccess<'_>) -> Result<Identity, StoreError> {
     for entry in open(store, access.password, LINKED)? {
-        if !is_wanted(&entry, access.alias) {
+        if !matches_alias(&entry, access.alias) {
             continue;
         }
         if let Content::Key { chain, key } = entry.content {
             let password = access.key_password.or(access.password).unwrap_or_default();
             let key = match key {
                 Key::Plain(key) => key,
-                Key::Sealed(sealed) => jks::unseal(&sealed, password)?,
+                Key::Encrypted(encrypted) => jks::decrypt_key(&encrypted, password)?,
             };
             return Ok(Identity { chain, key });
         }
@@ -135,8 +137,8 @@ fn open_pkcs12(
     Ok(entries.collect())
 }
 
-/// Java does not tell aliases apart by case.
-fn is_wanted(entry: &Entry, alias: Option<&str>) -> bool {
+/// Aliases are case-insensitive, as in Java.
+fn matches_alias(entry: &Entry, alias: Option<&str>) -> bool {
     alias.is_none_or(|alias| alias.is_empty() || entry.alias.eq_ignore_ascii_case(alias))
 }
 

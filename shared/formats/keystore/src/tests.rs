@@ -8,29 +8,29 @@ use crate::{
     jks,
     pem::{pem_certificates, pem_identity},
     source::decode_content,
-    store::{Access, identity, trusted},
+    store::{StoreAccess, identity, trusted_certificates},
 };
 
 /// A self-signed certificate and its PKCS#8 key.
-struct Made {
+struct TestCert {
     certificate: Vec<u8>,
     key: Vec<u8>,
     pem: (String, String),
 }
 
-fn make(name: &str) -> Made {
+fn make(name: &str) -> TestCert {
     let key = KeyPair::generate().unwrap();
     let params = CertificateParams::new(vec![name.to_owned()]).unwrap();
     let certificate = params.self_signed(&key).unwrap();
-    Made {
+    TestCert {
         certificate: certificate.der().to_vec(),
         key: key.serialize_der(),
         pem: (certificate.pem(), key.serialize_pem()),
     }
 }
 
-fn pkcs12(trusted: &Made, own: &Made, password: &str) -> Vec<u8> {
-    let certificate = |made: &Made| Certificate::from_der(&made.certificate).unwrap();
+fn pkcs12(trusted: &TestCert, own: &TestCert, password: &str) -> Vec<u8> {
+    let certificate = |cert: &TestCert| Certificate::from_der(&cert.certificate).unwrap();
     let chain = PrivateKeyChain::new(
         vec![1, 2],
         PrivateKey::from_der(&own.key).unwrap(),
@@ -58,17 +58,17 @@ fn element(tag: u8, content: &[u8]) -> Vec<u8> {
     [&[tag, 0x82], &length[..], content].concat()
 }
 
-/// Covers a key as Java's key protector does.
-fn sealed(key: &[u8], password: &str) -> Vec<u8> {
+/// Encrypts a key as Java's key protector does.
+fn encrypt_key(key: &[u8], password: &str) -> Vec<u8> {
     let password = jks::utf16(password);
     let salt = [7; 20];
-    let (mut covered, mut block) = (Vec::new(), salt.to_vec());
+    let (mut ciphertext, mut block) = (Vec::new(), salt.to_vec());
     for chunk in key.chunks(20) {
         block = jks::sha1(&[&password, &block]).as_ref().to_vec();
-        covered.extend(chunk.iter().zip(&block).map(|(byte, pad)| byte ^ pad));
+        ciphertext.extend(chunk.iter().zip(&block).map(|(byte, pad)| byte ^ pad));
     }
     let digest = jks::sha1(&[&password, key]);
-    let content = [&salt, &covered[..], digest.as_ref()].concat();
+    let content = [&salt, &ciphertext[..], digest.as_ref()].concat();
     let algorithm = [
         &[
             0x06, 10, 0x2b, 0x06, 0x01, 0x04, 0x01, 0x2a, 0x02, 0x11, 0x01, 0x01,
@@ -80,8 +80,8 @@ fn sealed(key: &[u8], password: &str) -> Vec<u8> {
     element(0x30, &inner)
 }
 
-fn java(trusted: &Made, own: &Made, password: &str, key_password: &str) -> Vec<u8> {
-    let certificate = |made: &Made| [short("X.509"), counted(&made.certificate)].concat();
+fn java(trusted: &TestCert, own: &TestCert, password: &str, key_password: &str) -> Vec<u8> {
+    let certificate = |cert: &TestCert| [short("X.509"), counted(&cert.certificate)].concat();
     let time = vec![0; 8];
     let entries = [
         vec![0, 0, 0, 2],
@@ -91,7 +91,7 @@ fn java(trusted: &Made, own: &Made, password: &str, key_password: &str) -> Vec<u
         vec![0, 0, 0, 1],
         short("me"),
         time,
-        counted(&sealed(&own.key, key_password)),
+        counted(&encrypt_key(&own.key, key_password)),
         vec![0, 0, 0, 1],
         certificate(own),
     ]
@@ -102,8 +102,8 @@ fn java(trusted: &Made, own: &Made, password: &str, key_password: &str) -> Vec<u
     [&content, digest.as_ref()].concat()
 }
 
-fn with<'a>(password: &'a str, alias: Option<&'a str>) -> Access<'a> {
-    Access {
+fn with<'a>(password: &'a str, alias: Option<&'a str>) -> StoreAccess<'a> {
+    StoreAccess {
         password: Some(password),
         key_password: None,
         alias,
@@ -117,17 +117,17 @@ fn stores_of_both_formats_open_with_their_password_only() {
         pkcs12(&root, &own, "secret"),
         java(&root, &own, "secret", "secret"),
     ] {
-        let all = trusted(&store, with("secret", None)).unwrap();
+        let all = trusted_certificates(&store, with("secret", None)).unwrap();
         assert_eq!(all.len(), 2);
-        let one = trusted(&store, with("secret", Some("ROOT"))).unwrap();
+        let one = trusted_certificates(&store, with("secret", Some("ROOT"))).unwrap();
         assert_eq!(one[0].as_ref(), root.certificate);
         let identity = identity(&store, with("secret", None)).unwrap();
         assert_eq!(identity.chain[0].as_ref(), own.certificate);
         let key = PrivateKeyDer::try_from(identity.key).unwrap();
         let expected = PrivateKeyDer::try_from(own.key.clone()).unwrap();
         assert_eq!(key.secret_der(), expected.secret_der());
-        assert!(trusted(&store, with("wrong", None)).is_err());
-        let absent = trusted(&store, with("secret", Some("nobody"))).unwrap_err();
+        assert!(trusted_certificates(&store, with("wrong", None)).is_err());
+        let absent = trusted_certificates(&store, with("secret", Some("nobody"))).unwrap_err();
         assert_eq!(
             absent.to_string(),
             "there is no certificate called \"nobody\""
@@ -147,40 +147,48 @@ fn a_java_key_may_have_a_password_of_its_own() {
     access.key_password = Some("other");
     assert_eq!(identity(&store, access).unwrap().key, own.key);
     // Java reads trust stores without a password as well.
-    assert_eq!(trusted(&store, Access::default()).unwrap().len(), 2);
+    assert_eq!(
+        trusted_certificates(&store, StoreAccess::default())
+            .unwrap()
+            .len(),
+        2
+    );
 }
 
 #[test]
-fn a_store_that_is_cut_off_or_changed_is_refused_without_a_panic() {
+fn rejects_truncated_or_modified_store() {
     let (root, own) = (make("root"), make("me"));
     let store = java(&root, &own, "secret", "secret");
     for length in 0..store.len() {
         assert!(identity(&store[..length], with("secret", None)).is_err());
-        // Without a password nothing but the structure protects.
-        let _ = identity(&store[..length], Access::default());
+        // Without a password only the structure is checked.
+        let _ = identity(&store[..length], StoreAccess::default());
     }
     for at in (0..store.len()).step_by(3) {
         let mut changed = store.clone();
         changed[at] ^= 0xff;
-        assert!(trusted(&changed, with("secret", None)).is_err(), "{at}");
-        let _ = trusted(&changed, Access::default());
+        assert!(
+            trusted_certificates(&changed, with("secret", None)).is_err(),
+            "{at}"
+        );
+        let _ = trusted_certificates(&changed, StoreAccess::default());
     }
 }
 
 #[test]
 fn pem_is_taken_as_it_is_and_as_base64() {
-    let made = make("me");
-    let (chain, key) = &made.pem;
+    let cert = make("me");
+    let (chain, key) = &cert.pem;
     let encoded = BASE64_STANDARD.encode(chain);
     for text in [chain, &encoded] {
         let bytes = decode_content(text).unwrap();
         assert_eq!(
             pem_certificates(&bytes).unwrap()[0].as_ref(),
-            made.certificate
+            cert.certificate
         );
     }
     let identity = pem_identity(chain.as_bytes(), key.as_bytes()).unwrap();
-    assert_eq!(identity.key, made.key);
+    assert_eq!(identity.key, cert.key);
     assert!(pem_certificates(key.as_bytes()).is_err());
     assert!(decode_content("not base64!").is_err());
 }
@@ -200,7 +208,9 @@ fn stores_of_keytool_and_openssl_open() {
     }
     let certificates: &[u8] = include_bytes!("fixtures/openssl-certificates.p12");
     assert_eq!(
-        trusted(certificates, with("secret1", None)).unwrap().len(),
+        trusted_certificates(certificates, with("secret1", None))
+            .unwrap()
+            .len(),
         1
     );
 }

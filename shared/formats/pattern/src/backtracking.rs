@@ -1,14 +1,16 @@
-//! Matching by backtracking, one start at a time: between two of them the clock can end the search.
+//! Backtracking matcher. It tries one start position at a time and checks the time limit in
+//! between.
 
 use std::time::Instant;
 
 use fancy_regex::{Regex, RegexBuilder, RegexInput};
 
-use super::java::Reach;
+use super::java::LookaroundRange;
 use super::limits::{
-    BACKTRACKS_MAX, FAR_BACKTRACKS_MAX, PROGRAM_BYTES_MAX, REPEATED_TEXT_BYTES_MAX, TIME_MAX,
+    BACKTRACKS_MAX, PROGRAM_BYTES_MAX, REPEATED_TEXT_BYTES_MAX, TIME_MAX,
+    UNBOUNDED_LOOKAROUND_BACKTRACKS_MAX,
 };
-use super::{BACKTRACKING_TEXT_BYTES_MAX, Found, SOURCE_BYTES_MAX, TooMuchWork};
+use super::{BACKTRACKING_TEXT_BYTES_MAX, MatchLimitError, PatternMatch, SOURCE_BYTES_MAX};
 
 /// A compiled expression.
 #[derive(Clone)]
@@ -20,10 +22,16 @@ pub(super) struct Backtracking {
 }
 
 impl Backtracking {
-    pub(super) fn compile(source: &str, is_anchored: bool, reach: Reach) -> Result<Self, String> {
-        let backtracks = match reach {
-            Reach::Near => BACKTRACKS_MAX,
-            Reach::Far | Reach::Repeated => FAR_BACKTRACKS_MAX,
+    pub(super) fn compile(
+        source: &str,
+        is_anchored: bool,
+        lookaround: LookaroundRange,
+    ) -> Result<Self, String> {
+        let backtracks = match lookaround {
+            LookaroundRange::Bounded => BACKTRACKS_MAX,
+            LookaroundRange::Unbounded | LookaroundRange::Repeated => {
+                UNBOUNDED_LOOKAROUND_BACKTRACKS_MAX
+            }
         };
         let regex = RegexBuilder::new(source)
             .backtrack_limit(backtracks)
@@ -35,9 +43,11 @@ impl Backtracking {
         Ok(Self {
             regex,
             is_anchored,
-            text_bytes_max: match reach {
-                Reach::Near | Reach::Far => BACKTRACKING_TEXT_BYTES_MAX,
-                Reach::Repeated => REPEATED_TEXT_BYTES_MAX,
+            text_bytes_max: match lookaround {
+                LookaroundRange::Bounded | LookaroundRange::Unbounded => {
+                    BACKTRACKING_TEXT_BYTES_MAX
+                }
+                LookaroundRange::Repeated => REPEATED_TEXT_BYTES_MAX,
             },
         })
     }
@@ -70,7 +80,7 @@ impl<'r, 't> Search<'r, 't> {
     }
 
     /// The next match; after an error there is none.
-    pub(super) fn next(&mut self) -> Result<Option<Found<'t>>, TooMuchWork> {
+    pub(super) fn next(&mut self) -> Result<Option<PatternMatch<'t>>, MatchLimitError> {
         let found = self.search();
         if found.is_err() {
             self.next = None;
@@ -78,28 +88,28 @@ impl<'r, 't> Search<'r, 't> {
         found
     }
 
-    fn search(&mut self) -> Result<Option<Found<'t>>, TooMuchWork> {
+    fn search(&mut self) -> Result<Option<PatternMatch<'t>>, MatchLimitError> {
         if self.text.len() > self.pattern.text_bytes_max {
-            return Err(TooMuchWork::Text);
+            return Err(MatchLimitError::InputTooLong);
         }
         while let Some(start) = self.next {
-            self.next = self.behind(start);
+            self.next = self.next_start(start);
             if self.started.elapsed() > TIME_MAX {
-                return Err(TooMuchWork::Backtracks);
+                return Err(MatchLimitError::Backtracking);
             }
             let input = RegexInput::new(self.text).from_pos(start).anchored(true);
-            // A compiled expression fails at its bounds only.
+            // A compiled pattern can only fail by exceeding a limit.
             let found = self
                 .pattern
                 .regex
                 .captures_input(input)
-                .map_err(|_bounds| TooMuchWork::Backtracks)?;
+                .map_err(|_bounds| MatchLimitError::Backtracking)?;
             let Some(found) = found else {
                 continue;
             };
-            let found = Found::backtracking(self.text, &found);
+            let found = PatternMatch::backtracking(self.text, &found);
             let range = found.range();
-            // An empty match right behind the match before does not count.
+            // Skip an empty match directly after the previous match.
             if range.is_empty() && self.last_end == Some(range.end) {
                 continue;
             }
@@ -112,8 +122,8 @@ impl<'r, 't> Search<'r, 't> {
         Ok(None)
     }
 
-    /// The start after `start`.
-    fn behind(&self, start: usize) -> Option<usize> {
+    /// Returns the next start position after `start`.
+    fn next_start(&self, start: usize) -> Option<usize> {
         if self.pattern.is_anchored {
             return None;
         }

@@ -2,26 +2,26 @@
 
 use crate::limits::SOURCE_BYTES_MAX;
 
-/// Why an expression cannot be used.
+/// A pattern compilation error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PatternError {
     /// It is too long.
     #[error("longer than {SOURCE_BYTES_MAX} bytes")]
     TooLong,
-    /// It is none, or means what no engine offers.
+    /// The syntax is invalid or unsupported.
     #[error("{0}")]
     Invalid(String),
 }
 
-/// A search by backtracking went beyond its bounds.
+/// A backtracking search exceeded a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TooMuchWork {
+pub enum MatchLimitError {
     /// The text is too long for an expression that needs backtracking.
     #[error(
         "a text too long for a regular expression with lookaround, backreferences or possessive quantifiers"
     )]
-    Text,
+    InputTooLong,
     /// There were too many attempts.
     #[error("backtracking of a regular expression")]
-    Backtracks,
+    Backtracking,
 }

@@ -1,42 +1,39 @@
-//! From the syntax of `java.util.regex.Pattern` to that of the engines. What both write the same way is copied; what no
-//! Java expression can say is refused, though an engine would take it.
+//! Translates `java.util.regex.Pattern` syntax to that of the Rust engines. Shared syntax is
+//! copied; syntax that is invalid in Java is rejected even if an engine would accept it.
 
 /// An expression in the syntax of the engines.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Translated {
     pub(super) text: String,
-    /// Whether it says what the linear engine does not know, or understands in another way.
+    /// Whether it uses a feature that the linear engine lacks or interprets differently.
     pub(super) needs_backtracking: bool,
-    /// How far its assertions look.
-    pub(super) reach: Reach,
+    /// The range of its lookaround assertions.
+    pub(super) lookaround: LookaroundRange,
 }
 
-/// How far assertions look: it decides what an attempt may cost.
+/// The range of lookaround assertions, which determines the cost of an attempt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Reach {
-    /// There are none, or they look a limited distance.
+pub(super) enum LookaroundRange {
+    /// There are none, or all have a bounded length.
     #[default]
-    Near,
-    /// One may read all of the text.
-    Far,
-    /// One that may read all of the text stands in a repetition.
+    Bounded,
+    /// An assertion may scan the whole input.
+    Unbounded,
+    /// An unbounded assertion is inside a repetition.
     Repeated,
 }
 
 /// A group that is open.
 #[derive(Clone, Copy, Debug, Default)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "independent facts, each with its own name"
-)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 struct Group {
     is_assertion: bool,
-    /// Whether blanks and comments do not count in it.
+    /// Whether whitespace and comments are ignored in it.
     is_verbose: bool,
-    /// Whether something in it has no largest length.
-    is_unlimited: bool,
-    /// Whether an assertion in it may read all of the text.
-    looks_far: bool,
+    /// Whether it contains an unbounded repetition.
+    is_unbounded: bool,
+    /// Whether it contains an assertion that may scan the whole input.
+    has_unbounded_assertion: bool,
 }
 
 const DIGIT: &str = "0-9";
@@ -71,15 +68,15 @@ pub(super) fn translate(source: &str) -> Result<Translated, String> {
         text: String::with_capacity(source.len()),
         classes: 0,
         groups: vec![Group::default()],
-        last_looks_far: false,
+        last_has_unbounded_assertion: false,
         needs_backtracking: false,
-        reach: Reach::Near,
+        lookaround: LookaroundRange::Bounded,
     };
     translator.run()?;
     Ok(Translated {
         text: translator.text,
         needs_backtracking: translator.needs_backtracking,
-        reach: translator.reach,
+        lookaround: translator.lookaround,
     })
 }
 
@@ -90,18 +87,18 @@ struct Translator<'s> {
     classes: usize,
     /// Groups that are open, the innermost last; the first one is the whole expression.
     groups: Vec<Group>,
-    /// Whether the group that ended just now has an assertion that looks far.
-    last_looks_far: bool,
+    /// Whether the group just closed contains an unbounded assertion.
+    last_has_unbounded_assertion: bool,
     needs_backtracking: bool,
-    reach: Reach,
+    lookaround: LookaroundRange,
 }
 
 impl Translator<'_> {
     fn run(&mut self) -> Result<(), String> {
-        let mut is_behind_quantifier = false;
+        let mut is_after_quantifier = false;
         while let Some(next) = self.take() {
-            let was_behind_quantifier = std::mem::take(&mut is_behind_quantifier);
-            let looked_far = std::mem::take(&mut self.last_looks_far);
+            let was_after_quantifier = std::mem::take(&mut is_after_quantifier);
+            let had_unbounded_assertion = std::mem::take(&mut self.last_has_unbounded_assertion);
             match next {
                 '\\' => self.escape()?,
                 '[' => self.open_class(),
@@ -112,25 +109,24 @@ impl Translator<'_> {
                     let end = self.rest.find('\n').unwrap_or(self.rest.len());
                     self.rest = &self.rest[end..];
                 }
-                '+' if was_behind_quantifier => {
+                '+' if was_after_quantifier => {
                     self.needs_backtracking = true;
                     self.text.push('+');
                 }
                 '*' | '+' | '?' => {
                     self.text.push(next);
-                    is_behind_quantifier = !was_behind_quantifier;
+                    is_after_quantifier = !was_after_quantifier;
                     if next != '?' {
-                        self.repeat(looked_far);
+                        self.repeat(had_unbounded_assertion);
                     }
                 }
                 '{' => {
-                    let (times, rest) =
-                        self.rest.split_once('}').ok_or("a brace without its end")?;
+                    let (times, rest) = self.rest.split_once('}').ok_or("unclosed brace")?;
                     self.rest = rest;
                     self.text.push_str(&format!("{{{times}}}"));
-                    is_behind_quantifier = true;
+                    is_after_quantifier = true;
                     if times.trim_end().ends_with(',') {
-                        self.repeat(looked_far);
+                        self.repeat(had_unbounded_assertion);
                     }
                 }
                 _ => self.text.push(next),
@@ -145,8 +141,8 @@ impl Translator<'_> {
         Some(next)
     }
 
-    fn takes(&mut self, wanted: &str) -> bool {
-        match self.rest.strip_prefix(wanted) {
+    fn eat(&mut self, prefix: &str) -> bool {
+        match self.rest.strip_prefix(prefix) {
             Some(rest) => {
                 self.rest = rest;
                 true
@@ -159,42 +155,43 @@ impl Translator<'_> {
         self.groups.last().copied().unwrap_or_default()
     }
 
-    /// Notes a repetition without a largest number.
-    fn repeat(&mut self, looks_far: bool) {
+    /// Records an unbounded repetition.
+    fn repeat(&mut self, has_unbounded_assertion: bool) {
         if let Some(group) = self.groups.last_mut() {
-            group.is_unlimited = true;
+            group.is_unbounded = true;
         }
-        if looks_far {
-            self.reach = Reach::Repeated;
+        if has_unbounded_assertion {
+            self.lookaround = LookaroundRange::Repeated;
         }
     }
 
     fn end_group(&mut self) {
         self.text.push(')');
-        // The whole expression stays: a parenthesis too much is for the engine to refuse.
+        // Keep the root group. The engine rejects an unmatched parenthesis.
         if self.groups.len() < 2 {
             return;
         }
         let ended = self.groups.pop().unwrap_or_default();
-        let looks_far = ended.looks_far || (ended.is_assertion && ended.is_unlimited);
-        if looks_far {
-            self.reach = self.reach.max(Reach::Far);
+        let has_unbounded_assertion =
+            ended.has_unbounded_assertion || (ended.is_assertion && ended.is_unbounded);
+        if has_unbounded_assertion {
+            self.lookaround = self.lookaround.max(LookaroundRange::Unbounded);
         }
-        self.last_looks_far = looks_far;
+        self.last_has_unbounded_assertion = has_unbounded_assertion;
         if let Some(parent) = self.groups.last_mut() {
-            parent.looks_far |= looks_far;
-            parent.is_unlimited |= ended.is_unlimited;
+            parent.has_unbounded_assertion |= has_unbounded_assertion;
+            parent.is_unbounded |= ended.is_unbounded;
         }
     }
 
     fn open_class(&mut self) {
         self.classes += 1;
         self.text.push('[');
-        if self.takes("^") {
+        if self.eat("^") {
             self.text.push('^');
         }
-        // A bracket that comes first stands for itself.
-        if self.takes("]") {
+        // A leading bracket is literal.
+        if self.eat("]") {
             self.text.push_str(r"\]");
         }
     }
@@ -205,7 +202,7 @@ impl Translator<'_> {
                 self.classes -= 1;
                 self.text.push(']');
             }
-            // Two of them are an operator of the engines, and none of Java.
+            // Doubled, these are class operators in Rust but literals in Java.
             '-' | '~' if self.rest.starts_with(next) => {
                 self.take();
                 self.text.push(next);
@@ -216,19 +213,19 @@ impl Translator<'_> {
         }
     }
 
-    /// What follows an opening parenthesis.
+    /// Translates a group after its opening parenthesis.
     fn group(&mut self) -> Result<(), String> {
         self.text.push('(');
         let mut group = Group {
             is_verbose: self.innermost().is_verbose,
             ..Group::default()
         };
-        if !self.takes("?") {
+        if !self.eat("?") {
             self.groups.push(group);
             return Ok(());
         }
         for assertion in ["=", "!", "<=", "<!", ">"] {
-            if self.takes(assertion) {
+            if self.eat(assertion) {
                 group.is_assertion = assertion != ">";
                 self.groups.push(group);
                 self.needs_backtracking = true;
@@ -237,18 +234,15 @@ impl Translator<'_> {
                 return Ok(());
             }
         }
-        if self.takes("<") || self.takes("P<") {
+        if self.eat("<") || self.eat("P<") {
             self.groups.push(group);
             self.text.push_str("?<");
             return Ok(());
         }
-        let end = self
-            .rest
-            .find([':', ')'])
-            .ok_or("a group without its end")?;
+        let end = self.rest.find([':', ')']).ok_or("unclosed group")?;
         let (flags, rest) = self.rest.split_at(end);
         if let Some(unknown) = flags.chars().find(|flag| !"-idmsuxU".contains(*flag)) {
-            return Err(format!("the group (?{unknown} is not known"));
+            return Err(format!("unknown group (?{unknown}"));
         }
         self.rest = rest;
         let (switched_on, switched_off) = flags.split_once('-').unwrap_or((flags, ""));
@@ -257,11 +251,11 @@ impl Translator<'_> {
         if self.rest.starts_with(':') {
             group.is_verbose = is_verbose;
         } else if let Some(open) = self.groups.last_mut() {
-            // Flags alone hold to the end of the group around them.
+            // Standalone flags apply to the end of the enclosing group.
             open.is_verbose = is_verbose;
         }
         self.groups.push(group);
-        // The others say which characters are letters and line breaks, which is fixed here.
+        // Drop the flags that select letter and line-break classes, which are fixed here.
         let flags: String = flags
             .chars()
             .filter(|flag| "-imsx".contains(*flag))
@@ -302,8 +296,8 @@ impl Translator<'_> {
             }
             '0' => self.number(3, 8)?,
             'u' => self.number(4, 16)?,
-            'x' if self.takes("{") => {
-                let (code, rest) = self.rest.split_once('}').ok_or(r"\x{ without its end")?;
+            'x' if self.eat("{") => {
+                let (code, rest) = self.rest.split_once('}').ok_or(r"unclosed \x{")?;
                 self.rest = rest;
                 self.text.push_str(&format!("\\x{{{code}}}"));
             }
@@ -315,7 +309,7 @@ impl Translator<'_> {
                 self.verbatim(next);
             }
             _ if next.is_ascii_alphanumeric() => {
-                return Err(format!("the escape \\{next} is not known"));
+                return Err(format!("unknown escape \\{next}"));
             }
             _ => self.literal(next),
         }
@@ -329,7 +323,7 @@ impl Translator<'_> {
 
     fn literal(&mut self, character: char) {
         if character.is_whitespace() {
-            // A blank would get lost where blanks are ignored.
+            // Literal whitespace would be dropped in verbose mode.
             self.code(u32::from(character));
         } else {
             self.text
@@ -352,8 +346,8 @@ impl Translator<'_> {
 
     /// `\p{name}` or `\pL`.
     fn property(&mut self, is_negated: bool) -> Result<(), String> {
-        let name = if self.takes("{") {
-            let (name, rest) = self.rest.split_once('}').ok_or(r"\p{ without its end")?;
+        let name = if self.eat("{") {
+            let (name, rest) = self.rest.split_once('}').ok_or(r"unclosed \p{")?;
             self.rest = rest;
             name.to_owned()
         } else {
@@ -369,7 +363,7 @@ impl Translator<'_> {
         Ok(())
     }
 
-    /// Everything up to `\E` stands for itself.
+    /// Copies everything up to `\E` as literals.
     fn quoted(&mut self) {
         let (quoted, rest) = self.rest.split_once(r"\E").unwrap_or((self.rest, ""));
         self.rest = rest;
@@ -378,7 +372,7 @@ impl Translator<'_> {
         }
     }
 
-    /// A character by its code, in at most so many digits.
+    /// Translates a character code of at most `digits_max` digits.
     fn number(&mut self, digits_max: usize, radix: u32) -> Result<(), String> {
         let is_digit = |character: &char| character.is_digit(radix);
         let digits: String = self

@@ -1,27 +1,27 @@
-//! Regular expressions as definitions write them: the syntax of `java.util.regex`, matched with bounded work.
+//! Regular expressions in `java.util.regex` syntax, matched with bounded work.
 //!
-//! An expression is compiled for an engine that takes time in proportion to the text, whatever the text is. Only one that
-//! this engine cannot express, with lookaround, backreferences, atomic groups or possessive quantifiers, is matched by
-//! backtracking: on texts of limited length, with a limited number of attempts. What goes beyond is an error with a name,
-//! never a worker that hangs. Which engine it is, is known when the expression is compiled.
+//! Patterns are compiled for a linear-time engine. Only those that it cannot express (lookaround,
+//! backreferences, atomic groups, possessive quantifiers) use backtracking, with limits on input
+//! length and attempts. Exceeding a limit returns an error instead of hanging a worker. The engine
+//! is chosen at compile time.
 //!
-//! As in Java `\d`, `\w` and `\s` stand for ASCII characters. Unlike there, `$` is the very end of the text, and a dot is
-//! every character but a line feed.
+//! As in Java, `\d`, `\w` and `\s` match ASCII only. Unlike in Java, `$` matches only at the very
+//! end, and a dot matches everything but a line feed.
 
 #![warn(missing_docs)]
 
 mod backtracking;
 mod error;
-mod found;
 mod java;
 mod limits;
 mod pattern;
+mod regex_match;
 mod replace;
 #[cfg(test)]
 mod tests;
 
-pub use error::{PatternError, TooMuchWork};
-pub use found::Found;
+pub use error::{MatchLimitError, PatternError};
 pub use limits::{BACKTRACKING_TEXT_BYTES_MAX, SOURCE_BYTES_MAX};
 pub use pattern::Pattern;
+pub use regex_match::PatternMatch;
 pub use replace::{ReplaceError, replace};

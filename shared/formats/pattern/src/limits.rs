@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-/// Longest expression, in bytes.
+/// Maximum pattern length in bytes.
 pub const SOURCE_BYTES_MAX: usize = 4096;
-/// Largest program of an expression, in bytes.
+/// Maximum size of a compiled pattern in bytes.
 pub(crate) const PROGRAM_BYTES_MAX: usize = 1024 * 1024;
-/// Longest text that is matched by backtracking, in bytes.
+/// Maximum input length for the backtracking engine, in bytes.
 pub const BACKTRACKING_TEXT_BYTES_MAX: usize = 64 * 1024;
-/// The same where an assertion may read all of the text again and again.
+/// Maximum input length if an assertion may rescan the whole input repeatedly.
 pub(crate) const REPEATED_TEXT_BYTES_MAX: usize = 4 * 1024;
-/// Times an attempt may go back: more than once for each byte of the longest text.
+/// Maximum backtracks per attempt: more than one per byte of the longest input.
 pub(crate) const BACKTRACKS_MAX: usize = 200_000;
-/// The same where each time may cost reading all of the text.
-pub(crate) const FAR_BACKTRACKS_MAX: usize = 20_000;
-/// Time for all attempts in one text; the one that is under way is finished.
+/// Maximum backtracks per attempt if each may scan the whole input.
+pub(crate) const UNBOUNDED_LOOKAROUND_BACKTRACKS_MAX: usize = 20_000;
+/// Time limit for all attempts on one input. A running attempt is not interrupted.
 pub(crate) const TIME_MAX: Duration = Duration::from_millis(100);

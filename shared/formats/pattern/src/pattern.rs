@@ -5,10 +5,10 @@ use std::fmt;
 use regex::RegexBuilder;
 
 use crate::backtracking::{Backtracking, Search};
-use crate::error::{PatternError, TooMuchWork};
-use crate::found::Found;
+use crate::error::{MatchLimitError, PatternError};
 use crate::java;
 use crate::limits::{PROGRAM_BYTES_MAX, SOURCE_BYTES_MAX};
+use crate::regex_match::PatternMatch;
 
 /// A compiled regular expression.
 #[derive(Clone)]
@@ -17,10 +17,10 @@ pub struct Pattern {
     engine: Engine,
 }
 
-/// Where in a text an expression may match.
+/// How a pattern is anchored.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
-    Anywhere,
+enum Anchor {
+    Unanchored,
     Start,
     Whole,
 }
@@ -41,49 +41,49 @@ impl fmt::Debug for Pattern {
 }
 
 impl Pattern {
-    /// Compiles an expression that is searched for.
+    /// Compiles an unanchored pattern.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// The pattern is invalid or too long.
     pub fn compile(source: &str) -> Result<Self, PatternError> {
-        Self::build(source, Place::Anywhere)
+        Self::build(source, Anchor::Unanchored)
     }
 
-    /// Compiles an expression that must match at the start of a text.
+    /// Compiles a pattern that must match at the start of the input.
     ///
     /// # Errors
-    /// Says what is wrong with it.
-    pub fn beginning(source: &str) -> Result<Self, PatternError> {
-        Self::enclosed(source, Place::Start)
+    /// The pattern is invalid or too long.
+    pub fn compile_prefix(source: &str) -> Result<Self, PatternError> {
+        Self::compile_anchored(source, Anchor::Start)
     }
 
-    /// Compiles an expression that must match a text as a whole.
+    /// Compiles a pattern that must match the whole input.
     ///
     /// # Errors
-    /// Says what is wrong with it.
-    pub fn whole(source: &str) -> Result<Self, PatternError> {
-        Self::enclosed(source, Place::Whole)
+    /// The pattern is invalid or too long.
+    pub fn compile_whole(source: &str) -> Result<Self, PatternError> {
+        Self::compile_anchored(source, Anchor::Whole)
     }
 
-    fn enclosed(source: &str, place: Place) -> Result<Self, PatternError> {
-        // The source alone must be valid: `a)|(b` would be, inside of the group.
+    fn compile_anchored(source: &str, anchor: Anchor) -> Result<Self, PatternError> {
+        // Validate the source on its own: `a)|(b` would become valid inside the group.
         Self::compile(source)?;
-        Self::build(source, place)
+        Self::build(source, anchor)
     }
 
-    fn build(source: &str, place: Place) -> Result<Self, PatternError> {
+    fn build(source: &str, anchor: Anchor) -> Result<Self, PatternError> {
         if source.len() > SOURCE_BYTES_MAX {
             return Err(PatternError::TooLong);
         }
         let translated = java::translate(source).map_err(PatternError::Invalid)?;
-        let text = match place {
-            Place::Anywhere => translated.text,
-            Place::Start => format!(r"\A(?:{})", translated.text),
-            Place::Whole => format!(r"\A(?:{})\z", translated.text),
+        let text = match anchor {
+            Anchor::Unanchored => translated.text,
+            Anchor::Start => format!(r"\A(?:{})", translated.text),
+            Anchor::Whole => format!(r"\A(?:{})\z", translated.text),
         };
         let engine = if translated.needs_backtracking {
-            let is_anchored = place != Place::Anywhere;
-            let regex = Backtracking::compile(&text, is_anchored, translated.reach);
+            let is_anchored = anchor != Anchor::Unanchored;
+            let regex = Backtracking::compile(&text, is_anchored, translated.lookaround);
             regex.map(|regex| Engine::Backtracking(Box::new(regex)))
         } else {
             let regex = RegexBuilder::new(&text)
@@ -104,40 +104,40 @@ impl Pattern {
         &self.source
     }
 
-    /// True if matching takes time in proportion to the text and cannot fail.
+    /// Returns `true` if matching takes linear time and cannot fail.
     #[must_use]
     pub fn is_linear(&self) -> bool {
         matches!(self.engine, Engine::Linear(_))
     }
 
-    /// Whether the expression is found in `text`.
+    /// Returns `true` if the pattern matches `text`.
     ///
     /// # Errors
-    /// The search went beyond its bounds.
-    pub fn is_match(&self, text: &str) -> Result<bool, TooMuchWork> {
+    /// The search exceeded a limit.
+    pub fn is_match(&self, text: &str) -> Result<bool, MatchLimitError> {
         match &self.engine {
             Engine::Linear(regex) => Ok(regex.is_match(text)),
             Engine::Backtracking(regex) => Ok(Search::new(regex, text).next()?.is_some()),
         }
     }
 
-    /// The first place where the expression is found, with its groups.
+    /// Returns the first match, with its groups.
     ///
     /// # Errors
-    /// The search went beyond its bounds.
-    pub fn find<'t>(&self, text: &'t str) -> Result<Option<Found<'t>>, TooMuchWork> {
+    /// The search exceeded a limit.
+    pub fn find<'t>(&self, text: &'t str) -> Result<Option<PatternMatch<'t>>, MatchLimitError> {
         self.find_all(text).next().transpose()
     }
 
-    /// Every place where the expression is found, from left to right, none within another. Ends with its first error.
+    /// Iterates over non-overlapping matches from left to right. Stops after the first error.
     pub fn find_all<'p, 't: 'p>(
         &'p self,
         text: &'t str,
-    ) -> Box<dyn Iterator<Item = Result<Found<'t>, TooMuchWork>> + 'p> {
+    ) -> Box<dyn Iterator<Item = Result<PatternMatch<'t>, MatchLimitError>> + 'p> {
         match &self.engine {
             Engine::Linear(regex) => {
                 let found = regex.captures_iter(text);
-                Box::new(found.map(move |found| Ok(Found::linear(text, &found))))
+                Box::new(found.map(move |found| Ok(PatternMatch::linear(text, &found))))
             }
             Engine::Backtracking(regex) => {
                 let mut search = Search::new(regex, text);
@@ -146,15 +146,15 @@ impl Pattern {
         }
     }
 
-    /// The parts of `text` between the places where the expression is found, at most `most`; the last one is the rest.
+    /// Splits `text` at matches into at most `limit` parts, the last of which is the remainder.
     ///
     /// # Errors
-    /// The search went beyond its bounds.
-    pub fn split<'t>(&self, text: &'t str, most: usize) -> Result<Vec<&'t str>, TooMuchWork> {
+    /// The search exceeded a limit.
+    pub fn split<'t>(&self, text: &'t str, limit: usize) -> Result<Vec<&'t str>, MatchLimitError> {
         let mut parts = Vec::new();
         let mut from = 0;
         for found in self.find_all(text) {
-            if parts.len() + 1 >= most {
+            if parts.len() + 1 >= limit {
                 break;
             }
             let whole = found?.range();
@@ -165,7 +165,7 @@ impl Pattern {
         Ok(parts)
     }
 
-    /// Names of groups with their positions.
+    /// Returns the named groups with their indexes.
     pub fn names(&self) -> impl Iterator<Item = (usize, &str)> {
         let names: Box<dyn Iterator<Item = Option<&str>>> = match &self.engine {
             Engine::Linear(regex) => Box::new(regex.capture_names()),
@@ -177,7 +177,7 @@ impl Pattern {
     }
 }
 
-/// The parser's message ends with its reason; the lines before draw the expression.
+/// Extracts the reason from the last line of a parser message; earlier lines quote the pattern.
 fn last_line(message: &str) -> String {
     let line = message.lines().last().unwrap_or(message);
     line.strip_prefix("error: ").unwrap_or(line).to_owned()

@@ -1,6 +1,6 @@
 //! Java's `replaceAll` and `replaceFirst`, for scripts and templates.
 
-use crate::{Found, Pattern, TooMuchWork};
+use crate::{MatchLimitError, Pattern, PatternMatch};
 
 /// Why a replacement has no result.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,7 +13,7 @@ pub enum ReplaceError {
     TooLong(usize),
     /// The search exceeded its limits.
     #[error(transparent)]
-    Search(#[from] TooMuchWork),
+    Search(#[from] MatchLimitError),
 }
 
 /// Replaces the first `count` matches. In `replacement`, `$1` and `${name}` are groups and `\` escapes.
@@ -50,7 +50,7 @@ pub fn replace(
 fn next_part<'t>(
     replacement: &'t str,
     pattern: &Pattern,
-    found: &Found<'t>,
+    found: &PatternMatch<'t>,
 ) -> Option<(&'t str, &'t str)> {
     if let Some(rest) = replacement.strip_prefix('\\') {
         return Some(rest.split_at(rest.chars().next()?.len_utf8()));

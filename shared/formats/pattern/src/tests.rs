@@ -1,14 +1,15 @@
-//! What expressions match, and that they never hang.
+//! Tests of matching semantics and of bounded running time.
 
 use std::time::{Duration, Instant};
 
 use proptest::prelude::*;
 
-use super::{Pattern, TooMuchWork};
+use super::{MatchLimitError, Pattern};
 
 #[track_caller]
 fn check(source: &str, is_linear: bool, matching: &[&str], others: &[&str]) {
-    let pattern = Pattern::whole(source).unwrap_or_else(|error| panic!("{source}: {error}"));
+    let pattern =
+        Pattern::compile_whole(source).unwrap_or_else(|error| panic!("{source}: {error}"));
     assert_eq!(pattern.is_linear(), is_linear, "{source}");
     for text in matching {
         assert_eq!(pattern.is_match(text), Ok(true), "{source} and {text:?}");
@@ -42,7 +43,7 @@ fn java_expressions_match_as_in_java() {
 }
 
 #[test]
-fn what_needs_backtracking_is_matched_by_backtracking() {
+fn uses_backtracking_when_needed() {
     check(
         "(?=.*[0-9])(?=.*[a-z]).{4,}",
         false,
@@ -59,17 +60,17 @@ fn what_needs_backtracking_is_matched_by_backtracking() {
 }
 
 #[test]
-fn a_beginning_is_looked_for_at_the_start_alone() {
+fn prefix_pattern_matches_only_at_start() {
     for source in ["a|b", "(?!c)(a|b)"] {
-        let pattern = Pattern::beginning(source).unwrap();
+        let pattern = Pattern::compile_prefix(source).unwrap();
         assert_eq!(pattern.find_all("abab").count(), 1, "{source}");
         assert_eq!(pattern.is_match("xab"), Ok(false), "{source}");
     }
-    assert!(Pattern::beginning("a)|(b").is_err());
+    assert!(Pattern::compile_prefix("a)|(b").is_err());
 }
 
 #[test]
-fn what_java_does_not_know_is_refused() {
+fn rejects_non_java_syntax() {
     for source in [
         "(",
         "a)|(b",
@@ -86,7 +87,7 @@ fn what_java_does_not_know_is_refused() {
         "(?=a",
         r"\2(?=a)",
     ] {
-        assert!(Pattern::whole(source).is_err(), "{source}");
+        assert!(Pattern::compile_whole(source).is_err(), "{source}");
     }
     assert!(Pattern::compile(&"a".repeat(5000)).is_err());
     assert!(Pattern::compile("((a{99}){99}){99}").is_err());
@@ -117,9 +118,9 @@ fn groups_are_known_by_position_and_name() {
     assert_eq!(comma.split("a,b,c", 2), Ok(vec!["a", "b,c"]));
 }
 
-/// Expressions that take for ever when nobody counts: what cannot be told in time is an error.
+/// Patterns with catastrophic backtracking must match or fail within the limits.
 #[test]
-fn exploding_expressions_end_in_time() {
+fn catastrophic_backtracking_is_bounded() {
     let text = "a".repeat(3_000);
     for source in [
         "(?=x|a)(a+)+b",
@@ -130,7 +131,7 @@ fn exploding_expressions_end_in_time() {
         "(?:a|aa)+(?=a*x)b",
         r"(.*)(.*)(.*)\1\2x",
     ] {
-        for pattern in [Pattern::compile(source), Pattern::whole(source)] {
+        for pattern in [Pattern::compile(source), Pattern::compile_whole(source)] {
             let pattern = pattern.unwrap_or_else(|error| panic!("{source}: {error}"));
             assert!(!pattern.is_linear(), "{source}");
             let started = Instant::now();
@@ -141,15 +142,18 @@ fn exploding_expressions_end_in_time() {
             assert!(took < Duration::from_secs(60), "{source}: {took:?}");
         }
     }
-    let ahead = Pattern::whole("(?=a)a+").unwrap();
+    let ahead = Pattern::compile_whole("(?=a)a+").unwrap();
     assert_eq!(ahead.is_match(&"a".repeat(60_000)), Ok(true));
-    assert_eq!(ahead.is_match(&"a".repeat(70_000)), Err(TooMuchWork::Text));
+    assert_eq!(
+        ahead.is_match(&"a".repeat(70_000)),
+        Err(MatchLimitError::InputTooLong)
+    );
 }
 
 proptest! {
     #[test]
     fn arbitrary_expressions_never_panic(source in r"[ab\[\](){}?*+|^$.\\dwsQEpP<>=!:&~,0-3-]{0,24}", text in "[ab0 ]{0,12}") {
-        if let Ok(pattern) = Pattern::whole(&source) {
+        if let Ok(pattern) = Pattern::compile_whole(&source) {
             let _ = pattern.is_match(&text);
             let _ = pattern.find_all(&text).count();
         }

@@ -10,7 +10,7 @@ pub enum Expr {
     Binary(Operator, Box<Expr>, Box<Expr>),
     Negate(Box<Expr>),
     Path(Path),
-    /// A primary expression with predicates and steps behind it.
+    /// A primary expression followed by predicates and steps.
     Filter {
         base: Box<Expr>,
         predicates: Vec<Expr>,
@@ -55,7 +55,7 @@ pub struct Path {
 #[expect(missing_docs, reason = "named as in XPath 1.0")]
 pub struct Step {
     pub axis: Axis,
-    pub test: Test,
+    pub test: NodeTest,
     pub predicates: Vec<Expr>,
 }
 
@@ -87,11 +87,11 @@ impl Axis {
     }
 }
 
-/// What a step looks for.
+/// A node test.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "named as in XPath 1.0")]
-pub enum Test {
-    /// Every node of the axis' own kind.
+pub enum NodeTest {
+    /// Any node of the axis' principal node type.
     AnyName,
     /// Every name of a namespace.
     AnyOf(Str),

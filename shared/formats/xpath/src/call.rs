@@ -1,9 +1,11 @@
-//! Calling functions.
+//! Function calls.
 
 use std::rc::Rc;
 
 use crate::error::TransformError;
-use crate::evaluate::{Context, Machine, Outcome, ancestors, made, string_value, wrong};
+use crate::evaluate::{
+    Context, Environment, TransformResult, ancestors, dynamic_error, new_string, string_value,
+};
 use crate::number;
 use crate::tree::{Kind, NodeRef};
 use crate::value::to_number;
@@ -12,62 +14,62 @@ use crate::{Expr, Function, Value};
 /// The namespace of `xml:lang`.
 const XML: &str = "http://www.w3.org/XML/1998/namespace";
 
-/// A call of a function, with all that its arguments need.
+/// A function call with its evaluation context.
 pub(crate) struct Call<'a> {
     pub(crate) function: Function,
     pub(crate) arguments: &'a [Expr],
     pub(crate) context: &'a Context,
-    pub(crate) machine: &'a dyn Machine,
+    pub(crate) env: &'a dyn Environment,
 }
 
-fn flag(value: bool) -> Outcome<Value> {
+fn flag(value: bool) -> TransformResult<Value> {
     Ok(Value::Boolean(value))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "counts are small")]
-fn count(value: usize) -> Outcome<Value> {
+fn count(value: usize) -> TransformResult<Value> {
     Ok(Value::Number(value as f64))
 }
 
 impl Call<'_> {
-    fn argument(&self, index: usize) -> Outcome<&Expr> {
+    fn argument(&self, index: usize) -> TransformResult<&Expr> {
         let argument = self.arguments.get(index);
-        argument.ok_or_else(|| wrong("an argument is missing"))
+        argument.ok_or_else(|| dynamic_error("an argument is missing"))
     }
 
-    /// An argument as text; the context node stands for one that is left out.
-    fn text(&self, index: usize) -> Outcome<Rc<str>> {
+    /// Returns an argument as text; defaults to the context node.
+    fn text(&self, index: usize) -> TransformResult<Rc<str>> {
         match self.arguments.get(index) {
-            Some(argument) => argument.text(self.context, self.machine),
-            None => string_value(self.context.node, self.machine),
+            Some(argument) => argument.text(self.context, self.env),
+            None => string_value(self.context.node, self.env),
         }
     }
 
-    /// An argument as number; the context node stands for one that is left out.
-    fn number(&self, index: usize) -> Outcome<f64> {
+    /// Returns an argument as a number; defaults to the context node.
+    fn number(&self, index: usize) -> TransformResult<f64> {
         match self.arguments.get(index) {
-            Some(argument) => argument.number(self.context, self.machine),
-            None => Ok(to_number(&string_value(self.context.node, self.machine)?)),
+            Some(argument) => argument.number(self.context, self.env),
+            None => Ok(to_number(&string_value(self.context.node, self.env)?)),
         }
     }
 
-    fn boolean(&self, index: usize) -> Outcome<bool> {
-        self.argument(index)?.boolean(self.context, self.machine)
+    fn boolean(&self, index: usize) -> TransformResult<bool> {
+        self.argument(index)?.boolean(self.context, self.env)
     }
 
-    fn nodes(&self, index: usize) -> Outcome<Rc<Vec<NodeRef>>> {
-        self.argument(index)?.nodes(self.context, self.machine)
+    fn nodes(&self, index: usize) -> TransformResult<Rc<Vec<NodeRef>>> {
+        self.argument(index)?.nodes(self.context, self.env)
     }
 
     /// The first node of the first argument; the context node if that is left out.
-    fn first_node(&self) -> Outcome<Option<NodeRef>> {
+    fn first_node(&self) -> TransformResult<Option<NodeRef>> {
         match self.arguments.first() {
-            Some(argument) => Ok(argument.nodes(self.context, self.machine)?.first().copied()),
+            Some(argument) => Ok(argument.nodes(self.context, self.env)?.first().copied()),
             None => Ok(Some(self.context.node)),
         }
     }
 
-    pub(crate) fn value(&self) -> Outcome<Value> {
+    pub(crate) fn value(&self) -> TransformResult<Value> {
         match self.function {
             Function::Last => count(self.context.size),
             Function::Position => count(self.context.position),
@@ -83,7 +85,7 @@ impl Call<'_> {
             Function::Sum => {
                 let mut sum = 0.0;
                 for node in self.nodes(0)?.iter() {
-                    sum += to_number(&string_value(*node, self.machine)?);
+                    sum += to_number(&string_value(*node, self.env)?);
                 }
                 Ok(Value::Number(sum))
             }
@@ -91,46 +93,46 @@ impl Call<'_> {
             Function::StringLength => count(self.text(0)?.chars().count()),
             Function::StartsWith => flag(self.text(0)?.starts_with(&*self.text(1)?)),
             Function::Contains => flag(self.text(0)?.contains(&*self.text(1)?)),
-            Function::Lang => flag(lang(&self.text(0)?, self.context.node, self.machine)),
+            Function::Lang => flag(lang(&self.text(0)?, self.context.node, self.env)),
             Function::LocalName | Function::Name | Function::NamespaceUri => {
                 let name = match self.first_node()? {
-                    Some(node) => name_of(self.function, node, self.machine),
+                    Some(node) => name_of(self.function, node, self.env),
                     None => String::new(),
                 };
-                Ok(Value::Text(made(name, self.machine)?))
+                Ok(Value::Text(new_string(name, self.env)?))
             }
             Function::Concat
             | Function::NormalizeSpace
             | Function::Substring
             | Function::SubstringAfter
             | Function::SubstringBefore
-            | Function::Translate => self.made_text(),
-            _ => self.of_stylesheets(),
+            | Function::Translate => self.string_function(),
+            _ => self.xslt_function(),
         }
     }
 
     /// Functions that XSLT adds.
-    fn of_stylesheets(&self) -> Outcome<Value> {
+    fn xslt_function(&self) -> TransformResult<Value> {
         match self.function {
             Function::Current => Ok(Value::nodes(vec![self.context.current])),
             Function::GenerateId => Ok(Value::text(match self.first_node()? {
                 Some(node) => format!("id{}n{}", node.document, node.index),
                 None => String::new(),
             })),
-            Function::NodeSet => match self.argument(0)?.evaluate(self.context, self.machine)? {
+            Function::NodeSet => match self.argument(0)?.evaluate(self.context, self.env)? {
                 Value::Fragment(document) => Ok(Value::nodes(vec![NodeRef { document, index: 0 }])),
                 nodes @ Value::Nodes(_) => Ok(nodes),
                 Value::Text(_) | Value::Number(_) | Value::Boolean(_) => {
-                    Err(wrong("node-set() takes the content of a variable"))
+                    Err(dynamic_error("node-set() takes the content of a variable"))
                 }
             },
             Function::Key => self.key(),
             Function::FormatNumber => {
                 let name = self.arguments.get(2).map(|_| self.text(2)).transpose()?;
-                let signs = self.machine.signs(name.as_deref())?;
-                let text = number::format(self.number(0)?, &self.text(1)?, &signs);
+                let symbols = self.env.decimal_symbols(name.as_deref())?;
+                let text = number::format(self.number(0)?, &self.text(1)?, &symbols);
                 let text = text.map_err(TransformError::Dynamic)?;
-                Ok(Value::Text(made(text, self.machine)?))
+                Ok(Value::Text(new_string(text, self.env)?))
             }
             Function::SystemProperty => Ok(match self.text(0)?.rsplit(':').next() {
                 Some("version") => Value::Number(1.0),
@@ -143,12 +145,12 @@ impl Call<'_> {
                 let local = name.rsplit(':').next().unwrap_or_default();
                 flag(name.contains(':') && crate::is_instruction(local))
             }
-            other => Err(wrong(&format!("{other:?} is not supported"))),
+            other => Err(dynamic_error(&format!("{other:?} is not supported"))),
         }
     }
 
-    /// Functions that make texts of texts.
-    fn made_text(&self) -> Outcome<Value> {
+    /// Evaluates the functions that build strings.
+    fn string_function(&self) -> TransformResult<Value> {
         let text = match self.function {
             Function::Concat => {
                 let mut all = String::new();
@@ -158,14 +160,14 @@ impl Call<'_> {
                 all
             }
             Function::SubstringBefore => {
-                let (text, mark) = (self.text(0)?, self.text(1)?);
-                text.split_once(&*mark)
+                let (text, separator) = (self.text(0)?, self.text(1)?);
+                text.split_once(&*separator)
                     .map_or("", |(before, _)| before)
                     .to_owned()
             }
             Function::SubstringAfter => {
-                let (text, mark) = (self.text(0)?, self.text(1)?);
-                text.split_once(&*mark)
+                let (text, separator) = (self.text(0)?, self.text(1)?);
+                text.split_once(&*separator)
                     .map_or("", |(_, after)| after)
                     .to_owned()
             }
@@ -196,7 +198,7 @@ impl Call<'_> {
             }
             Function::Translate => {
                 let (text, from, to) = (self.text(0)?, self.text(1)?, self.text(2)?);
-                self.machine
+                self.env
                     .charge((text.len() as u64).saturating_mul(1 + from.len() as u64 / 64))?;
                 let to: Vec<char> = to.chars().collect();
                 let mapped =
@@ -206,23 +208,23 @@ impl Call<'_> {
                     };
                 text.chars().filter_map(mapped).collect()
             }
-            other => return Err(wrong(&format!("{other:?} is not supported"))),
+            other => return Err(dynamic_error(&format!("{other:?} is not supported"))),
         };
-        Ok(Value::Text(made(text, self.machine)?))
+        Ok(Value::Text(new_string(text, self.env)?))
     }
 
-    fn key(&self) -> Outcome<Value> {
+    fn key(&self) -> TransformResult<Value> {
         let name = self.text(0)?;
-        let values: Vec<Rc<str>> = match self.argument(1)?.evaluate(self.context, self.machine)? {
+        let values: Vec<Rc<str>> = match self.argument(1)?.evaluate(self.context, self.env)? {
             Value::Nodes(nodes) => {
-                let values = nodes.iter().map(|node| string_value(*node, self.machine));
-                values.collect::<Outcome<_>>()?
+                let values = nodes.iter().map(|node| string_value(*node, self.env));
+                values.collect::<TransformResult<_>>()?
             }
-            other => vec![other.to_text(self.machine)?],
+            other => vec![other.to_text(self.env)?],
         };
         let mut found = Vec::new();
         for value in values {
-            found.extend(self.machine.key(&name, &value, self.context)?);
+            found.extend(self.env.key(&name, &value, self.context)?);
         }
         found.sort_unstable();
         found.dedup();
@@ -230,15 +232,15 @@ impl Call<'_> {
     }
 }
 
-fn name_of(function: Function, node: NodeRef, machine: &dyn Machine) -> String {
-    let Some(document) = machine.document(node.document) else {
+fn name_of(function: Function, node: NodeRef, env: &dyn Environment) -> String {
+    let Some(document) = env.document(node.document) else {
         return String::new();
     };
     match document.node(node.index).map(|found| &found.kind) {
         Some(Kind::Element { name, .. } | Kind::Attribute { name, .. }) => match function {
             Function::LocalName => name.local.to_string(),
             Function::NamespaceUri => name.uri.to_string(),
-            _ => name.written(),
+            _ => name.qualified_name(),
         },
         Some(Kind::Instruction { target, .. }) if function != Function::NamespaceUri => {
             target.to_string()
@@ -247,11 +249,11 @@ fn name_of(function: Function, node: NodeRef, machine: &dyn Machine) -> String {
     }
 }
 
-fn lang(wanted: &str, node: NodeRef, machine: &dyn Machine) -> bool {
-    let Some(document) = machine.document(node.document) else {
+fn lang(requested: &str, node: NodeRef, env: &dyn Environment) -> bool {
+    let Some(document) = env.document(node.document) else {
         return false;
     };
-    let said = std::iter::once(node.index)
+    let declared = std::iter::once(node.index)
         .chain(ancestors(&document, node.index))
         .find_map(|element| {
             document
@@ -263,8 +265,11 @@ fn lang(wanted: &str, node: NodeRef, machine: &dyn Machine) -> bool {
                     _ => None,
                 })
         });
-    said.is_some_and(|said| {
-        let (said, wanted) = (said.to_ascii_lowercase(), wanted.to_ascii_lowercase());
-        said == wanted || said.starts_with(&format!("{wanted}-"))
+    declared.is_some_and(|declared| {
+        let (declared, requested) = (
+            declared.to_ascii_lowercase(),
+            requested.to_ascii_lowercase(),
+        );
+        declared == requested || declared.starts_with(&format!("{requested}-"))
     })
 }

@@ -1,5 +1,5 @@
-//! Evaluating expressions. Every node that is looked at and every value that is made counts against the bounds of the
-//! transformation.
+//! XPath evaluation. Every visited node and created value counts against the transformation's
+//! limits.
 
 use std::rc::Rc;
 
@@ -8,46 +8,46 @@ use crate::error::TransformError;
 use crate::number;
 use crate::tree::{Document, Kind, Name, NodeRef};
 use crate::value::{from_number, to_number};
-use crate::{Axis, Expr, Operator, Path, Step, Test, Value};
+use crate::{Axis, Expr, NodeTest, Operator, Path, Step, Value};
 
-/// Longest text a value may have, in bytes.
+/// Maximum size of a string value in bytes.
 const TEXT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Bytes of text that cost a step.
 const BYTES_PER_STEP: usize = 64;
 
-pub(crate) type Outcome<T> = Result<T, TransformError>;
+pub(crate) type TransformResult<T> = Result<T, TransformError>;
 
-/// What expressions ask the transformation for.
-pub trait Machine {
+/// The environment in which expressions are evaluated.
+pub trait Environment {
     /// Counts work.
     ///
     /// # Errors
     /// A limit is exceeded.
-    fn charge(&self, steps: u64) -> Outcome<()>;
+    fn charge(&self, steps: u64) -> TransformResult<()>;
     /// A document by its number.
     fn document(&self, number: u32) -> Option<Rc<Document>>;
     /// The value of a variable.
     ///
     /// # Errors
     /// The variable is undefined, or evaluating it fails.
-    fn variable(&self, name: &Name) -> Outcome<Value>;
+    fn variable(&self, name: &Name) -> TransformResult<Value>;
     /// The nodes of a key, in document order.
     ///
     /// # Errors
     /// The key is undefined, or building its index fails.
-    fn key(&self, name: &str, value: &str, context: &Context) -> Outcome<Vec<NodeRef>>;
+    fn key(&self, name: &str, value: &str, context: &Context) -> TransformResult<Vec<NodeRef>>;
     /// The signs of a decimal format; `None` for the default one.
     ///
     /// # Errors
     /// The decimal format is undefined.
-    fn signs(&self, name: Option<&str>) -> Outcome<number::Signs>;
-    /// Whether a name is in the namespace that a name test asks for.
+    fn decimal_symbols(&self, name: Option<&str>) -> TransformResult<number::DecimalSymbols>;
+    /// Returns `true` if a name is in the namespace of a name test.
     fn is_in_namespace(&self, name: &Name, uri: &str) -> bool {
         *name.uri == *uri
     }
 }
 
-/// Where an expression is evaluated.
+/// The XPath evaluation context.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// The context node.
@@ -56,7 +56,7 @@ pub struct Context {
     pub position: usize,
     /// The context size.
     pub size: usize,
-    /// The node the instruction stands on, whatever node a predicate looks at.
+    /// The XSLT current node, which predicates do not change.
     pub current: NodeRef,
 }
 
@@ -81,7 +81,7 @@ impl Context {
     }
 }
 
-pub(crate) fn wrong(what: &str) -> TransformError {
+pub(crate) fn dynamic_error(what: &str) -> TransformError {
     TransformError::Dynamic(what.to_owned())
 }
 
@@ -90,29 +90,29 @@ impl Expr {
     ///
     /// # Errors
     /// An operand has the wrong type, a name is undefined, or a limit is exceeded.
-    pub fn evaluate(&self, context: &Context, machine: &dyn Machine) -> Outcome<Value> {
-        machine.charge(1)?;
+    pub fn evaluate(&self, context: &Context, env: &dyn Environment) -> TransformResult<Value> {
+        env.charge(1)?;
         match self {
             Self::Literal(text) => Ok(Value::text(&**text)),
             Self::Number(number) => Ok(Value::Number(*number)),
-            Self::Variable(name) => machine.variable(name),
-            Self::Negate(inner) => Ok(Value::Number(-inner.number(context, machine)?)),
-            Self::Path(path) => Ok(Value::nodes(path.select(context, machine)?)),
+            Self::Variable(name) => env.variable(name),
+            Self::Negate(inner) => Ok(Value::Number(-inner.number(context, env)?)),
+            Self::Path(path) => Ok(Value::nodes(path.select(context, env)?)),
             Self::Filter {
                 base,
                 predicates,
                 steps,
             } => {
-                let nodes = base.evaluate(context, machine)?.into_nodes()?;
-                let nodes = filtered(nodes.as_ref().clone(), predicates, context, machine)?;
-                Ok(Value::nodes(walk(nodes, steps, context, machine)?))
+                let nodes = base.evaluate(context, env)?.into_nodes()?;
+                let nodes = filtered(nodes.as_ref().clone(), predicates, context, env)?;
+                Ok(Value::nodes(walk(nodes, steps, context, env)?))
             }
-            Self::Binary(operator, left, right) => binary(*operator, left, right, context, machine),
+            Self::Binary(operator, left, right) => binary(*operator, left, right, context, env),
             Self::Call(function, arguments) => Call {
                 function: *function,
                 arguments,
                 context,
-                machine,
+                env,
             }
             .value(),
         }
@@ -122,32 +122,36 @@ impl Expr {
     ///
     /// # Errors
     /// As [`Expr::evaluate`].
-    pub fn boolean(&self, context: &Context, machine: &dyn Machine) -> Outcome<bool> {
-        Ok(self.evaluate(context, machine)?.to_boolean())
+    pub fn boolean(&self, context: &Context, env: &dyn Environment) -> TransformResult<bool> {
+        Ok(self.evaluate(context, env)?.to_boolean())
     }
 
     /// Evaluates the expression and converts the result to a number.
     ///
     /// # Errors
     /// As [`Expr::evaluate`].
-    pub fn number(&self, context: &Context, machine: &dyn Machine) -> Outcome<f64> {
-        self.evaluate(context, machine)?.to_number(machine)
+    pub fn number(&self, context: &Context, env: &dyn Environment) -> TransformResult<f64> {
+        self.evaluate(context, env)?.to_number(env)
     }
 
     /// Evaluates the expression and converts the result to a string.
     ///
     /// # Errors
     /// As [`Expr::evaluate`].
-    pub fn text(&self, context: &Context, machine: &dyn Machine) -> Outcome<Rc<str>> {
-        self.evaluate(context, machine)?.to_text(machine)
+    pub fn text(&self, context: &Context, env: &dyn Environment) -> TransformResult<Rc<str>> {
+        self.evaluate(context, env)?.to_text(env)
     }
 
     /// Evaluates the expression to a node-set.
     ///
     /// # Errors
     /// As [`Expr::evaluate`], or the result is not a node-set.
-    pub fn nodes(&self, context: &Context, machine: &dyn Machine) -> Outcome<Rc<Vec<NodeRef>>> {
-        self.evaluate(context, machine)?.into_nodes()
+    pub fn nodes(
+        &self,
+        context: &Context,
+        env: &dyn Environment,
+    ) -> TransformResult<Rc<Vec<NodeRef>>> {
+        self.evaluate(context, env)?.into_nodes()
     }
 }
 
@@ -167,12 +171,12 @@ impl Value {
     ///
     /// # Errors
     /// A limit is exceeded.
-    pub fn to_number(&self, machine: &dyn Machine) -> Outcome<f64> {
+    pub fn to_number(&self, env: &dyn Environment) -> TransformResult<f64> {
         Ok(match self {
             Self::Number(number) => *number,
             Self::Boolean(flag) => f64::from(u8::from(*flag)),
             Self::Text(text) => to_number(text),
-            Self::Nodes(_) | Self::Fragment(_) => to_number(&self.to_text(machine)?),
+            Self::Nodes(_) | Self::Fragment(_) => to_number(&self.to_text(env)?),
         })
     }
 
@@ -180,13 +184,13 @@ impl Value {
     ///
     /// # Errors
     /// A limit is exceeded.
-    pub fn to_text(&self, machine: &dyn Machine) -> Outcome<Rc<str>> {
+    pub fn to_text(&self, env: &dyn Environment) -> TransformResult<Rc<str>> {
         match self {
             Self::Text(text) => Ok(Rc::clone(text)),
-            Self::Number(number) => made(from_number(*number), machine),
+            Self::Number(number) => new_string(from_number(*number), env),
             Self::Boolean(flag) => Ok(Rc::from(flag.to_string())),
             Self::Nodes(nodes) => match nodes.first() {
-                Some(first) => string_value(*first, machine),
+                Some(first) => string_value(*first, env),
                 None => Ok(Rc::from("")),
             },
             Self::Fragment(document) => {
@@ -194,42 +198,42 @@ impl Value {
                     document: *document,
                     index: 0,
                 };
-                string_value(root, machine)
+                string_value(root, env)
             }
         }
     }
 
-    fn into_nodes(self) -> Outcome<Rc<Vec<NodeRef>>> {
+    fn into_nodes(self) -> TransformResult<Rc<Vec<NodeRef>>> {
         match self {
             Self::Nodes(nodes) => Ok(nodes),
-            Self::Fragment(_) => Err(wrong(
-                "the content of a variable is no set of nodes without exsl:node-set()",
+            Self::Fragment(_) => Err(dynamic_error(
+                "the content of a variable is not a node set without exsl:node-set()",
             )),
-            Self::Text(_) | Self::Number(_) | Self::Boolean(_) => {
-                Err(wrong("expected nodes, found a text, number or boolean"))
-            }
+            Self::Text(_) | Self::Number(_) | Self::Boolean(_) => Err(dynamic_error(
+                "expected nodes, found a text, number or boolean",
+            )),
         }
     }
 }
 
-/// Charges for a text and keeps it within its bound.
-pub(crate) fn made(text: String, machine: &dyn Machine) -> Outcome<Rc<str>> {
+/// Creates a string value, charging for it and enforcing the size limit.
+pub(crate) fn new_string(text: String, env: &dyn Environment) -> TransformResult<Rc<str>> {
     if text.len() > TEXT_BYTES_MAX {
         return Err(TransformError::Limit("length of a text"));
     }
-    machine.charge(1 + (text.len() / BYTES_PER_STEP) as u64)?;
+    env.charge(1 + (text.len() / BYTES_PER_STEP) as u64)?;
     Ok(Rc::from(text))
 }
 
-pub(crate) fn string_value(node: NodeRef, machine: &dyn Machine) -> Outcome<Rc<str>> {
-    let Some(document) = machine.document(node.document) else {
+pub(crate) fn string_value(node: NodeRef, env: &dyn Environment) -> TransformResult<Rc<str>> {
+    let Some(document) = env.document(node.document) else {
         return Ok(Rc::from(""));
     };
     let below = document
         .node(node.index)
         .map_or(0, |found| found.end - node.index);
-    machine.charge(u64::from(below))?;
-    made(document.string_value(node.index), machine)
+    env.charge(u64::from(below))?;
+    new_string(document.string_value(node.index), env)
 }
 
 impl Path {
@@ -237,7 +241,11 @@ impl Path {
     ///
     /// # Errors
     /// As [`Expr::evaluate`].
-    pub fn select(&self, context: &Context, machine: &dyn Machine) -> Outcome<Vec<NodeRef>> {
+    pub fn select(
+        &self,
+        context: &Context,
+        env: &dyn Environment,
+    ) -> TransformResult<Vec<NodeRef>> {
         let start = if self.is_absolute {
             NodeRef {
                 index: 0,
@@ -246,25 +254,25 @@ impl Path {
         } else {
             context.node
         };
-        walk(vec![start], &self.steps, context, machine)
+        walk(vec![start], &self.steps, context, env)
     }
 }
 
-/// Goes on from nodes by steps; the result is in document order, each node once.
+/// Applies steps to a node set. The result is in document order, without duplicates.
 fn walk(
     mut nodes: Vec<NodeRef>,
     steps: &[Step],
     context: &Context,
-    machine: &dyn Machine,
-) -> Outcome<Vec<NodeRef>> {
+    env: &dyn Environment,
+) -> TransformResult<Vec<NodeRef>> {
     for step in steps {
         let mut found = Vec::new();
         for node in &nodes {
-            let candidates = axis_nodes(*node, step, machine)?;
-            found.extend(filtered(candidates, &step.predicates, context, machine)?);
+            let candidates = axis_nodes(*node, step, env)?;
+            found.extend(filtered(candidates, &step.predicates, context, env)?);
         }
         if nodes.len() > 1 || step.axis.is_reverse() {
-            machine.charge(found.len() as u64)?;
+            env.charge(found.len() as u64)?;
             found.sort_unstable();
             found.dedup();
         }
@@ -278,15 +286,15 @@ fn filtered(
     mut nodes: Vec<NodeRef>,
     predicates: &[Expr],
     context: &Context,
-    machine: &dyn Machine,
-) -> Outcome<Vec<NodeRef>> {
+    env: &dyn Environment,
+) -> TransformResult<Vec<NodeRef>> {
     for predicate in predicates {
         let size = nodes.len();
         let mut kept = Vec::new();
         for (index, node) in nodes.into_iter().enumerate() {
             let position = index + 1;
             let inner = context.inner(node, position, size);
-            let holds = match predicate.evaluate(&inner, machine)? {
+            let holds = match predicate.evaluate(&inner, env)? {
                 #[expect(clippy::cast_precision_loss, reason = "positions are small")]
                 Value::Number(number) => number == position as f64,
                 other => other.to_boolean(),
@@ -304,8 +312,12 @@ fn filtered(
 ///
 /// # Errors
 /// A limit is exceeded.
-pub fn axis_nodes(node: NodeRef, step: &Step, machine: &dyn Machine) -> Outcome<Vec<NodeRef>> {
-    let Some(document) = machine.document(node.document) else {
+pub fn axis_nodes(
+    node: NodeRef,
+    step: &Step,
+    env: &dyn Environment,
+) -> TransformResult<Vec<NodeRef>> {
+    let Some(document) = env.document(node.document) else {
         return Ok(Vec::new());
     };
     let (index, axis) = (node.index, step.axis);
@@ -313,7 +325,7 @@ pub fn axis_nodes(node: NodeRef, step: &Step, machine: &dyn Machine) -> Outcome<
     let mut visited = 0_u64;
     let mut visit = |at: u32| {
         visited += 1;
-        if test_matches(&document, at, step, machine) {
+        if test_matches(&document, at, step, env) {
             found.push(NodeRef {
                 document: node.document,
                 index: at,
@@ -368,7 +380,7 @@ pub fn axis_nodes(node: NodeRef, step: &Step, machine: &dyn Machine) -> Outcome<
                 .for_each(visit);
         }
     }
-    machine.charge(visited.max(u64::from(end.saturating_sub(index)) / 64))?;
+    env.charge(visited.max(u64::from(end.saturating_sub(index)) / 64))?;
     Ok(found)
 }
 
@@ -381,27 +393,29 @@ pub(crate) fn ancestors(document: &Document, index: u32) -> impl Iterator<Item =
 }
 
 /// Returns whether a node passes the node test of a step.
-pub fn test_matches(document: &Document, index: u32, step: &Step, machine: &dyn Machine) -> bool {
+pub fn test_matches(document: &Document, index: u32, step: &Step, env: &dyn Environment) -> bool {
     let (test, axis) = (&step.test, step.axis);
     let Some(node) = document.node(index) else {
         return false;
     };
-    // Names are those of the axis' own kind of node.
+    // Name tests apply to the axis' principal node type.
     let name = match &node.kind {
         Kind::Attribute { name, .. } if axis == Axis::Attribute => Some(name),
         Kind::Element { name, .. } if axis != Axis::Attribute => Some(name),
         _ => None,
     };
     match (test, &node.kind) {
-        (Test::Node, _)
-        | (Test::Text, Kind::Text { .. })
-        | (Test::Comment, Kind::Comment(_))
-        | (Test::Instruction(None), Kind::Instruction { .. }) => true,
-        (Test::Instruction(Some(wanted)), Kind::Instruction { target, .. }) => wanted == target,
-        (Test::AnyName, _) => name.is_some(),
-        (Test::AnyOf(uri), _) => name.is_some_and(|name| machine.is_in_namespace(name, uri)),
-        (Test::Name(wanted), _) => name.is_some_and(|name| {
-            name.local == wanted.local && machine.is_in_namespace(name, &wanted.uri)
+        (NodeTest::Node, _)
+        | (NodeTest::Text, Kind::Text { .. })
+        | (NodeTest::Comment, Kind::Comment(_))
+        | (NodeTest::Instruction(None), Kind::Instruction { .. }) => true,
+        (NodeTest::Instruction(Some(expected)), Kind::Instruction { target, .. }) => {
+            expected == target
+        }
+        (NodeTest::AnyName, _) => name.is_some(),
+        (NodeTest::AnyOf(uri), _) => name.is_some_and(|name| env.is_in_namespace(name, uri)),
+        (NodeTest::Name(expected), _) => name.is_some_and(|name| {
+            name.local == expected.local && env.is_in_namespace(name, &expected.uri)
         }),
         _ => false,
     }
@@ -412,20 +426,13 @@ fn binary(
     left: &Expr,
     right: &Expr,
     context: &Context,
-    machine: &dyn Machine,
-) -> Outcome<Value> {
-    let numbers = || {
-        Ok((
-            left.number(context, machine)?,
-            right.number(context, machine)?,
-        ))
-    };
+    env: &dyn Environment,
+) -> TransformResult<Value> {
+    let numbers = || Ok((left.number(context, env)?, right.number(context, env)?));
     Ok(match operator {
-        Operator::Or => {
-            Value::Boolean(left.boolean(context, machine)? || right.boolean(context, machine)?)
-        }
+        Operator::Or => Value::Boolean(left.boolean(context, env)? || right.boolean(context, env)?),
         Operator::And => {
-            Value::Boolean(left.boolean(context, machine)? && right.boolean(context, machine)?)
+            Value::Boolean(left.boolean(context, env)? && right.boolean(context, env)?)
         }
         Operator::Plus => numbers().map(|(a, b): (f64, f64)| Value::Number(a + b))?,
         Operator::Minus => numbers().map(|(a, b)| Value::Number(a - b))?,
@@ -433,28 +440,28 @@ fn binary(
         Operator::Divide => numbers().map(|(a, b)| Value::Number(a / b))?,
         Operator::Modulo => numbers().map(|(a, b)| Value::Number(a % b))?,
         Operator::Union => {
-            let mut nodes = left.nodes(context, machine)?.as_ref().clone();
-            nodes.extend(right.nodes(context, machine)?.iter());
-            machine.charge(nodes.len() as u64)?;
+            let mut nodes = left.nodes(context, env)?.as_ref().clone();
+            nodes.extend(right.nodes(context, env)?.iter());
+            env.charge(nodes.len() as u64)?;
             nodes.sort_unstable();
             nodes.dedup();
             Value::nodes(nodes)
         }
         comparison => {
-            let left = left.evaluate(context, machine)?;
-            let right = right.evaluate(context, machine)?;
-            Value::Boolean(compare(comparison, &left, &right, machine)?)
+            let left = left.evaluate(context, env)?;
+            let right = right.evaluate(context, env)?;
+            Value::Boolean(compare(comparison, &left, &right, env)?)
         }
     })
 }
 
-/// Comparisons (XPath 1.0 §3.4): with a set of nodes it is enough that one of them fits.
+/// Compares two values (XPath 1.0 §3.4). A node set matches if any of its nodes does.
 fn compare(
     operator: Operator,
     left: &Value,
     right: &Value,
-    machine: &dyn Machine,
-) -> Outcome<bool> {
+    env: &dyn Environment,
+) -> TransformResult<bool> {
     let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
     match (left, right) {
         (Value::Boolean(_), other) | (other, Value::Boolean(_)) if is_equality => {
@@ -467,16 +474,16 @@ fn compare(
         // Against a boolean, a node-set is converted as a whole and not node by node (§3.4).
         (Value::Nodes(_), Value::Boolean(_)) | (Value::Boolean(_), Value::Nodes(_)) => {
             let [left, right] = [left, right].map(|value| Value::Boolean(value.to_boolean()));
-            compare(operator, &left, &right, machine)
+            compare(operator, &left, &right, env)
         }
         (Value::Nodes(nodes), other) | (other, Value::Nodes(nodes)) => {
             let is_left = matches!(left, Value::Nodes(_));
             for node in nodes.iter() {
-                let value = Value::Text(string_value(*node, machine)?);
+                let value = Value::Text(string_value(*node, env)?);
                 let holds = if is_left {
-                    compare(operator, &value, other, machine)?
+                    compare(operator, &value, other, env)?
                 } else {
-                    compare(operator, other, &value, machine)?
+                    compare(operator, other, &value, env)?
                 };
                 if holds {
                     return Ok(true);
@@ -487,14 +494,14 @@ fn compare(
         _ if is_equality => {
             let is_number = |value: &Value| matches!(value, Value::Number(_));
             let is_equal = if is_number(left) || is_number(right) {
-                left.to_number(machine)? == right.to_number(machine)?
+                left.to_number(env)? == right.to_number(env)?
             } else {
-                left.to_text(machine)? == right.to_text(machine)?
+                left.to_text(env)? == right.to_text(env)?
             };
             Ok(is_equal == (operator == Operator::Equal))
         }
         _ => {
-            let (left, right) = (left.to_number(machine)?, right.to_number(machine)?);
+            let (left, right) = (left.to_number(env)?, right.to_number(env)?);
             Ok(match operator {
                 Operator::Less => left < right,
                 Operator::LessOrEqual => left <= right,

@@ -2,7 +2,7 @@
 
 use crate::tree::Name;
 
-/// The namespace of the EXSLT functions on nodes; `node-set` of it is known under the name of Microsoft's too.
+/// The EXSLT common namespace. Its `node-set` is also available in Microsoft's namespace.
 const EXSLT_COMMON: &str = "http://exslt.org/common";
 const MSXSL: &str = "urn:schemas-microsoft-com:xslt";
 
@@ -49,7 +49,7 @@ pub enum Function {
     True,
 }
 
-/// Names with the fewest and most arguments.
+/// Function names with their minimum and maximum argument counts.
 const FUNCTIONS: &[(&str, Function, usize, usize)] = &[
     ("boolean", Function::Boolean, 1, 1),
     ("ceiling", Function::Ceiling, 1, 1),
@@ -86,20 +86,20 @@ const FUNCTIONS: &[(&str, Function, usize, usize)] = &[
     ("true", Function::True, 0, 0),
 ];
 
-/// Functions of XSLT 1.0 that are refused, and why.
-const REFUSED: &[(&str, &str)] = &[
+/// Unsupported XSLT 1.0 functions, with the reason.
+const UNSUPPORTED: &[(&str, &str)] = &[
     ("document", "nothing is fetched"),
     ("id", "there are no document types"),
     ("unparsed-entity-uri", "there are no document types"),
 ];
 
 impl Function {
-    /// Finds a function by its name and the number of its arguments.
+    /// Finds a function by name and argument count.
     ///
     /// # Errors
-    /// Says why there is none.
+    /// The function is unsupported or takes a different number of arguments.
     pub(crate) fn find(name: &Name, arguments: usize) -> Result<Self, String> {
-        let written = name.written();
+        let written = name.qualified_name();
         if name.is(EXSLT_COMMON, "node-set") || name.is(MSXSL, "node-set") {
             return match arguments {
                 1 => Ok(Self::NodeSet),
@@ -111,13 +111,13 @@ impl Function {
         } else {
             ""
         };
-        if let Some((name, reason)) = REFUSED.iter().find(|(known, _)| *known == local) {
+        if let Some((name, reason)) = UNSUPPORTED.iter().find(|(known, _)| *known == local) {
             return Err(format!("{name}() is not supported: {reason}"));
         }
         let known = FUNCTIONS.iter().find(|(known, ..)| *known == local);
-        let (_, function, fewest, most) =
+        let (_, function, arguments_min, arguments_max) =
             known.ok_or_else(|| format!("the function {written}() is not supported"))?;
-        if !(*fewest..=*most).contains(&arguments) {
+        if !(*arguments_min..=*arguments_max).contains(&arguments) {
             return Err(format!("{written}() does not take {arguments} arguments"));
         }
         Ok(*function)

@@ -1,23 +1,23 @@
-//! The words of an expression (XPath 1.0 §3.7).
+//! XPath lexer (XPath 1.0 §3.7).
 
-/// Longest text of an expression, in bytes.
+/// Maximum expression length in bytes.
 const SOURCE_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Token {
     /// `(`, `)`, `[`, `]`, `.`, `..`, `@`, `,`, `::`, `/`, `//`, `|`, `+`, `-`, `=`, `!=`, `<`, `<=`, `>`, `>=`, and `*`
     /// where it is no operator.
-    Sign(&'static str),
+    Symbol(&'static str),
     /// An operator with a name, or `*` where it multiplies.
     Operator(&'static str),
-    /// A name, perhaps with a prefix; `prefix:*` as well.
+    /// A name with an optional prefix, or `prefix:*`.
     Name(String),
     Variable(String),
     Literal(String),
     Number(f64),
 }
 
-const SIGNS: &[&str] = &[
+const SYMBOLS: &[&str] = &[
     "::", "..", "//", "!=", "<=", ">=", "(", ")", "[", "]", ".", "@", ",", "/", "|", "+", "-", "=",
     "<", ">", "*",
 ];
@@ -31,7 +31,7 @@ pub(crate) fn is_name_part(character: char) -> bool {
     character.is_alphanumeric() || matches!(character, '_' | '-' | '.' | '\u{b7}')
 }
 
-/// Splits an expression into words.
+/// Splits an expression into tokens.
 pub(crate) fn tokens(source: &str) -> Result<Vec<Token>, String> {
     if source.len() > SOURCE_BYTES_MAX {
         return Err(format!("more than {SOURCE_BYTES_MAX} bytes"));
@@ -39,33 +39,33 @@ pub(crate) fn tokens(source: &str) -> Result<Vec<Token>, String> {
     let mut tokens = Vec::new();
     let mut rest = source.trim_start();
     while let Some(first) = rest.chars().next() {
-        let (token, behind) = if first == '"' || first == '\'' {
+        let (token, remaining) = if first == '"' || first == '\'' {
             let inside = rest.get(1..).unwrap_or_default();
-            let (text, behind) = inside.split_once(first).ok_or("a text without its end")?;
-            (Token::Literal(text.to_owned()), behind)
+            let (text, remaining) = inside.split_once(first).ok_or("an unterminated string")?;
+            (Token::Literal(text.to_owned()), remaining)
         } else if first.is_ascii_digit() || starts_number(rest) {
             number(rest)?
         } else if first == '$' {
-            let (name, behind) = name(rest.get(1..).unwrap_or_default())?;
-            (Token::Variable(name), behind)
+            let (name, remaining) = name(rest.get(1..).unwrap_or_default())?;
+            (Token::Variable(name), remaining)
         } else if is_name_start(first) {
-            let (name, behind) = name(rest)?;
+            let (name, remaining) = name(rest)?;
             let operator = NAMED_OPERATORS.iter().find(|known| **known == name);
             match operator.filter(|_| is_operator_next(&tokens)) {
-                Some(operator) => (Token::Operator(operator), behind),
-                None => (Token::Name(name), behind),
+                Some(operator) => (Token::Operator(operator), remaining),
+                None => (Token::Name(name), remaining),
             }
         } else {
-            let sign = SIGNS.iter().find(|sign| rest.starts_with(**sign));
-            let sign = sign.ok_or_else(|| format!("{first:?} has no meaning here"))?;
-            let behind = rest.get(sign.len()..).unwrap_or_default();
-            match *sign {
-                "*" if is_operator_next(&tokens) => (Token::Operator("*"), behind),
-                sign => (Token::Sign(sign), behind),
+            let symbol = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol));
+            let symbol = symbol.ok_or_else(|| format!("{first:?} has no meaning here"))?;
+            let remaining = rest.get(symbol.len()..).unwrap_or_default();
+            match *symbol {
+                "*" if is_operator_next(&tokens) => (Token::Operator("*"), remaining),
+                symbol => (Token::Symbol(symbol), remaining),
             }
         };
         tokens.push(token);
-        rest = behind.trim_start();
+        rest = remaining.trim_start();
     }
     Ok(tokens)
 }
@@ -81,18 +81,18 @@ fn number(text: &str) -> Result<(Token, &str), String> {
         '.' => std::mem::replace(&mut has_point, true),
         other => !other.is_ascii_digit(),
     });
-    let (digits, behind) = text.split_at(end.unwrap_or(text.len()));
+    let (digits, remaining) = text.split_at(end.unwrap_or(text.len()));
     let number = digits
         .parse()
-        .map_err(|_invalid| format!("{digits:?} is no number"))?;
-    Ok((Token::Number(number), behind))
+        .map_err(|_invalid| format!("{digits:?} is not a number"))?;
+    Ok((Token::Number(number), remaining))
 }
 
-/// A name, with a prefix and a star behind it if they follow at once.
+/// Reads a name, including a directly following `:local` or `:*`.
 fn name(text: &str) -> Result<(String, &str), String> {
     let first = ncname(text).ok_or("a name is missing")?;
-    let behind = text.get(first.len()..).unwrap_or_default();
-    if let Some(local) = behind
+    let remaining = text.get(first.len()..).unwrap_or_default();
+    if let Some(local) = remaining
         .strip_prefix(':')
         .filter(|local| !local.starts_with(':'))
     {
@@ -105,7 +105,7 @@ fn name(text: &str) -> Result<(String, &str), String> {
             return Ok((name.to_owned(), after));
         }
     }
-    Ok((first.to_owned(), behind))
+    Ok((first.to_owned(), remaining))
 }
 
 fn ncname(text: &str) -> Option<&str> {
@@ -115,12 +115,12 @@ fn ncname(text: &str) -> Option<&str> {
     text.get(..end.unwrap_or(text.len()))
 }
 
-/// Whether a name or star here is an operator: something stands before it, and no operator, sign of a path or opening
-/// bracket does.
+/// Returns `true` if a name or star here is an operator, which is the case directly after an
+/// operand.
 fn is_operator_next(before: &[Token]) -> bool {
     match before.last() {
         None | Some(Token::Operator(_)) => false,
-        Some(Token::Sign(sign)) => matches!(*sign, ")" | "]" | "." | ".." | "*"),
+        Some(Token::Symbol(symbol)) => matches!(*symbol, ")" | "]" | "." | ".." | "*"),
         Some(Token::Name(_) | Token::Variable(_) | Token::Literal(_) | Token::Number(_)) => true,
     }
 }

@@ -1,7 +1,7 @@
 //! XPath 1.0 (<https://www.w3.org/TR/xpath-10/>) with the additional functions of XSLT 1.0 §12.
 //!
 //! [`XPath`] evaluates one expression on the text of a document. The syntax tree, the document [`tree`] and the
-//! [`Machine`] trait are for a host language that supplies variables and keys, as XSLT does. All evaluation is counted
+//! [`Environment`] trait are for a host language that supplies variables and keys, as XSLT does. All evaluation is counted
 //! against [`Limits`].
 
 #![warn(missing_docs)]
@@ -20,13 +20,13 @@ mod query;
 pub mod tree;
 mod value;
 
-pub use ast::{Axis, Expr, Operator, Path, Step, Test};
+pub use ast::{Axis, Expr, NodeTest, Operator, Path, Step};
 pub use error::{CompileError, TransformError};
-pub use evaluate::{Context, Machine, axis_nodes, test_matches};
+pub use evaluate::{Context, Environment, axis_nodes, test_matches};
 pub use functions::Function;
 pub use instructions::is_instruction;
-pub use limits::{Limits, Work};
+pub use limits::{Limits, WorkBudget};
 pub use number::format_number;
 pub use parser::{Namespaces, compile, compile_path_pattern, qualified};
-pub use query::{Selected, XPath};
+pub use query::{XPath, XPathValue};
 pub use value::{Value, to_number};

@@ -4,21 +4,22 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use crate::error::TransformError;
-use crate::evaluate::Outcome;
+use crate::evaluate::TransformResult;
 
-/// The clock is read once for so many steps.
-const STEPS_PER_LOOK: u64 = 4096;
+/// Number of steps between clock checks.
+const STEPS_PER_CLOCK_CHECK: u64 = 4096;
 
-/// Bounds of a transformation.
+/// Limits of a transformation.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Parts of the source read, nodes looked at, values made and instructions run, about.
+    /// Approximate maximum work: source events, visited nodes, created values and executed
+    /// instructions.
     pub steps: u64,
-    /// Templates within templates.
+    /// Maximum template nesting depth.
     pub depth: usize,
-    /// Bytes of the result, and of all values with content together.
+    /// Maximum size in bytes of the result and all result tree fragments together.
     pub bytes: usize,
-    /// Time for all of it.
+    /// Maximum total time.
     pub time: Duration,
 }
 
@@ -33,16 +34,16 @@ impl Default for Limits {
     }
 }
 
-/// The work done so far.
+/// Tracks work and time against their limits.
 #[derive(Debug)]
-pub struct Work {
+pub struct WorkBudget {
     steps_max: u64,
     time_max: Duration,
     started: Instant,
     steps: Cell<u64>,
 }
 
-impl Work {
+impl WorkBudget {
     /// Starts counting steps and time.
     pub fn new(limits: &Limits) -> Self {
         Self {
@@ -57,15 +58,15 @@ impl Work {
     ///
     /// # Errors
     /// The step limit or the time limit is exceeded.
-    pub fn charge(&self, steps: u64) -> Outcome<()> {
+    pub fn charge(&self, steps: u64) -> TransformResult<()> {
         let before = self.steps.get();
         let after = before.saturating_add(steps);
         self.steps.set(after);
         if after > self.steps_max {
             return Err(TransformError::Limit("work"));
         }
-        let is_time_to_look = before / STEPS_PER_LOOK != after / STEPS_PER_LOOK;
-        if is_time_to_look && self.started.elapsed() > self.time_max {
+        let should_check_clock = before / STEPS_PER_CLOCK_CHECK != after / STEPS_PER_CLOCK_CHECK;
+        if should_check_clock && self.started.elapsed() > self.time_max {
             return Err(TransformError::Limit("time"));
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! Numbers as text: plain, or by a pattern (`format-number`, XSLT 1.0 §12.3).
 
-/// Most digits that a pattern may ask for.
+/// Maximum number of digits in a pattern.
 const DIGITS_MAX: usize = 100;
 
 /// The text of a number without exponent.
@@ -21,18 +21,18 @@ pub fn plain(number: f64) -> String {
     }
 }
 
-/// Writes a number by a pattern of `java.text.DecimalFormat`, with English signs.
+/// Formats a number by a `java.text.DecimalFormat` pattern, with English symbols.
 ///
 /// # Errors
-/// Says what is wrong with the pattern.
+/// The pattern is invalid.
 pub fn format_number(number: f64, pattern: &str) -> Result<String, String> {
-    format(number, pattern, &Signs::default())
+    format(number, pattern, &DecimalSymbols::default())
 }
 
-/// The signs of a pattern.
+/// The symbols of a decimal format.
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "named as in `xsl:decimal-format`")]
-pub struct Signs {
+pub struct DecimalSymbols {
     pub decimal: char,
     pub grouping: char,
     pub percent: char,
@@ -45,7 +45,7 @@ pub struct Signs {
     pub nan: String,
 }
 
-impl Default for Signs {
+impl Default for DecimalSymbols {
     fn default() -> Self {
         Self {
             decimal: '.',
@@ -62,9 +62,9 @@ impl Default for Signs {
     }
 }
 
-/// One half of a pattern, taken apart.
+/// A parsed positive or negative sub-pattern.
 #[derive(Default)]
-struct Picture {
+struct SubPattern {
     prefix: String,
     suffix: String,
     integers_min: usize,
@@ -75,69 +75,69 @@ struct Picture {
     factor: f64,
 }
 
-/// Writes a number by a pattern.
+/// Formats a number by a pattern.
 ///
 /// # Errors
-/// Says what is wrong with the pattern.
-pub fn format(number: f64, pattern: &str, signs: &Signs) -> Result<String, String> {
+/// The pattern is invalid.
+pub fn format(number: f64, pattern: &str, symbols: &DecimalSymbols) -> Result<String, String> {
     if number.is_nan() {
-        return Ok(signs.nan.clone());
+        return Ok(symbols.nan.clone());
     }
-    let (positive, negative) = match pattern.split_once(signs.separator) {
+    let (positive, negative) = match pattern.split_once(symbols.separator) {
         Some((positive, negative)) => (positive, Some(negative)),
         None => (pattern, None),
     };
-    let mut picture = picture(positive, signs)?;
+    let mut picture = picture(positive, symbols)?;
     if number < 0.0 {
         match negative {
             Some(negative) => {
-                let negative = self::picture(negative, signs)?;
+                let negative = self::picture(negative, symbols)?;
                 (picture.prefix, picture.suffix) = (negative.prefix, negative.suffix);
             }
-            None => picture.prefix.insert(0, signs.minus),
+            None => picture.prefix.insert(0, symbols.minus),
         }
     }
     let magnitude = number.abs() * picture.factor;
     let digits = if magnitude.is_infinite() {
-        signs.infinity.clone()
+        symbols.infinity.clone()
     } else {
-        digits(magnitude, &picture, signs)
+        digits(magnitude, &picture, symbols)
     };
     Ok(format!("{}{digits}{}", picture.prefix, picture.suffix))
 }
 
-fn picture(pattern: &str, signs: &Signs) -> Result<Picture, String> {
-    let mut picture = Picture {
+fn picture(pattern: &str, symbols: &DecimalSymbols) -> Result<SubPattern, String> {
+    let mut picture = SubPattern {
         factor: 1.0,
-        ..Picture::default()
+        ..SubPattern::default()
     };
     let (mut has_digits, mut is_fraction, mut is_suffix) = (false, false, false);
     let mut since_group = None;
     for character in pattern.chars() {
-        let is_digit = character == signs.zero || character == signs.digit;
-        let is_active = is_digit || character == signs.decimal || character == signs.grouping;
+        let is_digit = character == symbols.zero || character == symbols.digit;
+        let is_active = is_digit || character == symbols.decimal || character == symbols.grouping;
         if is_active && is_suffix {
-            return Err(format!("{pattern:?} has digits behind other text"));
+            return Err(format!("{pattern:?} has digits after its suffix"));
         }
         if is_digit {
             has_digits = true;
             if is_fraction {
                 picture.fractions_max += 1;
-                picture.fractions_min += usize::from(character == signs.zero);
+                picture.fractions_min += usize::from(character == symbols.zero);
             } else {
-                picture.integers_min += usize::from(character == signs.zero);
+                picture.integers_min += usize::from(character == symbols.zero);
                 since_group = since_group.map(|count: usize| count + 1);
             }
-        } else if character == signs.decimal {
+        } else if character == symbols.decimal {
             if std::mem::replace(&mut is_fraction, true) {
                 return Err(format!("{pattern:?} has two decimal points"));
             }
-        } else if character == signs.grouping {
+        } else if character == symbols.grouping {
             since_group = Some(0);
         } else {
-            if character == signs.percent {
+            if character == symbols.percent {
                 picture.factor = 100.0;
-            } else if character == signs.per_mille {
+            } else if character == symbols.per_mille {
                 picture.factor = 1000.0;
             }
             if has_digits || is_fraction {
@@ -158,44 +158,48 @@ fn picture(pattern: &str, signs: &Signs) -> Result<Picture, String> {
     Ok(picture)
 }
 
-fn digits(magnitude: f64, picture: &Picture, signs: &Signs) -> String {
+fn digits(magnitude: f64, picture: &SubPattern, symbols: &DecimalSymbols) -> String {
     let written = format!("{magnitude:.*}", picture.fractions_max);
     let (integers, fractions) = written.split_once('.').unwrap_or((&written, ""));
     let integers = integers.trim_start_matches('0');
     let padding = picture.integers_min.saturating_sub(integers.len());
     let integers = format!("{}{integers}", "0".repeat(padding));
-    let kept = fractions
+    let fraction_length = fractions
         .trim_end_matches('0')
         .len()
         .max(picture.fractions_min);
-    let fractions = fractions.get(..kept).unwrap_or(fractions);
+    let fractions = fractions.get(..fraction_length).unwrap_or(fractions);
     let mut out = String::new();
     for (index, digit) in integers.chars().enumerate() {
         let left = integers.len() - index;
         if index > 0 && picture.group > 0 && left % picture.group == 0 {
-            out.push(signs.grouping);
+            out.push(symbols.grouping);
         }
-        out.push(shifted(digit, signs));
+        out.push(localize_digit(digit, symbols));
     }
     if !fractions.is_empty() {
-        out.push(signs.decimal);
-        out.extend(fractions.chars().map(|digit| shifted(digit, signs)));
+        out.push(symbols.decimal);
+        out.extend(
+            fractions
+                .chars()
+                .map(|digit| localize_digit(digit, symbols)),
+        );
     }
     if out.is_empty() {
-        out.push(signs.zero);
+        out.push(symbols.zero);
     }
     out
 }
 
 /// The digit in the script of the pattern's zero.
-fn shifted(digit: char, signs: &Signs) -> char {
+fn localize_digit(digit: char, symbols: &DecimalSymbols) -> char {
     let value = digit.to_digit(10).unwrap_or(0);
-    char::from_u32(u32::from(signs.zero) + value).unwrap_or(digit)
+    char::from_u32(u32::from(symbols.zero) + value).unwrap_or(digit)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Signs, format, plain};
+    use super::{DecimalSymbols, format, plain};
 
     #[test]
     fn numbers_are_written_by_their_pattern() {
@@ -212,14 +216,14 @@ mod tests {
             (0.126, "$0.##", "$0.13"),
         ] {
             assert_eq!(
-                format(number, pattern, &Signs::default()).unwrap(),
+                format(number, pattern, &DecimalSymbols::default()).unwrap(),
                 text,
                 "{pattern}"
             );
         }
         for pattern in ["", "abc", "0.0.0", "0a0"] {
             assert!(
-                format(1.0, pattern, &Signs::default()).is_err(),
+                format(1.0, pattern, &DecimalSymbols::default()).is_err(),
                 "{pattern}"
             );
         }

@@ -1,11 +1,11 @@
-//! From words to expressions, and to the paths of patterns.
+//! Parses tokens into expressions and pattern paths.
 
 use crate::functions::Function;
 use crate::lexer::{Token, is_name_part, is_name_start, tokens};
 use crate::tree::{Declaration, Name, Str};
-use crate::{Axis, Expr, Operator, Path, Step, Test};
+use crate::{Axis, Expr, NodeTest, Operator, Path, Step};
 
-/// Deepest nesting of an expression.
+/// Maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 60;
 
 /// The declarations in scope where an expression stands, the innermost last.
@@ -14,7 +14,7 @@ pub type Namespaces = [Declaration];
 /// Compiles an expression.
 ///
 /// # Errors
-/// Says what does not parse or is not supported.
+/// The expression is invalid or unsupported.
 pub fn compile(source: &str, namespaces: &Namespaces) -> Result<Expr, String> {
     let mut parser = Parser::new(source, namespaces)?;
     let expression = parser.expression(0)?;
@@ -25,13 +25,13 @@ pub fn compile(source: &str, namespaces: &Namespaces) -> Result<Expr, String> {
 /// Compiles the alternatives of a pattern, each as a path.
 ///
 /// # Errors
-/// Says what does not parse, or is no path.
+/// An alternative is invalid or not a path.
 pub fn compile_path_pattern(source: &str, namespaces: &Namespaces) -> Result<Vec<Path>, String> {
     let mut parser = Parser::new(source, namespaces)?;
     let mut paths = Vec::new();
     loop {
         paths.push(parser.path(0)?);
-        if !parser.takes("|") {
+        if !parser.eat("|") {
             break;
         }
     }
@@ -39,16 +39,16 @@ pub fn compile_path_pattern(source: &str, namespaces: &Namespaces) -> Result<Vec
     Ok(paths)
 }
 
-/// The expanded form of a name written in a stylesheet; the default namespace is not used for it.
+/// Expands a name written in a stylesheet. The default namespace does not apply.
 ///
 /// # Errors
-/// It is no name, or its prefix is not declared.
+/// The name is invalid, or its prefix is not declared.
 pub fn qualified(written: &str, namespaces: &Namespaces) -> Result<Name, String> {
     let (prefix, local) = written.split_once(':').unwrap_or(("", written));
     let is_name = |part: &str| part.starts_with(is_name_start) && part.chars().all(is_name_part);
     let has_prefix = written.contains(':');
     if !is_name(local) || (has_prefix && !is_name(prefix)) {
-        return Err(format!("{written:?} is no name"));
+        return Err(format!("{written:?} is not a valid name"));
     }
     Ok(Name {
         prefix: Str::from(prefix),
@@ -134,23 +134,23 @@ impl<'a> Parser<'a> {
         token
     }
 
-    /// Takes a sign or operator if it is next.
-    fn takes(&mut self, wanted: &str) -> bool {
+    /// Consumes a symbol or operator if it is next.
+    fn eat(&mut self, symbol: &str) -> bool {
         let is_next = matches!(self.peek(),
-            Some(Token::Sign(known) | Token::Operator(known)) if *known == wanted);
+            Some(Token::Symbol(known) | Token::Operator(known)) if *known == symbol);
         self.at += usize::from(is_next);
         is_next
     }
 
-    fn is_sign(&self, wanted: &str) -> bool {
-        matches!(self.peek(), Some(Token::Sign(known)) if *known == wanted)
+    fn is_symbol(&self, symbol: &str) -> bool {
+        matches!(self.peek(), Some(Token::Symbol(known)) if *known == symbol)
     }
 
-    fn expect(&mut self, wanted: &str) -> Result<(), String> {
-        if self.takes(wanted) {
+    fn expect(&mut self, symbol: &str) -> Result<(), String> {
+        if self.eat(symbol) {
             Ok(())
         } else {
-            Err(format!("expected {wanted:?}, found {}", self.found()))
+            Err(format!("expected {symbol:?}, found {}", self.found()))
         }
     }
 
@@ -164,7 +164,7 @@ impl<'a> Parser<'a> {
     fn found(&self) -> String {
         match self.peek() {
             None => "the end".to_owned(),
-            Some(Token::Sign(text) | Token::Operator(text)) => format!("{text:?}"),
+            Some(Token::Symbol(text) | Token::Operator(text)) => format!("{text:?}"),
             Some(Token::Name(text)) => format!("the name {text}"),
             Some(Token::Variable(name)) => format!("${name}"),
             Some(Token::Literal(_)) => "a text".to_owned(),
@@ -184,7 +184,7 @@ impl<'a> Parser<'a> {
             return self.unary(depth);
         };
         let mut left = self.level(tighter, depth)?;
-        while let Some((_, operator)) = operators.iter().find(|(text, _)| self.takes(text)) {
+        while let Some((_, operator)) = operators.iter().find(|(text, _)| self.eat(text)) {
             let right = self.level(tighter, depth)?;
             left = Expr::Binary(*operator, Box::new(left), Box::new(right));
         }
@@ -193,11 +193,11 @@ impl<'a> Parser<'a> {
 
     fn unary(&mut self, depth: usize) -> Result<Expr, String> {
         let mut is_negative = false;
-        while self.takes("-") {
+        while self.eat("-") {
             is_negative = !is_negative;
         }
         let mut left = self.operand(depth)?;
-        while self.takes("|") {
+        while self.eat("|") {
             let right = self.operand(depth)?;
             left = Expr::Binary(Operator::Union, Box::new(left), Box::new(right));
         }
@@ -214,16 +214,16 @@ impl<'a> Parser<'a> {
             Some(Token::Variable(_) | Token::Literal(_) | Token::Number(_)) => {
                 self.primary(depth)?
             }
-            Some(Token::Sign("(")) => self.primary(depth)?,
+            Some(Token::Symbol("(")) => self.primary(depth)?,
             Some(Token::Name(name)) if self.is_call(name) => self.primary(depth)?,
             _ => return Ok(Expr::Path(self.path(depth)?)),
         };
         let predicates = self.predicates(depth)?;
         let mut steps = Vec::new();
         loop {
-            if self.takes("//") {
-                steps.push(anywhere());
-            } else if !self.takes("/") {
+            if self.eat("//") {
+                steps.push(descendant_or_self_step());
+            } else if !self.eat("/") {
                 break;
             }
             steps.push(self.step(depth)?);
@@ -239,7 +239,7 @@ impl<'a> Parser<'a> {
     }
 
     fn is_call(&self, name: &str) -> bool {
-        matches!(self.peek_second(), Some(Token::Sign("("))) && !NODE_TYPES.contains(&name)
+        matches!(self.peek_second(), Some(Token::Symbol("("))) && !NODE_TYPES.contains(&name)
     }
 
     fn primary(&mut self, depth: usize) -> Result<Expr, String> {
@@ -247,7 +247,7 @@ impl<'a> Parser<'a> {
             Some(Token::Variable(name)) => Ok(Expr::Variable(qualified(&name, self.namespaces)?)),
             Some(Token::Literal(text)) => Ok(Expr::Literal(Str::from(text))),
             Some(Token::Number(number)) => Ok(Expr::Number(number)),
-            Some(Token::Sign("(")) => {
+            Some(Token::Symbol("(")) => {
                 let inner = self.expression(depth + 1)?;
                 self.expect(")")?;
                 Ok(inner)
@@ -260,10 +260,10 @@ impl<'a> Parser<'a> {
     fn call(&mut self, name: &str, depth: usize) -> Result<Expr, String> {
         self.expect("(")?;
         let mut arguments = Vec::new();
-        if !self.takes(")") {
+        if !self.eat(")") {
             loop {
                 arguments.push(self.expression(depth + 1)?);
-                if !self.takes(",") {
+                if !self.eat(",") {
                     break;
                 }
             }
@@ -275,10 +275,10 @@ impl<'a> Parser<'a> {
 
     fn path(&mut self, depth: usize) -> Result<Path, String> {
         let mut steps = Vec::new();
-        let is_absolute = if self.takes("//") {
-            steps.push(anywhere());
+        let is_absolute = if self.eat("//") {
+            steps.push(descendant_or_self_step());
             true
-        } else if self.takes("/") {
+        } else if self.eat("/") {
             if !self.starts_step() {
                 return Ok(Path {
                     is_absolute: true,
@@ -291,9 +291,9 @@ impl<'a> Parser<'a> {
         };
         steps.push(self.step(depth)?);
         loop {
-            if self.takes("//") {
-                steps.push(anywhere());
-            } else if !self.takes("/") {
+            if self.eat("//") {
+                steps.push(descendant_or_self_step());
+            } else if !self.eat("/") {
                 return Ok(Path { is_absolute, steps });
             }
             steps.push(self.step(depth)?);
@@ -303,18 +303,18 @@ impl<'a> Parser<'a> {
     fn starts_step(&self) -> bool {
         match self.peek() {
             Some(Token::Name(_)) => true,
-            Some(Token::Sign(sign)) => matches!(*sign, "*" | "@" | "." | ".."),
+            Some(Token::Symbol(sign)) => matches!(*sign, "*" | "@" | "." | ".."),
             _ => false,
         }
     }
 
     fn step(&mut self, depth: usize) -> Result<Step, String> {
         for (sign, axis) in [(".", Axis::SelfNode), ("..", Axis::Parent)] {
-            if self.is_sign(sign) {
+            if self.is_symbol(sign) {
                 self.at += 1;
                 return Ok(Step {
                     axis,
-                    test: Test::Node,
+                    test: NodeTest::Node,
                     predicates: Vec::new(),
                 });
             }
@@ -330,10 +330,10 @@ impl<'a> Parser<'a> {
     }
 
     fn axis(&mut self) -> Result<Axis, String> {
-        if self.takes("@") {
+        if self.eat("@") {
             return Ok(Axis::Attribute);
         }
-        if !matches!(self.peek_second(), Some(Token::Sign("::"))) {
+        if !matches!(self.peek_second(), Some(Token::Symbol("::"))) {
             return Ok(Axis::Child);
         }
         let Some(Token::Name(name)) = self.next() else {
@@ -348,15 +348,15 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn test(&mut self) -> Result<Test, String> {
-        if self.takes("*") {
-            return Ok(Test::AnyName);
+    fn test(&mut self) -> Result<NodeTest, String> {
+        if self.eat("*") {
+            return Ok(NodeTest::AnyName);
         }
         let found = self.found();
         let Some(Token::Name(name)) = self.next() else {
             return Err(format!("expected a step, found {found}"));
         };
-        if NODE_TYPES.contains(&name.as_str()) && self.takes("(") {
+        if NODE_TYPES.contains(&name.as_str()) && self.eat("(") {
             let target = match self.peek() {
                 Some(Token::Literal(text)) if name == "processing-instruction" => {
                     Some(Str::from(text.as_str()))
@@ -366,21 +366,21 @@ impl<'a> Parser<'a> {
             self.at += usize::from(target.is_some());
             self.expect(")")?;
             return Ok(match name.as_str() {
-                "node" => Test::Node,
-                "text" => Test::Text,
-                "comment" => Test::Comment,
-                _ => Test::Instruction(target),
+                "node" => NodeTest::Node,
+                "text" => NodeTest::Text,
+                "comment" => NodeTest::Comment,
+                _ => NodeTest::Instruction(target),
             });
         }
         match name.strip_suffix(":*") {
-            Some(prefix) => Ok(Test::AnyOf(uri_of(prefix, self.namespaces)?)),
-            None => Ok(Test::Name(qualified(&name, self.namespaces)?)),
+            Some(prefix) => Ok(NodeTest::AnyOf(uri_of(prefix, self.namespaces)?)),
+            None => Ok(NodeTest::Name(qualified(&name, self.namespaces)?)),
         }
     }
 
     fn predicates(&mut self, depth: usize) -> Result<Vec<Expr>, String> {
         let mut predicates = Vec::new();
-        while self.takes("[") {
+        while self.eat("[") {
             predicates.push(self.expression(depth + 1)?);
             self.expect("]")?;
         }
@@ -389,10 +389,10 @@ impl<'a> Parser<'a> {
 }
 
 /// The step that `//` stands for.
-fn anywhere() -> Step {
+fn descendant_or_self_step() -> Step {
     Step {
         axis: Axis::DescendantOrSelf,
-        test: Test::Node,
+        test: NodeTest::Node,
         predicates: Vec::new(),
     }
 }

@@ -1,15 +1,15 @@
-//! XPath expressions on their own: compiled once, evaluated on the text of a document.
+//! Standalone XPath expressions: compiled once, evaluated on document text.
 //!
-//! An expression declares no namespaces: `a` finds elements of that local name in any namespace, and `p:a` those that the
-//! document writes with the prefix `p`.
+//! An expression declares no namespaces: `a` matches that local name in any namespace, and `p:a`
+//! matches elements written with the prefix `p`.
 
 use std::rc::Rc;
 
 use crate::error::{CompileError, TransformError};
-use crate::limits::{Limits, Work};
-use crate::number::Signs;
+use crate::limits::{Limits, WorkBudget};
+use crate::number::DecimalSymbols;
 use crate::tree::{self, Document, Name, NodeRef, Str};
-use crate::{Context, Expr, Machine, Value, to_number};
+use crate::{Context, Environment, Expr, Value, to_number};
 
 /// A compiled expression.
 #[derive(Clone, Debug)]
@@ -17,24 +17,24 @@ pub struct XPath {
     expression: Expr,
 }
 
-/// What an expression selects or computes.
+/// The result of an XPath expression.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Selected {
+pub enum XPathValue {
     /// The texts of the nodes, in document order.
     Nodes(Vec<String>),
     /// A text.
     Text(String),
     /// A number.
     Number(f64),
-    /// A truth value.
+    /// A boolean.
     Boolean(bool),
 }
 
 impl XPath {
-    /// Compiles an expression of XPath 1.0.
+    /// Compiles an XPath 1.0 expression.
     ///
     /// # Errors
-    /// Says what does not parse or is not supported.
+    /// The expression is invalid or unsupported.
     pub fn compile(source: &str) -> Result<Self, CompileError> {
         let namespaces: Vec<(Str, Str)> = prefixes(source)
             .map(|prefix| (Str::from(prefix), Str::from(prefix)))
@@ -48,9 +48,9 @@ impl XPath {
     /// Evaluates the expression at the root of a document.
     ///
     /// # Errors
-    /// The text is no XML, or a bound was reached.
-    pub fn evaluate(&self, document: &str, limits: &Limits) -> Result<Selected, TransformError> {
-        let work = Work::new(limits);
+    /// The text is not well-formed XML, or a limit was reached.
+    pub fn evaluate(&self, document: &str, limits: &Limits) -> Result<XPathValue, TransformError> {
+        let work = WorkBudget::new(limits);
         let document = tree::parse(document, &|_| true, &work)?;
         let query = Query {
             work,
@@ -72,18 +72,18 @@ impl XPath {
                     }
                     texts.push(text.to_string());
                 }
-                Selected::Nodes(texts)
+                XPathValue::Nodes(texts)
             }
-            Value::Number(number) => Selected::Number(number),
-            Value::Boolean(flag) => Selected::Boolean(flag),
+            Value::Number(number) => XPathValue::Number(number),
+            Value::Boolean(flag) => XPathValue::Boolean(flag),
             text @ (Value::Text(_) | Value::Fragment(_)) => {
-                Selected::Text(text.to_text(&query)?.to_string())
+                XPathValue::Text(text.to_text(&query)?.to_string())
             }
         })
     }
 }
 
-impl Selected {
+impl XPathValue {
     /// As text (XPath 1.0 §4.2): that of the first node, empty if there is none.
     #[must_use]
     pub fn to_text(&self) -> String {
@@ -95,7 +95,7 @@ impl Selected {
         }
     }
 
-    /// As a number (XPath 1.0 §4.4), which may be none.
+    /// Converts to a number (XPath 1.0 §4.4), which may be NaN.
     #[must_use]
     pub fn to_number(&self) -> f64 {
         match self {
@@ -105,7 +105,7 @@ impl Selected {
         }
     }
 
-    /// As a truth value (XPath 1.0 §4.3).
+    /// Converts to a boolean (XPath 1.0 §4.3).
     #[must_use]
     pub fn to_boolean(&self) -> bool {
         match self {
@@ -117,11 +117,11 @@ impl Selected {
     }
 }
 
-/// Names in front of a colon that is no axis; one within a text does no harm.
+/// Returns the names before single colons. False matches inside string literals are harmless.
 fn prefixes(source: &str) -> impl Iterator<Item = &str> {
     source.match_indices(':').filter_map(|(colon, _)| {
-        let (before, behind) = source.split_at(colon);
-        if behind.starts_with("::") || before.ends_with(':') {
+        let (before, remaining) = source.split_at(colon);
+        if remaining.starts_with("::") || before.ends_with(':') {
             return None;
         }
         let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -132,11 +132,11 @@ fn prefixes(source: &str) -> impl Iterator<Item = &str> {
 
 /// One evaluation.
 struct Query {
-    work: Work,
+    work: WorkBudget,
     document: Rc<Document>,
 }
 
-impl Machine for Query {
+impl Environment for Query {
     fn charge(&self, steps: u64) -> Result<(), TransformError> {
         self.work.charge(steps)
     }
@@ -151,7 +151,7 @@ impl Machine for Query {
     }
 
     fn variable(&self, name: &Name) -> Result<Value, TransformError> {
-        let reason = format!("the variable ${} has no value", name.written());
+        let reason = format!("the variable ${} has no value", name.qualified_name());
         Err(TransformError::Dynamic(reason))
     }
 
@@ -164,9 +164,9 @@ impl Machine for Query {
         Err(TransformError::Dynamic(format!("there is no key {name}")))
     }
 
-    fn signs(&self, name: Option<&str>) -> Result<Signs, TransformError> {
+    fn decimal_symbols(&self, name: Option<&str>) -> Result<DecimalSymbols, TransformError> {
         match name {
-            None => Ok(Signs::default()),
+            None => Ok(DecimalSymbols::default()),
             Some(name) => Err(TransformError::Dynamic(format!(
                 "there is no decimal format {name}"
             ))),
@@ -182,7 +182,7 @@ mod tests {
         <item price="4">cake</item><s:note xmlns:s="urn:s">now</s:note></order>"#;
 
     #[track_caller]
-    fn check(source: &str, expected: &Selected) {
+    fn check(source: &str, expected: &XPathValue) {
         let found = XPath::compile(source)
             .unwrap()
             .evaluate(ORDER, &Limits::default());
@@ -192,7 +192,7 @@ mod tests {
     #[test]
     fn a_name_without_a_prefix_matches_in_every_namespace() {
         let nodes =
-            |texts: &[&str]| Selected::Nodes(texts.iter().map(|&text| text.to_owned()).collect());
+            |texts: &[&str]| XPathValue::Nodes(texts.iter().map(|&text| text.to_owned()).collect());
         check("/order/item", &nodes(&["tea", "cake"]));
         check(".//item[@price > 3]", &nodes(&["cake"]));
         check("//s:note | /order/@id", &nodes(&["7", "now"]));
@@ -200,25 +200,25 @@ mod tests {
         check("//s:item | //t:note", &nodes(&[]));
         check("//*[namespace-uri() = 'urn:s']", &nodes(&["now"]));
         check("//*[local-name() = 'note']", &nodes(&["now"]));
-        check("sum(//item/@price)", &Selected::Number(6.5));
-        check("count(//item) = 2", &Selected::Boolean(true));
+        check("sum(//item/@price)", &XPathValue::Number(6.5));
+        check("count(//item) = 2", &XPathValue::Boolean(true));
         check(
             "concat('a:', name(/*))",
-            &Selected::Text("a:order".to_owned()),
+            &XPathValue::Text("a:order".to_owned()),
         );
         check("/order/child::item[1]", &nodes(&["tea"]));
     }
 
     #[test]
     fn a_node_set_is_ordered_against_a_boolean_as_a_boolean() {
-        check("//@price > true()", &Selected::Boolean(false));
-        check("//item >= true()", &Selected::Boolean(true));
-        check("true() > //none", &Selected::Boolean(true));
+        check("//@price > true()", &XPathValue::Boolean(false));
+        check("//item >= true()", &XPathValue::Boolean(true));
+        check("true() > //none", &XPathValue::Boolean(true));
     }
 
     #[test]
     fn results_convert_as_xpath_says() {
-        let nodes = Selected::Nodes(vec!["35".to_owned(), "36".to_owned()]);
+        let nodes = XPathValue::Nodes(vec!["35".to_owned(), "36".to_owned()]);
         assert_eq!(
             (
                 nodes.to_text().as_str(),
@@ -227,12 +227,12 @@ mod tests {
             ),
             ("35", 35.0, true)
         );
-        let none = Selected::Nodes(Vec::new());
+        let none = XPathValue::Nodes(Vec::new());
         assert!(none.to_text().is_empty() && none.to_number().is_nan() && !none.to_boolean());
     }
 
     #[test]
-    fn broken_texts_and_endless_work_are_errors() {
+    fn rejects_malformed_input_and_excessive_work() {
         assert!(XPath::compile("//[").is_err());
         assert!(XPath::compile("document('x')").is_err());
         let path = XPath::compile("//a[count(//a[count(//a) > 1]) > 1]").unwrap();

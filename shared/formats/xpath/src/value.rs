@@ -11,7 +11,7 @@ use crate::tree::NodeRef;
 pub enum Value {
     /// In document order, each node once.
     Nodes(Rc<Vec<NodeRef>>),
-    /// The content of a variable: a document of its own.
+    /// A result tree fragment, by document number.
     Fragment(u32),
     Text(Rc<str>),
     Number(f64),
@@ -30,7 +30,7 @@ impl Value {
     }
 }
 
-/// The number a text stands for (XPath 1.0 §4.4), else NaN.
+/// Parses a number (XPath 1.0 §4.4), or returns NaN.
 pub fn to_number(text: &str) -> f64 {
     let text = text.trim_matches([' ', '\t', '\r', '\n']);
     let digits = text.strip_prefix('-').unwrap_or(text);

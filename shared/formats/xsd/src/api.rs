@@ -2,7 +2,7 @@
 
 use crate::{
     check, compile,
-    error::{Invalid, SchemaError},
+    error::{DocumentError, SchemaError},
     schema::Schema,
 };
 
@@ -10,16 +10,16 @@ impl Schema {
     /// Compiles a schema.
     ///
     /// # Errors
-    /// The text is no schema, is too large, or says something that is not checked here.
+    /// The text is not a schema, is too large, or uses an unsupported construct.
     pub fn compile(text: &str) -> Result<Self, SchemaError> {
         compile::compile(text)
     }
 
-    /// Checks a document.
+    /// Validates a document.
     ///
     /// # Errors
-    /// The first thing that is wrong with it.
-    pub fn check(&self, document: &str) -> Result<(), Invalid> {
+    /// Returns the first violation.
+    pub fn check(&self, document: &str) -> Result<(), DocumentError> {
         check::check(self, document)
     }
 }

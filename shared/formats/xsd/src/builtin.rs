@@ -1,10 +1,10 @@
-//! The types that every schema has (XML Schema Part 2 §3), and what their texts mean.
+//! The built-in types (XML Schema Part 2 §3) and their lexical spaces.
 
 use crate::decimal::Decimal;
 use crate::instant::{self, Instant};
 use crate::name::{is_name_character, is_name_start, is_ncname};
 
-/// A type of the specification.
+/// A built-in type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Builtin {
     AnySimple,
@@ -19,7 +19,7 @@ pub(crate) enum Builtin {
     IdRef,
     Boolean,
     Decimal,
-    /// Whole numbers with their least and most.
+    /// Integers with their minimum and maximum.
     Integer(&'static str, &'static str),
     Float,
     Double,
@@ -38,7 +38,7 @@ pub(crate) enum Builtin {
     QName,
 }
 
-/// How white space is handled before a text is looked at.
+/// The `whiteSpace` facet, applied before a value is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum WhiteSpace {
     Preserve,
@@ -54,7 +54,7 @@ pub(crate) enum Ordered {
     Instant(Instant),
 }
 
-/// Names of the atomic types and of those that they narrow, which come before them.
+/// The atomic types by name and base type. A base precedes the types derived from it.
 pub(crate) const BUILTINS: [(&str, &str, Builtin); 40] = [
     ("anySimpleType", "anySimpleType", Builtin::AnySimple),
     ("string", "anySimpleType", Builtin::String),
@@ -126,7 +126,7 @@ pub(crate) const BUILTINS: [(&str, &str, Builtin); 40] = [
     ("QName", "anySimpleType", Builtin::QName),
 ];
 
-/// Lists of the specification, by the type of their items.
+/// The built-in list types and their item types.
 pub(crate) const BUILTIN_LISTS: [(&str, &str); 2] = [("NMTOKENS", "NMTOKEN"), ("IDREFS", "IDREF")];
 
 impl Builtin {
@@ -138,7 +138,7 @@ impl Builtin {
         }
     }
 
-    /// Whether a text, its white space handled, is one of this type.
+    /// Returns `true` if the whitespace-normalised text is valid for this type.
     pub(crate) fn accepts(self, text: &str) -> bool {
         match self {
             Self::AnySimple | Self::String | Self::NormalizedString | Self::Token => true,
@@ -160,21 +160,21 @@ impl Builtin {
                 is_ncname(prefix) && is_ncname(local)
             }
             Self::Duration => instant::is_duration(text),
-            Self::Integer(least, most) => {
+            Self::Integer(min, max) => {
                 let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
                 !digits.is_empty()
                     && digits.bytes().all(|byte| byte.is_ascii_digit())
                     && Decimal::parse(text).is_some_and(|value| {
-                        let within = |limit: &str, is_least: bool| {
+                        let within = |limit: &str, is_min: bool| {
                             Decimal::parse(limit).is_none_or(|limit| {
-                                if is_least {
+                                if is_min {
                                     limit <= value
                                 } else {
                                     value <= limit
                                 }
                             })
                         };
-                        within(least, true) && within(most, false)
+                        within(min, true) && within(max, false)
                     })
             }
             _ => self.ordered(text).is_some(),
@@ -198,7 +198,7 @@ impl Builtin {
         }
     }
 
-    /// The type of the specification that this one narrows, if its values are among those of another one.
+    /// Returns the primitive type that this type is derived from.
     pub(crate) fn primitive(self) -> Self {
         match self {
             Self::NormalizedString
@@ -233,7 +233,7 @@ impl Builtin {
         )
     }
 
-    /// The length that length facets speak of; `None` where there is none.
+    /// Returns the length as defined for length facets; `None` if they do not apply.
     pub(crate) fn length(self, text: &str) -> Option<usize> {
         match self {
             Self::HexBinary => Some(text.len() / 2),
@@ -296,7 +296,7 @@ fn float(text: &str) -> Option<f64> {
     }
 }
 
-/// The length of what a Base64 text stands for.
+/// Returns the decoded length of Base64 text.
 fn base64_bytes(text: &str) -> Option<usize> {
     let digits: Vec<u8> = text.bytes().filter(|byte| *byte != b' ').collect();
     let padding = digits

@@ -1,30 +1,30 @@
-//! Checks a document against a schema in one pass, without recursion.
+//! Validates a document against a schema in one pass, without recursion.
 
 use std::collections::HashSet;
 
-use crate::Invalid;
+use crate::DocumentError;
 use crate::events::{Events, Item, Start};
-use crate::keys::Keys;
-use crate::limits::{DEPTH_MAX, MARKS_MAX};
+use crate::keys::IdentityChecker;
+use crate::limits::{DEPTH_MAX, IDENTITIES_MAX};
 use crate::name::{Name, XSI};
-use crate::program::{Leaf, Ways};
+use crate::program::{Leaf, StateSet};
 use crate::schema::{
     Complex, Constraint, Content, ElementId, Process, Schema, Type, TypeId, Wildcard,
 };
-use crate::simple::{Mark, normalized};
+use crate::simple::{IdValue, normalized};
 
 /// Checks a document.
-pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), Invalid> {
+pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), DocumentError> {
     let mut events = Events::new(document, DEPTH_MAX);
     let mut checker = Checker {
         schema,
         open: Vec::new(),
         ids: HashSet::new(),
         references: Vec::new(),
-        keys: Keys::new(schema),
+        keys: IdentityChecker::new(schema),
     };
     loop {
-        let item = events.next().map_err(|found| Invalid::Malformed {
+        let item = events.next().map_err(|found| DocumentError::Malformed {
             position: events.position(),
             found,
         })?;
@@ -33,13 +33,13 @@ pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), Invalid> {
             Item::Text(text) => checker.text(&text),
             Item::End => checker.end(),
             Item::Done => {
-                return checker.finish().map_err(|found| Invalid::Unfit {
+                return checker.finish().map_err(|found| DocumentError::Invalid {
                     position: events.position(),
                     found,
                 });
             }
         };
-        step.map_err(|found| Invalid::Unfit {
+        step.map_err(|found| DocumentError::Invalid {
             position: events.position(),
             found,
         })?;
@@ -48,15 +48,15 @@ pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), Invalid> {
 
 struct Checker<'s> {
     schema: &'s Schema,
-    open: Vec<Open<'s>>,
+    open: Vec<OpenElement<'s>>,
     ids: HashSet<String>,
     references: Vec<String>,
     /// Absent if the schema has no identity constraints.
-    keys: Option<Keys<'s>>,
+    keys: Option<IdentityChecker<'s>>,
 }
 
 /// An element that is open.
-struct Open<'s> {
+struct OpenElement<'s> {
     name: Name,
     /// Its type, if it is checked by one.
     kind: Option<TypeId>,
@@ -68,21 +68,21 @@ struct Open<'s> {
     constraint: Option<&'s Constraint>,
 }
 
-/// What may still come in an element.
+/// The validation state of an element's content.
 enum State<'s> {
     /// Nothing is checked.
     Unchecked,
-    /// What is known is checked.
+    /// Declared elements are validated.
     Lax,
     Empty,
     Simple(TypeId),
-    Ordered(&'s crate::program::Program, Ways),
+    Ordered(&'s crate::program::Program, StateSet),
     Unordered(&'s [(ElementId, bool)], Vec<bool>, bool),
 }
 
 /// How an element is checked.
 enum Assessment {
-    By(ElementId),
+    Declared(ElementId),
     Lax,
     Unchecked,
 }
@@ -91,13 +91,13 @@ impl<'s> Checker<'s> {
     fn begin(&mut self, start: &Start, events: &Events<'_>) -> Result<(), String> {
         let assessment = self.assess(&start.name)?;
         let declaration = match assessment {
-            Assessment::By(id) => Some(self.schema.element(id)),
+            Assessment::Declared(id) => Some(self.schema.element(id)),
             Assessment::Lax | Assessment::Unchecked => None,
         };
         let opened = match assessment {
             Assessment::Unchecked => Self::unchecked(start, State::Unchecked),
-            Assessment::By(id) => self.declared(id, start, events)?,
-            Assessment::Lax => match self.type_in_document(start, events)? {
+            Assessment::Declared(id) => self.declared(id, start, events)?,
+            Assessment::Lax => match self.xsi_type(start, events)? {
                 Some(kind) => self.typed(kind, None, false, start)?,
                 None => Self::unchecked(start, State::Lax),
             },
@@ -109,8 +109,8 @@ impl<'s> Checker<'s> {
         Ok(())
     }
 
-    fn unchecked(start: &Start, content: State<'s>) -> Open<'s> {
-        Open {
+    fn unchecked(start: &Start, content: State<'s>) -> OpenElement<'s> {
+        OpenElement {
             name: start.name.clone(),
             kind: None,
             content,
@@ -122,12 +122,12 @@ impl<'s> Checker<'s> {
         }
     }
 
-    /// Finds how an element is checked, and moves on in its parent.
+    /// Determines how an element is validated, and advances its parent's content model.
     fn assess(&mut self, name: &Name) -> Result<Assessment, String> {
         let schema = self.schema;
         let known = |name: &Name| schema.globals.get(name).copied();
         let Some(parent) = self.open.last_mut() else {
-            let found = known(name).map(Assessment::By);
+            let found = known(name).map(Assessment::Declared);
             return found.ok_or_else(|| format!("the root {name}: no such element in the schema"));
         };
         parent.has_children = true;
@@ -136,28 +136,31 @@ impl<'s> Checker<'s> {
         }
         match &mut parent.content {
             State::Unchecked => Ok(Assessment::Unchecked),
-            State::Lax => Ok(known(name).map_or(Assessment::Lax, Assessment::By)),
-            State::Empty => Err(format!("{name} in {}: no elements", parent.name)),
-            State::Simple(_) => Err(format!("{name} in {}: text alone", parent.name)),
-            State::Ordered(program, ways) => {
-                let (next, leaf) = program
-                    .read(ways, name, schema)
-                    .map_err(|expected| format!("{name} in {}: {expected}", parent.name))?;
-                *ways = next;
+            State::Lax => Ok(known(name).map_or(Assessment::Lax, Assessment::Declared)),
+            State::Empty => Err(format!(
+                "{name} in {}: the element must be empty",
+                parent.name
+            )),
+            State::Simple(_) => Err(format!("{name} in {}: only text is allowed", parent.name)),
+            State::Ordered(program, states) => {
+                let (next, leaf) = program.read(states, name, schema).map_err(|expected| {
+                    format!("{name} in {}: expected {expected}", parent.name)
+                })?;
+                *states = next;
                 match leaf {
-                    Leaf::Element(id) => Ok(Assessment::By(id)),
+                    Leaf::Element(id) => Ok(Assessment::Declared(id)),
                     Leaf::Any(wildcard) => by_wildcard(&wildcard, known(name), name),
                 }
             }
             State::Unordered(elements, seen, _) => {
                 let found = elements.iter().enumerate().find_map(|(index, (id, _))| {
-                    let standing = schema.standing_for(*id, name)?;
-                    Some((index, standing))
+                    let substitute = schema.find_substitute(*id, name)?;
+                    Some((index, substitute))
                 });
                 match found {
                     Some((index, id)) if !seen[index] => {
                         seen[index] = true;
-                        Ok(Assessment::By(id))
+                        Ok(Assessment::Declared(id))
                     }
                     Some(_) => Err(format!("{name} in {}: at most once", parent.name)),
                     None => Err(format!("{name} in {}: no such element", parent.name)),
@@ -171,13 +174,13 @@ impl<'s> Checker<'s> {
         id: ElementId,
         start: &Start,
         events: &Events<'_>,
-    ) -> Result<Open<'s>, String> {
+    ) -> Result<OpenElement<'s>, String> {
         let element = self.schema.element(id);
         if element.is_abstract {
             return Err(format!("{}: the element is abstract", start.name));
         }
         let mut kind = element.kind;
-        if let Some(named) = self.type_in_document(start, events)? {
+        if let Some(named) = self.xsi_type(start, events)? {
             if !self.schema.is_derived(named, kind) {
                 return Err(format!(
                     "{}: xsi:type is not derived from its type",
@@ -196,12 +199,8 @@ impl<'s> Checker<'s> {
         self.typed(kind, element.constraint.as_ref(), is_nil, start)
     }
 
-    /// The type that an element names itself.
-    fn type_in_document(
-        &self,
-        start: &Start,
-        events: &Events<'_>,
-    ) -> Result<Option<TypeId>, String> {
+    /// Returns the element's `xsi:type`.
+    fn xsi_type(&self, start: &Start, events: &Events<'_>) -> Result<Option<TypeId>, String> {
         let Some(qualified) = instance_attribute(start, "type") else {
             return Ok(None);
         };
@@ -219,14 +218,14 @@ impl<'s> Checker<'s> {
         constraint: Option<&'s Constraint>,
         is_nil: bool,
         start: &Start,
-    ) -> Result<Open<'s>, String> {
+    ) -> Result<OpenElement<'s>, String> {
         let schema = self.schema;
         let mut is_mixed = false;
         let content = match schema.kind(kind) {
             Type::Simple(_) => {
                 let other = start.attributes.iter().find(|(name, _)| !name.is_in(XSI));
                 if let Some((name, _)) = other {
-                    return Err(format!("{}: no attribute {name}", start.name));
+                    return Err(format!("{}: attribute {name} is not allowed", start.name));
                 }
                 State::Simple(kind)
             }
@@ -247,7 +246,7 @@ impl<'s> Checker<'s> {
                 }
             }
         };
-        Ok(Open {
+        Ok(OpenElement {
             name: start.name.clone(),
             kind: Some(kind),
             content,
@@ -277,7 +276,7 @@ impl<'s> Checker<'s> {
                         (_, global) => global,
                     }
                 }
-                _ => return Err(format!("{}: no attribute {name}", start.name)),
+                _ => return Err(format!("{}: attribute {name} is not allowed", start.name)),
             };
             if let Some(attribute) = attribute {
                 let fixed = attribute.constraint.as_ref().and_then(Constraint::fixed);
@@ -290,12 +289,15 @@ impl<'s> Checker<'s> {
             known.is_required && !start.attributes.iter().any(has)
         });
         match missing {
-            Some(missing) => Err(format!("{}: no attribute {}", start.name, missing.name)),
+            Some(missing) => Err(format!(
+                "{}: attribute {} is missing",
+                start.name, missing.name
+            )),
             None => Ok(()),
         }
     }
 
-    /// Checks a value, and that it is the fixed one.
+    /// Validates a value, including its fixed constraint.
     fn value(&mut self, kind: TypeId, text: &str, fixed: Option<&str>) -> Result<(), String> {
         let value = self.schema.check_value(kind, text)?;
         if let Some(fixed) = fixed {
@@ -304,24 +306,24 @@ impl<'s> Checker<'s> {
                 return Err(format!("{fixed:?} alone"));
             }
         }
-        for mark in value.marks {
-            if self.ids.len() + self.references.len() >= MARKS_MAX {
+        for id_value in value.id_values {
+            if self.ids.len() + self.references.len() >= IDENTITIES_MAX {
                 return Err("too many ID and IDREF".to_owned());
             }
-            match mark {
-                Mark::Id(id) => {
+            match id_value {
+                IdValue::Id(id) => {
                     if !self.ids.insert(id.clone()) {
                         return Err(format!("the ID {id} twice"));
                     }
                 }
-                Mark::IdRef(id) => self.references.push(id),
+                IdValue::IdRef(id) => self.references.push(id),
             }
         }
         Ok(())
     }
 
     fn text(&mut self, text: &str) -> Result<(), String> {
-        // There is always one: text outside of the root is no XML.
+        // An element is always open: text outside of the root is malformed.
         let Some(element) = self.open.last_mut() else {
             return Ok(());
         };
@@ -338,10 +340,18 @@ impl<'s> Checker<'s> {
                 }
             }
             State::Empty if !text.is_empty() => {
-                return Err(format!("text in {}: nothing", element.name));
+                return Err(format!(
+                    "text in {}: the element must be empty",
+                    element.name
+                ));
             }
             _ if is_blank => {}
-            _ => return Err(format!("text in {}: elements alone", element.name)),
+            _ => {
+                return Err(format!(
+                    "text in {}: only elements are allowed",
+                    element.name
+                ));
+            }
         }
         Ok(())
     }
@@ -359,8 +369,8 @@ impl<'s> Checker<'s> {
         }
     }
 
-    /// Checks what only the whole element shows.
-    fn complete(&mut self, element: &Open<'s>) -> Result<(), String> {
+    /// Runs the checks that need the complete element.
+    fn complete(&mut self, element: &OpenElement<'s>) -> Result<(), String> {
         let name = &element.name;
         match &element.content {
             State::Simple(kind) => {
@@ -368,9 +378,9 @@ impl<'s> Checker<'s> {
                 self.value(*kind, element.simple_text(), fixed)
                     .map_err(|found| format!("{name}: {found}"))
             }
-            State::Ordered(program, ways) if !ways.may_end => {
-                let expected = program.expected(ways, self.schema);
-                Err(format!("the end of {name}: {expected}"))
+            State::Ordered(program, states) if !states.may_end => {
+                let expected = program.expected(states, self.schema);
+                Err(format!("unexpected end of {name}: expected {expected}"))
             }
             State::Unordered(elements, seen, may_be_empty) => {
                 if *may_be_empty && !seen.contains(&true) {
@@ -383,7 +393,7 @@ impl<'s> Checker<'s> {
                 match missing.next() {
                     Some(((id, _), _)) => {
                         let missing = &self.schema.element(*id).name;
-                        Err(format!("the end of {name}: {missing}"))
+                        Err(format!("unexpected end of {name}: expected {missing}"))
                     }
                     None => Ok(()),
                 }
@@ -401,16 +411,16 @@ impl<'s> Checker<'s> {
     }
 
     fn finish(&self) -> Result<(), String> {
-        let lost = self.references.iter().find(|id| !self.ids.contains(*id));
-        match lost {
-            Some(id) => Err(format!("the IDREF {id}: an ID of the document")),
+        let dangling = self.references.iter().find(|id| !self.ids.contains(*id));
+        match dangling {
+            Some(id) => Err(format!("the IDREF {id} matches no ID in the document")),
             None => Ok(()),
         }
     }
 }
 
-impl Open<'_> {
-    /// The text of an element of a simple type, or what stands for a missing one.
+impl OpenElement<'_> {
+    /// Returns the text of a simple-typed element, or its default if it is empty.
     fn simple_text(&self) -> &str {
         match self.constraint {
             Some(constraint) if self.text.is_empty() => constraint.text(),
@@ -434,13 +444,13 @@ fn by_wildcard(
 ) -> Result<Assessment, String> {
     match (wildcard.process, known) {
         (Process::Skip, _) => Ok(Assessment::Unchecked),
-        (_, Some(id)) => Ok(Assessment::By(id)),
+        (_, Some(id)) => Ok(Assessment::Declared(id)),
         (Process::Lax, None) => Ok(Assessment::Lax),
         (Process::Strict, None) => Err(format!("{name}: no such element in the schema")),
     }
 }
 
-/// An attribute that documents carry for their check.
+/// Returns an `xsi:` attribute.
 fn instance_attribute<'a>(start: &'a Start, local: &str) -> Option<&'a str> {
     let found = start
         .attributes
@@ -450,7 +460,7 @@ fn instance_attribute<'a>(start: &'a Start, local: &str) -> Option<&'a str> {
 }
 
 impl Schema {
-    /// Whether a value that a declaration names is one of its type.
+    /// Validates a default or fixed value against its type.
     pub(crate) fn check_constraint(&self, kind: TypeId, text: &str) -> Result<(), String> {
         let kind = match self.kind(kind) {
             Type::Simple(_) => kind,
@@ -463,10 +473,10 @@ impl Schema {
         self.check_value(kind, text).map(drop)
     }
 
-    /// Checks the values that facets name against the types they narrow, and handles their white space.
-    pub(crate) fn settle_enumerations(&mut self) -> Result<(), String> {
+    /// Validates enumeration values against their base types and normalises their whitespace.
+    pub(crate) fn normalize_enumerations(&mut self) -> Result<(), String> {
         for index in 0..self.types.len() {
-            let settled = match &self.types[index] {
+            let values = match &self.types[index] {
                 Type::Simple(simple) => {
                     let base = simple.base.unwrap_or(TypeId(index));
                     let texts = simple.facets.enumeration.iter();
@@ -476,7 +486,7 @@ impl Schema {
                 Type::Complex(_) => continue,
             };
             if let Type::Simple(simple) = &mut self.types[index] {
-                simple.facets.enumeration = settled;
+                simple.facets.enumeration = values;
             }
         }
         Ok(())

@@ -31,7 +31,7 @@ impl Decimal {
         })
     }
 
-    /// Digits before and after the point, without those that do not count.
+    /// Returns the number of significant digits, in total and after the point.
     pub(crate) fn digits(&self) -> (usize, usize) {
         (
             (self.whole.len() + self.fraction.len()).max(1),
@@ -44,7 +44,7 @@ impl Decimal {
             .len()
             .cmp(&other.whole.len())
             .then_with(|| self.whole.cmp(&other.whole))
-            // Digits compare like text: a fraction that goes on is the larger one.
+            // Fractions compare lexicographically.
             .then_with(|| self.fraction.cmp(&other.fraction))
     }
 }

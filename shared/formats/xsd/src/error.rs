@@ -4,15 +4,15 @@ use std::fmt::Display;
 
 use thiserror::Error;
 
-/// A schema that cannot be used.
+/// A schema compilation error.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("byte {position}: {found}, expected {expected}")]
 pub struct SchemaError {
-    /// Bytes of the schema before the place.
+    /// Byte offset in the schema.
     pub position: u64,
-    /// What stands there.
+    /// The offending input.
     pub found: String,
-    /// What could have stood there.
+    /// Description of the expected input.
     pub expected: String,
 }
 
@@ -26,23 +26,23 @@ impl SchemaError {
     }
 }
 
-/// A document that is not what the schema asks for.
+/// A document validation error.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum Invalid {
+pub enum DocumentError {
     /// It is not XML, has a document type declaration, or is nested too deep.
     #[error("byte {position}: {found}")]
     Malformed {
-        /// Bytes of the document before the place.
+        /// Byte offset in the document.
         position: u64,
         /// What is wrong.
         found: String,
     },
-    /// It is XML, but not of this schema.
+    /// It is well-formed but violates the schema.
     #[error("byte {position}: {found}")]
-    Unfit {
-        /// Bytes of the document before the place.
+    Invalid {
+        /// Byte offset in the document.
         position: u64,
-        /// What is wrong; may show the beginning of a value.
+        /// The violation; may quote the start of a value.
         found: String,
     },
 }

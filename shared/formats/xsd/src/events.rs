@@ -1,7 +1,7 @@
-//! A document as events with expanded names.
+//! Reads a document as events with expanded names.
 //!
-//! Well-formedness is checked, namespaces are resolved. Document type declarations are refused, so there are no
-//! entities to expand and nothing is ever fetched.
+//! Checks well-formedness and resolves namespaces. DTDs are rejected, so there is no entity
+//! expansion and nothing is fetched.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use quick_xml::{Reader, XmlVersion};
 
 use crate::name::{Name, Namespace, XML, is_ncname};
 
-/// Most attributes of an element.
+/// Maximum number of attributes per element.
 const ATTRIBUTES_MAX: usize = 256;
 
-/// A part of a document.
+/// A document event.
 #[derive(Debug)]
 pub(crate) enum Item {
     Start(Start),
@@ -25,7 +25,7 @@ pub(crate) enum Item {
     Done,
 }
 
-/// The beginning of an element.
+/// A start tag.
 #[derive(Debug)]
 pub(crate) struct Start {
     pub(crate) name: Name,
@@ -36,12 +36,12 @@ pub(crate) struct Start {
 pub(crate) struct Events<'t> {
     reader: Reader<&'t [u8]>,
     depth_max: usize,
-    /// Names of open elements as written.
+    /// For each open element, the number of namespace bindings outside of it.
     open: Vec<usize>,
-    /// Prefixes in scope, with what they stand for; the innermost last.
+    /// Namespace bindings in scope, innermost last.
     bindings: Vec<(Box<str>, Namespace)>,
     has_root: bool,
-    /// Whether the element that began is empty.
+    /// Whether the last start tag was self-closing.
     is_ending: bool,
 }
 
@@ -80,7 +80,7 @@ impl<'t> Events<'t> {
                     return Ok(Item::Start(start));
                 }
                 Event::End(_) => {
-                    // The reader has checked that the end belongs to the element that is open.
+                    // The reader has already checked that the end tag matches.
                     self.leave();
                     return Ok(Item::End);
                 }
@@ -108,7 +108,7 @@ impl<'t> Events<'t> {
                     let text = match (character, resolve_predefined_entity(&reference)) {
                         (Some(character), _) => character.to_string(),
                         (None, Some(text)) => text.to_owned(),
-                        (None, None) => return Err("an entity that is not defined".to_owned()),
+                        (None, None) => return Err("an undefined entity".to_owned()),
                     };
                     if self.open.is_empty() {
                         return Err("text outside of the root element".to_owned());
@@ -128,7 +128,7 @@ impl<'t> Events<'t> {
         }
     }
 
-    /// What a prefix stands for; `None` if it stands for nothing.
+    /// Resolves a prefix; `None` if it is unbound.
     pub(crate) fn resolve(&self, prefix: &str) -> Option<Namespace> {
         let bound = self
             .bindings
@@ -150,7 +150,7 @@ impl<'t> Events<'t> {
         Some(Name::new(self.resolve(prefix)?, local))
     }
 
-    /// Where the reader stands, in bytes.
+    /// Returns the current byte offset.
     pub(crate) fn position(&self) -> u64 {
         self.reader.buffer_position()
     }
@@ -191,7 +191,7 @@ impl<'t> Events<'t> {
         for (qualified, value) in written {
             let name = match qualified.split_once(':') {
                 Some(_) => self.expand(&qualified),
-                // A default namespace is not for attributes.
+                // The default namespace does not apply to attributes.
                 None => is_ncname(&qualified).then(|| Name::new(None, &qualified)),
             };
             let name = name.ok_or_else(|| format!("the name {qualified:?}"))?;
@@ -244,6 +244,6 @@ fn check_characters(text: &str) -> Result<(), String> {
     if text.chars().all(is_allowed) {
         Ok(())
     } else {
-        Err("a character that XML does not have".to_owned())
+        Err("a character that is not allowed in XML".to_owned())
     }
 }

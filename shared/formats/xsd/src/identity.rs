@@ -1,4 +1,4 @@
-//! Identity constraints (XML Schema Part 1 §3.11): which elements of a document have which values for themselves.
+//! Identity constraints (XML Schema Part 1 §3.11): `unique`, `key` and `keyref`.
 
 use crate::name::{Name, Namespace};
 
@@ -7,20 +7,20 @@ use crate::name::{Name, Namespace};
 pub(crate) struct Identity {
     pub(crate) name: Name,
     pub(crate) rule: Rule,
-    /// Finds the elements that have the values.
+    /// Selects the constrained elements.
     pub(crate) selector: Vec<Path>,
-    /// Find one value of such an element each.
+    /// Each selects one value of such an element.
     pub(crate) fields: Vec<Vec<Path>>,
 }
 
-/// What is asked of the values.
+/// The kind of identity constraint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Rule {
-    /// No two elements that have all of them have the same.
+    /// Elements that have all fields must differ in them.
     Unique,
-    /// The same, and all elements have all of them.
+    /// Like `Unique`, and all fields are required.
     Key,
-    /// Another constraint has an element with the same values.
+    /// The values must match an element of the named constraint.
     Reference(Name),
 }
 
@@ -34,22 +34,22 @@ impl Identity {
 /// One alternative of the XPath of a selector or field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Path {
-    /// Whether the steps may begin anywhere below.
+    /// Whether the path starts with `.//`.
     is_deep: bool,
-    steps: Vec<Test>,
-    pub(crate) attribute: Option<Test>,
+    steps: Vec<NameTest>,
+    pub(crate) attribute: Option<NameTest>,
 }
 
-/// Which names fit.
+/// A name test.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Test {
+pub(crate) enum NameTest {
     Any,
     Namespace(Namespace),
     Name(Name),
 }
 
-impl Test {
-    pub(crate) fn fits(&self, name: &Name) -> bool {
+impl NameTest {
+    pub(crate) fn matches(&self, name: &Name) -> bool {
         match self {
             Self::Any => true,
             Self::Namespace(namespace) => name.namespace == *namespace,
@@ -76,7 +76,8 @@ impl Test {
 }
 
 impl Path {
-    /// Reads all alternatives of an XPath; `None` if it is not one of identity constraints.
+    /// Parses all alternatives of an XPath; `None` if it is outside the subset for identity
+    /// constraints.
     pub(crate) fn parse_all(
         text: &str,
         resolve: impl Fn(&str) -> Option<Namespace>,
@@ -106,29 +107,29 @@ impl Path {
             }
             let attribute = step.strip_prefix('@').or_else(|| axis(step, "attribute"));
             if let Some(name) = attribute {
-                path.attribute = Some(Test::parse(name.trim(), resolve)?);
+                path.attribute = Some(NameTest::parse(name.trim(), resolve)?);
             } else if step != "." {
                 let name = axis(step, "child").unwrap_or(step);
-                path.steps.push(Test::parse(name, resolve)?);
+                path.steps.push(NameTest::parse(name, resolve)?);
             }
         }
         Some(path)
     }
 
-    /// Whether the steps lead from an element to one below it, by the names on the way.
-    pub(crate) fn leads<'n>(
+    /// Returns `true` if the steps match the names on the path from an element to a descendant.
+    pub(crate) fn matches_names<'n>(
         &self,
-        way: impl DoubleEndedIterator<Item = &'n Name> + ExactSizeIterator,
+        names: impl DoubleEndedIterator<Item = &'n Name> + ExactSizeIterator,
     ) -> bool {
-        let length = way.len();
+        let length = names.len();
         let has_length = length == self.steps.len() || self.is_deep && length > self.steps.len();
         has_length
             && (self.steps.iter().rev())
-                .zip(way.rev())
-                .all(|(test, name)| test.fits(name))
+                .zip(names.rev())
+                .all(|(test, name)| test.matches(name))
     }
 
-    /// What a match costs at most.
+    /// Returns the worst-case cost of a match.
     pub(crate) fn cost(&self) -> usize {
         self.steps.len() + 1
     }

@@ -11,13 +11,13 @@ pub(crate) struct Instant {
     fraction: String,
 }
 
-/// Most digits of a year.
+/// Maximum number of digits in a year.
 const YEAR_DIGITS_MAX: usize = 12;
 
 struct Cursor<'t>(&'t str);
 
 impl<'t> Cursor<'t> {
-    fn is_next(&mut self, character: char) -> bool {
+    fn eat(&mut self, character: char) -> bool {
         match self.0.strip_prefix(character) {
             Some(rest) => {
                 self.0 = rest;
@@ -28,7 +28,7 @@ impl<'t> Cursor<'t> {
     }
 
     fn expect(&mut self, character: char) -> Option<()> {
-        self.is_next(character).then_some(())
+        self.eat(character).then_some(())
     }
 
     fn digits(&mut self) -> &'t str {
@@ -39,17 +39,17 @@ impl<'t> Cursor<'t> {
     }
 
     /// A number of two digits within a range.
-    fn two(&mut self, least: u32, most: u32) -> Option<u32> {
+    fn two_digits(&mut self, min: u32, max: u32) -> Option<u32> {
         let digits = self.0.get(..2)?;
         let number = digits.parse().ok()?;
         let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
         self.0 = &self.0[2..];
-        (is_number && (least..=most).contains(&number)).then_some(number)
+        (is_number && (min..=max).contains(&number)).then_some(number)
     }
 
     /// A year of at least four digits; there is no year zero.
     fn year(&mut self) -> Option<i64> {
-        let is_negative = self.is_next('-');
+        let is_negative = self.eat('-');
         let digits = self.digits();
         if !(4..=YEAR_DIGITS_MAX).contains(&digits.len())
             || digits.len() > 4 && digits.starts_with('0')
@@ -63,13 +63,13 @@ impl<'t> Cursor<'t> {
 
     /// Seconds of the day with the digits of the fraction; 24:00:00 is the end of the day.
     fn time(&mut self) -> Option<(u32, String)> {
-        let hour = self.two(0, 24)?;
+        let hour = self.two_digits(0, 24)?;
         self.expect(':')?;
-        let minute = self.two(0, 59)?;
+        let minute = self.two_digits(0, 59)?;
         self.expect(':')?;
-        let second = self.two(0, 59)?;
+        let second = self.two_digits(0, 59)?;
         let mut fraction = "";
-        if self.is_next('.') {
+        if self.eat('.') {
             fraction = self.digits();
             if fraction.is_empty() {
                 return None;
@@ -84,16 +84,16 @@ impl<'t> Cursor<'t> {
 
     /// The time zone in seconds, then nothing more.
     fn zone(&mut self) -> Option<i128> {
-        if self.0.is_empty() || self.is_next('Z') {
+        if self.0.is_empty() || self.eat('Z') {
             return self.0.is_empty().then_some(0);
         }
-        let is_east = self.is_next('+');
+        let is_east = self.eat('+');
         if !is_east {
             self.expect('-')?;
         }
-        let hours = self.two(0, 14)?;
+        let hours = self.two_digits(0, 14)?;
         self.expect(':')?;
-        let minutes = self.two(0, if hours == 14 { 0 } else { 59 })?;
+        let minutes = self.two_digits(0, if hours == 14 { 0 } else { 59 })?;
         let seconds = i128::from(hours * 3600 + minutes * 60);
         self.0
             .is_empty()
@@ -149,9 +149,9 @@ pub(crate) fn date(text: &str) -> Option<Instant> {
 fn calendar_day(cursor: &mut Cursor<'_>) -> Option<i128> {
     let year = cursor.year()?;
     cursor.expect('-')?;
-    let month = cursor.two(1, 12)?;
+    let month = cursor.two_digits(1, 12)?;
     cursor.expect('-')?;
-    let day = cursor.two(1, days_of_month(year, month))?;
+    let day = cursor.two_digits(1, days_of_month(year, month))?;
     Some(days(year, month, day))
 }
 
@@ -165,7 +165,7 @@ pub(crate) fn year_month(text: &str) -> Option<Instant> {
     let mut cursor = Cursor(text);
     let year = cursor.year()?;
     cursor.expect('-')?;
-    let month = cursor.two(1, 12)?;
+    let month = cursor.two_digits(1, 12)?;
     Some(instant(
         days(year, month, 1),
         0,
@@ -182,10 +182,10 @@ pub(crate) fn year(text: &str) -> Option<Instant> {
 
 pub(crate) fn month_day(text: &str) -> Option<Instant> {
     let mut cursor = Cursor(text.strip_prefix("--")?);
-    let month = cursor.two(1, 12)?;
+    let month = cursor.two_digits(1, 12)?;
     cursor.expect('-')?;
     // In a leap year every day exists.
-    let day = cursor.two(1, days_of_month(2000, month))?;
+    let day = cursor.two_digits(1, days_of_month(2000, month))?;
     Some(instant(
         days(2000, month, day),
         0,
@@ -196,13 +196,13 @@ pub(crate) fn month_day(text: &str) -> Option<Instant> {
 
 pub(crate) fn day(text: &str) -> Option<Instant> {
     let mut cursor = Cursor(text.strip_prefix("---")?);
-    let day = cursor.two(1, 31)?;
+    let day = cursor.two_digits(1, 31)?;
     Some(instant(i128::from(day), 0, String::new(), cursor.zone()?))
 }
 
 pub(crate) fn month(text: &str) -> Option<Instant> {
     let mut cursor = Cursor(text.strip_prefix("--")?);
-    let month = cursor.two(1, 12)?;
+    let month = cursor.two_digits(1, 12)?;
     Some(instant(
         days(2000, month, 1),
         0,
@@ -234,7 +234,7 @@ fn has_parts(text: &str, letters: &str) -> bool {
         if cursor.digits().is_empty() {
             return false;
         }
-        let has_fraction = cursor.is_next('.');
+        let has_fraction = cursor.eat('.');
         if has_fraction && cursor.digits().is_empty() {
             return false;
         }

@@ -1,4 +1,4 @@
-//! Checks identity constraints while a document goes by (XML Schema Part 1 §3.11.4).
+//! Streaming validation of identity constraints (XML Schema Part 1 §3.11.4).
 
 use std::collections::HashMap;
 use std::mem::{Discriminant, discriminant};
@@ -8,17 +8,17 @@ use crate::decimal::Decimal;
 use crate::events::Start;
 use crate::identity::{Identity, Path, Rule};
 use crate::instant::Instant;
-use crate::limits::MARKS_MAX;
+use crate::limits::IDENTITIES_MAX;
 use crate::name::Name;
 use crate::schema::{Element, Schema, TypeId};
 use crate::simple::{Variety, normalized};
 
-/// Most names that are compared for one document.
+/// Maximum number of name comparisons per document.
 const COMPARISONS_MAX: usize = 20_000_000;
 
 const TOO_MANY: &str = "too many elements for unique, key and keyref";
 
-/// A value, equal to another one if the schema says so, whatever their texts are.
+/// A value that compares in the schema's value space, regardless of its lexical form.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Comparable {
     Decimal(Decimal),
@@ -32,23 +32,23 @@ pub(crate) enum Comparable {
 /// The values of all fields of an element.
 type Values = Vec<Comparable>;
 
-/// Selected elements as a `keyref` sees them, by their values.
+/// The selected elements that a `keyref` can refer to, by their values.
 #[derive(Debug, Default)]
 struct Table {
-    /// Numbers of the elements; `None` where several have the same values, which then nothing can refer to.
+    /// Element numbers; `None` for duplicate values, which cannot be referenced.
     elements: HashMap<Values, Option<usize>>,
-    has_several: bool,
+    has_duplicates: bool,
 }
 
-/// The constraints of a document that is being checked.
+/// Identity constraint state of the document being validated.
 #[derive(Debug)]
-pub(crate) struct Keys<'s> {
+pub(crate) struct IdentityChecker<'s> {
     schema: &'s Schema,
     /// Open elements.
     levels: Vec<Level>,
     /// Constraints of open elements, those of inner ones last.
-    active: Vec<Active<'s>>,
-    /// Elements that began.
+    active: Vec<ActiveConstraint<'s>>,
+    /// Number of elements started so far.
     elements: usize,
     selected: usize,
     comparisons_left: usize,
@@ -59,14 +59,14 @@ struct Level {
     name: Name,
     is_nillable: bool,
     /// Fields whose value is the text of this element.
-    fields: Vec<FieldPlace>,
-    /// By constraint, what a `keyref` of this element or one around it can refer to.
+    fields: Vec<FieldRef>,
+    /// The tables that a `keyref` of this element or an ancestor can refer to, by constraint.
     tables: HashMap<Name, Table>,
 }
 
 /// A field of a selected element.
 #[derive(Clone, Copy, Debug)]
-struct FieldPlace {
+struct FieldRef {
     active: usize,
     selected: usize,
     field: usize,
@@ -74,12 +74,12 @@ struct FieldPlace {
 
 /// A constraint of an open element.
 #[derive(Debug)]
-struct Active<'s> {
+struct ActiveConstraint<'s> {
     identity: &'s Identity,
     level: usize,
     /// Selected elements that are open.
     open: Vec<Selected>,
-    /// Selected elements that have ended: their numbers by their values.
+    /// Numbers of the closed selected elements, by their values.
     found: HashMap<Values, usize>,
 }
 
@@ -90,7 +90,7 @@ struct Selected {
     values: Vec<Option<Comparable>>,
 }
 
-impl<'s> Keys<'s> {
+impl<'s> IdentityChecker<'s> {
     /// `None` if the schema has no identity constraints.
     pub(crate) fn new(schema: &'s Schema) -> Option<Self> {
         let mut elements = schema.elements.iter();
@@ -105,7 +105,7 @@ impl<'s> Keys<'s> {
         })
     }
 
-    /// An element begins, of a declaration and a type if it has them.
+    /// Handles a start tag, with the element's declaration and type if known.
     pub(crate) fn begin(
         &mut self,
         element: Option<&'s Element>,
@@ -121,12 +121,13 @@ impl<'s> Keys<'s> {
             tables: HashMap::new(),
         });
         let identities = element.map_or(&[][..], |element| &element.identities);
-        self.active.extend(identities.iter().map(|identity| Active {
-            identity,
-            level,
-            open: Vec::new(),
-            found: HashMap::new(),
-        }));
+        self.active
+            .extend(identities.iter().map(|identity| ActiveConstraint {
+                identity,
+                level,
+                open: Vec::new(),
+                found: HashMap::new(),
+            }));
         for active in 0..self.active.len() {
             self.select(active)?;
             for selected in 0..self.active[active].open.len() {
@@ -137,14 +138,14 @@ impl<'s> Keys<'s> {
     }
 
     fn select(&mut self, active: usize) -> Result<(), String> {
-        let Active {
+        let ActiveConstraint {
             identity, level, ..
         } = self.active[active];
         for path in &identity.selector {
-            if !self.leads(path, level)? {
+            if !self.path_matches(path, level)? {
                 continue;
             }
-            if self.selected >= MARKS_MAX {
+            if self.selected >= IDENTITIES_MAX {
                 return Err(TOO_MANY.to_owned());
             }
             self.selected += 1;
@@ -169,7 +170,7 @@ impl<'s> Keys<'s> {
         let identity = self.active[active].identity;
         let from = self.active[active].open[selected].level;
         for (field, paths) in identity.fields.iter().enumerate() {
-            let place = FieldPlace {
+            let field_ref = FieldRef {
                 active,
                 selected,
                 field,
@@ -177,7 +178,7 @@ impl<'s> Keys<'s> {
             let mut is_text = false;
             let mut attributes = Vec::new();
             for path in paths {
-                if self.leads(path, from)? {
+                if self.path_matches(path, from)? {
                     match &path.attribute {
                         None => is_text = true,
                         Some(test) => attributes.push(test),
@@ -185,36 +186,36 @@ impl<'s> Keys<'s> {
                 }
             }
             if let (true, Some(innermost)) = (is_text, self.levels.last_mut()) {
-                innermost.fields.push(place);
+                innermost.fields.push(field_ref);
             }
             if attributes.is_empty() {
                 continue;
             }
             for (name, kind, text) in self.schema.attributes_of(kind, start) {
-                if attributes.iter().any(|test| test.fits(name)) {
+                if attributes.iter().any(|test| test.matches(name)) {
                     let value = self.schema.comparable(kind, text);
-                    self.set(place, value, &start.name)?;
+                    self.set(field_ref, value, &start.name)?;
                 }
             }
         }
         Ok(())
     }
 
-    /// Whether a path leads from an open element to the innermost one.
-    fn leads(&mut self, path: &Path, from: usize) -> Result<bool, String> {
-        self.spend(path.cost())?;
-        Ok(path.leads(self.levels[from + 1..].iter().map(|level| &level.name)))
+    /// Returns `true` if the path from an open element matches the innermost one.
+    fn path_matches(&mut self, path: &Path, from: usize) -> Result<bool, String> {
+        self.charge(path.cost())?;
+        Ok(path.matches_names(self.levels[from + 1..].iter().map(|level| &level.name)))
     }
 
-    fn spend(&mut self, comparisons: usize) -> Result<(), String> {
+    fn charge(&mut self, comparisons: usize) -> Result<(), String> {
         let left = self.comparisons_left.checked_sub(comparisons);
         self.comparisons_left = left.ok_or(TOO_MANY)?;
         Ok(())
     }
 
-    fn set(&mut self, place: FieldPlace, value: Comparable, name: &Name) -> Result<(), String> {
-        let active = &mut self.active[place.active];
-        let known = &mut active.open[place.selected].values[place.field];
+    fn set(&mut self, field_ref: FieldRef, value: Comparable, name: &Name) -> Result<(), String> {
+        let active = &mut self.active[field_ref.active];
+        let known = &mut active.open[field_ref.selected].values[field_ref.field];
         if known.replace(value).is_some() {
             let constraint = &active.identity.name;
             return Err(format!(
@@ -224,7 +225,7 @@ impl<'s> Keys<'s> {
         Ok(())
     }
 
-    /// The innermost element ends; `value` is its text with the type, if that is a simple one.
+    /// Handles an end tag. `value` is the element's type and text, if the type is simple.
     pub(crate) fn end(
         &mut self,
         value: Option<(TypeId, &str)>,
@@ -234,12 +235,12 @@ impl<'s> Keys<'s> {
             return Ok(());
         };
         let name = &level.name;
-        for place in &level.fields {
+        for field_ref in &level.fields {
             let Identity {
                 name: constraint,
                 rule,
                 ..
-            } = self.active[place.active].identity;
+            } = self.active[field_ref.active].identity;
             if level.is_nillable && *rule == Rule::Key {
                 return Err(format!(
                     "{name}: a field of the key {constraint} that may be nil"
@@ -249,7 +250,7 @@ impl<'s> Keys<'s> {
                 _ if is_nil => {}
                 Some((kind, text)) => {
                     let value = self.schema.comparable(kind, text);
-                    self.set(*place, value, name)?;
+                    self.set(*field_ref, value, name)?;
                 }
                 None => {
                     return Err(format!(
@@ -270,16 +271,21 @@ impl<'s> Keys<'s> {
         }
         let first = self.active.partition_point(|active| active.level < depth);
         let ended = self.active.split_off(first);
-        self.settle(level, ended)
+        self.resolve_references(level, ended)
     }
 
-    /// Compares the references of an element that ended with the keys in it, and hands these on to the element around it.
-    fn settle(&mut self, level: Level, ended: Vec<Active<'s>>) -> Result<(), String> {
+    /// Resolves a closed element's references against its keys, and propagates the keys to its
+    /// parent.
+    fn resolve_references(
+        &mut self,
+        level: Level,
+        ended: Vec<ActiveConstraint<'s>>,
+    ) -> Result<(), String> {
         let mut tables = level.tables;
-        for table in tables.values_mut().filter(|table| table.has_several) {
-            self.spend(table.elements.len())?;
+        for table in tables.values_mut().filter(|table| table.has_duplicates) {
+            self.charge(table.elements.len())?;
             table.elements.retain(|_, number| number.is_some());
-            table.has_several = false;
+            table.has_duplicates = false;
         }
         let (references, keys): (Vec<_>, Vec<_>) = ended
             .into_iter()
@@ -288,7 +294,7 @@ impl<'s> Keys<'s> {
             if self.schema.referred.contains(&key.identity.name) {
                 let table = tables.entry(key.identity.name.clone()).or_default();
                 let found = key.found.into_iter();
-                // The element's own come before those of elements in it.
+                // The element's own keys override those of its descendants.
                 table
                     .elements
                     .extend(found.map(|(values, number)| (values, Some(number))));
@@ -310,8 +316,8 @@ impl<'s> Keys<'s> {
             return Ok(());
         };
         for (key, table) in tables {
-            let is_asked = |active: &Active<'_>| active.identity.refers_to(&key);
-            if self.active.iter().any(is_asked) {
+            let is_referenced = |active: &ActiveConstraint<'_>| active.identity.refers_to(&key);
+            if self.active.iter().any(is_referenced) {
                 parent.tables.entry(key).or_default().add(table);
             }
         }
@@ -319,8 +325,8 @@ impl<'s> Keys<'s> {
     }
 }
 
-impl Active<'_> {
-    /// The innermost selected element ends, of this name.
+impl ActiveConstraint<'_> {
+    /// Closes the innermost selected element.
     fn close(&mut self, name: &Name) -> Result<(), String> {
         let Some(selected) = self.open.pop() else {
             return Ok(());
@@ -349,12 +355,12 @@ impl Table {
         if self.elements.len() < other.elements.len() {
             std::mem::swap(self, &mut other);
         }
-        self.has_several |= other.has_several;
+        self.has_duplicates |= other.has_duplicates;
         for (values, number) in other.elements {
             let known = self.elements.entry(values).or_insert(number);
             if *known != number {
                 *known = None;
-                self.has_several = true;
+                self.has_duplicates = true;
             }
         }
     }

@@ -1,12 +1,12 @@
-//! XML Schema 1.0: a schema is compiled once, documents are checked in one pass.
+//! XML Schema 1.0 validation: a schema is compiled once, and documents are validated in one pass.
 //!
-//! Nothing is fetched: document type declarations are refused, and a schema is one document. What a schema says that
-//! is not checked here is refused by its name when the schema is compiled, so that a document that passes fits all of
-//! it: `include`, `import`, `redefine`, notations, `block`, entity
-//! types, regular expressions by Unicode block.
+//! Nothing is fetched: DTDs are rejected, and a schema is a single document. Unsupported constructs
+//! are rejected by name at compile time, so that a valid document satisfies the whole schema. These
+//! are `include`, `import`, `redefine`, notations, `block`, entity types and Unicode block escapes
+//! in patterns.
 //!
-//! Work is bounded by schema and document: nesting, sizes, steps of content models; regular expressions match in time
-//! in proportion to the text.
+//! Work is bounded by limits on nesting, sizes and content model steps. Patterns match in linear
+//! time.
 //!
 //! Source: XML Schema Part 1 and Part 2, second edition; Namespaces in XML 1.0.
 
@@ -34,5 +34,5 @@ mod simple;
 mod tests;
 mod tree;
 
-pub use error::{Invalid, SchemaError};
+pub use error::{DocumentError, SchemaError};
 pub use schema::Schema;

@@ -2,16 +2,16 @@
 
 use regex::{Regex, RegexBuilder};
 
-/// Longest expression in bytes.
+/// Maximum pattern length in bytes.
 const PATTERN_BYTES_MAX: usize = 4096;
 
-/// Most memory of a compiled expression in bytes.
+/// Maximum size of a compiled pattern in bytes.
 const PROGRAM_BYTES_MAX: usize = 256 * 1024;
 
-/// What can begin a name.
+/// Characters that may start a name.
 const INITIAL: &str = r"_:A-Za-z\u{C0}-\u{D6}\u{D8}-\u{F6}\u{F8}-\u{2FF}\u{370}-\u{37D}\u{37F}-\u{1FFF}\u{200C}-\u{200D}\u{2070}-\u{218F}\u{2C00}-\u{2FEF}\u{3001}-\u{D7FF}\u{F900}-\u{FDCF}\u{FDF0}-\u{FFFD}\u{10000}-\u{EFFFF}";
 
-/// What a name can hold besides.
+/// Additional characters allowed in the rest of a name.
 const FOLLOWING: &str = r"\-.0-9\u{B7}\u{300}-\u{36F}\u{203F}-\u{2040}";
 
 /// Compiles an expression that must match a whole text, in time in proportion to it.
@@ -40,7 +40,7 @@ struct Translator<'s> {
 
 impl Translator<'_> {
     fn translate(mut self) -> Result<String, String> {
-        // Groups are balanced before the whole is put into one.
+        // Check that groups are balanced before wrapping the whole in one.
         let mut open = 0_usize;
         let mut was_open = false;
         while let Some(character) = self.take() {
@@ -97,7 +97,7 @@ impl Translator<'_> {
         Some(character)
     }
 
-    /// `a??` is lazy elsewhere, here it is nothing.
+    /// `a??` is a lazy quantifier elsewhere, but invalid in XML Schema.
     fn no_second_quantifier(&self) -> Result<(), String> {
         if self.rest.starts_with(['?', '*', '+', '{']) {
             return Err("a quantifier of a quantifier".to_owned());
@@ -110,7 +110,7 @@ impl Translator<'_> {
         self.out.push_str(&text);
     }
 
-    /// What follows a backslash.
+    /// Translates an escape after its backslash.
     fn escape(&mut self, is_in_class: bool) -> Result<(), String> {
         let character = self.take().ok_or("a backslash at the end")?;
         let set = |content: &str, is_negative: bool| {
@@ -161,7 +161,7 @@ impl Translator<'_> {
         Ok(())
     }
 
-    /// What follows an opening bracket, with its closing one.
+    /// Translates a character class after its opening bracket.
     fn class(&mut self) -> Result<(), String> {
         self.out.push('[');
         if let Some(rest) = self.rest.strip_prefix('^') {
@@ -192,7 +192,7 @@ impl Translator<'_> {
                     self.out.push_str(r"\-");
                 }
                 '-' => self.out.push('-'),
-                // These mean something to the other syntax.
+                // These are special in the `regex` crate's syntax.
                 other if "&~^".contains(other) => {
                     self.out.push('\\');
                     self.out.push(other);

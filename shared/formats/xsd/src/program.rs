@@ -1,26 +1,26 @@
-//! The order of elements in a type, as a machine that reads names one by one.
+//! Content models, compiled to an NFA over element names.
 //!
-//! It follows all ways at once, so that its work is bounded by its size for each element, whatever the schema. An
-//! element that may be repeated is counted, a group is unrolled.
+//! All states are simulated at once, so the work per element is bounded by the automaton's size for
+//! any schema. Repeated elements use counters; repeated groups are unrolled.
 
 use crate::name::Name;
 use crate::schema::{ElementId, Schema, Wildcard};
 
-/// Most steps of one machine.
+/// Maximum number of steps per automaton.
 const STEPS_MAX: usize = 8192;
 
-/// Most ways followed at once.
-const WAYS_MAX: usize = 4096;
+/// Maximum number of simultaneously active states.
+const STATES_MAX: usize = 4096;
 
-/// Most elements that a message names.
+/// Maximum number of elements listed in a message.
 const EXPECTED_MAX: usize = 8;
 
-/// How often something may stand in a row.
+/// `minOccurs` and `maxOccurs`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Occurs {
-    pub(crate) least: u32,
-    /// `None` is without end.
-    pub(crate) most: Option<u32>,
+    pub(crate) min: u32,
+    /// `None` is unbounded.
+    pub(crate) max: Option<u32>,
 }
 
 /// A part of a content model.
@@ -61,9 +61,9 @@ pub(crate) enum Leaf {
 
 #[derive(Debug)]
 enum Step {
-    /// Takes elements, then goes on.
+    /// Consumes elements, then continues at the given step.
     Take(Leaf, Occurs, usize),
-    /// Goes on at all of these.
+    /// Continues at all of these steps.
     Split(Vec<usize>),
     Accept,
 }
@@ -75,10 +75,10 @@ pub(crate) struct Program {
     start: usize,
 }
 
-/// The ways that fit what was read, each with how often its element was taken.
+/// The active states, each with its repetition count.
 #[derive(Clone, Debug)]
-pub(crate) struct Ways {
-    ways: Vec<(usize, u32)>,
+pub(crate) struct StateSet {
+    states: Vec<(usize, u32)>,
     /// Whether the content may end here.
     pub(crate) may_end: bool,
 }
@@ -97,10 +97,10 @@ impl Program {
         Ok(program)
     }
 
-    /// Builds backwards: the steps of a particle, before those it goes on with.
+    /// Emits the steps of a particle that continues at `next`. The automaton is built backwards.
     fn repeat(&mut self, particle: &Particle, next: usize) -> Result<usize, String> {
-        let Occurs { least, most } = particle.occurs;
-        if most == Some(0) {
+        let Occurs { min, max } = particle.occurs;
+        if max == Some(0) {
             return Ok(next);
         }
         let leaf = match &particle.term {
@@ -110,34 +110,34 @@ impl Program {
         };
         if let Some(leaf) = leaf {
             let take = self.add(Step::Take(leaf, particle.occurs, next))?;
-            return if least == 0 {
+            return if min == 0 {
                 self.add(Step::Split(vec![take, next]))
             } else {
                 Ok(take)
             };
         }
         let mut entry = next;
-        match most {
+        match max {
             None => {
-                // A loop: its split is known before its body.
+                // Allocate the loop's split first, so that its body can point to it.
                 let split = self.add(Step::Split(Vec::new()))?;
                 let body = self.once(&particle.term, split)?;
                 self.steps[split] = Step::Split(vec![body, next]);
                 entry = split;
-                if least > 0 {
+                if min > 0 {
                     entry = body;
-                    entry = self.times(&particle.term, least - 1, entry)?;
+                    entry = self.times(&particle.term, min - 1, entry)?;
                 }
             }
-            Some(most) => {
-                for _ in least..most {
+            Some(max) => {
+                for _ in min..max {
                     let body = self.once(&particle.term, entry)?;
                     if body == entry {
                         break;
                     }
                     entry = self.add(Step::Split(vec![body, next]))?;
                 }
-                entry = self.times(&particle.term, least, entry)?;
+                entry = self.times(&particle.term, min, entry)?;
             }
         }
         Ok(entry)
@@ -148,7 +148,7 @@ impl Program {
         for _ in 0..count {
             let body = self.once(term, entry)?;
             if body == entry {
-                // Empty, however often.
+                // Repeating an empty term adds nothing.
                 break;
             }
             entry = body;
@@ -184,18 +184,18 @@ impl Program {
         Ok(self.steps.len() - 1)
     }
 
-    /// The ways of empty content.
-    pub(crate) fn begin(&self) -> Ways {
-        let mut ways = Ways {
-            ways: Vec::new(),
+    /// Returns the initial states.
+    pub(crate) fn begin(&self) -> StateSet {
+        let mut states = StateSet {
+            states: Vec::new(),
             may_end: false,
         };
-        self.enter(self.start, &mut ways);
-        ways
+        self.enter(self.start, &mut states);
+        states
     }
 
     /// Follows splits from a step.
-    fn enter(&self, start: usize, into: &mut Ways) {
+    fn enter(&self, start: usize, into: &mut StateSet) {
         let mut pending = vec![start];
         let mut seen = vec![false; self.steps.len()];
         while let Some(step) = pending.pop() {
@@ -210,60 +210,60 @@ impl Program {
         }
     }
 
-    /// Reads an element: the ways that go on, and what it was taken for.
+    /// Consumes an element, returning the next states and the leaf that matched.
     ///
     /// # Errors
-    /// The names of the elements that could have stood there.
+    /// The names of the expected elements.
     pub(crate) fn read(
         &self,
-        ways: &Ways,
+        states: &StateSet,
         name: &Name,
         schema: &Schema,
-    ) -> Result<(Ways, Leaf), String> {
-        let mut next = Ways {
-            ways: Vec::with_capacity(ways.ways.len()),
+    ) -> Result<(StateSet, Leaf), String> {
+        let mut next = StateSet {
+            states: Vec::with_capacity(states.states.len()),
             may_end: false,
         };
         let mut taken: Option<Leaf> = None;
-        for (step, count) in &ways.ways {
+        for (step, count) in &states.states {
             let Step::Take(leaf, occurs, then) = &self.steps[*step] else {
                 continue;
             };
-            let fits = match leaf {
-                Leaf::Element(id) => schema.standing_for(*id, name).map(Leaf::Element),
+            let matched = match leaf {
+                Leaf::Element(id) => schema.find_substitute(*id, name).map(Leaf::Element),
                 Leaf::Any(wildcard) => wildcard.admits(name).then(|| leaf.clone()),
             };
-            let Some(found) = fits else {
+            let Some(found) = matched else {
                 continue;
             };
-            // A declaration goes before a wildcard.
+            // A declaration takes precedence over a wildcard.
             if taken.is_none() || matches!(taken, Some(Leaf::Any(_))) {
                 taken = Some(found);
             }
             let count = count.saturating_add(1);
-            if occurs.most.is_none_or(|most| count < most) {
-                // Without an end, only the least matters.
-                let kept = if occurs.most.is_none() {
-                    count.min(occurs.least)
+            if occurs.max.is_none_or(|max| count < max) {
+                // If unbounded, counting beyond the minimum is unnecessary.
+                let capped = if occurs.max.is_none() {
+                    count.min(occurs.min)
                 } else {
                     count
                 };
-                next.add(*step, kept);
+                next.add(*step, capped);
             }
-            if count >= occurs.least {
+            if count >= occurs.min {
                 self.enter(*then, &mut next);
             }
         }
         match taken {
             Some(leaf) => Ok((next, leaf)),
-            None => Err(self.expected(ways, schema)),
+            None => Err(self.expected(states, schema)),
         }
     }
 
     /// What could follow, for messages.
-    pub(crate) fn expected(&self, ways: &Ways, schema: &Schema) -> String {
+    pub(crate) fn expected(&self, states: &StateSet, schema: &Schema) -> String {
         let mut names: Vec<String> = Vec::new();
-        for (step, _) in &ways.ways {
+        for (step, _) in &states.states {
             let Step::Take(leaf, ..) = &self.steps[*step] else {
                 continue;
             };
@@ -280,17 +280,17 @@ impl Program {
                 break;
             }
         }
-        if ways.may_end {
+        if states.may_end {
             names.push("the end".to_owned());
         }
         names.join(" or ")
     }
 }
 
-impl Ways {
+impl StateSet {
     fn add(&mut self, step: usize, count: u32) {
-        if self.ways.len() < WAYS_MAX && !self.ways.contains(&(step, count)) {
-            self.ways.push((step, count));
+        if self.states.len() < STATES_MAX && !self.states.contains(&(step, count)) {
+            self.states.push((step, count));
         }
     }
 }

@@ -17,7 +17,7 @@ pub struct Schema {
     pub(crate) elements: Vec<Element>,
     pub(crate) globals: HashMap<Name, ElementId>,
     pub(crate) attributes: HashMap<Name, Attribute>,
-    /// Elements that may stand where another is asked for.
+    /// Substitution group members by head element.
     pub(crate) substitutes: HashMap<ElementId, Vec<ElementId>>,
     /// Identity constraints that a `keyref` names.
     pub(crate) referred: HashSet<Name>,
@@ -25,11 +25,11 @@ pub struct Schema {
     pub(crate) any_type: TypeId,
 }
 
-/// A place in the list of types.
+/// An index into the list of types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TypeId(pub(crate) usize);
 
-/// A place in the list of elements.
+/// An index into the list of elements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ElementId(pub(crate) usize);
 
@@ -51,7 +51,7 @@ pub(crate) struct Complex {
     pub(crate) content: Content,
 }
 
-/// What may stand in an element.
+/// The content type of an element.
 #[derive(Debug)]
 pub(crate) enum Content {
     Empty,
@@ -61,7 +61,7 @@ pub(crate) enum Content {
     Ordered(Program),
     /// Elements in any order, each at most once; whether all may be missing.
     Unordered(Vec<(ElementId, bool)>, bool),
-    /// Anything, known elements by their declaration.
+    /// Any content, validated laxly.
     Anything,
 }
 
@@ -76,7 +76,7 @@ pub(crate) struct Element {
     pub(crate) identities: Vec<Identity>,
 }
 
-/// A value that a declaration names.
+/// A default or fixed value.
 #[derive(Clone, Debug)]
 pub(crate) enum Constraint {
     /// For a missing value.
@@ -133,7 +133,7 @@ pub(crate) enum Namespaces {
     Listed(Vec<Namespace>),
 }
 
-/// How what a wildcard lets in is checked.
+/// The `processContents` mode of a wildcard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Process {
     /// By its declaration, which must exist.
@@ -208,8 +208,8 @@ impl Schema {
         found.map_or_else(|| "the type".to_owned(), |(name, _)| name.local.to_string())
     }
 
-    /// The declaration by which an element of this name stands for another.
-    pub(crate) fn standing_for(&self, id: ElementId, name: &Name) -> Option<ElementId> {
+    /// Returns the declaration of `name` if it is the element `id` or one of its substitutes.
+    pub(crate) fn find_substitute(&self, id: ElementId, name: &Name) -> Option<ElementId> {
         if self.element(id).name == *name {
             return Some(id);
         }
@@ -236,7 +236,7 @@ impl Schema {
         let Type::Simple(simple) = self.kind(from) else {
             return false;
         };
-        // A member of a union stands for the union.
+        // A member of a union can substitute for the union.
         match &simple.variety {
             crate::simple::Variety::Union(members) if simple.base.is_none() => {
                 members.iter().any(|member| self.is_derived(id, *member))

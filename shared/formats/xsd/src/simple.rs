@@ -1,4 +1,4 @@
-//! Simple types: texts with a meaning, and the facets that narrow them.
+//! Simple types and their facets.
 
 use regex::Regex;
 
@@ -8,17 +8,17 @@ use crate::schema::{Schema, TypeId};
 /// A simple type.
 #[derive(Debug)]
 pub(crate) struct Simple {
-    /// The type it narrows; none for types of the specification.
+    /// The base type; `None` for built-in types.
     pub(crate) base: Option<TypeId>,
     pub(crate) variety: Variety,
     pub(crate) facets: Facets,
 }
 
-/// What a text of the type is.
+/// Atomic, list or union.
 #[derive(Clone, Debug)]
 pub(crate) enum Variety {
     Atomic(Builtin),
-    /// Items, separated by blanks.
+    /// Whitespace-separated items.
     List(TypeId),
     /// One of several.
     Union(Box<[TypeId]>),
@@ -80,48 +80,52 @@ impl Bound {
     }
 }
 
-/// A name in a value that the whole document has to agree with.
+/// An `ID` or `IDREF` value, which is checked across the whole document.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Mark {
-    /// Must be the only one.
+pub(crate) enum IdValue {
+    /// Must be unique.
     Id(String),
-    /// Must be one of them.
+    /// Must match an `ID`.
     IdRef(String),
 }
 
 /// A checked value.
 #[derive(Debug)]
 pub(crate) struct Value {
-    /// The text, its white space handled.
+    /// The whitespace-normalised text.
     pub(crate) text: String,
-    pub(crate) marks: Vec<Mark>,
+    pub(crate) id_values: Vec<IdValue>,
 }
 
-/// Most of a value that a message shows, in characters.
-const SHOWN_MAX: usize = 40;
+/// Maximum number of characters of a value quoted in a message.
+const QUOTED_CHARS_MAX: usize = 40;
 
 impl Schema {
-    /// Checks a text; the error says what was expected.
+    /// Validates a text. The error describes what was expected.
     pub(crate) fn check_value(&self, id: TypeId, text: &str) -> Result<Value, String> {
         let simple = self.simple(id);
         let text = normalized(text, self.white_space(id));
-        let mut marks = Vec::new();
+        let mut id_values = Vec::new();
         let mut items = None;
         match &simple.variety {
             Variety::Atomic(builtin) => {
                 if !builtin.accepts(&text) {
-                    return Err(format!("{} is no {}", shown(&text), self.type_name(id)));
+                    return Err(format!(
+                        "{} is not a valid {}",
+                        quote(&text),
+                        self.type_name(id)
+                    ));
                 }
                 match builtin {
-                    Builtin::Id => marks.push(Mark::Id(text.clone())),
-                    Builtin::IdRef => marks.push(Mark::IdRef(text.clone())),
+                    Builtin::Id => id_values.push(IdValue::Id(text.clone())),
+                    Builtin::IdRef => id_values.push(IdValue::IdRef(text.clone())),
                     _ => {}
                 }
             }
             Variety::List(item) => {
                 let mut count = 0;
                 for part in text.split(' ').filter(|part| !part.is_empty()) {
-                    marks.extend(self.check_value(*item, part)?.marks);
+                    id_values.extend(self.check_value(*item, part)?.id_values);
                     count += 1;
                 }
                 items = Some(count);
@@ -131,9 +135,13 @@ impl Schema {
                     .iter()
                     .map(|member| self.check_value(*member, &text));
                 let Some(value) = found.find_map(Result::ok) else {
-                    return Err(format!("{} is no {}", shown(&text), self.type_name(id)));
+                    return Err(format!(
+                        "{} is not a valid {}",
+                        quote(&text),
+                        self.type_name(id)
+                    ));
                 };
-                marks = value.marks;
+                id_values = value.id_values;
             }
         }
         let mut step = Some(id);
@@ -142,13 +150,13 @@ impl Schema {
             self.check_facets(id, &text, items)?;
             step = simple.base;
         }
-        Ok(Value { text, marks })
+        Ok(Value { text, id_values })
     }
 
     fn check_facets(&self, id: TypeId, text: &str, items: Option<usize>) -> Result<(), String> {
         let simple = self.simple(id);
         let facets = &simple.facets;
-        let wrong = |expected: String| Err(format!("{}: {expected}", shown(text)));
+        let invalid = |expected: String| Err(format!("{}: {expected}", quote(text)));
         let length = match (&simple.variety, items) {
             (_, Some(items)) => Some(items),
             (Variety::Atomic(builtin), None) => builtin.length(text),
@@ -156,18 +164,18 @@ impl Schema {
         };
         if let Some(length) = length {
             if let Some(exact) = facets.length.filter(|exact| *exact != length) {
-                return wrong(format!("a length of {exact}"));
+                return invalid(format!("a length of {exact}"));
             }
-            if let Some(least) = facets.min_length.filter(|least| length < *least) {
-                return wrong(format!("a length of at least {least}"));
+            if let Some(min) = facets.min_length.filter(|min| length < *min) {
+                return invalid(format!("a length of at least {min}"));
             }
-            if let Some(most) = facets.max_length.filter(|most| length > *most) {
-                return wrong(format!("a length of at most {most}"));
+            if let Some(max) = facets.max_length.filter(|max| length > *max) {
+                return invalid(format!("a length of at most {max}"));
             }
         }
         if !facets.patterns.is_empty() && !facets.patterns.iter().any(|known| known.is_match(text))
         {
-            return wrong(format!("the pattern of {}", self.type_name(id)));
+            return invalid(format!("the pattern of {}", self.type_name(id)));
         }
         if !facets.enumeration.is_empty()
             && !facets
@@ -175,33 +183,33 @@ impl Schema {
                 .iter()
                 .any(|known| self.are_equal(id, known, text))
         {
-            return wrong(format!("one of the values of {}", self.type_name(id)));
+            return invalid(format!("one of the values of {}", self.type_name(id)));
         }
         let Variety::Atomic(builtin) = simple.variety else {
             return Ok(());
         };
         let value = builtin.ordered(text);
-        for (bound, limit, spelled) in &facets.bounds {
+        for (bound, limit, limit_text) in &facets.bounds {
             if !value
                 .as_ref()
                 .is_some_and(|value| bound.holds(value, limit))
             {
-                return wrong(format!("{} {spelled}", bound.words()));
+                return invalid(format!("{} {limit_text}", bound.words()));
             }
         }
         if let Some(Ordered::Decimal(decimal)) = value {
             let (total, fraction) = decimal.digits();
-            if let Some(most) = facets.total_digits.filter(|most| total > *most) {
-                return wrong(format!("at most {most} digits"));
+            if let Some(max) = facets.total_digits.filter(|max| total > *max) {
+                return invalid(format!("at most {max} digits"));
             }
-            if let Some(most) = facets.fraction_digits.filter(|most| fraction > *most) {
-                return wrong(format!("at most {most} digits of the fraction"));
+            if let Some(max) = facets.fraction_digits.filter(|max| fraction > *max) {
+                return invalid(format!("at most {max} digits of the fraction"));
             }
         }
         Ok(())
     }
 
-    /// Whether two texts, their white space handled, are the same value of a type.
+    /// Returns `true` if two whitespace-normalised texts are the same value of a type.
     pub(crate) fn are_equal(&self, id: TypeId, one: &str, other: &str) -> bool {
         if one == other {
             return true;
@@ -223,7 +231,7 @@ impl Schema {
         }
     }
 
-    /// How white space is handled before a text of the type is looked at.
+    /// Returns the type's effective `whiteSpace` facet.
     pub(crate) fn white_space(&self, id: TypeId) -> WhiteSpace {
         let mut step = Some(id);
         while let Some(id) = step {
@@ -242,23 +250,26 @@ impl Schema {
     }
 }
 
-/// Handles white space as told (Part 2 §4.3.6).
+/// Applies a `whiteSpace` facet (Part 2 §4.3.6).
 pub(crate) fn normalized(text: &str, white_space: WhiteSpace) -> String {
-    const BLANKS: [char; 4] = [' ', '\t', '\n', '\r'];
+    const WHITESPACE: [char; 4] = [' ', '\t', '\n', '\r'];
     match white_space {
         WhiteSpace::Preserve => text.to_owned(),
-        WhiteSpace::Replace => text.replace(BLANKS, " "),
+        WhiteSpace::Replace => text.replace(WHITESPACE, " "),
         WhiteSpace::Collapse => {
-            let words: Vec<&str> = text.split(BLANKS).filter(|word| !word.is_empty()).collect();
+            let words: Vec<&str> = text
+                .split(WHITESPACE)
+                .filter(|word| !word.is_empty())
+                .collect();
             words.join(" ")
         }
     }
 }
 
-fn shown(text: &str) -> String {
-    let mut shown: String = text.chars().take(SHOWN_MAX).collect();
-    if shown.len() < text.len() {
-        shown.push('…');
+fn quote(text: &str) -> String {
+    let mut quote: String = text.chars().take(QUOTED_CHARS_MAX).collect();
+    if quote.len() < text.len() {
+        quote.push('…');
     }
-    format!("{shown:?}")
+    format!("{quote:?}")
 }

@@ -1,8 +1,8 @@
-//! What fits a schema and what does not, and what a schema may not say.
+//! Tests of valid and invalid documents and of unsupported schemas.
 
 use proptest::prelude::*;
 
-use crate::{Invalid, Schema};
+use crate::{DocumentError, Schema};
 
 /// A schema of the namespace `urn:t`, which is also the default one.
 fn schema(body: &str) -> String {
@@ -30,9 +30,9 @@ fn check(body: &str, cases: &[(&str, bool)]) {
 }
 
 /// Checks texts of a simple type.
-fn texts(kind: &str, fit: &[&str], unfit: &[&str]) {
+fn texts(kind: &str, valid: &[&str], invalid: &[&str]) {
     let schema = compiled(&format!("<xs:element name='r' type='{kind}'/>"));
-    for (list, expected) in [(fit, true), (unfit, false)] {
+    for (list, expected) in [(valid, true), (invalid, false)] {
         for text in list {
             let result = schema.check(&format!("<r xmlns='urn:t'>{text}</r>"));
             assert_eq!(result.is_ok(), expected, "{kind} {text:?}: {result:?}");
@@ -41,7 +41,7 @@ fn texts(kind: &str, fit: &[&str], unfit: &[&str]) {
 }
 
 #[test]
-fn types_of_the_specification_read_their_texts() {
+fn validates_builtin_types() {
     texts("xs:string", &["", " a\n"], &["<a/>"]);
     texts("xs:boolean", &["true", " 0 ", "1"], &["", "yes", "TRUE"]);
     texts(
@@ -70,7 +70,7 @@ fn types_of_the_specification_read_their_texts() {
 }
 
 #[test]
-fn times_of_the_specification_read_their_texts() {
+fn validates_builtin_time_types() {
     texts(
         "xs:date",
         &[
@@ -121,7 +121,7 @@ fn times_of_the_specification_read_their_texts() {
 }
 
 #[test]
-fn names_and_bytes_of_the_specification_read_their_texts() {
+fn validates_builtin_name_and_binary_types() {
     texts("xs:hexBinary", &["", "0aFF"], &["0", "0g"]);
     texts(
         "xs:base64Binary",
@@ -151,7 +151,7 @@ fn facets_narrow_types_over_all_steps_in_any_order_of_declaration() {
          <xs:simpleType name='a'><xs:restriction base='xs:token'><xs:minLength value='2'/></xs:restriction></xs:simpleType>",
         &[(">ab", true), (">123", true), (">a", false), (">abcd", false), (">a1", false), ("> ab ", true)],
     );
-    for (facets, base, fit, unfit) in [
+    for (facets, base, valid, invalid) in [
         (
             "<xs:minInclusive value='1.5'/><xs:maxExclusive value='10'/>",
             "decimal",
@@ -208,7 +208,10 @@ fn facets_narrow_types_over_all_steps_in_any_order_of_declaration() {
         );
         check(
             &body,
-            &[(&format!(">{fit}"), true), (&format!(">{unfit}"), false)],
+            &[
+                (&format!(">{valid}"), true),
+                (&format!(">{invalid}"), false),
+            ],
         );
     }
 }
@@ -415,7 +418,7 @@ fn values_of_elements_have_defaults_and_fixed_ones() {
 }
 
 #[test]
-fn an_id_is_unique_and_references_are_met() {
+fn ids_are_unique_and_idrefs_resolve() {
     check(
         "<xs:element name='r'><xs:complexType><xs:sequence><xs:element name='x' maxOccurs='unbounded'><xs:complexType><xs:attribute name='id' type='xs:ID'/><xs:attribute name='to' type='xs:IDREFS'/></xs:complexType></xs:element></xs:sequence></xs:complexType></xs:element>",
         &[
@@ -446,8 +449,8 @@ fn a_schema_without_a_namespace_and_unqualified_elements_are_read() {
     assert!(schema.check("<r xmlns='urn:t'><x/></r>").is_err());
 }
 
-/// Schemas that are refused, with a part of what is said about them.
-const REFUSED: &[(&str, &str)] = &[
+/// Rejected schemas, each with a substring of its error message.
+const REJECTED: &[(&str, &str)] = &[
     ("<xs:include schemaLocation='a.xsd'/>", "include"),
     (
         "<xs:import namespace='urn:o' schemaLocation='http://example.org/o.xsd'/>",
@@ -495,7 +498,7 @@ const REFUSED: &[(&str, &str)] = &[
     ),
     (
         "<xs:element name='r'><xs:simpleType><xs:restriction base='xs:int'><xs:enumeration value='a'/></xs:restriction></xs:simpleType></xs:element>",
-        "no int",
+        "not a valid int",
     ),
     ("<xs:element name='r' type='none'/>", "none"),
     (
@@ -506,7 +509,10 @@ const REFUSED: &[(&str, &str)] = &[
         "<xs:element name='r'><xs:complexType><xs:group ref='none'/></xs:complexType></xs:element>",
         "none",
     ),
-    ("<xs:element name='r' default='x' type='xs:int'/>", "no int"),
+    (
+        "<xs:element name='r' default='x' type='xs:int'/>",
+        "not a valid int",
+    ),
     (
         "<xs:element name='r'/><xs:element name='r'/>",
         "second declaration",
@@ -547,8 +553,8 @@ const REFUSED: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn what_is_not_checked_is_refused_by_its_name() {
-    for (body, found) in REFUSED {
+fn rejects_unsupported_constructs_by_name() {
+    for (body, found) in REJECTED {
         let error = Schema::compile(&schema(body)).unwrap_err();
         assert!(error.to_string().contains(found), "{body}: {error}");
     }
@@ -579,7 +585,7 @@ fn unique_values_are_compared_as_their_type_says() {
 }
 
 #[test]
-fn keys_are_there_and_references_lead_to_them() {
+fn keys_are_required_and_keyrefs_resolve() {
     let rules = "<xs:key name='k'><xs:selector xpath='.//t:item'/><xs:field xpath='t:code'/></xs:key>\
         <xs:keyref name='f' refer='t:k'><xs:selector xpath='t:item/t:of | t:item/t:none'/><xs:field xpath='.'/></xs:keyref>";
     let cases = [
@@ -618,8 +624,9 @@ fn a_field_has_one_value_of_a_simple_type() {
 }
 
 #[test]
-fn references_find_keys_of_inner_elements_unless_two_are_alike() {
-    // Each shelf has its own books, and the library refers to those that only one shelf has.
+fn keyrefs_resolve_to_unambiguous_descendant_keys() {
+    // Keys are scoped to their parent element; the root can refer to those that occur in only one
+    // scope.
     let body = "<xs:element name='r'><xs:complexType><xs:choice maxOccurs='unbounded'>\
         <xs:element name='shelf'><xs:complexType><xs:sequence>\
         <xs:element name='book' type='xs:string' maxOccurs='unbounded'/></xs:sequence></xs:complexType>\
@@ -634,7 +641,7 @@ fn references_find_keys_of_inner_elements_unless_two_are_alike() {
 }
 
 #[test]
-fn a_schema_that_grows_by_its_groups_is_refused() {
+fn rejects_excessive_group_expansion() {
     let mut body =
         "<xs:group name='g0'><xs:sequence><xs:element name='x'/></xs:sequence></xs:group>"
             .to_owned();
@@ -706,7 +713,7 @@ fn chains_of_types_and_groups_are_bounded() {
 }
 
 #[test]
-fn documents_that_are_no_xml_or_hostile_are_malformed() {
+fn rejects_malformed_and_hostile_documents() {
     let schema = compiled("<xs:element name='r' type='xs:string'/>");
     let deep = format!(
         "<r xmlns='urn:t'>{}{}</r>",
@@ -729,7 +736,7 @@ fn documents_that_are_no_xml_or_hostile_are_malformed() {
     ] {
         let error = schema.check(document).unwrap_err();
         assert!(
-            matches!(error, Invalid::Malformed { .. }),
+            matches!(error, DocumentError::Malformed { .. }),
             "{document}: {error}"
         );
     }
@@ -738,7 +745,7 @@ fn documents_that_are_no_xml_or_hostile_are_malformed() {
     );
     assert!(matches!(
         recursive.check(&deep),
-        Err(Invalid::Malformed { .. })
+        Err(DocumentError::Malformed { .. })
     ));
     assert_eq!(
         schema.check(
@@ -749,7 +756,7 @@ fn documents_that_are_no_xml_or_hostile_are_malformed() {
 }
 
 #[test]
-fn a_pattern_takes_time_in_proportion_to_the_text() {
+fn patterns_match_in_linear_time() {
     let schema = compiled(
         "<xs:element name='r'><xs:simpleType><xs:restriction base='xs:string'><xs:pattern value='(a*)*(a|aa)*b'/></xs:restriction></xs:simpleType></xs:element>",
     );

@@ -15,12 +15,12 @@ pub(crate) struct Node {
     pub(crate) name: Arc<str>,
     /// Attributes without a namespace.
     pub(crate) attributes: Vec<(Arc<str>, String)>,
-    /// Attributes that hold names, expanded where they stand.
+    /// QName-valued attributes, expanded in their scope.
     names: Vec<(Arc<str>, Vec<Name>)>,
-    /// What an `xpath` says, if it is one of identity constraints.
+    /// The parsed `xpath` attribute, if it is valid for identity constraints.
     pub(crate) paths: Option<Vec<Path>>,
     pub(crate) children: Vec<Node>,
-    /// Bytes before the end of its start.
+    /// Byte offset of the end of its start tag.
     pub(crate) position: u64,
 }
 
@@ -69,7 +69,7 @@ impl Node {
                     }
                 }
                 Item::Text(text) if skipped == 0 && !text.trim().is_empty() => {
-                    return Err(SchemaError::new(position, "text", "elements alone"));
+                    return Err(SchemaError::new(position, "text", "only elements"));
                 }
                 Item::Text(_) => {}
                 Item::Done => {
@@ -90,7 +90,7 @@ impl Node {
         let mut names = Vec::new();
         let mut paths = None;
         for (name, value) in start.attributes {
-            // Others are for other tools.
+            // Namespaced attributes belong to other tools.
             if name.namespace.is_some() {
                 if name
                     .namespace
@@ -127,7 +127,7 @@ impl Node {
         })
     }
 
-    /// An attribute, without blanks around it.
+    /// Returns an attribute, trimmed.
     pub(crate) fn attribute(&self, name: &str) -> Option<&str> {
         let found = self.attributes.iter().find(|(known, _)| **known == *name);
         found.map(|(_, value)| value.trim())
@@ -163,7 +163,7 @@ impl Node {
         }
     }
 
-    /// The name that a declaration gives itself.
+    /// Returns the declared name.
     pub(crate) fn declared(&self, namespace: Namespace) -> Result<Name, SchemaError> {
         match self.attribute("name") {
             Some(name) if crate::name::is_ncname(name) => Ok(Name::new(namespace, name)),
@@ -172,11 +172,11 @@ impl Node {
         }
     }
 
-    /// Refuses attributes other than these.
+    /// Rejects attributes other than these.
     pub(crate) fn allow(&self, names: &[&str]) -> Result<(), SchemaError> {
         for (name, _) in &self.attributes {
             if **name != *"id" && !names.contains(&&**name) {
-                let expected = format!("of attributes only {}", names.join(", "));
+                let expected = format!("only the attributes {}", names.join(", "));
                 return Err(self.error(format!("attribute {name}"), expected));
             }
         }

@@ -1,8 +1,8 @@
-//! XSLT 1.0 (<https://www.w3.org/TR/xslt-10/>) with XPath 1.0: stylesheets are compiled once, and every transformation
-//! has bounds of work, depth, size and time.
+//! XSLT 1.0 (<https://www.w3.org/TR/xslt-10/>) with XPath 1.0. Stylesheets are compiled once, and
+//! every transformation is limited in work, depth, size and time.
 //!
-//! Nothing is ever fetched: `document()`, `xsl:import` and `xsl:include` are refused when a stylesheet is compiled, by
-//! their names, as is everything else that is not supported.
+//! Nothing is fetched: `document()`, `xsl:import` and `xsl:include` are rejected by name at compile
+//! time, like all other unsupported constructs.
 
 #![warn(missing_docs)]
 

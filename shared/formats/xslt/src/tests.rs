@@ -1,4 +1,4 @@
-//! Stylesheets with what they make, what is refused, and hostile input.
+//! Tests of stylesheet output, unsupported constructs and hostile input.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ fn transformed(top: &str, source: &str) -> Result<String, TransformError> {
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn instructions_make_what_the_recommendation_says() {
+fn instructions_follow_the_spec() {
     let source = "<o id=\"7\"><i n=\"b\">2</i><i n=\"a\">10</i><i n=\"c\">1</i><e/></o>";
     let root = |body: &str| format!("<xsl:template match=\"/\">{body}</xsl:template>");
     let cases = [
@@ -111,7 +111,7 @@ fn instructions_make_what_the_recommendation_says() {
 }
 
 #[test]
-fn expressions_give_what_the_recommendation_says() {
+fn expressions_follow_the_spec() {
     let source =
         "<r xmlns:p=\"urn:p\"><a x=\"1\">one</a><p:b> t  w </p:b><c><d>4</d><d>5</d></c></r>";
     for (expression, result) in [
@@ -246,7 +246,7 @@ fn parameters_replace_values_and_spaces_are_stripped() {
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn what_is_not_supported_is_refused_by_its_name() {
+fn rejects_unsupported_constructs_by_name() {
     for (top, place, reason) in [
         ("<xsl:import href=\"a\"/>", "xsl:import", "fetched"),
         ("<xsl:include href=\"a\"/>", "xsl:include", "fetched"),
@@ -329,7 +329,7 @@ fn what_is_not_supported_is_refused_by_its_name() {
         ("<a/>", "a", "without namespace"),
     ] {
         let error = Stylesheet::compile(&format!("{HEAD}{top}</xsl:stylesheet>")).unwrap_err();
-        assert_eq!(error.place, place, "{top}: {error}");
+        assert_eq!(error.location, place, "{top}: {error}");
         assert!(error.reason.contains(reason), "{top}: {error}");
     }
     for text in [
@@ -344,7 +344,7 @@ fn what_is_not_supported_is_refused_by_its_name() {
 }
 
 #[test]
-fn every_transformation_ends_within_its_limits() {
+fn transformations_respect_limits() {
     let endless = "<xsl:template match=\"/\"><xsl:apply-templates select=\".\"/></xsl:template>";
     let named = "<xsl:template match=\"/\" name=\"t\"><a><xsl:call-template name=\"t\"/></a></xsl:template>";
     let doubling = "<xsl:template match=\"/\"><xsl:call-template name=\"t\"/></xsl:template>\
@@ -363,8 +363,8 @@ fn every_transformation_ends_within_its_limits() {
         </xsl:template>";
     let source = format!("<a>{}</a>", "<b/>".repeat(2_000));
     for (top, error) in [
-        (endless, TransformError::Limit("templates within templates")),
-        (named, TransformError::Limit("templates within templates")),
+        (endless, TransformError::Limit("template nesting depth")),
+        (named, TransformError::Limit("template nesting depth")),
         (doubling, TransformError::Limit("work")),
         (growing, TransformError::Limit("length of a text")),
         (
@@ -395,7 +395,7 @@ fn every_transformation_ends_within_its_limits() {
     assert!(begun.elapsed() < Duration::from_secs(60));
 }
 
-/// Each of these took as long as the square of its length.
+/// Regression test: each of these took quadratic time.
 #[test]
 fn long_sources_are_read_in_one_pass() {
     let limits = Limits {
@@ -421,7 +421,7 @@ fn long_sources_are_read_in_one_pass() {
 }
 
 #[test]
-fn the_nearest_xml_space_decides_about_blanks() {
+fn nearest_xml_space_controls_whitespace() {
     let top = "<xsl:strip-space elements=\"*\"/><xsl:template match=\"/\">\
         <xsl:for-each select=\"//*\"><xsl:value-of select=\"count(text())\"/></xsl:for-each></xsl:template>";
     let source = "<r> <a xml:space='preserve'> <b> </b><c xml:space='default'> </c></a> </r>";
@@ -429,7 +429,7 @@ fn the_nearest_xml_space_decides_about_blanks() {
 }
 
 #[test]
-fn hostile_sources_are_refused() {
+fn rejects_hostile_sources() {
     let copy = "<xsl:template match=\"/\"><xsl:copy-of select=\".\"/></xsl:template>";
     let deep = format!("{}{}", "<a>".repeat(10_000), "</a>".repeat(10_000));
     for source in [
@@ -454,7 +454,7 @@ fn hostile_sources_are_refused() {
 
 proptest! {
     #[test]
-    fn any_expression_compiles_or_not(text in "[a-z0-9@/\\[\\]().*|$'\"=<>+ :-]{0,40}") {
+    fn arbitrary_expressions_never_panic(text in "[a-z0-9@/\\[\\]().*|$'\"=<>+ :-]{0,40}") {
         let text = text.replace('<', "&lt;").replace('"', "&quot;");
         let top = format!(
             "{HEAD}<xsl:template match=\"/\"><xsl:value-of select=\"{text}\"/></xsl:template></xsl:stylesheet>"

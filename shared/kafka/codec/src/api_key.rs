@@ -1,29 +1,32 @@
-//! The kinds of requests, and what a gateway does with each.
+//! Request types, and how a gateway handles each.
 
 use std::fmt;
 
-/// The kind of a request and its response. Any number is one; [`ApiKey::fate`] says what becomes of those nobody knows.
+/// The type of a request and its response. Any number is valid; [`ApiKey::disposition`] also covers
+/// unknown ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ApiKey(pub i16);
 
-/// What becomes of a request at a gateway.
+/// How a gateway handles a request type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
-    /// It goes to the broker, after what the client may not do or know was taken out.
+pub enum Disposition {
+    /// Forwarded to the broker, without the parts that the client may not use or see.
     Forward,
-    /// The gateway answers.
-    Answer,
-    /// It manages the cluster as a whole, or shows what lies behind the gateway: refused unless an operator allows it.
+    /// The gateway responds itself.
+    Respond,
+    /// Manages the whole cluster, or reveals what is behind the gateway: rejected unless an
+    /// operator allows it.
     Restricted,
-    /// It means nothing behind a gateway that logs clients in itself, or would act for all of its clients: always refused.
-    Refused,
-    /// Brokers and controllers send it to each other; or nobody knows it.
+    /// Meaningless behind a gateway that authenticates clients itself, or would affect all of its
+    /// clients: always rejected.
+    Reject,
+    /// Used only between brokers and controllers, or unknown.
     Internal,
 }
 
-/// Names and fates, by key.
+/// Defines the name and handling of each API key.
 macro_rules! api_keys {
-    ($($name:ident = $key:literal, $text:literal, $fate:ident;)*) => {
+    ($($name:ident = $key:literal, $text:literal, $disposition:ident;)*) => {
         impl ApiKey {
             $(#[doc = concat!("`", $text, "`")] pub const $name: Self = Self($key);)*
 
@@ -36,12 +39,12 @@ macro_rules! api_keys {
                 }
             }
 
-            /// What becomes of such a request.
+            /// Returns how a gateway handles this request type.
             #[must_use]
-            pub const fn fate(self) -> Fate {
+            pub const fn disposition(self) -> Disposition {
                 match self.0 {
-                    $($key => Fate::$fate,)*
-                    _ => Fate::Internal,
+                    $($key => Disposition::$disposition,)*
+                    _ => Disposition::Internal,
                 }
             }
         }
@@ -62,8 +65,8 @@ api_keys! {
     SYNC_GROUP = 14, "SyncGroup", Forward;
     DESCRIBE_GROUPS = 15, "DescribeGroups", Forward;
     LIST_GROUPS = 16, "ListGroups", Forward;
-    SASL_HANDSHAKE = 17, "SaslHandshake", Answer;
-    API_VERSIONS = 18, "ApiVersions", Answer;
+    SASL_HANDSHAKE = 17, "SaslHandshake", Respond;
+    API_VERSIONS = 18, "ApiVersions", Respond;
     CREATE_TOPICS = 19, "CreateTopics", Forward;
     DELETE_TOPICS = 20, "DeleteTopics", Forward;
     DELETE_RECORDS = 21, "DeleteRecords", Forward;
@@ -81,12 +84,12 @@ api_keys! {
     ALTER_CONFIGS = 33, "AlterConfigs", Forward;
     ALTER_REPLICA_LOG_DIRS = 34, "AlterReplicaLogDirs", Restricted;
     DESCRIBE_LOG_DIRS = 35, "DescribeLogDirs", Restricted;
-    SASL_AUTHENTICATE = 36, "SaslAuthenticate", Answer;
+    SASL_AUTHENTICATE = 36, "SaslAuthenticate", Respond;
     CREATE_PARTITIONS = 37, "CreatePartitions", Forward;
-    CREATE_DELEGATION_TOKEN = 38, "CreateDelegationToken", Refused;
-    RENEW_DELEGATION_TOKEN = 39, "RenewDelegationToken", Refused;
-    EXPIRE_DELEGATION_TOKEN = 40, "ExpireDelegationToken", Refused;
-    DESCRIBE_DELEGATION_TOKEN = 41, "DescribeDelegationToken", Refused;
+    CREATE_DELEGATION_TOKEN = 38, "CreateDelegationToken", Reject;
+    RENEW_DELEGATION_TOKEN = 39, "RenewDelegationToken", Reject;
+    EXPIRE_DELEGATION_TOKEN = 40, "ExpireDelegationToken", Reject;
+    DESCRIBE_DELEGATION_TOKEN = 41, "DescribeDelegationToken", Reject;
     DELETE_GROUPS = 42, "DeleteGroups", Forward;
     ELECT_LEADERS = 43, "ElectLeaders", Restricted;
     INCREMENTAL_ALTER_CONFIGS = 44, "IncrementalAlterConfigs", Forward;
@@ -95,13 +98,13 @@ api_keys! {
     OFFSET_DELETE = 47, "OffsetDelete", Forward;
     DESCRIBE_CLIENT_QUOTAS = 48, "DescribeClientQuotas", Restricted;
     ALTER_CLIENT_QUOTAS = 49, "AlterClientQuotas", Restricted;
-    DESCRIBE_USER_SCRAM_CREDENTIALS = 50, "DescribeUserScramCredentials", Refused;
-    ALTER_USER_SCRAM_CREDENTIALS = 51, "AlterUserScramCredentials", Refused;
-    DESCRIBE_QUORUM = 55, "DescribeQuorum", Refused;
-    UPDATE_FEATURES = 57, "UpdateFeatures", Refused;
+    DESCRIBE_USER_SCRAM_CREDENTIALS = 50, "DescribeUserScramCredentials", Reject;
+    ALTER_USER_SCRAM_CREDENTIALS = 51, "AlterUserScramCredentials", Reject;
+    DESCRIBE_QUORUM = 55, "DescribeQuorum", Reject;
+    UPDATE_FEATURES = 57, "UpdateFeatures", Reject;
     DESCRIBE_CLUSTER = 60, "DescribeCluster", Forward;
     DESCRIBE_PRODUCERS = 61, "DescribeProducers", Forward;
-    UNREGISTER_BROKER = 64, "UnregisterBroker", Refused;
+    UNREGISTER_BROKER = 64, "UnregisterBroker", Reject;
     DESCRIBE_TRANSACTIONS = 65, "DescribeTransactions", Forward;
     LIST_TRANSACTIONS = 66, "ListTransactions", Forward;
     CONSUMER_GROUP_HEARTBEAT = 68, "ConsumerGroupHeartbeat", Forward;
@@ -114,15 +117,15 @@ api_keys! {
     SHARE_GROUP_DESCRIBE = 77, "ShareGroupDescribe", Forward;
     SHARE_FETCH = 78, "ShareFetch", Forward;
     SHARE_ACKNOWLEDGE = 79, "ShareAcknowledge", Forward;
-    ADD_RAFT_VOTER = 80, "AddRaftVoter", Refused;
-    REMOVE_RAFT_VOTER = 81, "RemoveRaftVoter", Refused;
+    ADD_RAFT_VOTER = 80, "AddRaftVoter", Reject;
+    REMOVE_RAFT_VOTER = 81, "RemoveRaftVoter", Reject;
     STREAMS_GROUP_HEARTBEAT = 88, "StreamsGroupHeartbeat", Forward;
     STREAMS_GROUP_DESCRIBE = 89, "StreamsGroupDescribe", Forward;
     DESCRIBE_SHARE_GROUP_OFFSETS = 90, "DescribeShareGroupOffsets", Forward;
     ALTER_SHARE_GROUP_OFFSETS = 91, "AlterShareGroupOffsets", Forward;
     DELETE_SHARE_GROUP_OFFSETS = 92, "DeleteShareGroupOffsets", Forward;
     STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE = 93, "StreamsGroupTopologyDescriptionUpdate", Forward;
-    UNREGISTER_CONTROLLER = 94, "UnregisterController", Refused;
+    UNREGISTER_CONTROLLER = 94, "UnregisterController", Reject;
 }
 
 impl fmt::Debug for ApiKey {

@@ -1,13 +1,13 @@
-//! Parses fetch responses while they arrive, for a proxy that streams them.
+//! Incremental parser of fetch responses, for a proxy that streams them.
 //!
-//! What a proxy has to change stands at the beginning (throttle time, topic name) and at the end (addresses of brokers). In
-//! between are records, which are skipped without being here.
+//! A proxy changes only the start (throttle time, topic name) and the end (broker addresses). The
+//! records in between are skipped without being buffered.
 
 use bytes::{BufMut as _, Bytes};
 
 use crate::{
     ApiKey, Direction, Text,
-    frame::body_of_response,
+    frame::response_body_offset,
     layout,
     read::{ReadError, Reader},
     schema::{Field, Layout, Meaning, Shape},
@@ -17,7 +17,8 @@ use crate::{
 /// A tag that no message uses, so that readers skip it.
 const UNUSED_TAG: u8 = 127;
 
-/// The beginning of a fetch response, up to its first topic. If there is only one, its name is included.
+/// The start of a fetch response, up to its first topic. If there is only one topic, its name is
+/// included.
 #[derive(Debug)]
 pub struct FetchHead {
     /// Its length in the response.
@@ -32,28 +33,25 @@ pub struct FetchHead {
 }
 
 impl FetchHead {
-    /// Parses the beginning of a response of a version, with a cursor for the rest if something in it may have to be changed.
+    /// Parses the start of a response, with a cursor for the rest if that may need changes.
     ///
     /// # Errors
-    /// [`ReadError::Short`] if more bytes are needed, else what is wrong with the response.
-    pub fn read(beginning: &Bytes, version: i16) -> Result<(Self, Option<FetchCursor>), ReadError> {
+    /// [`ReadError::Truncated`] if more bytes are needed; otherwise the response is malformed.
+    pub fn read(prefix: &Bytes, version: i16) -> Result<(Self, Option<FetchCursor>), ReadError> {
         let key = ApiKey::FETCH;
         let layout = layout(Direction::Response, key, version).ok_or(ReadError::Unknown)?;
-        let body = body_of_response(beginning, key, version)?;
-        let mut reader = Reader::new(beginning, body);
+        let body = response_body_offset(prefix, key, version)?;
+        let mut reader = Reader::new(prefix, body);
         let mut cursor = FetchCursor::new(layout);
         cursor.step(&mut reader)?;
         // The throttle time comes first in all versions.
-        let mut first = Reader::new(beginning, body);
+        let mut first = Reader::new(prefix, body);
         let throttle_ms = first.int32()?;
-        let others = [
-            beginning.slice(..body),
-            beginning.slice(first.at()..reader.at()),
-        ];
-        let topic = match &cursor.within[..] {
-            [_, (topic, 1)] if topic.meant(Meaning::Topic) == Some(0) => {
+        let others = [prefix.slice(..body), prefix.slice(first.at()..reader.at())];
+        let topic = match &cursor.stack[..] {
+            [_, (topic, 1)] if topic.position_by_meaning(Meaning::Topic) == Some(0) => {
                 let name = reader.text(layout.is_flexible)?;
-                Some(name.ok_or(ReadError::Null)?)
+                Some(name.ok_or(ReadError::UnexpectedNull)?)
             }
             _ => None,
         };
@@ -65,7 +63,7 @@ impl FetchHead {
             is_flexible: layout.is_flexible,
         };
         // Versions with addresses have topic ids instead of names, so the cursor stands where the head ends.
-        let cursor = layout.fields.iter().any(tells_addresses).then_some(cursor);
+        let cursor = layout.fields.iter().any(has_addresses).then_some(cursor);
         Ok((head, cursor))
     }
 
@@ -90,7 +88,7 @@ impl FetchHead {
 pub struct FetchCursor {
     response: &'static Layout,
     /// The enclosing structures, outermost first, each with the number of its siblings that are still to come.
-    within: Vec<(&'static Layout, usize)>,
+    stack: Vec<(&'static Layout, usize)>,
     /// Whether only tags are left of the innermost structure.
     has_ended: bool,
 }
@@ -99,23 +97,23 @@ impl FetchCursor {
     fn new(response: &'static Layout) -> Self {
         Self {
             response,
-            within: vec![(response, 1)],
+            stack: vec![(response, 1)],
             has_ended: false,
         }
     }
 
-    /// Advances through the next bytes of the response, of which `here` has arrived. Returns how many it has passed; of records
-    /// that have begun, all bytes count.
+    /// Advances through `buffered`, the next available bytes of the response. Returns the number of
+    /// bytes consumed, including all of a record set that has only started.
     ///
     /// # Errors
-    /// [`ReadError`] says what is wrong with the response.
-    pub fn advance(&mut self, here: &[u8]) -> Result<usize, ReadError> {
-        let mut reader = Reader::over(here);
+    /// A [`ReadError`] if the response is malformed.
+    pub fn advance(&mut self, buffered: &[u8]) -> Result<usize, ReadError> {
+        let mut reader = Reader::from_slice(buffered);
         let mut end = 0;
         while !self.is_at_end() {
             let records = match self.step(&mut reader) {
                 Ok(records) => records,
-                Err(ReadError::Short) => break,
+                Err(ReadError::Truncated) => break,
                 Err(error) => return Err(error),
             };
             end = reader.at() + records;
@@ -129,40 +127,40 @@ impl FetchCursor {
     /// Whether only the tags of the response itself are left.
     #[must_use]
     pub fn is_at_end(&self) -> bool {
-        self.has_ended && self.within.len() == 1
+        self.has_ended && self.stack.len() == 1
     }
 
     /// How many bytes are left if all tag sections are empty; `None` while more than tags is to come.
     #[must_use]
     pub fn left_without_tags(&self) -> Option<usize> {
-        let is_last = self.has_ended && self.within.iter().all(|(_, more)| *more == 0);
+        let is_last = self.has_ended && self.stack.iter().all(|(_, more)| *more == 0);
         // An empty tag section is one byte.
-        let tagged = self.within.iter().filter(|(layout, _)| layout.is_flexible);
+        let tagged = self.stack.iter().filter(|(layout, _)| layout.is_flexible);
         is_last.then(|| tagged.count())
     }
 
-    /// Hides the addresses of brokers in the last tag section, which has to be complete and keeps its length. Clients then learn
-    /// about new leaders from metadata.
+    /// Hides broker addresses in the last tag section, which must be complete and keeps its length.
+    /// Clients then learn about new leaders from metadata.
     ///
     /// # Errors
-    /// [`ReadError`] says what is wrong with the tags.
+    /// Returns [`ReadError`] if the tags are malformed.
     pub fn hide_addresses(&self, tags: &mut [u8]) -> Result<(), ReadError> {
         let mut fields = self.response.fields.iter();
-        let hidden = fields.find(|field| tells_addresses(field));
+        let hidden = fields.find(|field| has_addresses(field));
         let hidden = hidden.and_then(|field| field.tag);
         let mut found = None;
-        let mut reader = Reader::over(tags);
+        let mut reader = Reader::from_slice(tags);
         for _ in 0..reader.varint()? {
             let begin = reader.at();
             let (tag, length) = (reader.varint()?, reader.varint()?);
             let value = reader.at();
-            reader.skip(usize::try_from(length).map_err(|_large| ReadError::Length)?)?;
+            reader.skip(usize::try_from(length).map_err(|_large| ReadError::InvalidLength)?)?;
             if hidden == Some(tag) {
                 found = Some((begin, value..reader.at()));
             }
         }
         if reader.remaining() > 0 {
-            return Err(ReadError::Long);
+            return Err(ReadError::TrailingBytes);
         }
         if let Some((tag, value)) = found {
             tags[tag] = UNUSED_TAG;
@@ -174,7 +172,7 @@ impl FetchCursor {
     /// Advances to the next list, batch of records or end of a structure. Returns the length of records. An error leaves the
     /// cursor where it is.
     fn step(&mut self, reader: &mut Reader<'_>) -> Result<usize, ReadError> {
-        let (layout, more) = self.within.last_mut().ok_or(ReadError::Unknown)?;
+        let (layout, more) = self.stack.last_mut().ok_or(ReadError::Unknown)?;
         let layout = *layout;
         if self.has_ended {
             if layout.is_flexible {
@@ -185,7 +183,7 @@ impl FetchCursor {
         }
         if *more == 0 {
             // The list was the last field of the enclosing structure.
-            self.within.pop();
+            self.stack.pop();
             self.has_ended = true;
             return Ok(0);
         }
@@ -203,7 +201,7 @@ impl FetchCursor {
                 Ok(length)
             }
             Shape::Structs(inner) => {
-                self.within.push((inner, length));
+                self.stack.push((inner, length));
                 Ok(0)
             }
             _ => Err(ReadError::Unknown),
@@ -211,7 +209,7 @@ impl FetchCursor {
     }
 }
 
-fn tells_addresses(field: &Field) -> bool {
+fn has_addresses(field: &Field) -> bool {
     let inner = field.shape.layout();
     inner.is_some_and(|inner| inner.mentions(Meaning::Host))
 }

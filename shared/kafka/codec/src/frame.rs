@@ -1,4 +1,5 @@
-//! Frames: what is sent at once. Four bytes say how long the rest is; a head says what it is, or which request it answers.
+//! Frames: a four-byte length, then a header that identifies the request or the request being
+//! responded to.
 
 use bytes::{BufMut as _, Bytes};
 
@@ -10,32 +11,33 @@ use crate::{
     write::Writer,
 };
 
-/// A frame to send, its length included, in as few pieces as nothing long is copied for.
+/// An outgoing frame with its length prefix, kept in pieces so that large values are not copied.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Frame {
     pieces: Vec<Bytes>,
 }
 
-/// What the beginning of a request says. Frames here are without their length.
+/// A request header. Frames here have no length prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHead {
     /// The kind of request.
     pub key: ApiKey,
     /// The version of its layout.
     pub version: i16,
-    /// What its response begins with.
+    /// The correlation ID, which the response echoes.
     pub correlation: i32,
-    /// What the client calls itself.
+    /// The client ID.
     pub client_id: Option<Text>,
-    /// Where the body begins.
+    /// Offset of the body.
     pub body: usize,
 }
 
 impl RequestHead {
-    /// Reads the head of a request. Unknown kinds and versions have one too, but where their body begins is a guess.
+    /// Parses a request header. This works for unknown types and versions too, but their body
+    /// offset is a guess.
     ///
     /// # Errors
-    /// The head is not whole, or no head.
+    /// The header is truncated or malformed.
     pub fn read(frame: &Bytes) -> Result<Self, ReadError> {
         let mut reader = Reader::new(frame, 0);
         let key = ApiKey(reader.int16()?);
@@ -55,11 +57,11 @@ impl RequestHead {
         })
     }
 
-    /// Reads the body of the request this is the head of. Bytes behind it are left out, as brokers do: librdkafka sends three
-    /// of them when it asks for all topics.
+    /// Parses the body of this request. Trailing bytes are ignored, as brokers do: librdkafka sends
+    /// three when it requests all topics.
     ///
     /// # Errors
-    /// [`ReadError::Unknown`] for an unknown kind or version, else what is wrong with the body.
+    /// [`ReadError::Unknown`] for an unknown type or version; otherwise the body is malformed.
     pub fn read_body(&self, frame: &Bytes) -> Result<Struct, ReadError> {
         let layout =
             layout(Direction::Request, self.key, self.version).ok_or(ReadError::Unknown)?;
@@ -68,17 +70,17 @@ impl RequestHead {
     }
 }
 
-/// Whether responses of a version have fields with tags in their head. Those to `ApiVersions` never have: a client reads
-/// them before it knows what the broker speaks (KIP-511).
+/// Returns true if the response header has tagged fields. That of `ApiVersions` never does: a
+/// client reads it before it knows the broker's versions (KIP-511).
 pub(crate) fn has_tags(key: ApiKey, version: i16) -> bool {
     key != ApiKey::API_VERSIONS
         && layout(Direction::Response, key, version).is_some_and(|layout| layout.is_flexible)
 }
 
-/// The number of the request that a response answers.
+/// Returns the correlation ID of a response.
 ///
 /// # Errors
-/// The frame is too short for one.
+/// The frame is too short.
 pub fn correlation(response: &Bytes) -> Result<i32, ReadError> {
     Reader::new(response, 0).int32()
 }
@@ -89,11 +91,11 @@ pub fn correlation(response: &Bytes) -> Result<i32, ReadError> {
 /// [`ReadError::Unknown`] for an unknown kind or version, else what is wrong with the body.
 pub fn response_body(frame: &Bytes, key: ApiKey, version: i16) -> Result<Struct, ReadError> {
     let layout = layout(Direction::Response, key, version).ok_or(ReadError::Unknown)?;
-    layout.read(frame, body_of_response(frame, key, version)?)
+    layout.read(frame, response_body_offset(frame, key, version)?)
 }
 
-/// Where the body of a response begins.
-pub(crate) fn body_of_response(
+/// Returns the offset of a response's body.
+pub(crate) fn response_body_offset(
     frame: &Bytes,
     key: ApiKey,
     version: i16,
@@ -106,7 +108,7 @@ pub(crate) fn body_of_response(
     Ok(reader.at())
 }
 
-/// A request, ready to be sent.
+/// Encodes a request.
 #[must_use]
 pub fn request(head: &RequestHead, body: &Struct) -> Frame {
     Frame::build(|writer| {
@@ -122,7 +124,7 @@ pub fn request(head: &RequestHead, body: &Struct) -> Frame {
     })
 }
 
-/// A response, ready to be sent.
+/// Encodes a response.
 #[must_use]
 pub fn response(key: ApiKey, version: i16, correlation: i32, body: &Struct) -> Frame {
     Frame::build(|writer| {
@@ -141,7 +143,7 @@ impl Frame {
         Self::new(writer.finish())
     }
 
-    /// A frame that goes on as it came.
+    /// Wraps content that is forwarded unchanged.
     #[must_use]
     pub fn unchanged(content: Bytes) -> Self {
         Self::new(vec![content])
@@ -154,7 +156,7 @@ impl Frame {
         Self { pieces }
     }
 
-    /// What is to be sent, in order.
+    /// Returns the pieces to send, in order.
     #[must_use]
     pub fn pieces(&self) -> &[Bytes] {
         &self.pieces
@@ -166,19 +168,19 @@ impl Frame {
         self.pieces
     }
 
-    /// All bytes, its length included.
+    /// Returns the total size, including the length prefix.
     #[must_use]
     pub fn len(&self) -> usize {
         self.pieces.iter().map(Bytes::len).sum()
     }
 
-    /// Never: a frame has at least its length.
+    /// Always false: a frame has at least its length prefix.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// What is in it, without its length, in one piece.
+    /// Returns the content without the length prefix, in one piece.
     #[must_use]
     pub fn content(&self) -> Bytes {
         match &self.pieces[1..] {

@@ -1,10 +1,10 @@
-//! Looking at one field of a message without making values of the others: what is on the way is stepped over.
+//! Reads one field of a message, skipping the others without decoding them.
 
 use bytes::Bytes;
 
 use crate::{
     ApiKey, RequestHead, Value,
-    frame::body_of_response,
+    frame::response_body_offset,
     read::{ReadError, Reader},
     schema::{Direction, Field, Layout, Shape, layout},
 };
@@ -33,7 +33,7 @@ pub fn peek_response(
     field: &str,
 ) -> Result<Option<Value>, ReadError> {
     let layout = layout(Direction::Response, key, version).ok_or(ReadError::Unknown)?;
-    layout.peek(frame, body_of_response(frame, key, version)?, field)
+    layout.peek(frame, response_body_offset(frame, key, version)?, field)
 }
 
 impl Layout {
@@ -43,14 +43,14 @@ impl Layout {
         at: usize,
         name: &str,
     ) -> Result<Option<Value>, ReadError> {
-        let Some(wanted) = self.position(name) else {
+        let Some(index) = self.position(name) else {
             return Ok(None);
         };
         let mut reader = Reader::new(bytes, at);
-        for field in &self.fields[..wanted.min(self.tagged)] {
+        for field in &self.fields[..index.min(self.tagged)] {
             field.skip(&mut reader, self.is_flexible)?;
         }
-        let field = &self.fields[wanted];
+        let field = &self.fields[index];
         if field.tag.is_none() {
             return field.read(&mut reader, self.is_flexible).map(Some);
         }
@@ -83,8 +83,8 @@ impl Field {
             return reader.skip(width);
         }
         if let Shape::Struct(layout) = &self.shape {
-            let is_there = !self.is_nullable || reader.int8()? >= 0;
-            return if is_there {
+            let is_present = !self.is_nullable || reader.int8()? >= 0;
+            return if is_present {
                 layout.skip(reader)
             } else {
                 Ok(())
@@ -92,10 +92,10 @@ impl Field {
         }
         let is_text = matches!(self.shape, Shape::Text);
         let length = reader.length(is_flexible, is_text)?.unwrap_or_default();
-        // Elements have at least one byte each: a false count ends with the frame.
+        // Each element has at least one byte, so a false count fails at the end of the frame.
         match &self.shape {
             Shape::Packed(width) => {
-                reader.skip(length.checked_mul(*width).ok_or(ReadError::Length)?)?;
+                reader.skip(length.checked_mul(*width).ok_or(ReadError::InvalidLength)?)?;
             }
             Shape::Texts => {
                 for _ in 0..length {

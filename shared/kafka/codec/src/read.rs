@@ -1,4 +1,5 @@
-//! Bytes in, values out: nothing a message claims makes room for more than it brings.
+//! Decoder. Allocations are bounded by the bytes received, never by the lengths that a message
+//! declares.
 
 use bytes::Bytes;
 
@@ -8,47 +9,49 @@ use crate::{
     value::{Struct, Value},
 };
 
-/// Longest string of a message. Flexible versions have room for longer ones, but no broker reads them.
+/// Maximum length of a string. Flexible versions can encode longer ones, but no broker accepts
+/// them.
 pub const TEXT_BYTES_MAX: usize = 32_767;
 
-/// Most values of a message from a client. Each takes some fifty bytes of memory and may have come in one or two; an answer that
-/// refuses it takes several more. To commit the offsets of a hundred thousand partitions takes little more than half of that.
+/// Maximum number of values in a client message. Each takes about fifty bytes of memory but may be
+/// only one or two on the wire, and an error response takes several more. Committing the offsets of
+/// 100,000 partitions needs just over half of this.
 const VALUES_MAX: usize = 1_000_000;
 
-/// Why bytes are no such message.
+/// Error decoding a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// It ends within a value, or claims more elements than it has bytes for.
-    #[error("the message ends early")]
-    Short,
-    /// A length is negative, or a short number is too long.
-    #[error("a length in the message is impossible")]
-    Length,
+    /// The message is truncated, or declares more elements than its bytes can hold.
+    #[error("the message is truncated")]
+    Truncated,
+    /// A length is negative, or a varint is too long.
+    #[error("the message has an invalid length")]
+    InvalidLength,
     /// A string is not UTF-8.
     #[error("a string in the message is not UTF-8")]
-    Text,
-    /// A value is null that must not be.
+    InvalidUtf8,
+    /// A non-nullable value is null.
     #[error("a value in the message is null")]
-    Null,
-    /// It has more values than anybody needs, which would take far more memory than its bytes.
+    UnexpectedNull,
+    /// The message has too many values, which would take far more memory than its bytes.
     #[error("the message has too many values")]
-    Many,
-    /// Bytes are left behind the last field.
-    #[error("the message has bytes behind its end")]
-    Long,
+    TooManyValues,
+    /// There are bytes after the last field.
+    #[error("the message has trailing bytes")]
+    TrailingBytes,
     /// This version of this message is not known.
     #[error("the message or its version is unknown")]
     Unknown,
 }
 
-/// A place in a frame.
+/// A cursor over a frame.
 #[derive(Clone, Debug)]
 pub(crate) struct Reader<'a> {
     bytes: &'a [u8],
     /// The buffer that values share; without it they are copied.
     frame: Option<&'a Bytes>,
     at: usize,
-    /// How many values may still be made of it.
+    /// Remaining budget of decoded values.
     values_left: usize,
 }
 
@@ -62,8 +65,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads bytes that no value can share.
-    pub(crate) fn over(bytes: &'a [u8]) -> Self {
+    /// Creates a reader over a plain slice; values are copied.
+    pub(crate) fn from_slice(bytes: &'a [u8]) -> Self {
         Self {
             bytes,
             frame: None,
@@ -72,10 +75,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Has to be called before there is room for so many values.
+    /// Charges `values` to the budget; must be called before allocating for them.
     fn claim(&mut self, values: usize) -> Result<(), ReadError> {
         let left = self.values_left.checked_sub(values);
-        self.values_left = left.ok_or(ReadError::Many)?;
+        self.values_left = left.ok_or(ReadError::TooManyValues)?;
         Ok(())
     }
 
@@ -88,8 +91,11 @@ impl<'a> Reader<'a> {
     }
 
     fn take(&mut self, length: usize) -> Result<&'a [u8], ReadError> {
-        let end = self.at.checked_add(length).ok_or(ReadError::Length)?;
-        let taken = self.bytes.get(self.at..end).ok_or(ReadError::Short)?;
+        let end = self
+            .at
+            .checked_add(length)
+            .ok_or(ReadError::InvalidLength)?;
+        let taken = self.bytes.get(self.at..end).ok_or(ReadError::Truncated)?;
         self.at = end;
         Ok(taken)
     }
@@ -108,7 +114,7 @@ impl<'a> Reader<'a> {
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], ReadError> {
         let taken = self.take(N)?;
-        taken.try_into().map_err(|_length| ReadError::Short)
+        taken.try_into().map_err(|_length| ReadError::Truncated)
     }
 
     pub(crate) fn int8(&mut self) -> Result<i8, ReadError> {
@@ -127,17 +133,17 @@ impl<'a> Reader<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// Seven bits a byte, the lowest first, at most five bytes.
+    /// Reads an unsigned varint of at most five bytes.
     pub(crate) fn varint(&mut self) -> Result<u32, ReadError> {
         let mut value = 0;
         for shift in (0..).step_by(7).take(5) {
             let [byte] = self.array()?;
             value |= u64::from(byte & 0x7f) << shift;
             if byte & 0x80 == 0 {
-                return u32::try_from(value).map_err(|_large| ReadError::Length);
+                return u32::try_from(value).map_err(|_large| ReadError::InvalidLength);
             }
         }
-        Err(ReadError::Length)
+        Err(ReadError::InvalidLength)
     }
 
     /// The length of a string, array or bytes, `None` for null.
@@ -154,10 +160,10 @@ impl<'a> Reader<'a> {
             self.int32()?.into()
         };
         match usize::try_from(length) {
-            Ok(length) if is_text && length > TEXT_BYTES_MAX => Err(ReadError::Length),
+            Ok(length) if is_text && length > TEXT_BYTES_MAX => Err(ReadError::InvalidLength),
             Ok(length) => Ok(Some(length)),
             Err(_negative) if length == -1 => Ok(None),
-            Err(_negative) => Err(ReadError::Length),
+            Err(_negative) => Err(ReadError::InvalidLength),
         }
     }
 
@@ -168,26 +174,29 @@ impl<'a> Reader<'a> {
         let bytes = self.share(length)?;
         Text::from_utf8(bytes)
             .map(Some)
-            .map_err(|_invalid| ReadError::Text)
+            .map_err(|_invalid| ReadError::InvalidUtf8)
     }
 
-    /// Steps over fields with tags and hands each to `see`.
+    /// Iterates over the tagged fields, passing each to `visit`.
     pub(crate) fn tags(
         &mut self,
-        mut see: impl FnMut(u32, &mut Reader<'a>, usize) -> Result<(), ReadError>,
+        mut visit: impl FnMut(u32, &mut Reader<'a>, usize) -> Result<(), ReadError>,
     ) -> Result<(), ReadError> {
         let count = self.varint()?;
-        self.claim(usize::try_from(count).map_err(|_large| ReadError::Length)?)?;
+        self.claim(usize::try_from(count).map_err(|_large| ReadError::InvalidLength)?)?;
         for _ in 0..count {
             let (tag, length) = (self.varint()?, self.varint()?);
-            let length = usize::try_from(length).map_err(|_large| ReadError::Length)?;
-            let end = self.at.checked_add(length).ok_or(ReadError::Length)?;
+            let length = usize::try_from(length).map_err(|_large| ReadError::InvalidLength)?;
+            let end = self
+                .at
+                .checked_add(length)
+                .ok_or(ReadError::InvalidLength)?;
             if end > self.bytes.len() {
-                return Err(ReadError::Short);
+                return Err(ReadError::Truncated);
             }
-            see(tag, self, length)?;
+            visit(tag, self, length)?;
             if self.at != end {
-                return Err(ReadError::Length);
+                return Err(ReadError::InvalidLength);
             }
         }
         Ok(())
@@ -195,24 +204,26 @@ impl<'a> Reader<'a> {
 }
 
 impl Layout {
-    /// Reads a structure that fills `bytes` from `at` to the end. For what brokers send: it may have any number of values.
+    /// Decodes a structure that fills `bytes` from `at` to the end. For broker responses: the
+    /// number of values is unlimited.
     ///
     /// # Errors
-    /// [`ReadError`] says what is wrong.
+    /// A [`ReadError`] if the structure is malformed.
     pub fn read(&'static self, bytes: &Bytes, at: usize) -> Result<Struct, ReadError> {
         let mut reader = Reader::new(bytes, at);
         reader.values_left = usize::MAX;
         let read = self.read_from(&mut reader)?;
         match reader.remaining() {
             0 => Ok(read),
-            _ => Err(ReadError::Long),
+            _ => Err(ReadError::TrailingBytes),
         }
     }
 
-    /// Reads a structure at the beginning of `bytes`, and says where it ends. For what clients send, which may append to it.
+    /// Decodes a structure at `at` and returns its end offset. For client requests, which may have
+    /// trailing bytes.
     ///
     /// # Errors
-    /// [`ReadError`] says what is wrong.
+    /// A [`ReadError`] if the structure is malformed.
     pub fn read_prefix(
         &'static self,
         bytes: &Bytes,
@@ -275,26 +286,26 @@ impl Field {
             Shape::Packed(width) => match reader.length(is_flexible, false)? {
                 None => Value::Null,
                 Some(count) => {
-                    let length = count.checked_mul(*width).ok_or(ReadError::Length)?;
+                    let length = count.checked_mul(*width).ok_or(ReadError::InvalidLength)?;
                     Value::Packed(reader.share(length)?)
                 }
             },
             Shape::Texts => {
-                let least = if is_flexible { 1 } else { 2 };
-                list(reader, is_flexible, least, |reader| {
+                let element_bytes_min = if is_flexible { 1 } else { 2 };
+                list(reader, is_flexible, element_bytes_min, |reader| {
                     let text = reader.text(is_flexible)?;
-                    text.map(Value::Text).ok_or(ReadError::Null)
+                    text.map(Value::Text).ok_or(ReadError::UnexpectedNull)
                 })?
             }
             Shape::Structs(layout) => list(reader, is_flexible, layout.bytes_min, |reader| {
                 layout.read_from(reader).map(Value::Struct)
             })?,
-            // One byte says whether it is there (KIP-893).
+            // One byte marks its presence (KIP-893).
             Shape::Struct(_) if self.is_nullable && reader.int8()? < 0 => Value::Null,
             Shape::Struct(layout) => Value::Struct(layout.read_from(reader)?),
         };
         match value {
-            Value::Null if !self.is_nullable => Err(ReadError::Null),
+            Value::Null if !self.is_nullable => Err(ReadError::UnexpectedNull),
             value => Ok(value),
         }
     }
@@ -310,7 +321,7 @@ fn list<'a>(
         return Ok(Value::Null);
     };
     if count > reader.remaining() / element_bytes_min {
-        return Err(ReadError::Short);
+        return Err(ReadError::Truncated);
     }
     reader.claim(count)?;
     let mut elements = Vec::with_capacity(count);

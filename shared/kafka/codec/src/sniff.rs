@@ -1,12 +1,12 @@
-//! Telling what is spoken on a port by those who do not speak Kafka.
+//! Detects other protocols on a Kafka port.
 
-/// What arrived instead of a frame.
+/// A protocol other than Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Foreign {
-    /// The beginning of a TLS session, where none is expected.
+pub enum OtherProtocol {
+    /// A TLS handshake on a plaintext port.
     #[error("a TLS client on a port without TLS")]
     TlsHello,
-    /// A TLS alert: the other side wants TLS, or refuses it.
+    /// A TLS alert: the peer requires or rejects TLS.
     #[error("a TLS alert")]
     TlsAlert,
     /// An HTTP request or response.
@@ -14,15 +14,15 @@ pub enum Foreign {
     Http,
 }
 
-/// Recognises other protocols by the four bytes where a frame has its length. Read as lengths, all of these are larger than
-/// any request that is accepted, and than responses ever are: 350 MB and more.
+/// Recognises other protocols by the four bytes of a frame's length prefix. As lengths they are all
+/// 350 MB or more, larger than any accepted request or real response.
 #[must_use]
-pub fn foreign(length: [u8; 4]) -> Option<Foreign> {
+pub fn detect_protocol(length: [u8; 4]) -> Option<OtherProtocol> {
     match &length {
-        [0x16, 0x03, ..] => Some(Foreign::TlsHello),
-        [0x15, 0x03, ..] => Some(Foreign::TlsAlert),
+        [0x16, 0x03, ..] => Some(OtherProtocol::TlsHello),
+        [0x15, 0x03, ..] => Some(OtherProtocol::TlsAlert),
         b"GET " | b"POST" | b"PUT " | b"HEAD" | b"DELE" | b"OPTI" | b"PATC" | b"CONN" | b"PRI "
-        | b"HTTP" => Some(Foreign::Http),
+        | b"HTTP" => Some(OtherProtocol::Http),
         _ => None,
     }
 }

@@ -5,7 +5,7 @@ use kafka_protocol::protocol::{Decodable, Encodable, Request};
 
 use crate::{
     ApiKey, Direction, Frame, ReadError, RequestHead, Text,
-    frame::{body_of_response, has_tags},
+    frame::{has_tags, response_body_offset},
     layout,
 };
 
@@ -13,7 +13,7 @@ pub use kafka_protocol::{error::ResponseError, messages};
 
 /// A message with a field that its version does not have.
 #[derive(Debug, thiserror::Error)]
-#[error("{key} version {version} cannot say this")]
+#[error("{key} version {version} cannot encode this message")]
 pub struct WriteError {
     /// The kind of message.
     pub key: ApiKey,
@@ -24,7 +24,7 @@ pub struct WriteError {
 /// Reads the body of a request.
 ///
 /// # Errors
-/// [`ReadError`] says what is wrong with it.
+/// Returns [`ReadError`] if the body is malformed.
 pub fn read_request<T: Request>(head: &RequestHead, frame: &Bytes) -> Result<T, ReadError> {
     read(
         Direction::Request,
@@ -38,7 +38,7 @@ pub fn read_request<T: Request>(head: &RequestHead, frame: &Bytes) -> Result<T, 
 /// Reads the body of the response to a request `T` of a version.
 ///
 /// # Errors
-/// [`ReadError`] says what is wrong with it.
+/// Returns [`ReadError`] if the body is malformed.
 pub fn read_response<T: Request>(version: i16, frame: &Bytes) -> Result<T::Response, ReadError> {
     let key = ApiKey(T::KEY);
     read(
@@ -46,7 +46,7 @@ pub fn read_response<T: Request>(version: i16, frame: &Bytes) -> Result<T::Respo
         key,
         version,
         frame,
-        body_of_response(frame, key, version)?,
+        response_body_offset(frame, key, version)?,
     )
 }
 
@@ -57,17 +57,17 @@ fn read<T: Decodable>(
     frame: &Bytes,
     at: usize,
 ) -> Result<T, ReadError> {
-    // Only what was read with its claims checked may reach a decoder that believes them.
+    // Validated first: the typed decoder trusts declared lengths.
     layout(direction, key, version)
         .ok_or(ReadError::Unknown)?
         .read(frame, at)?;
     T::decode(&mut frame.slice(at..), version).map_err(|_unreadable| ReadError::Unknown)
 }
 
-/// A request of Tidegate's own.
+/// Encodes one of Tidegate's own requests.
 ///
 /// # Errors
-/// The version has no place for something in it.
+/// The version lacks a field that is set.
 pub fn request<T: Request>(
     version: i16,
     correlation: i32,
@@ -88,10 +88,10 @@ pub fn request<T: Request>(
     write(body, key, version, content)
 }
 
-/// The response to a request `T`.
+/// Encodes the response to a request `T`.
 ///
 /// # Errors
-/// The version has no place for something in it.
+/// The version lacks a field that is set.
 pub fn response<T: Request>(
     version: i16,
     correlation: i32,

@@ -1,4 +1,4 @@
-//! Messages as values that follow a layout.
+//! Dynamically typed messages that follow a layout.
 
 use bytes::Bytes;
 
@@ -7,16 +7,16 @@ use crate::{
     schema::{Field, Layout, Meaning},
 };
 
-/// One value of a message. What is long shares the memory of the frame it came in.
+/// One value of a message. Large values share the memory of their frame.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// Nothing, where that is allowed.
+    /// Null, for a nullable field.
     Null,
     /// True or false.
     Bool(bool),
-    /// A whole number, whatever its width on the wire.
+    /// An integer of any wire width.
     Int(i64),
-    /// A number with a fraction.
+    /// A floating-point number.
     Float(f64),
     /// Sixteen bytes; all zero means none.
     Uuid([u8; 16]),
@@ -24,7 +24,7 @@ pub enum Value {
     Text(Text),
     /// Bytes or records.
     Bytes(Bytes),
-    /// An array of numbers, as it stands on the wire.
+    /// An array of numbers, in wire format.
     Packed(Bytes),
     /// An array of strings or structures.
     List(Vec<Value>),
@@ -37,12 +37,12 @@ pub enum Value {
 pub struct Struct {
     pub(crate) layout: &'static Layout,
     pub(crate) values: Vec<Value>,
-    /// Fields with tags that the layout does not know; they go on as they came.
+    /// Tagged fields unknown to the layout; forwarded unchanged.
     pub(crate) unknown: Option<Box<[(u32, Bytes)]>>,
 }
 
 impl Struct {
-    /// One with nothing but defaults.
+    /// Creates a structure with default values.
     #[must_use]
     pub fn blank(layout: &'static Layout) -> Self {
         Self {
@@ -52,7 +52,7 @@ impl Struct {
         }
     }
 
-    /// The same in another version: what that has no field for is left out, and what it adds has its default.
+    /// Converts to another version, dropping the fields it lacks and defaulting the ones it adds.
     #[must_use]
     pub fn in_version(&self, layout: &'static Layout) -> Self {
         let mut other = Self::blank(layout);
@@ -64,7 +64,7 @@ impl Struct {
         other
     }
 
-    /// What it consists of.
+    /// Returns its layout.
     #[must_use]
     pub fn layout(&self) -> &'static Layout {
         self.layout
@@ -75,7 +75,7 @@ impl Struct {
         self.layout.fields.iter().zip(&self.values)
     }
 
-    /// The fields with their values, to change them.
+    /// Iterates mutably over the fields and their values.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (&'static Field, &mut Value)> {
         self.layout.fields.iter().zip(&mut self.values)
     }
@@ -86,7 +86,7 @@ impl Struct {
         self.values.get(self.layout.position(name)?)
     }
 
-    /// The value of a field, to change it.
+    /// Returns the value of a field mutably.
     #[must_use]
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Value> {
         self.values.get_mut(self.layout.position(name)?)
@@ -94,14 +94,15 @@ impl Struct {
 
     /// The value of the first field with a meaning.
     #[must_use]
-    pub fn meant(&self, meaning: Meaning) -> Option<&Value> {
-        self.values.get(self.layout.meant(meaning)?)
+    pub fn by_meaning(&self, meaning: Meaning) -> Option<&Value> {
+        self.values.get(self.layout.position_by_meaning(meaning)?)
     }
 
-    /// The value of the first field with a meaning, to change it.
+    /// Returns the value of the first field with a meaning mutably.
     #[must_use]
-    pub fn meant_mut(&mut self, meaning: Meaning) -> Option<&mut Value> {
-        self.values.get_mut(self.layout.meant(meaning)?)
+    pub fn by_meaning_mut(&mut self, meaning: Meaning) -> Option<&mut Value> {
+        self.values
+            .get_mut(self.layout.position_by_meaning(meaning)?)
     }
 
     /// Sets a field if this version has it.
@@ -166,7 +167,7 @@ impl Value {
         }
     }
 
-    /// The number, if it is a whole one.
+    /// Returns the value if it is an integer.
     #[must_use]
     pub fn as_int(&self) -> Option<i64> {
         match self {
@@ -202,7 +203,7 @@ impl Value {
         }
     }
 
-    /// The elements, to change them.
+    /// Returns the elements mutably.
     #[must_use]
     pub fn as_list_mut(&mut self) -> Option<&mut Vec<Value>> {
         match self {
@@ -220,7 +221,7 @@ impl Value {
         }
     }
 
-    /// The structure, to change it.
+    /// Returns the structure mutably.
     #[must_use]
     pub fn as_struct_mut(&mut self) -> Option<&mut Struct> {
         match self {

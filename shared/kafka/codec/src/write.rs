@@ -1,4 +1,4 @@
-//! Values in, bytes out: what is long is handed on, not copied.
+//! Encoder. Large values are shared rather than copied.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 
@@ -8,10 +8,11 @@ use crate::{
     value::{Struct, Value},
 };
 
-/// What is at least this long goes out from where it lies; below, copying costs less than one more buffer to write.
+/// Minimum size of a value that is shared; below it, copying is cheaper than writing one more
+/// buffer.
 const SHARED_BYTES_MIN: usize = 1024;
 
-/// Bytes being put together.
+/// Accumulates encoded bytes as a list of buffers.
 #[derive(Debug, Default)]
 pub(crate) struct Writer {
     done: Vec<Bytes>,
@@ -42,7 +43,7 @@ impl Writer {
         self.done
     }
 
-    /// Seven bits a byte, the lowest first.
+    /// Writes an unsigned varint.
     fn varint(&mut self, mut value: usize) {
         while value >= 0x80 {
             self.tail.put_u8(value.to_le_bytes()[0] | 0x80);
@@ -56,13 +57,13 @@ impl Writer {
         if is_flexible {
             return self.varint(length.map_or(0, |length| length + 1));
         }
-        // Whatever is written came in a frame of such lengths.
+        // Everything written came from a frame whose length fits in an `i32`.
         let length = length.map_or(-1, |length| i32::try_from(length).unwrap_or(i32::MAX));
         self.tail.put_i32(length);
     }
 
-    /// A string with its length, or null. A string that is too long ends early: bytes beyond its length would be read as what
-    /// comes next.
+    /// Writes a string with its length, or null. An overlong string is truncated: otherwise its
+    /// excess bytes would be parsed as the next field.
     pub(crate) fn text(&mut self, text: Option<&str>, is_flexible: bool) {
         let text = text.map(|text| &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]);
         let length = text.map(str::len);
@@ -77,7 +78,7 @@ impl Writer {
 }
 
 impl Struct {
-    /// The structure as it stands on the wire, in one piece.
+    /// Encodes the structure into one buffer.
     #[must_use]
     pub fn to_bytes(&self) -> Bytes {
         let mut writer = Writer::default();
@@ -100,7 +101,7 @@ impl Struct {
             return;
         }
         let tagged = tagged.iter().zip(self.values.iter().skip(layout.tagged));
-        let known = tagged.filter(|(field, value)| !field.is_left_out(value));
+        let known = tagged.filter(|(field, value)| !field.is_default(value));
         let mut unknown = self
             .unknown
             .as_deref()
@@ -130,8 +131,8 @@ fn put_tagged(writer: &mut Writer, tag: u32, bytes: &[u8]) {
 }
 
 impl Field {
-    /// Whether a value need not be written, if the field has a tag.
-    fn is_left_out(&self, value: &Value) -> bool {
+    /// Returns true if a tagged field has its default value and can be omitted.
+    fn is_default(&self, value: &Value) -> bool {
         self.default.as_ref() == Some(value)
     }
 
@@ -178,7 +179,7 @@ impl Field {
                 inner.write(writer);
             }
             (Shape::Struct(_), _) => writer.tail.put_i8(-1),
-            // Null, or a value of another kind, for which zero stands.
+            // Null or a value of the wrong type is written as zero or null.
             (shape, _) => match shape.width() {
                 Some(width) => writer.tail.put_bytes(0, width),
                 None => writer.length(None, is_flexible),

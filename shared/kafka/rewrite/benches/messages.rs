@@ -1,5 +1,4 @@
-//! What a request to produce and a request to fetch cost at the gateway, with their responses: with and without names to
-//! decide on.
+//! Gateway cost of produce and fetch requests and their responses, with and without name policies.
 #![expect(
     clippy::expect_used,
     clippy::panic,
@@ -13,7 +12,7 @@ use criterion::{Criterion, criterion_group, criterion_main};
 use tidegate_kafka_codec::{
     ApiKey, Direction, RequestHead, Struct, Text, Value, layout, request, response,
 };
-use tidegate_kafka_rewrite::{Client, Cluster, Inward, Rewriter};
+use tidegate_kafka_rewrite::{ClientPolicy, Cluster, RequestAction, Rewriter};
 use tidegate_policy::{KafkaNames, KafkaOperation, KafkaResource};
 
 const PARTITIONS: i64 = 8;
@@ -27,11 +26,11 @@ impl KafkaNames for Tenant {
         name.starts_with("orders")
     }
 
-    fn inward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_broker<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         Some(format!("shop.{name}").into())
     }
 
-    fn outward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_client<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         name.strip_prefix("shop.").map(Cow::Borrowed)
     }
 
@@ -41,9 +40,9 @@ impl KafkaNames for Tenant {
 }
 
 #[derive(Debug)]
-struct Known;
+struct StaticCluster;
 
-impl Cluster for Known {
+impl Cluster for StaticCluster {
     fn address(&self, _node: i32) -> Option<(Text, u16)> {
         Some((Text::from_static_str("gateway"), 9092))
     }
@@ -52,7 +51,7 @@ impl Cluster for Known {
         Some(Text::from_static_str("shop.orders"))
     }
 
-    fn learn(&self, _id: [u8; 16], _name: &Text) {}
+    fn learn_topic(&self, _id: [u8; 16], _name: &Text) {}
 
     fn learn_broker(&self, _node: i32, _host: &str, _port: u16) {}
 }
@@ -89,18 +88,22 @@ fn message(
     body
 }
 
-fn exchange(rewriter: &mut Rewriter, asks: &Bytes, says: &Bytes) {
-    let head = RequestHead::read(asks).expect("it is a request");
-    let Inward::Forward { frame, mut asked } = rewriter.request(&head, asks.clone()) else {
+fn exchange(rewriter: &mut Rewriter, request_bytes: &Bytes, response_bytes: &Bytes) {
+    let head = RequestHead::read(request_bytes).expect("it is a request");
+    let RequestAction::Forward {
+        frame,
+        pending: mut request_fields,
+    } = rewriter.request(&head, request_bytes.clone())
+    else {
         panic!("it does not reach the broker");
     };
     black_box(frame);
-    let heard = rewriter.response(&mut asked, says.clone());
-    black_box(heard.expect("it is a response"));
+    let outcome = rewriter.response(&mut request_fields, response_bytes.clone());
+    black_box(outcome.expect("it is a response"));
 }
 
 fn messages(criterion: &mut Criterion) {
-    for (key, version, asked, answered) in [
+    for (key, version, request_arrays, response_arrays) in [
         (
             ApiKey::PRODUCE,
             12,
@@ -127,22 +130,22 @@ fn messages(criterion: &mut Criterion) {
             client_id: Some(Text::from_static_str("bench")),
             body: 0,
         };
-        let asks = message(Direction::Request, key, version, asked, "orders");
-        let asks = request(&head, &asks).content();
+        let request_bytes = message(Direction::Request, key, version, request_arrays, "orders");
+        let request_bytes = request(&head, &request_bytes).content();
         for (steps, name) in [("as it came", "orders"), ("other names", "shop.orders")] {
-            let says = message(Direction::Response, key, version, answered, name);
-            let says = response(key, version, 1, &says).content();
+            let response_bytes = message(Direction::Response, key, version, response_arrays, name);
+            let response_bytes = response(key, version, 1, &response_bytes).content();
             let names: Vec<Arc<dyn KafkaNames>> = match steps {
                 "as it came" => Vec::new(),
                 _ => vec![Arc::new(Tenant)],
             };
-            let client = Client {
+            let client = ClientPolicy {
                 names,
-                ..Client::default()
+                ..ClientPolicy::default()
             };
-            let mut rewriter = Rewriter::new(client, Arc::new(Known));
+            let mut rewriter = Rewriter::new(client, Arc::new(StaticCluster));
             criterion.bench_function(&format!("{key} {version}, {steps}"), |bencher| {
-                bencher.iter(|| exchange(&mut rewriter, &asks, &says));
+                bencher.iter(|| exchange(&mut rewriter, &request_bytes, &response_bytes));
             });
         }
     }

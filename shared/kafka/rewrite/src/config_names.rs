@@ -1,11 +1,12 @@
-//! Configuration values that name topics, groups or transactional ids.
+//! Configuration values that name topics, groups or transactional IDs.
 //!
-//! Brokers act on such values with their own rights, so the values are mapped and authorised like the names in a request.
+//! Brokers act on such values with their own permissions, so the values are mapped and authorised
+//! like the names in a request.
 
 use tidegate_kafka_codec::{ApiKey, Struct, Text, Value, typed::ResponseError};
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
-use crate::{inward::text, names::Names};
+use crate::{inbound::text, names::Names};
 
 /// The topic to which brokers write the records that a share group rejects (KIP-1191). In Kafka 4.4 no other setting holds a
 /// whole name.
@@ -49,7 +50,7 @@ pub(crate) fn map_request(resource: &mut Struct, names: &Names) -> Result<bool, 
             continue;
         };
         if setting == DEAD_LETTER_TOPIC {
-            let topic = names.inward(KafkaResource::Topic, &value, Some(KafkaOperation::Write));
+            let topic = names.to_broker(KafkaResource::Topic, &value, Some(KafkaOperation::Write));
             let topic = text(
                 &value,
                 topic.ok_or(ResponseError::TopicAuthorizationFailed)?,
@@ -79,7 +80,7 @@ fn map_value(config: &mut Struct, names: &Names) {
         return;
     };
     let visible = if setting == DEAD_LETTER_TOPIC {
-        names.outward(KafkaResource::Topic, &value, Some(KafkaOperation::Describe))
+        names.to_client(KafkaResource::Topic, &value, Some(KafkaOperation::Describe))
     } else if is_unmappable(setting, names) {
         None
     } else {
@@ -94,7 +95,7 @@ fn map_value(config: &mut Struct, names: &Names) {
 }
 
 fn is_unmappable(setting: &str, names: &Names) -> bool {
-    names.rename() && NAME_SUFFIXES.iter().any(|suffix| setting.ends_with(suffix))
+    names.renames() && NAME_SUFFIXES.iter().any(|suffix| setting.ends_with(suffix))
 }
 
 /// Returns the name of a setting and its value as brokers read it; `None` for a blank value, which names nothing.

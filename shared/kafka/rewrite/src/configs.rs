@@ -1,10 +1,10 @@
-//! What brokers are configured with tells where they are.
+//! Hides broker settings that reveal broker addresses.
 
 use tidegate_kafka_codec::{Struct, Value};
 
 /// Words in the names of settings that hold addresses: `advertised.listeners`, `controller.quorum.bootstrap.servers`,
 /// `zookeeper.connect` before Kafka 4, and others like them.
-const ADDRESSES: &[&str] = &[
+const ADDRESS_KEYWORDS: &[&str] = &[
     "listener",
     "quorum",
     "bootstrap",
@@ -21,7 +21,7 @@ pub(crate) fn hide_addresses(response: &mut Struct) {
         .flatten()
         .filter_map(Value::as_struct_mut)
     {
-        // Brokers, and what they log.
+        // Broker and broker logger resources.
         if !matches!(result.int("ResourceType"), Some(4 | 8)) {
             continue;
         }
@@ -32,7 +32,7 @@ pub(crate) fn hide_addresses(response: &mut Struct) {
             .filter_map(Value::as_struct_mut)
         {
             let name = config.text("Name").unwrap_or_default();
-            if ADDRESSES.iter().any(|word| name.contains(word)) {
+            if ADDRESS_KEYWORDS.iter().any(|word| name.contains(word)) {
                 config.set("Value", Value::Null);
                 config.set("IsSensitive", Value::Bool(true));
                 config.set("Synonyms", Value::List(Vec::new()));

@@ -1,5 +1,5 @@
-//! The records in requests to produce and in responses to fetch: each partition's are shown to the steps, under the name
-//! that the client has for the topic.
+//! Applies record steps to each partition of produce requests and fetch responses, under the
+//! client's name of the topic.
 
 use tidegate_kafka_codec::{
     ApiKey, Direction, Meaning, Struct, Text, Value, layout, typed::ResponseError,
@@ -8,35 +8,35 @@ use tidegate_policy::KafkaResource;
 
 use crate::{
     Cluster,
-    inward::{text, without_arrays},
+    inbound::{text, without_arrays},
     names::Names,
-    records::{Records, Room},
-    refusals::{Answers, Refusals},
+    records::{DecompressionBudget, RecordSteps},
+    rejections::{Rejections, ResultArray},
 };
 
-/// What is needed to show records to the steps.
+/// Context for applying record steps to one message.
 #[derive(Debug)]
-pub(crate) struct Contents<'a> {
+pub(crate) struct RecordContext<'a> {
     pub(crate) names: &'a Names,
     pub(crate) cluster: &'a dyn Cluster,
-    pub(crate) records: &'a Records,
-    /// What the records of this one message may take.
-    pub(crate) room: Room,
+    pub(crate) records: &'a RecordSteps,
+    /// Decompression budget of this message.
+    pub(crate) budget: DecompressionBudget,
 }
 
-impl Contents<'_> {
-    /// Takes out of a request to produce what the steps refuse. The request has the names of the broker. Says whether it is
-    /// another one now.
+impl RecordContext<'_> {
+    /// Removes the partitions that the steps reject from a produce request, which has broker-side
+    /// names. Returns true if the request changed.
     pub(crate) fn produce(
         &mut self,
         request: &mut Struct,
         version: i16,
-        refusals: &mut Refusals,
+        rejections: &mut Rejections,
     ) -> bool {
         let acks = request.int("Acks").and_then(|acks| acks.try_into().ok());
         let layout = layout(Direction::Response, ApiKey::PRODUCE, version);
         let topics = request.get_mut("TopicData").and_then(Value::as_list_mut);
-        let (Some(answers), Some(topics)) = (layout.and_then(Answers::of), topics) else {
+        let (Some(items), Some(topics)) = (layout.and_then(ResultArray::of), topics) else {
             return false;
         };
         let mut is_changed = false;
@@ -45,48 +45,51 @@ impl Contents<'_> {
                 return true;
             };
             let Some(name) = self.name(topic) else {
-                // It was known a moment ago. Nobody can say what applies to it: the client looks it up, and so do we.
-                refusals.refuse(element, answers, ResponseError::UnknownTopicId);
+                // The ID has just been evicted, so its policies are unknown. The client will look
+                // it up again, and the gateway with it.
+                rejections.reject(element, items, ResponseError::UnknownTopicId);
                 is_changed = true;
                 return false;
             };
-            let mut asked = without_arrays(topic);
-            let (partitions, inner) = (topic.get_mut("PartitionData"), answers.inner());
+            let mut topic_key = without_arrays(topic);
+            let (partitions, inner) = (topic.get_mut("PartitionData"), items.inner());
             let (Some(Value::List(partitions)), Some(inner)) = (partitions, inner) else {
                 return true;
             };
-            let mut refused = Refusals::default();
+            let mut rejected = Rejections::default();
             partitions.retain_mut(|element| {
                 let Some(partition) = element.as_struct_mut() else {
                     return true;
                 };
                 let acks = acks.unwrap_or_default();
-                let produced = self.records.produce(&name, acks, partition, &mut self.room);
+                let produced = self
+                    .records
+                    .produce(&name, acks, partition, &mut self.budget);
                 match produced {
                     Ok(changed) => {
                         is_changed |= changed;
                         true
                     }
                     Err(reason) => {
-                        refused.refuse_records(element, inner, &reason);
+                        rejected.reject_records(element, inner, &reason);
                         false
                     }
                 }
             });
-            if refused.is_empty() {
+            if rejected.is_empty() {
                 return true;
             }
             is_changed = true;
-            if let Some(known_as @ Value::Text(_)) = asked.meant_mut(Meaning::Topic) {
-                *known_as = Value::Text(name);
+            if let Some(client_name @ Value::Text(_)) = topic_key.by_meaning_mut(Meaning::Topic) {
+                *client_name = Value::Text(name);
             }
-            refusals.refuse_parts(asked, answers, refused);
+            rejections.reject_parts(topic_key, items, rejected);
             !partitions.is_empty()
         });
         is_changed
     }
 
-    /// Leaves in a response to fetch what the steps let through. The response has the names of the broker.
+    /// Filters the records of a fetch response, which has broker-side names.
     pub(crate) fn fetch(&mut self, response: &mut Struct) {
         let topics = response.get_mut("Responses").and_then(Value::as_list_mut);
         let topics = topics.into_iter().flatten();
@@ -96,9 +99,10 @@ impl Contents<'_> {
             let partitions = partitions.into_iter().flatten();
             for partition in partitions.filter_map(Value::as_struct_mut) {
                 if let Some(name) = &name {
-                    self.records.fetch(name, partition, &mut self.room);
+                    self.records.fetch(name, partition, &mut self.budget);
                 } else {
-                    // Nobody can say what applies to it. The client looks the topic up, and so do we.
+                    // The topic's policies are unknown. The client will look it up again, and the
+                    // gateway with it.
                     let code = ResponseError::UnknownTopicId.code();
                     partition.set("ErrorCode", Value::Int(code.into()));
                     partition.set("Records", Value::Bytes(bytes::Bytes::new()));
@@ -107,15 +111,15 @@ impl Contents<'_> {
         }
     }
 
-    /// What the client calls a topic.
+    /// Returns the client's name of a topic.
     fn name(&self, topic: &Struct) -> Option<Text> {
-        let name = match topic.meant(Meaning::Topic) {
+        let name = match topic.by_meaning(Meaning::Topic) {
             Some(Value::Text(name)) => name.clone(),
             _ => self
                 .cluster
-                .topic(topic.meant(Meaning::TopicId)?.as_id()?)?,
+                .topic(topic.by_meaning(Meaning::TopicId)?.as_id()?)?,
         };
-        let known_as = self.names.outward(KafkaResource::Topic, &name, None)?;
-        Some(text(&name, known_as))
+        let client_name = self.names.to_client(KafkaResource::Topic, &name, None)?;
+        Some(text(&name, client_name))
     }
 }

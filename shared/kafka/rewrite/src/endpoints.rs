@@ -1,18 +1,18 @@
-//! Where clients reach brokers. Node ids stay what they are; only hosts and ports change.
+//! Rewrites broker addresses. Node IDs are kept; only hosts and ports change.
 
 use tidegate_kafka_codec::{Layout, Meaning, Struct, Text, Value, typed::ResponseError};
 
 use crate::Cluster;
 
-/// Puts the addresses for clients where a response has those of brokers, at any depth. Says whether the structure may be
-/// shown: a broker without an address for clients may not.
-pub(crate) fn relocate(body: &mut Struct, cluster: &dyn Cluster) -> bool {
-    if is_endpoint(body.layout()) && !relocate_one(body, cluster) {
+/// Replaces broker addresses with advertised ones, at any depth. Returns false if the structure
+/// must be removed: a broker without an advertised address.
+pub(crate) fn rewrite_addresses(body: &mut Struct, cluster: &dyn Cluster) -> bool {
+    if is_endpoint(body.layout()) && !rewrite_endpoint(body, cluster) {
         return false;
     }
     for (field, value) in body.iter_mut() {
         if field.name == "ClientHost" {
-            // Of a member of a group, as brokers see it: for all that come through the gateway, the gateway's.
+            // A group member's host as brokers see it, which for proxied clients is the gateway's.
             *value = Value::Text(Text::default());
             continue;
         }
@@ -22,11 +22,11 @@ pub(crate) fn relocate(body: &mut Struct, cluster: &dyn Cluster) -> bool {
         }
         match value {
             Value::Struct(inner) => {
-                relocate(inner, cluster);
+                rewrite_addresses(inner, cluster);
             }
             Value::List(elements) => elements.retain_mut(|element| {
                 let inner = element.as_struct_mut();
-                inner.is_none_or(|inner| relocate(inner, cluster))
+                inner.is_none_or(|inner| rewrite_addresses(inner, cluster))
             }),
             _ => {}
         }
@@ -36,20 +36,20 @@ pub(crate) fn relocate(body: &mut Struct, cluster: &dyn Cluster) -> bool {
 
 /// A host without a node is an application's own, such as that of a member of a streams group.
 fn is_endpoint(layout: &Layout) -> bool {
-    let has = |meaning| layout.meant(meaning).is_some();
+    let has = |meaning| layout.position_by_meaning(meaning).is_some();
     has(Meaning::Node) && has(Meaning::Host) && has(Meaning::Port)
 }
 
-fn relocate_one(endpoint: &mut Struct, cluster: &dyn Cluster) -> bool {
-    let number = |meaning| endpoint.meant(meaning).and_then(Value::as_int);
+fn rewrite_endpoint(endpoint: &mut Struct, cluster: &dyn Cluster) -> bool {
+    let number = |meaning| endpoint.by_meaning(meaning).and_then(Value::as_int);
     let node = number(Meaning::Node).and_then(|node| i32::try_from(node).ok());
     let port = number(Meaning::Port).and_then(|port| u16::try_from(port).ok());
-    let host = endpoint.meant(Meaning::Host).and_then(Value::as_text);
+    let host = endpoint.by_meaning(Meaning::Host).and_then(Value::as_text);
     let (Some(node), Some(host)) = (node, host) else {
         return false;
     };
     if node < 0 {
-        // There is none, for which clients know these words.
+        // No broker: clients expect an empty host and port -1.
         set(endpoint, Text::default(), -1);
         return true;
     }
@@ -63,11 +63,11 @@ fn relocate_one(endpoint: &mut Struct, cluster: &dyn Cluster) -> bool {
         return true;
     }
     set(endpoint, Text::default(), -1);
-    let Some(error) = endpoint.meant_mut(Meaning::Error) else {
+    let Some(error) = endpoint.by_meaning_mut(Meaning::Error) else {
         return false;
     };
     *error = Value::Int(ResponseError::CoordinatorNotAvailable.code().into());
-    if let Some(node) = endpoint.meant_mut(Meaning::Node) {
+    if let Some(node) = endpoint.by_meaning_mut(Meaning::Node) {
         *node = Value::Int(-1);
     }
     true
@@ -78,7 +78,7 @@ fn set(endpoint: &mut Struct, host: Text, port: i64) {
         (Meaning::Host, Value::Text(host)),
         (Meaning::Port, Value::Int(port)),
     ] {
-        if let Some(slot) = endpoint.meant_mut(meaning) {
+        if let Some(slot) = endpoint.by_meaning_mut(meaning) {
             *slot = value;
         }
     }

@@ -28,8 +28,8 @@ const RESOURCES: [KafkaResource; 3] = [
     KafkaResource::TransactionalId,
 ];
 
-/// Rewrites an error message for the client. `subject` is the client's name of the resource that the error is about: the
-/// client has sent it, so it needs no right to see it.
+/// Rewrites an error message for the client. `subject` is the client's name of the resource that
+/// the error is about: the client sent it, so it needs no permission to see it.
 pub(crate) fn rewrite(message: &str, names: &Names, subject: &str) -> String {
     let mut rewritten = String::with_capacity(message.len());
     let mut introduced = None;
@@ -64,7 +64,8 @@ fn noun(word: &str) -> Option<KafkaResource> {
     found.map(|(_, resource)| *resource)
 }
 
-/// Tells a name after a noun from prose, as in "Topic authorization failed." and "partition 3".
+/// Distinguishes a name after a noun from prose, as in "Topic authorization failed." and "partition
+/// 3".
 fn looks_like_name(before: &str, word: &str, after: &str) -> bool {
     let quotes = ['\'', '"'];
     let has_punctuation = word.trim_end_matches('.').contains(['.', '_', '-']);
@@ -92,8 +93,8 @@ fn visible_name<'a>(
 ) -> Cow<'a, str> {
     let is_visible = |name: &str| {
         let describe = Some(KafkaOperation::Describe);
-        names.outward(resource, name, describe).is_some()
-            || names.outward(resource, name, None).as_deref() == Some(subject)
+        names.to_client(resource, name, describe).is_some()
+            || names.to_client(resource, name, None).as_deref() == Some(subject)
     };
     if readings(word).any(|(name, _)| is_visible(name)) {
         mapped(word, resource, names).map_or(Cow::Borrowed(word), Cow::Owned)
@@ -112,7 +113,7 @@ fn mapped_word<'a>(word: &'a str, names: &Names) -> Cow<'a, str> {
 /// Returns the word with the client's name in it; `None` if that changes nothing.
 fn mapped(word: &str, resource: KafkaResource, names: &Names) -> Option<String> {
     readings(word).find_map(|(name, suffix)| {
-        let mapped = names.outward(resource, name, None)?;
+        let mapped = names.to_client(resource, name, None)?;
         (mapped != name).then(|| format!("{mapped}{suffix}"))
     })
 }

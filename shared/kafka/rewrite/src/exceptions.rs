@@ -1,30 +1,32 @@
-//! Requests that do more than their names tell.
+//! Requests whose effects go beyond the resources they name.
 
 use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Value, typed::ResponseError};
 
 use crate::names::Names;
 
-/// By this name brokers know their own tools, and let them write to internal topics.
+/// Client ID by which brokers recognise their own tools, which may write to internal topics.
 pub(crate) const ADMIN_CLIENT: &str = "__admin_client";
 
-/// Refuses what has no name to refuse it by.
+/// Rejects requests that cannot be authorised by resource name.
 ///
 /// # Errors
-/// The code for all of the request.
+/// The error code for the whole request.
 pub(crate) fn check(key: ApiKey, request: &Struct, names: &Names) -> Result<(), ResponseError> {
     let is_empty = |field: &str| request.structs(field).next().is_none();
     match key {
         ApiKey::INIT_PRODUCER_ID
-            if request.meant(Meaning::Transaction) == Some(&Value::Null)
-                && !names.allow_producer_id() =>
+            if request.by_meaning(Meaning::Transaction) == Some(&Value::Null)
+                && !names.allows_producer_id() =>
         {
             Err(ResponseError::ClusterAuthorizationFailed)
         }
-        // All topics, page by page: a page could end with a topic that the client must not know of. It asks for metadata then.
+        // A paginated listing of all topics: a page's cursor could name a hidden topic. The client
+        // falls back to `Metadata`.
         ApiKey::DESCRIBE_TOPIC_PARTITIONS if is_empty("Topics") => {
             Err(ResponseError::UnsupportedVersion)
         }
-        // Brokers would look for their own names, now and whenever a topic is created (KIP-848).
+        // Brokers would match the pattern against broker-side names, now and whenever a topic is
+        // created (KIP-848).
         ApiKey::CONSUMER_GROUP_HEARTBEAT
             if request
                 .text("SubscribedTopicRegex")

@@ -1,11 +1,11 @@
-//! How much a client may ask for at once.
+//! Caps the size of fetch requests.
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, ReadError, RequestHead, Value, request};
 
-/// A fetch request for more than `bytes_max` as one for so much; `None` for all others. Clients always get on, because brokers
-/// send the first batch whatever its length (KIP-74).
-pub(crate) fn reduce(
+/// Lowers a fetch request's `MaxBytes` to `bytes_max`; `None` if no change is needed. Clients still
+/// make progress, because brokers send the first batch regardless of its size (KIP-74).
+pub(crate) fn cap_fetch_size(
     head: &RequestHead,
     frame: &Bytes,
     bytes_max: i32,
@@ -14,9 +14,9 @@ pub(crate) fn reduce(
         return Ok(None);
     }
     let bytes_max = i64::from(bytes_max);
-    let asked = head.peek(frame, "MaxBytes")?;
-    let asked = asked.as_ref().and_then(Value::as_int);
-    if asked.is_none_or(|asked| asked <= bytes_max) {
+    let requested = head.peek(frame, "MaxBytes")?;
+    let requested = requested.as_ref().and_then(Value::as_int);
+    if requested.is_none_or(|requested| requested <= bytes_max) {
         return Ok(None);
     }
     let mut body = head.read_body(frame)?;

@@ -1,10 +1,10 @@
-//! What stands between a Kafka client, its broker and their messages: where clients reach brokers, what topics, groups and
-//! transactional ids are called on either side, and what a client may do.
+//! Rewrites Kafka messages between a client and its broker: advertised broker addresses, the names
+//! of topics, groups and transactional IDs on each side, and authorisation.
 //!
-//! Pure: a [`Rewriter`] takes frames and gives frames. Sockets, queues and clocks are the gateway's.
+//! Sans-I/O: a [`Rewriter`] takes and returns frames. Sockets, queues and clocks belong to the
+//! gateway.
 #![warn(missing_docs)]
 
-mod asked;
 mod client;
 mod config_names;
 mod configs;
@@ -14,22 +14,25 @@ mod endpoints;
 mod error_text;
 mod exceptions;
 mod fetch_size;
-mod inward;
+mod inbound;
 mod membership;
 mod names;
 mod naming;
-mod outward;
-mod patience;
+mod outbound;
+mod pending_request;
+mod permissions;
 mod records;
-mod refusals;
+mod rejections;
 mod rewriter;
-mod rights;
 mod sessions;
 mod streamed_fetch;
 #[cfg(test)]
 mod tests;
+mod timeouts;
 
-pub use asked::{Asked, Broken, Inward, Outward, Reason};
-pub use client::{Client, Cluster};
-pub use rewriter::{Rewriter, throttled};
+pub use client::{ClientPolicy, Cluster};
+pub use pending_request::{
+    FatalRequestError, MalformedResponse, PendingRequest, RequestAction, ResponseAction,
+};
+pub use rewriter::{Rewriter, with_throttle_time};
 pub use streamed_fetch::StreamedFetch;

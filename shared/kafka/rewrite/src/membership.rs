@@ -1,8 +1,9 @@
-//! What members of a consumer group tell each other through the broker: topics they subscribe to, partitions they get.
+//! Rewrites the subscriptions and assignments that consumer group members exchange through the
+//! broker.
 //!
-//! Brokers read some of it themselves, to keep the offsets of topics that are subscribed to, and members of the same group may
-//! come through different APIs. So the names in there are translated like all others. What an assignor adds for itself
-//! (`UserData`) stays as it is.
+//! Brokers read subscriptions to retain the offsets of subscribed topics, and members of one group
+//! may use different APIs. So these names are mapped like all others. An assignor's `UserData` is
+//! left unchanged.
 
 use bytes::{Bytes, BytesMut};
 use tidegate_kafka_codec::{
@@ -10,8 +11,8 @@ use tidegate_kafka_codec::{
     schema::{Embedded, embedded},
 };
 
-/// Bytes with other names in them; `None` if they stay as they are, such as those that are no subscription or assignment.
-/// Topics for which `rename` gives nothing are left out.
+/// Returns the bytes with mapped topic names; `None` if they are unchanged or not a subscription or
+/// assignment. Topics for which `rename` returns `None` are removed.
 pub(crate) fn rename(
     meaning: Meaning,
     bytes: &Bytes,
@@ -36,14 +37,14 @@ pub(crate) fn rename(
     }
     let mut renamed = BytesMut::from(version.as_slice());
     renamed.extend_from_slice(&body.to_bytes());
-    // What a newer version adds.
+    // Keeps the fields of newer versions.
     renamed.extend_from_slice(bytes.get(end..).unwrap_or_default());
     Some(renamed.freeze())
 }
 
 fn rename_one(topic: &mut Value, rename: &dyn Fn(&Text) -> Option<Text>) -> bool {
     let name = match topic {
-        Value::Struct(assigned) => Struct::meant_mut(assigned, Meaning::Topic),
+        Value::Struct(assigned) => Struct::by_meaning_mut(assigned, Meaning::Topic),
         name => Some(name),
     };
     let Some(Value::Text(name)) = name else {

@@ -1,23 +1,24 @@
-//! All steps that decide on names and rights, as one.
+//! Chain of all name mapping and authorisation steps.
 
 use std::{borrow::Cow, sync::Arc};
 
 use tidegate_kafka_codec::TEXT_BYTES_MAX;
 use tidegate_policy::{KafkaNames, KafkaOperation, KafkaResource};
 
-/// Topics in which brokers keep what they know: the groups, offsets, transactions and records of everybody.
-const INTERNAL: &[&str] = &[
+/// Internal topics, which hold the groups, offsets, transactions and records of all clients.
+const INTERNAL_TOPICS: &[&str] = &[
     "__consumer_offsets",
     "__transaction_state",
     "__share_group_state",
     "__cluster_metadata",
 ];
 
-/// What changes brokers for everybody, though it looks like changing a topic.
-const MANAGE: (KafkaResource, Option<KafkaOperation>) =
+/// Altering broker configuration, which affects all clients although it uses the same request as
+/// topics.
+const ALTER_BROKER_CONFIGS: (KafkaResource, Option<KafkaOperation>) =
     (KafkaResource::Cluster, Some(KafkaOperation::AlterConfigs));
 
-/// What one client calls things, and what it may do to them.
+/// Name mapping and permissions of one client.
 #[derive(Debug)]
 pub(crate) struct Names {
     steps: Vec<Arc<dyn KafkaNames>>,
@@ -32,25 +33,26 @@ impl Names {
         }
     }
 
-    /// Whether there is anything to decide.
-    pub(crate) fn decide(&self) -> bool {
+    /// Returns true if there is at least one step.
+    pub(crate) fn has_steps(&self) -> bool {
         !self.steps.is_empty()
     }
 
-    /// Whether the client may call things differently from the broker.
-    pub(crate) fn rename(&self) -> bool {
+    /// Returns true if client-side and broker-side names may differ.
+    pub(crate) fn renames(&self) -> bool {
         self.renames
     }
 
-    /// What the broker calls what the client calls `name`; `None` if the client may not do this to it, or cannot reach it.
-    pub(crate) fn inward<'a>(
+    /// Maps a client-side name to the broker's; `None` if the operation is denied or the name
+    /// cannot be mapped.
+    pub(crate) fn to_broker<'a>(
         &self,
         resource: KafkaResource,
         name: &'a str,
         operation: Option<KafkaOperation>,
     ) -> Option<Cow<'a, str>> {
         let action = (resource, operation);
-        if action == MANAGE && !self.manage(KafkaOperation::AlterConfigs) {
+        if action == ALTER_BROKER_CONFIGS && !self.may_manage(KafkaOperation::AlterConfigs) {
             return None;
         }
         let mut current = Cow::Borrowed(name);
@@ -62,28 +64,28 @@ impl Names {
             if resource == KafkaResource::Cluster {
                 continue;
             }
-            let next = step.inward(resource, &current)?;
+            let next = step.to_broker(resource, &current)?;
             let changed = (next != current).then(|| next.into_owned());
             current = changed.map_or(current, Cow::Owned);
         }
-        let is_known = self.has(resource, &current) && current.len() <= TEXT_BYTES_MAX;
+        let is_known = self.is_exposed(resource, &current) && current.len() <= TEXT_BYTES_MAX;
         is_known.then_some(current)
     }
 
-    /// What the client calls what the broker calls `name`; `None` if it does not know of it, or may not do this to it.
-    pub(crate) fn outward<'a>(
+    /// Maps a broker-side name to the client's; `None` if it is hidden or the operation is denied.
+    pub(crate) fn to_client<'a>(
         &self,
         resource: KafkaResource,
         name: &'a str,
         operation: Option<KafkaOperation>,
     ) -> Option<Cow<'a, str>> {
-        if !self.has(resource, name) {
+        if !self.is_exposed(resource, name) {
             return None;
         }
         let mut current = Cow::Borrowed(name);
         for step in self.steps.iter().rev() {
             if resource != KafkaResource::Cluster {
-                let next = step.outward(resource, &current)?;
+                let next = step.to_client(resource, &current)?;
                 let changed = (next != current).then(|| next.into_owned());
                 current = changed.map_or(current, Cow::Owned);
             }
@@ -95,24 +97,25 @@ impl Names {
         Some(current)
     }
 
-    /// Whether the client may do this to the cluster as a whole: no step objects, and one gives it the right.
-    pub(crate) fn manage(&self, operation: KafkaOperation) -> bool {
+    /// Returns true if the client may perform a cluster-wide operation: no step denies it, and one
+    /// grants it.
+    pub(crate) fn may_manage(&self, operation: KafkaOperation) -> bool {
         let steps = self.steps.iter();
-        let mut objecting =
-            steps.filter(|step| !step.allows(KafkaResource::Cluster, "", operation));
-        objecting.next().is_none() && self.steps.iter().any(|step| step.grants(operation))
+        let mut denying = steps.filter(|step| !step.allows(KafkaResource::Cluster, "", operation));
+        denying.next().is_none() && self.steps.iter().any(|step| step.grants(operation))
     }
 
-    /// Whether the client may have a producer id without a transaction: it needs a topic to write to, or an explicit right.
-    pub(crate) fn allow_producer_id(&self) -> bool {
+    /// Returns true if the client may get a producer ID without a transaction: it needs a writable
+    /// topic, or an explicit permission.
+    pub(crate) fn allows_producer_id(&self) -> bool {
         self.steps.iter().all(|step| {
             step.allows_some(KafkaResource::Topic, KafkaOperation::Write)
                 || step.allows(KafkaResource::Cluster, "", KafkaOperation::IdempotentWrite)
         })
     }
 
-    fn has(&self, resource: KafkaResource, name: &str) -> bool {
-        !self.decide() || resource != KafkaResource::Topic || !INTERNAL.contains(&name)
+    fn is_exposed(&self, resource: KafkaResource, name: &str) -> bool {
+        !self.has_steps() || resource != KafkaResource::Topic || !INTERNAL_TOPICS.contains(&name)
     }
 }
 
@@ -124,7 +127,7 @@ fn allows(
 ) -> bool {
     match (resource, operation) {
         (KafkaResource::Cluster, _) => step.allows(resource, "", operation),
-        // Whoever may create topics on the cluster may create any.
+        // `Create` on the cluster allows creating any topic.
         (KafkaResource::Topic, KafkaOperation::Create) => {
             step.allows(resource, name, operation)
                 || step.allows(KafkaResource::Cluster, "", operation)

@@ -1,4 +1,5 @@
-//! What the texts of a message name. Most fields always name the same kind of thing; some have the kind beside them.
+//! Determines which resource type a string field names. Most fields have a fixed type; some have it
+//! in a sibling field.
 
 use tidegate_kafka_codec::{ApiKey, Field, Layout, Meaning, Shape, Struct};
 use tidegate_policy::KafkaResource;
@@ -13,45 +14,46 @@ pub(crate) const NAMES: &[Meaning] = &[
     Meaning::Assignment,
 ];
 
-/// How to read the names in a request, and in its response.
+/// Context for interpreting the names in a request and its response.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Naming {
+pub(crate) struct NameContext {
     key: ApiKey,
-    /// Whose coordinator is asked for.
-    coordinated: KafkaResource,
-    /// Whether members of the group are consumers. Others, such as workers of Kafka Connect, say things of their own to each
-    /// other.
+    /// Resource type of a `FindCoordinator` key.
+    coordinator_key_type: KafkaResource,
+    /// Whether the group's members are consumers. Others, such as Kafka Connect workers, exchange
+    /// their own formats.
     pub(crate) is_consumer: bool,
 }
 
-impl Naming {
-    /// For a request. Old requests to synchronise a group do not say what its members are, so the caller may.
+impl NameContext {
+    /// Creates the context of a request. Old `SyncGroup` versions have no protocol type, so the
+    /// caller supplies the last known one.
     pub(crate) fn new(key: ApiKey, request: &Struct, was_consumer: bool) -> Self {
         Self {
             key,
-            coordinated: match request.int("KeyType") {
+            coordinator_key_type: match request.int("KeyType") {
                 None | Some(0) => KafkaResource::Group,
                 Some(1) => KafkaResource::TransactionalId,
                 Some(_) => KafkaResource::Cluster,
             },
-            is_consumer: protocol(request).unwrap_or(was_consumer),
+            is_consumer: is_consumer_protocol(request).unwrap_or(was_consumer),
         }
     }
 
-    /// What a field names; `kind` is the type of resource that stands beside it.
+    /// Returns the resource type that a field names; `kind` is the sibling `ResourceType`.
     pub(crate) fn resource(&self, field: &Field, kind: Option<i64>) -> Option<KafkaResource> {
         Some(match field.meaning? {
             Meaning::Topic => KafkaResource::Topic,
             Meaning::Group => KafkaResource::Group,
             Meaning::Transaction => KafkaResource::TransactionalId,
             Meaning::Resource => match self.key {
-                ApiKey::FIND_COORDINATOR => self.coordinated,
-                // Patterns of names, which are let through only where names are the same on both sides.
+                ApiKey::FIND_COORDINATOR => self.coordinator_key_type,
+                // Name patterns, which are forwarded only if names are not mapped.
                 ApiKey::DESCRIBE_ACLS | ApiKey::CREATE_ACLS | ApiKey::DELETE_ACLS => return None,
                 _ => match kind {
                     Some(2) => KafkaResource::Topic,
                     Some(32) => KafkaResource::Group,
-                    // Brokers, by their ids, and what is configured for all.
+                    // Brokers by ID, and cluster-wide configuration.
                     _ => KafkaResource::Cluster,
                 },
             },
@@ -60,8 +62,8 @@ impl Naming {
     }
 }
 
-/// Whether a structure says that it is about consumers; `None` if it does not say what it is about.
-pub(crate) fn protocol(body: &Struct) -> Option<bool> {
+/// Returns whether a structure's protocol type is `consumer`; `None` if it has none.
+pub(crate) fn is_consumer_protocol(body: &Struct) -> Option<bool> {
     body.text("ProtocolType").map(|kind| kind == "consumer")
 }
 

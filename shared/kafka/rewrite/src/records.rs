@@ -1,37 +1,39 @@
-//! What policies do with records on their way, and what they demand of who produces them.
+//! Applies record policies and producer checks to batches.
 //!
-//! A batch that no policy changes goes on as it came, compressed as it is. Consumers can lose records but not offsets: a batch
-//! of which nothing is left still says where to go on. Producers cannot lose any, because a broker counts.
+//! A batch that no policy changes is forwarded as is, still compressed. Consumers may lose records
+//! but not offsets: an emptied batch still advances the offset. Produced records cannot be dropped,
+//! because the broker counts them.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
     Struct, Text, Value,
-    records::{self, Batch, Chunk, Header, Record, RecordError, Rewriting, chunks},
+    records::{self, Batch, BatchRewriter, Chunk, Header, Record, RecordError, chunks},
     typed::ResponseError,
 };
 use tidegate_policy::{
     KafkaBatch, KafkaHeader, KafkaProducing, KafkaRecord, KafkaRecords, KafkaVerdict,
 };
 
-/// Longest batch that is looked into, decompressed. Brokers take batches of 1 MiB, as they come, if nobody changes that.
+/// Maximum decompressed size of an inspected batch. By default brokers accept batches of 1 MiB as
+/// sent.
 const BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// How much longer than they came all batches of a message may be beyond that: text is rarely compressed better.
+/// Additional expansion allowed across all batches of a message; text rarely compresses better.
 const RATIO_MAX: usize = 16;
 
-/// What a look into the records of one message needs.
+/// Decompression budget and undecided flag of one message.
 #[derive(Debug)]
-pub(crate) struct Room {
-    /// What they may still take when they are decompressed. Thousands of batches fit into one message.
+pub(crate) struct DecompressionBudget {
+    /// Remaining decompressed bytes. One message may hold thousands of batches.
     pub(crate) bytes: usize,
-    /// Whether a step was missing something.
+    /// Whether a step lacked data to decide.
     pub(crate) is_undecided: bool,
 }
 
-impl Room {
-    /// For a message of a length.
-    pub(crate) fn of(message_bytes: usize) -> Self {
+impl DecompressionBudget {
+    /// Creates the budget for a message of the given size.
+    pub(crate) fn for_message(message_bytes: usize) -> Self {
         Self {
             bytes: message_bytes
                 .saturating_mul(RATIO_MAX)
@@ -40,41 +42,42 @@ impl Room {
         }
     }
 
-    /// Whether any batch that is looked into has room.
-    fn is_ample(&self) -> bool {
+    /// Returns true if a batch of the maximum size still fits.
+    fn fits_any_batch(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX
     }
 
-    /// Reads a batch. One that cannot be read may have taken all the time of one that can.
+    /// Decompresses a batch. A failure is charged the full limit, since it may have cost as much
+    /// time.
     fn open(&mut self, batch: &Batch) -> Result<records::Records, RecordError> {
-        let most = self.bytes.min(BATCH_BYTES_MAX);
-        self.bytes -= most;
-        let records = batch.records(most)?;
-        self.bytes += most - records.bytes();
+        let limit = self.bytes.min(BATCH_BYTES_MAX);
+        self.bytes -= limit;
+        let records = batch.records(limit)?;
+        self.bytes += limit - records.bytes();
         Ok(records)
     }
 }
 
-/// The steps of one connection that look at records.
+/// The record steps of one connection.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Records {
+pub(crate) struct RecordSteps {
     pub(crate) publish: Vec<Arc<dyn KafkaRecords>>,
     pub(crate) subscribe: Vec<Arc<dyn KafkaRecords>>,
     pub(crate) producing: Vec<Arc<dyn KafkaProducing>>,
 }
 
-/// Why records of a partition may not go on.
+/// Why the records of a partition are rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Refused {
-    /// What the client is told.
+pub(crate) struct RecordsRejection {
+    /// Error code for the client.
     pub(crate) error: ResponseError,
-    /// The reason in words.
+    /// Error message.
     pub(crate) message: String,
-    /// The record that is to blame, counted from the first one of its batch.
+    /// Offset of the offending record within its batch.
     pub(crate) record: Option<i32>,
 }
 
-impl Refused {
+impl RecordsRejection {
     fn new(error: ResponseError, message: impl Into<String>) -> Self {
         Self {
             error,
@@ -85,17 +88,17 @@ impl Refused {
 
     fn unreadable(error: &RecordError) -> Self {
         let code = match error {
-            RecordError::Long(_) => ResponseError::MessageTooLarge,
+            RecordError::TooLarge(_) => ResponseError::MessageTooLarge,
             RecordError::UnknownCompression => ResponseError::UnsupportedCompressionType,
-            RecordError::Headers(_) => ResponseError::InvalidRecord,
-            RecordError::Malformed | RecordError::Checksum | RecordError::Damaged(_) => {
+            RecordError::TooManyHeaders(_) => ResponseError::InvalidRecord,
+            RecordError::Malformed | RecordError::Checksum | RecordError::Corrupt(_) => {
                 ResponseError::CorruptMessage
             }
         };
         Self::new(code, error.to_string())
     }
 
-    /// Clients come again after these errors.
+    /// Uses error codes on which clients retry.
     fn undecided(is_produced: bool) -> Self {
         let error = if is_produced {
             ResponseError::NotEnoughReplicas
@@ -105,25 +108,25 @@ impl Refused {
         Self::new(error, "a policy cannot decide on the records now")
     }
 
-    /// Old batches have no headers, and compressed ones are batches in batches.
-    fn old() -> Self {
-        let message = "records of a format before Kafka 0.11 cannot be looked at";
+    /// Legacy batches have no headers, and nest when compressed.
+    fn legacy_format() -> Self {
+        let message = "records in a format older than Kafka 0.11 cannot be inspected";
         Self::new(ResponseError::UnsupportedForMessageFormat, message)
     }
 }
 
-/// Where records belong.
-struct Place {
+/// Topic, partition and direction of a batch.
+struct BatchLocation {
     topic: Arc<str>,
     partition: i32,
     is_produced: bool,
 }
 
-impl Place {
+impl BatchLocation {
     fn new(topic: &Text, partition: Option<i64>, is_produced: bool) -> Self {
         Self {
             topic: Arc::from(&**topic),
-            // It was read as one of 32 bits.
+            // It was decoded from an `i32`.
             partition: partition
                 .and_then(|index| index.try_into().ok())
                 .unwrap_or(-1),
@@ -132,48 +135,50 @@ impl Place {
     }
 }
 
-impl Records {
-    /// Whether a request to produce has to be looked into.
-    pub(crate) fn see_produced(&self) -> bool {
+impl RecordSteps {
+    /// Returns true if produce requests must be inspected.
+    pub(crate) fn inspects_produced(&self) -> bool {
         !self.publish.is_empty() || !self.producing.is_empty()
     }
 
-    /// Whether fetched records have to be looked into.
-    pub(crate) fn see_fetched(&self) -> bool {
+    /// Returns true if fetched records must be inspected.
+    pub(crate) fn inspects_fetched(&self) -> bool {
         !self.subscribe.is_empty()
     }
 
-    /// Decides on the records that a client produces to one partition, an element of `PartitionData`. `topic` is the client's
-    /// name of it. Tells whether the records are others now.
+    /// Applies the steps to one `PartitionData` element of a produce request. `topic` is the
+    /// client-side name. Returns true if the records changed.
     ///
     /// # Errors
-    /// None of them may reach the broker.
+    /// None of the records may reach the broker.
     pub(crate) fn produce(
         &self,
         topic: &Text,
         acks: i16,
         partition: &mut Struct,
-        room: &mut Room,
-    ) -> Result<bool, Refused> {
+        budget: &mut DecompressionBudget,
+    ) -> Result<bool, RecordsRejection> {
         let Some(records) = partition.get("Records").and_then(Value::as_bytes).cloned() else {
             return Ok(false);
         };
         let mut chunks = chunks(&records);
         let batch = match chunks.next().transpose() {
             Ok(Some(Chunk::Batch(batch))) => batch,
-            Ok(Some(Chunk::Old(_))) => return Err(Refused::old()),
-            Ok(Some(Chunk::Rest(_))) => return Err(Refused::unreadable(&RecordError::Malformed)),
+            Ok(Some(Chunk::Legacy(_))) => return Err(RecordsRejection::legacy_format()),
+            Ok(Some(Chunk::Partial(_))) => {
+                return Err(RecordsRejection::unreadable(&RecordError::Malformed));
+            }
             Ok(None) => return Ok(false),
-            Err(error) => return Err(Refused::unreadable(&error)),
+            Err(error) => return Err(RecordsRejection::unreadable(&error)),
         };
         if chunks.next().is_some() {
-            // As brokers have it since there are batches of this format.
-            let message = "a partition gets exactly one batch in a request to produce";
-            return Err(Refused::new(ResponseError::InvalidRecord, message));
+            // Brokers have required this since this batch format was introduced.
+            let message = "a produce request must have exactly one batch per partition";
+            return Err(RecordsRejection::new(ResponseError::InvalidRecord, message));
         }
         self.check(topic, acks, &batch)?;
-        let place = Place::new(topic, partition.int("Index"), true);
-        let changed = apply(&self.publish, &batch, &place, room)?;
+        let location = BatchLocation::new(topic, partition.int("Index"), true);
+        let changed = apply(&self.publish, &batch, &location, budget)?;
         let is_changed = changed.is_some();
         if let Some(changed) = changed {
             partition.set("Records", Value::Bytes(changed));
@@ -181,12 +186,12 @@ impl Records {
         Ok(is_changed)
     }
 
-    fn check(&self, topic: &str, acks: i16, batch: &Batch) -> Result<(), Refused> {
+    fn check(&self, topic: &str, acks: i16, batch: &Batch) -> Result<(), RecordsRejection> {
         if self.producing.is_empty() {
             return Ok(());
         }
         let compression = batch.compression();
-        let compression = compression.map_err(|error| Refused::unreadable(&error))?;
+        let compression = compression.map_err(|error| RecordsRejection::unreadable(&error))?;
         let batch = KafkaBatch {
             topic,
             acks,
@@ -199,56 +204,64 @@ impl Records {
         let mut checks = self.producing.iter();
         checks
             .try_for_each(|step| step.check(&batch))
-            .map_err(|reason| Refused::new(ResponseError::PolicyViolation, reason))
+            .map_err(|reason| RecordsRejection::new(ResponseError::PolicyViolation, reason))
     }
 
-    /// Decides on the records that a client gets from one partition, an element of `Partitions`. `topic` is the client's name
-    /// of it. Tells whether the partition has changed.
+    /// Applies the steps to one `Partitions` element of a fetch response. `topic` is the
+    /// client-side name. Returns true if the partition changed.
     ///
-    /// If a record is refused, the client first gets the batches before it, and the error when it asks for the next one. Batches
-    /// for which there is no room are left out, as brokers do beyond the most bytes they are asked for.
-    pub(crate) fn fetch(&self, topic: &Text, partition: &mut Struct, room: &mut Room) -> bool {
+    /// If a record is rejected, the client first gets the preceding batches, and the error on its
+    /// next fetch. Batches beyond the budget are omitted, as brokers do beyond the fetch size
+    /// limit.
+    pub(crate) fn fetch(
+        &self,
+        topic: &Text,
+        partition: &mut Struct,
+        budget: &mut DecompressionBudget,
+    ) -> bool {
         let Some(records) = partition.get("Records").and_then(Value::as_bytes).cloned() else {
             return false;
         };
-        if !self.see_fetched() || records.is_empty() {
+        if !self.inspects_fetched() || records.is_empty() {
             return false;
         }
-        let place = Place::new(topic, partition.int("PartitionIndex"), false);
+        let location = BatchLocation::new(topic, partition.int("PartitionIndex"), false);
         let mut rewritten = Collected::default();
-        let mut refused = None;
+        let mut rejection = None;
         for chunk in chunks(&records) {
-            let has_room = room.is_ample();
-            let decided = match chunk {
-                Ok(Chunk::Batch(batch)) => apply(&self.subscribe, &batch, &place, room)
+            let had_budget = budget.fits_any_batch();
+            let result = match chunk {
+                Ok(Chunk::Batch(batch)) => apply(&self.subscribe, &batch, &location, budget)
                     .map(|changed| rewritten.add(batch.bytes(), changed)),
-                Ok(Chunk::Old(_)) => Err(Refused::old()),
-                // Clients cannot use the beginning of a batch, but could read in it what they shall not see.
-                Ok(Chunk::Rest(_)) => break,
-                Err(error) => Err(Refused::unreadable(&error)),
+                Ok(Chunk::Legacy(_)) => Err(RecordsRejection::legacy_format()),
+                // A partial batch is useless to clients, but could leak unfiltered records.
+                Ok(Chunk::Partial(_)) => break,
+                Err(error) => Err(RecordsRejection::unreadable(&error)),
             };
-            match decided {
+            match result {
                 Ok(()) => {}
-                // It may be short enough when the client asks for it alone.
-                Err(reason) if !has_room && reason.error == ResponseError::MessageTooLarge => break,
+                // It may fit when the client fetches it alone.
+                Err(reason) if !had_budget && reason.error == ResponseError::MessageTooLarge => {
+                    break;
+                }
                 Err(reason) => {
-                    refused = Some(reason);
+                    rejection = Some(reason);
                     break;
                 }
             }
         }
-        if let Some(refused) = refused.filter(|_| rewritten.batches.is_empty()) {
-            partition.set("ErrorCode", Value::Int(refused.error.code().into()));
+        if let Some(rejection) = rejection.filter(|_| rewritten.batches.is_empty()) {
+            partition.set("ErrorCode", Value::Int(rejection.error.code().into()));
         }
         rewritten.put(&records, partition)
     }
 }
 
-/// Batches of a partition that go on, from the first one on.
+/// The batches of a partition to forward, in order.
 #[derive(Default)]
 struct Collected {
     batches: Vec<Bytes>,
-    /// Whether one of them is another one than before.
+    /// Whether any of them was rewritten.
     is_changed: bool,
 }
 
@@ -258,12 +271,12 @@ impl Collected {
         self.batches.push(changed.unwrap_or_else(|| before.clone()));
     }
 
-    /// Puts them into the partition in the place of what came, if that was something else. Tells whether it was.
-    fn put(mut self, came: &Bytes, partition: &mut Struct) -> bool {
+    /// Replaces the partition's records if they differ from `original`. Returns true if so.
+    fn put(mut self, original: &Bytes, partition: &mut Struct) -> bool {
         let length: usize = self.batches.iter().map(Bytes::len).sum();
         let records = match self.batches.len() {
-            _ if !self.is_changed && length == came.len() => return false,
-            _ if !self.is_changed => came.slice(..length),
+            _ if !self.is_changed && length == original.len() => return false,
+            _ if !self.is_changed => original.slice(..length),
             1 => self.batches.swap_remove(0),
             _ => self.batches.concat().into(),
         };
@@ -272,75 +285,75 @@ impl Collected {
     }
 }
 
-/// Shows every record of a batch to the steps. Gives the new batch, if it is another one.
+/// Applies the steps to every record of a batch. Returns the new batch if it changed.
 fn apply(
     steps: &[Arc<dyn KafkaRecords>],
     batch: &Batch,
-    place: &Place,
-    room: &mut Room,
-) -> Result<Option<Bytes>, Refused> {
-    // What became of a transaction is nobody's record. Brokers take no such batch from clients.
+    location: &BatchLocation,
+    budget: &mut DecompressionBudget,
+) -> Result<Option<Bytes>, RecordsRejection> {
+    // Control batches have no application records. Brokers reject them from clients.
     if steps.is_empty() || batch.is_control() {
         return Ok(None);
     }
-    let unreadable = |error| Refused::unreadable(&error);
-    let mut records = room.open(batch).map_err(unreadable)?;
+    let unreadable = |error| RecordsRejection::unreadable(&error);
+    let mut records = budget.open(batch).map_err(unreadable)?;
     let mut record = Record::default();
-    let mut seen = KafkaRecord {
-        topic: Arc::clone(&place.topic),
-        partition: place.partition,
+    let mut policy_record = KafkaRecord {
+        topic: Arc::clone(&location.topic),
+        partition: location.partition,
         offset: None,
         timestamp_ms: 0,
         key: None,
         value: None,
         headers: Vec::new(),
     };
-    let mut rewriting: Option<Rewriting> = None;
+    let mut rewriter: Option<BatchRewriter> = None;
     let mut is_undecided = false;
     while records.read(&mut record).map_err(unreadable)? {
-        seen.offset = (!place.is_produced).then(|| batch.offset(&record));
-        seen.timestamp_ms = batch.timestamp_ms(&record);
-        show(&mut record, &mut seen);
-        let verdict = verdict(steps, &mut seen);
-        let refused = |message: String| Refused {
+        policy_record.offset = (!location.is_produced).then(|| batch.offset(&record));
+        policy_record.timestamp_ms = batch.timestamp_ms(&record);
+        move_to_policy_record(&mut record, &mut policy_record);
+        let verdict = verdict(steps, &mut policy_record);
+        let reject = |message: String| RecordsRejection {
             record: Some(record.offset_delta),
-            ..Refused::new(ResponseError::InvalidRecord, message)
+            ..RecordsRejection::new(ResponseError::InvalidRecord, message)
         };
-        let is_left = match verdict {
+        let is_kept = match verdict {
             KafkaVerdict::Keep => {
-                if let Some(rewriting) = &mut rewriting {
-                    rewriting.keep(&records);
+                if let Some(rewriter) = &mut rewriter {
+                    rewriter.keep(&records);
                 }
                 continue;
             }
             KafkaVerdict::Change => true,
-            KafkaVerdict::Drop if !place.is_produced => false,
+            KafkaVerdict::Drop if !location.is_produced => false,
             KafkaVerdict::Drop => {
-                return Err(refused("records like this may not be produced".to_owned()));
+                return Err(reject("records like this may not be produced".to_owned()));
             }
-            KafkaVerdict::Refuse(reason) => return Err(refused(reason)),
+            KafkaVerdict::Reject(reason) => return Err(reject(reason)),
             KafkaVerdict::Undecided => {
-                // The steps see the others all the same, and get everything at once that they are missing.
+                // Continues, so that the steps can fetch all missing data at once.
                 is_undecided = true;
                 continue;
             }
         };
-        let rewriting =
-            rewriting.get_or_insert_with(|| Rewriting::before_last(&records, BATCH_BYTES_MAX));
-        if is_left {
-            take_back(&mut seen, &mut record);
-            rewriting.add(&record).map_err(unreadable)?;
+        let rewriter =
+            rewriter.get_or_insert_with(|| BatchRewriter::before_last(&records, BATCH_BYTES_MAX));
+        if is_kept {
+            move_from_policy_record(&mut policy_record, &mut record);
+            rewriter.add(&record).map_err(unreadable)?;
         }
     }
     if is_undecided {
-        room.is_undecided = true;
-        return Err(Refused::undecided(place.is_produced));
+        budget.is_undecided = true;
+        return Err(RecordsRejection::undecided(location.is_produced));
     }
-    let rewritten = rewriting.map(|rewriting| rewriting.finish(batch));
+    let rewritten = rewriter.map(|rewriter| rewriter.finish(batch));
     rewritten.transpose().map_err(unreadable)
 }
 
-/// What the steps make of a record, in order. The first one that stops it decides.
+/// Applies the steps to a record in order; the first that stops it decides.
 fn verdict(steps: &[Arc<dyn KafkaRecords>], record: &mut KafkaRecord) -> KafkaVerdict {
     let mut all = KafkaVerdict::Keep;
     for step in steps {
@@ -353,23 +366,25 @@ fn verdict(steps: &[Arc<dyn KafkaRecords>], record: &mut KafkaRecord) -> KafkaVe
     all
 }
 
-/// Hands the content of a record to the steps.
-fn show(record: &mut Record, seen: &mut KafkaRecord) {
-    seen.key = record.key.take();
-    seen.value = record.value.take();
-    seen.headers.clear();
+/// Moves a record's content into the policies' representation.
+fn move_to_policy_record(record: &mut Record, policy_record: &mut KafkaRecord) {
+    policy_record.key = record.key.take();
+    policy_record.value = record.value.take();
+    policy_record.headers.clear();
     let headers = record.headers.drain(..);
-    seen.headers.extend(headers.map(|header| KafkaHeader {
-        name: header.name,
-        value: header.value,
-    }));
+    policy_record
+        .headers
+        .extend(headers.map(|header| KafkaHeader {
+            name: header.name,
+            value: header.value,
+        }));
 }
 
-/// Takes over what the steps made of it.
-fn take_back(seen: &mut KafkaRecord, record: &mut Record) {
-    record.key = seen.key.take();
-    record.value = seen.value.take();
-    let headers = seen.headers.drain(..);
+/// Moves the content back after the steps have changed it.
+fn move_from_policy_record(policy_record: &mut KafkaRecord, record: &mut Record) {
+    record.key = policy_record.key.take();
+    record.value = policy_record.value.take();
+    let headers = policy_record.headers.drain(..);
     record.headers.extend(headers.map(|header| Header {
         name: header.name,
         value: header.value,

@@ -1,55 +1,57 @@
-//! One connection: requests inward, responses outward.
+//! Rewrites the requests and responses of one connection.
 
 use std::{borrow::Cow, mem, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
     ApiKey, Direction, FetchHead, Frame, Meaning, ReadError, RequestHead, Struct, Text, Value,
-    api_key::Fate, layout, peek_response, refusal, request, response, response_body, schema,
-    typed::ResponseError,
+    api_key::Disposition, error_response, layout, peek_response, request, response, response_body,
+    schema, typed::ResponseError,
 };
 use tidegate_policy::KafkaResource;
 
 use crate::{
-    Asked, Broken, Client, Cluster, Inward, Outward, Reason, configs,
-    contents::Contents,
-    creation::{self, Creation, hide_configs},
-    endpoints::relocate,
+    ClientPolicy, Cluster, FatalRequestError, MalformedResponse, PendingRequest, RequestAction,
+    ResponseAction, configs,
+    contents::RecordContext,
+    creation::{self, AutoCreation, hide_configs},
+    endpoints::rewrite_addresses,
     exceptions::ADMIN_CLIENT,
-    fetch_size::reduce,
-    inward::{Inbound, is_named, text},
+    fetch_size::cap_fetch_size,
+    inbound::{Inbound, is_named, text},
     names::Names,
-    naming::Naming,
-    outward::{Outbound, depends_on_names},
-    patience::{REBALANCE, patience},
-    records::{Records, Room},
-    refusals::merge,
-    rights::{Denied, rule},
+    naming::NameContext,
+    outbound::{Outbound, depends_on_names},
+    permissions::{OnDenial, rule},
+    records::{DecompressionBudget, RecordSteps},
+    rejections::merge,
     sessions::Sessions,
     streamed_fetch::StreamedFetch,
+    timeouts::{DEFAULT_REBALANCE_TIMEOUT, broker_timeout},
 };
 
-/// What stands between one client and the broker it is connected to.
+/// Rewriter for the messages between one client and its broker.
 #[derive(Debug)]
 pub struct Rewriter {
     names: Names,
-    records: Records,
-    creation: Creation,
+    records: RecordSteps,
+    creation: AutoCreation,
     sessions: Sessions,
     cluster: Arc<dyn Cluster>,
-    /// How long the client's group may take to agree.
-    rebalance: Duration,
-    /// Whether the client's group is one of consumers.
+    /// Rebalance timeout of the client's group.
+    rebalance_timeout: Duration,
+    /// Whether the client's group is a consumer group.
     is_consumer: bool,
-    /// See [`Client::learns_topics`].
+    /// See [`ClientPolicy::learns_topics`].
     learns_topics: bool,
-    /// See [`Client::fetch_bytes_max`].
+    /// See [`ClientPolicy::fetch_bytes_max`].
     fetch_bytes_max: Option<i32>,
-    /// Of the next request.
+    /// Retry state of the next request.
     attempt: Attempt,
 }
 
-/// A request that cannot be decided on is given back, and comes again once what it lacks was looked for.
+/// An undecidable request is returned to the caller, which retries it after fetching the missing
+/// data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 enum Attempt {
     #[default]
@@ -61,20 +63,20 @@ enum Attempt {
 }
 
 impl Rewriter {
-    /// What policies decided holds for as long as the connection.
+    /// Creates a rewriter. The policy decisions last for the whole connection.
     #[must_use]
-    pub fn new(client: Client, cluster: Arc<dyn Cluster>) -> Self {
+    pub fn new(client: ClientPolicy, cluster: Arc<dyn Cluster>) -> Self {
         Self {
             names: Names::new(client.names),
-            records: Records {
+            records: RecordSteps {
                 publish: client.publish,
                 subscribe: client.subscribe,
                 producing: client.producing,
             },
-            creation: Creation::default(),
+            creation: AutoCreation::default(),
             sessions: Sessions::default(),
             cluster,
-            rebalance: REBALANCE,
+            rebalance_timeout: DEFAULT_REBALANCE_TIMEOUT,
             is_consumer: true,
             learns_topics: client.learns_topics,
             fetch_bytes_max: client.fetch_bytes_max,
@@ -82,38 +84,47 @@ impl Rewriter {
         }
     }
 
-    /// The versions of a kind of request that the client may use; `None` if it may not at all. What the broker offers is to
-    /// be cut down to this. What needs a right that the client may not have is there all the same, as with brokers.
+    /// Returns the versions of a request type that the client may use, or `None` if it may use
+    /// none. The broker's versions are to be intersected with these. Requests that need a
+    /// permission the client lacks are still listed, as on brokers.
     #[must_use]
     pub fn versions(&self, key: ApiKey) -> Option<(i16, i16)> {
         let (first, last) = schema::versions(key)?;
-        if matches!(key.fate(), Fate::Internal | Fate::Refused) {
+        if matches!(
+            key.disposition(),
+            Disposition::Internal | Disposition::Reject
+        ) {
             return None;
         }
         Some(match key {
-            // Old clients do not compress if this is not what brokers say, though no broker serves these versions.
+            // Old clients do not compress unless the range starts at 0, though no broker serves
+            // these versions.
             ApiKey::PRODUCE => (0, last),
             // Later ones are for brokers.
             ApiKey::ADD_PARTITIONS_TO_TXN => (first, last.min(3)),
-            // Later ones list topics by ids alone, and nobody can say which of them the client may know. Clients ask for versions
-            // before it is known whether that matters.
+            // Later ones list topics only by ID, so their visibility cannot be decided. Clients
+            // request versions before it is known whether that matters.
             ApiKey::OFFSET_FETCH => (first, last.min(9)),
-            // Later ones may begin transactions that brokers never abort by themselves (KIP-939). No policy can grant or deny that
-            // right.
+            // Later ones can start transactions that brokers never abort by themselves (KIP-939).
+            // No policy can grant or deny that permission.
             ApiKey::INIT_PRODUCER_ID => (first, last.min(5)),
             // Members of share groups would get records that no step has seen.
-            ApiKey::SHARE_GROUP_HEARTBEAT | ApiKey::SHARE_FETCH if self.records.see_fetched() => {
+            ApiKey::SHARE_GROUP_HEARTBEAT | ApiKey::SHARE_FETCH
+                if self.records.inspects_fetched() =>
+            {
                 return None;
             }
             // Client metrics (KIP-714) contain topic names in a format that is not rewritten.
-            ApiKey::GET_TELEMETRY_SUBSCRIPTIONS | ApiKey::PUSH_TELEMETRY if self.names.rename() => {
+            ApiKey::GET_TELEMETRY_SUBSCRIPTIONS | ApiKey::PUSH_TELEMETRY
+                if self.names.renames() =>
+            {
                 return None;
             }
-            _ if !self.names.decide() => (first, last),
-            // Later ones have patterns, which brokers apply to names of their own.
-            ApiKey::LIST_TRANSACTIONS if self.names.rename() => (first, last.min(1)),
+            _ if !self.names.has_steps() => (first, last),
+            // Later ones have patterns, which brokers match against broker-side names.
+            ApiKey::LIST_TRANSACTIONS if self.names.renames() => (first, last.min(1)),
             ApiKey::DESCRIBE_ACLS | ApiKey::CREATE_ACLS | ApiKey::DELETE_ACLS
-                if self.names.rename() =>
+                if self.names.renames() =>
             {
                 return None;
             }
@@ -121,49 +132,55 @@ impl Rewriter {
         })
     }
 
-    /// What the client calls the topic with an id; `None` if nobody has seen it yet.
+    /// Returns the client's name of a topic ID; `None` if the ID is unknown.
     #[must_use]
     pub fn topic(&self, id: [u8; 16]) -> Option<Text> {
-        self.cluster.topic(id).map(|name| self.known_as(name))
+        self.cluster
+            .topic(id)
+            .map(|name| self.client_topic_name(name))
     }
 
-    /// What the client calls a topic of the broker. One that it does not know of keeps its name.
+    /// Returns the client's name of a broker-side topic. A hidden topic keeps its name.
     #[must_use]
-    pub fn known_as(&self, topic: Text) -> Text {
-        let known_as = self.names.outward(KafkaResource::Topic, &topic, None);
-        let known_as = known_as.map(Cow::into_owned);
-        known_as.map_or(topic, Text::from_string)
+    pub fn client_topic_name(&self, topic: Text) -> Text {
+        let client_topic_name = self.names.to_client(KafkaResource::Topic, &topic, None);
+        let client_topic_name = client_topic_name.map(Cow::into_owned);
+        client_topic_name.map_or(topic, Text::from_string)
     }
 
-    /// Decides on a request of the client.
-    pub fn request(&mut self, head: &RequestHead, frame: Bytes) -> Inward {
+    /// Rewrites or rejects a client request.
+    pub fn request(&mut self, head: &RequestHead, frame: Bytes) -> RequestAction {
         let RequestHead { key, version, .. } = *head;
         let is_offered = self
             .versions(key)
             .is_some_and(|(first, last)| (first..=last).contains(&version));
-        let decided = if is_offered {
-            self.inward(head, frame)
+        let action = if is_offered {
+            self.process_request(head, frame)
         } else {
-            refuse(head, &frame, ResponseError::UnsupportedVersion)
+            reject(head, &frame, ResponseError::UnsupportedVersion)
         };
-        decided.unwrap_or_else(|error| {
-            Inward::Close(match error {
-                ReadError::Unknown => Reason::Unknown { key, version },
-                error => Reason::Unreadable { key, error },
+        action.unwrap_or_else(|error| {
+            RequestAction::Close(match error {
+                ReadError::Unknown => FatalRequestError::Unknown { key, version },
+                error => FatalRequestError::Unreadable { key, error },
             })
         })
     }
 
-    fn inward(&mut self, head: &RequestHead, frame: Bytes) -> Result<Inward, ReadError> {
-        if is_of_broker(head, &frame)? {
-            return refuse(head, &frame, ResponseError::ClusterAuthorizationFailed);
+    fn process_request(
+        &mut self,
+        head: &RequestHead,
+        frame: Bytes,
+    ) -> Result<RequestAction, ReadError> {
+        if claims_to_be_replica(head, &frame)? {
+            return reject(head, &frame, ResponseError::ClusterAuthorizationFailed);
         }
         if let Some(bytes_max) = self.fetch_bytes_max
-            && let Some((head, frame)) = reduce(head, &frame, bytes_max)?
+            && let Some((head, frame)) = cap_fetch_size(head, &frame, bytes_max)?
         {
-            return self.inward(&head, frame);
+            return self.process_request(&head, frame);
         }
-        let mut asked = self.ask(head, &frame)?;
+        let mut pending = self.pending_request(head, &frame)?;
         let is_admin = head.key == ApiKey::PRODUCE
             && head
                 .client_id
@@ -174,88 +191,94 @@ impl Rewriter {
                 client_id: Some(Text::from_static_str("admin-client")),
                 ..head.clone()
             };
-            return self.decide(&head, &frame, asked, true);
+            return self.rewrite_request(&head, &frame, pending, true);
         }
-        if self.names.decide() {
-            if let Some((head, frame)) = creation::spell_out(head, &frame)? {
-                asked.version = head.version;
-                return self.decide(&head, &frame, asked, true);
+        if self.names.has_steps() {
+            if let Some((head, frame)) = creation::upgrade_metadata_request(head, &frame)? {
+                pending.version = head.version;
+                return self.rewrite_request(&head, &frame, pending, true);
             }
-            return self.decide(head, &frame, asked, false);
+            return self.rewrite_request(head, &frame, pending, false);
         }
-        if self.looks_into(head.key) {
-            return self.decide(head, &frame, asked, false);
+        if self.must_inspect(head.key) {
+            return self.rewrite_request(head, &frame, pending, false);
         }
-        Ok(Inward::Forward {
+        Ok(RequestAction::Forward {
             frame: Frame::unchanged(frame),
-            asked,
+            pending,
         })
     }
 
-    /// Whether a kind of request matters where nobody decides on names: steps look at records in it or in its response, need to
-    /// know topics from there, or it may be about the cluster as a whole.
-    fn looks_into(&self, key: ApiKey) -> bool {
+    /// Returns true if a request type must be inspected even without name steps: steps need its
+    /// records or its topic IDs, or it may affect the whole cluster.
+    fn must_inspect(&self, key: ApiKey) -> bool {
         match key {
-            ApiKey::PRODUCE => self.records.see_produced(),
-            ApiKey::FETCH => self.records.see_fetched(),
+            ApiKey::PRODUCE => self.records.inspects_produced(),
+            ApiKey::FETCH => self.records.inspects_fetched(),
             ApiKey::METADATA => {
-                self.learns_topics || self.records.see_produced() || self.records.see_fetched()
+                self.learns_topics
+                    || self.records.inspects_produced()
+                    || self.records.inspects_fetched()
             }
             ApiKey::ALTER_CONFIGS | ApiKey::INCREMENTAL_ALTER_CONFIGS => true,
-            _ => key.fate() == Fate::Restricted,
+            _ => key.disposition() == Disposition::Restricted,
         }
     }
 
-    /// For the records in a message of a length.
-    fn contents(&self, message_bytes: usize) -> Contents<'_> {
-        Contents {
-            room: Room::of(message_bytes),
+    /// Creates the record context for a message of the given size.
+    fn record_context(&self, message_bytes: usize) -> RecordContext<'_> {
+        RecordContext {
+            budget: DecompressionBudget::for_message(message_bytes),
             names: &self.names,
             cluster: &*self.cluster,
             records: &self.records,
         }
     }
 
-    fn ask(&mut self, head: &RequestHead, frame: &Bytes) -> Result<Asked, ReadError> {
-        let mut patience = patience(head, frame)?;
+    fn pending_request(
+        &mut self,
+        head: &RequestHead,
+        frame: &Bytes,
+    ) -> Result<PendingRequest, ReadError> {
+        let mut timeout = broker_timeout(head, frame)?;
         match head.key {
-            ApiKey::JOIN_GROUP => self.rebalance = patience,
-            ApiKey::SYNC_GROUP => patience = self.rebalance,
+            ApiKey::JOIN_GROUP => self.rebalance_timeout = timeout,
+            ApiKey::SYNC_GROUP => timeout = self.rebalance_timeout,
             _ => {}
         }
-        Ok(Asked {
+        Ok(PendingRequest {
             key: head.key,
             version: head.version,
             client_version: head.version,
             correlation: head.correlation,
-            is_answered: is_answered(head, frame)?,
-            patience,
+            expects_response: expects_response(head, frame)?,
+            broker_timeout: timeout,
             throttle_ms: 0,
-            refused: None,
+            rejected: None,
             naming: None,
-            creates: false,
-            begins: None,
+            is_auto_create_blocked: false,
+            new_share_session: None,
             is_prepared: false,
         })
     }
 
-    /// Decides on what a request names.
-    fn decide(
+    /// Authorises and maps the resources that a request names.
+    fn rewrite_request(
         &mut self,
         head: &RequestHead,
         frame: &Bytes,
-        mut asked: Asked,
+        mut pending: PendingRequest,
         mut is_changed: bool,
-    ) -> Result<Inward, ReadError> {
+    ) -> Result<RequestAction, ReadError> {
         let RequestHead { key, version, .. } = *head;
         let rule = rule(key).ok_or(ReadError::Unknown)?;
         let mut body = head.read_body(frame)?;
-        let naming = Naming::new(key, &body, self.is_consumer);
+        let naming = NameContext::new(key, &body, self.is_consumer);
         self.is_consumer = naming.is_consumer;
-        if self.names.decide() {
-            match self.sessions.enter(&mut body, &mut asked) {
+        if self.names.has_steps() {
+            match self.sessions.check_ownership(&mut body, &mut pending) {
                 Ok(changed) => is_changed |= changed,
-                Err(error) => return refuse(head, frame, error),
+                Err(error) => return reject(head, frame, error),
             }
         }
         let attempt = mem::take(&mut self.attempt);
@@ -268,159 +291,174 @@ impl Rewriter {
             unresolved: Vec::new(),
             is_changed,
         };
-        let mut refusals = match inbound.settle_request(&mut body, version) {
-            Ok(refusals) => refusals,
-            Err(error) => return refuse(head, frame, error),
+        let mut rejections = match inbound.rewrite_request(&mut body, version) {
+            Ok(rejections) => rejections,
+            Err(error) => return reject(head, frame, error),
         };
         is_changed = inbound.is_changed;
         if !inbound.unresolved.is_empty() {
             let unresolved = inbound.unresolved;
             self.attempt = Attempt::Resolved;
-            return Ok(Inward::Unresolved(unresolved));
+            return Ok(RequestAction::Unresolved(unresolved));
         }
         if key == ApiKey::METADATA {
-            asked.creates = self.creation.restrict(&mut body, &self.names);
-            is_changed |= asked.creates;
+            pending.is_auto_create_blocked = self.creation.restrict(&mut body, &self.names);
+            is_changed |= pending.is_auto_create_blocked;
         }
-        if key == ApiKey::PRODUCE && self.records.see_produced() {
-            let mut contents = self.contents(frame.len());
-            is_changed |= contents.produce(&mut body, version, &mut refusals);
-            if contents.room.is_undecided && attempt != Attempt::Prepared {
+        if key == ApiKey::PRODUCE && self.records.inspects_produced() {
+            let mut record_context = self.record_context(frame.len());
+            is_changed |= record_context.produce(&mut body, version, &mut rejections);
+            if record_context.budget.is_undecided && attempt != Attempt::Prepared {
                 self.attempt = Attempt::Prepared;
-                return Ok(Inward::Undecided(self.records.publish.clone()));
+                return Ok(RequestAction::Undecided(self.records.publish.clone()));
             }
         }
-        if !refusals.is_empty() {
-            if !asked.is_answered {
-                return Ok(Inward::Close(Reason::Silent));
+        if !rejections.is_empty() {
+            if !pending.expects_response {
+                return Ok(RequestAction::Close(FatalRequestError::RejectedWithoutAcks));
             }
-            let is_over = rule.denied == Denied::Together || is_pointless(key, &body);
-            let answer = match rule.denied {
-                Denied::Together => refusals.instead_of_all(key, version, &head.read_body(frame)?),
-                Denied::Apart | Denied::Omitted => refusals.alone(key, version),
+            let is_final = rule.on_denial == OnDenial::RejectAll || is_nothing_left(key, &body);
+            let reply = match rule.on_denial {
+                OnDenial::RejectAll => {
+                    rejections.into_abort_response(key, version, &head.read_body(frame)?)
+                }
+                OnDenial::RejectItem | OnDenial::OmitItem => rejections.into_response(key, version),
             };
-            let answer = answer.ok_or(ReadError::Unknown)?;
-            if is_over {
-                return Ok(answered(head, &answer));
+            let reply = reply.ok_or(ReadError::Unknown)?;
+            if is_final {
+                return Ok(respond(head, &reply));
             }
-            asked.refused = Some(answer.to_bytes());
+            pending.rejected = Some(reply.to_bytes());
         }
-        asked.naming = Some(naming);
+        pending.naming = Some(naming);
         let frame = if is_changed {
             request(head, &body)
         } else {
             Frame::unchanged(frame.clone())
         };
-        Ok(Inward::Forward { frame, asked })
+        Ok(RequestAction::Forward { frame, pending })
     }
 
-    /// Makes a broker's response one for the client.
+    /// Rewrites a broker's response for the client.
     ///
     /// # Errors
-    /// It cannot be read: the connection has to end, for nobody knows what is in it.
-    pub fn response(&mut self, asked: &mut Asked, frame: Bytes) -> Result<Outward, Broken> {
-        let Asked { key, version, .. } = *asked;
-        self.outward(asked, frame).map_err(|error| Broken {
-            key,
-            version,
-            error,
-        })
+    /// The response is malformed. The connection must close, since its content is unknown.
+    pub fn response(
+        &mut self,
+        pending: &mut PendingRequest,
+        frame: Bytes,
+    ) -> Result<ResponseAction, MalformedResponse> {
+        let PendingRequest { key, version, .. } = *pending;
+        self.process_response(pending, frame)
+            .map_err(|error| MalformedResponse {
+                key,
+                version,
+                error,
+            })
     }
 
-    fn outward(&mut self, asked: &mut Asked, frame: Bytes) -> Result<Outward, ReadError> {
-        let Asked {
+    fn process_response(
+        &mut self,
+        pending: &mut PendingRequest,
+        frame: Bytes,
+    ) -> Result<ResponseAction, ReadError> {
+        let PendingRequest {
             key,
             version,
             client_version,
             ..
-        } = *asked;
-        if self.names.decide() {
-            self.sessions.learn(asked, &frame)?;
+        } = *pending;
+        if self.names.has_steps() {
+            self.sessions.observe_response(pending, &frame)?;
         }
-        if !self.changes(asked, &frame)? {
-            return Ok(Outward::Forward(Frame::unchanged(frame)));
+        if !self.needs_rewrite(pending, &frame)? {
+            return Ok(ResponseAction::Forward(Frame::unchanged(frame)));
         }
         let mut body = response_body(&frame, key, version)?;
-        relocate(&mut body, &*self.cluster);
+        rewrite_addresses(&mut body, &*self.cluster);
         match key {
             ApiKey::DESCRIBE_CONFIGS => configs::hide_addresses(&mut body),
-            ApiKey::FETCH if self.records.see_fetched() => {
-                let mut contents = self.contents(frame.len());
-                contents.fetch(&mut body);
-                if contents.room.is_undecided && !mem::replace(&mut asked.is_prepared, true) {
-                    return Ok(Outward::Undecided(self.records.subscribe.clone()));
+            ApiKey::FETCH if self.records.inspects_fetched() => {
+                let mut record_context = self.record_context(frame.len());
+                record_context.fetch(&mut body);
+                if record_context.budget.is_undecided
+                    && !mem::replace(&mut pending.is_prepared, true)
+                {
+                    return Ok(ResponseAction::Undecided(self.records.subscribe.clone()));
                 }
             }
-            ApiKey::METADATA if asked.creates => {
-                self.creation.learn(&mut body, &self.names, &*self.cluster);
+            ApiKey::METADATA if pending.is_auto_create_blocked => {
+                self.creation
+                    .observe_response(&mut body, &self.names, &*self.cluster);
             }
             ApiKey::CREATE_TOPICS => hide_configs(&mut body, &self.names),
             _ => {}
         }
-        if let (Some(naming), Some(rule)) = (asked.naming, rule(key)) {
+        if let (Some(naming), Some(rule)) = (pending.naming, rule(key)) {
             let mut outbound = Outbound {
                 names: &self.names,
                 cluster: &*self.cluster,
                 rule,
                 naming,
             };
-            outbound.reveal(&mut body);
+            outbound.rewrite_struct(&mut body);
         }
-        if let Some(refused) = asked.refused() {
-            merge(&mut body, refused);
+        if let Some(rejected) = pending.rejected() {
+            merge(&mut body, rejected);
         }
-        throttle(&mut body, asked.throttle_ms);
+        throttle(&mut body, pending.throttle_ms);
         if client_version != version {
             let layout = layout(Direction::Response, key, client_version);
             body = body.in_version(layout.ok_or(ReadError::Unknown)?);
         }
-        let frame = response(key, client_version, asked.correlation, &body);
-        Ok(Outward::Forward(frame))
+        let frame = response(key, client_version, pending.correlation, &body);
+        Ok(ResponseAction::Forward(frame))
     }
 
-    /// Starts to stream a response of `length` bytes, of which the `beginning` has arrived. Returns `None` if more bytes are
-    /// needed first, or if the response cannot be streamed and is for [`Rewriter::response`].
+    /// Starts to stream a response of `length` bytes, of which `prefix` has arrived. Returns `None`
+    /// if more bytes are needed first, or if the response cannot be streamed and is for
+    /// [`Rewriter::response`].
     pub fn stream(
         &mut self,
-        asked: &mut Asked,
-        beginning: &Bytes,
+        pending: &mut PendingRequest,
+        prefix: &Bytes,
         length: usize,
     ) -> Option<StreamedFetch> {
-        let is_needed_whole = asked.key != ApiKey::FETCH
-            || asked.client_version != asked.version
-            || asked.refused.is_some()
-            || self.records.see_fetched();
+        let is_needed_whole = pending.key != ApiKey::FETCH
+            || pending.client_version != pending.version
+            || pending.rejected.is_some()
+            || self.records.inspects_fetched();
         if is_needed_whole {
             return None;
         }
-        let (mut head, cursor) = FetchHead::read(beginning, asked.version).ok()?;
-        let layout = layout(Direction::Response, asked.key, asked.version)?;
-        if self.names.rename() && depends_on_names(layout) {
-            // With several names, the new length is known only when the last one is here.
+        let (mut head, cursor) = FetchHead::read(prefix, pending.version).ok()?;
+        let layout = layout(Direction::Response, pending.key, pending.version)?;
+        if self.names.renames() && depends_on_names(layout) {
+            // With several names, the new length is known only once the last has arrived.
             let name = head.topic.take()?;
-            let known_as = self.names.outward(KafkaResource::Topic, &name, None)?;
-            head.topic = Some(text(&name, known_as));
+            let client_topic_name = self.names.to_client(KafkaResource::Topic, &name, None)?;
+            head.topic = Some(text(&name, client_topic_name));
         }
-        if self.names.decide() {
-            self.sessions.learn(asked, beginning).ok()?;
+        if self.names.has_steps() {
+            self.sessions.observe_response(pending, prefix).ok()?;
         }
         StreamedFetch::new(head, cursor, length)
     }
 
     /// Whether a response may need a change.
-    fn changes(&self, asked: &Asked, frame: &Bytes) -> Result<bool, ReadError> {
-        let Asked { key, version, .. } = *asked;
+    fn needs_rewrite(&self, pending: &PendingRequest, frame: &Bytes) -> Result<bool, ReadError> {
+        let PendingRequest { key, version, .. } = *pending;
         let layout = layout(Direction::Response, key, version).ok_or(ReadError::Unknown)?;
-        let has_names = asked.naming.is_some()
-            && (rule(key).is_none_or(|rule| rule.tells)
-                || self.names.rename() && depends_on_names(layout));
+        let has_names = pending.naming.is_some()
+            && (rule(key).is_none_or(|rule| rule.filters_response)
+                || self.names.renames() && depends_on_names(layout));
         Ok(has_names
-            || asked.client_version != version
-            || key == ApiKey::FETCH && self.records.see_fetched()
-            || asked.throttle_ms > 0
-            || asked.refused.is_some()
+            || pending.client_version != version
+            || key == ApiKey::FETCH && self.records.inspects_fetched()
+            || pending.throttle_ms > 0
+            || pending.rejected.is_some()
             || match key {
-                // They tell where brokers are only if a leader has changed (KIP-951).
+                // These contain broker addresses only if a leader has changed (KIP-951).
                 ApiKey::PRODUCE | ApiKey::FETCH => {
                     peek_response(frame, key, version, "NodeEndpoints")?.is_some()
                 }
@@ -430,8 +468,9 @@ impl Rewriter {
     }
 }
 
-/// Whether a client claims to be a broker: one that fetches as a replica makes others believe that records are copied.
-fn is_of_broker(head: &RequestHead, frame: &Bytes) -> Result<bool, ReadError> {
+/// Returns true if a client claims to be a replica: its fetches would make the leader consider
+/// records replicated.
+fn claims_to_be_replica(head: &RequestHead, frame: &Bytes) -> Result<bool, ReadError> {
     let replica = match head.key {
         ApiKey::FETCH if head.version >= 15 => head
             .peek(frame, "ReplicaState")?
@@ -444,54 +483,58 @@ fn is_of_broker(head: &RequestHead, frame: &Bytes) -> Result<bool, ReadError> {
     Ok(replica.is_some_and(|replica| replica >= 0))
 }
 
-/// Whether a broker answers a request.
-fn is_answered(head: &RequestHead, frame: &Bytes) -> Result<bool, ReadError> {
+/// Returns true if the broker responds to a request.
+fn expects_response(head: &RequestHead, frame: &Bytes) -> Result<bool, ReadError> {
     Ok(head.key != ApiKey::PRODUCE || head.peek(frame, "Acks")? != Some(Value::Int(0)))
 }
 
-/// Whether a broker would have nothing to do with what is left of a request. Some do more than their names say: metadata tells
-/// of brokers, and share sessions count requests.
-fn is_pointless(key: ApiKey, rest: &Struct) -> bool {
-    let does_more = [
+/// Returns true if nothing is left of a request for the broker. Some are needed regardless:
+/// metadata lists brokers, and share sessions count requests.
+fn is_nothing_left(key: ApiKey, rest: &Struct) -> bool {
+    let always_needed = [
         ApiKey::METADATA,
         ApiKey::SHARE_FETCH,
         ApiKey::SHARE_ACKNOWLEDGE,
     ];
     let mut named = rest.iter().filter(|(field, _)| is_named(field));
-    !does_more.contains(&key)
+    !always_needed.contains(&key)
         && named.all(|(_, value)| value.as_list().unwrap_or_default().is_empty())
 }
 
-/// The answer that refuses all of a request.
-fn refuse(head: &RequestHead, frame: &Bytes, error: ResponseError) -> Result<Inward, ReadError> {
-    if !is_answered(head, frame)? {
-        return Ok(Inward::Close(Reason::Silent));
+/// Rejects a whole request.
+fn reject(
+    head: &RequestHead,
+    frame: &Bytes,
+    error: ResponseError,
+) -> Result<RequestAction, ReadError> {
+    if !expects_response(head, frame)? {
+        return Ok(RequestAction::Close(FatalRequestError::RejectedWithoutAcks));
     }
     let body = head.read_body(frame)?;
-    let answer = refusal(head.key, head.version, &body, error.code());
-    Ok(answered(head, &answer.ok_or(ReadError::Unknown)?))
+    let reply = error_response(head.key, head.version, &body, error.code());
+    Ok(respond(head, &reply.ok_or(ReadError::Unknown)?))
 }
 
-fn answered(head: &RequestHead, answer: &Struct) -> Inward {
-    Inward::Answer(response(head.key, head.version, head.correlation, answer))
+fn respond(head: &RequestHead, reply: &Struct) -> RequestAction {
+    RequestAction::Respond(response(head.key, head.version, head.correlation, reply))
 }
 
-/// An [`Inward::Answer`] that also asks the client to be quiet for so long (KIP-219).
+/// Adds a throttle time to the frame of a [`RequestAction::Respond`] (KIP-219).
 #[must_use]
-pub fn throttled(head: &RequestHead, answer: Frame, milliseconds: u32) -> Frame {
+pub fn with_throttle_time(head: &RequestHead, reply: Frame, milliseconds: u32) -> Frame {
     if milliseconds == 0 {
-        return answer;
+        return reply;
     }
-    let Ok(mut body) = response_body(&answer.content(), head.key, head.version) else {
-        return answer;
+    let Ok(mut body) = response_body(&reply.content(), head.key, head.version) else {
+        return reply;
     };
     throttle(&mut body, milliseconds);
     response(head.key, head.version, head.correlation, &body)
 }
 
-/// Asks the client to be quiet for at least so long.
+/// Raises the throttle time of a response to at least `milliseconds`.
 fn throttle(body: &mut Struct, milliseconds: u32) {
-    if let Some(Value::Int(asked)) = body.meant_mut(Meaning::Throttle) {
-        *asked = (*asked).max(milliseconds.into());
+    if let Some(Value::Int(current)) = body.by_meaning_mut(Meaning::Throttle) {
+        *current = (*current).max(milliseconds.into());
     }
 }

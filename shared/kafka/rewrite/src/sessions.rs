@@ -1,15 +1,18 @@
-//! Sessions, in which a client names only what has changed since its last request (KIP-227, KIP-932).
+//! Fetch and share sessions, in which a client sends only the changes since its last request
+//! (KIP-227, KIP-932).
 //!
-//! What such a request does not name was settled when the session began, by whoever began it. Brokers ask again what their
-//! client may read, but theirs is the gateway; and any connection may go on with any session it knows or guesses. So clients
-//! go on only with sessions of their own connection. Others begin anew, as they do when a broker has forgotten theirs.
+//! The partitions that such a request omits were authorised when the session started, for the
+//! client that started it. Brokers re-check permissions, but only the gateway's, and let any
+//! connection continue any session whose ID it knows or guesses. So a client may continue only the
+//! sessions of its own connection. Otherwise it must start a new one, as when a broker has evicted
+//! its session.
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, ReadError, Struct, Value, peek_response, typed::ResponseError};
 
-use crate::{Asked, refusals::Refusals};
+use crate::{PendingRequest, rejections::Rejections};
 
-/// The sessions that one connection has begun last.
+/// The latest sessions started on one connection.
 #[derive(Debug, Default)]
 pub(crate) struct Sessions {
     /// The id of the fetch session; 0 is none.
@@ -17,7 +20,7 @@ pub(crate) struct Sessions {
     share: Option<ShareSession>,
 }
 
-/// Share sessions have no ids: a member of a group has one with each broker.
+/// Key of a share session, which has no ID: a group member has one per broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ShareSession {
     group: Box<str>,
@@ -34,17 +37,17 @@ impl ShareSession {
 }
 
 impl Sessions {
-    /// Keeps a request, which has the names of the client, out of sessions that are not the client's. Says whether it had to be
-    /// changed.
+    /// Prevents a request, which has client-side names, from using another connection's session.
+    /// Returns true if the request changed.
     ///
     /// # Errors
-    /// It goes on with one: this code makes the client begin anew.
-    pub(crate) fn enter(
+    /// The request continues such a session; this code makes the client start a new one.
+    pub(crate) fn check_ownership(
         &self,
         request: &mut Struct,
-        asked: &mut Asked,
+        pending: &mut PendingRequest,
     ) -> Result<bool, ResponseError> {
-        match asked.key {
+        match pending.key {
             ApiKey::FETCH => {
                 let id = request.int("SessionId").unwrap_or_default();
                 if id == 0 || id == self.fetch {
@@ -53,14 +56,14 @@ impl Sessions {
                 if request.int("SessionEpoch").is_some_and(|epoch| epoch > 0) {
                     return Err(ResponseError::FetchSessionIdNotFound);
                 }
-                // It would end that one.
+                // Otherwise it would close the other connection's session.
                 request.set("SessionId", Value::Int(0));
                 Ok(true)
             }
             ApiKey::SHARE_FETCH | ApiKey::SHARE_ACKNOWLEDGE => {
                 let session = ShareSession::of(request);
                 if request.int("ShareSessionEpoch") == Some(0) {
-                    asked.begins = session;
+                    pending.new_share_session = session;
                 } else if session != self.share {
                     return Err(ResponseError::ShareSessionNotFound);
                 }
@@ -70,20 +73,26 @@ impl Sessions {
         }
     }
 
-    /// Learns from a response which session has begun.
-    pub(crate) fn learn(&mut self, asked: &mut Asked, frame: &Bytes) -> Result<(), ReadError> {
+    /// Records the session that a response has started.
+    pub(crate) fn observe_response(
+        &mut self,
+        pending: &mut PendingRequest,
+        frame: &Bytes,
+    ) -> Result<(), ReadError> {
         let number = |field| {
-            let value = peek_response(frame, asked.key, asked.version, field)?;
+            let value = peek_response(frame, pending.key, pending.version, field)?;
             let number = value.as_ref().and_then(Value::as_int);
             Ok::<_, ReadError>(number.unwrap_or_default())
         };
-        match asked.key {
+        match pending.key {
             ApiKey::FETCH => match number("SessionId")? {
                 0 => {}
                 id => self.fetch = id,
             },
-            ApiKey::SHARE_FETCH if asked.begins.is_some() && number("ErrorCode")? == 0 => {
-                self.share = asked.begins.take();
+            ApiKey::SHARE_FETCH
+                if pending.new_share_session.is_some() && number("ErrorCode")? == 0 =>
+            {
+                self.share = pending.new_share_session.take();
             }
             _ => {}
         }
@@ -91,12 +100,16 @@ impl Sessions {
     }
 }
 
-/// Brokers repeat the errors of a fetch session until the client forgets the partition. They never hear of what is denied, so
-/// whoever names that gets no session, and names everything each time.
+/// Disables the fetch session of a request with denied partitions. Brokers repeat a session's
+/// errors until the client drops the partition, but they never see denied ones, so the client must
+/// send full requests.
 ///
 /// # Errors
-/// The client has a session already: this code makes it begin anew.
-pub(crate) fn end(request: &mut Struct, denied: &Refusals) -> Result<(), ResponseError> {
+/// The client already has a session; this code makes it start again.
+pub(crate) fn disable_if_denied(
+    request: &mut Struct,
+    denied: &Rejections,
+) -> Result<(), ResponseError> {
     if denied.is_empty() {
         return Ok(());
     }

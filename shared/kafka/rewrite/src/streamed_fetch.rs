@@ -11,9 +11,9 @@ use tidegate_kafka_codec::{FetchCursor, FetchHead, ReadError};
 #[derive(Debug)]
 pub struct StreamedFetch {
     head: FetchHead,
-    /// Bytes behind the head that are not released yet.
+    /// Bytes after the head that are not released yet.
     left: usize,
-    /// Walks through them if something there may have to change.
+    /// Parses them, if something there may have to change.
     cursor: Option<FetchCursor>,
 }
 
@@ -40,31 +40,35 @@ impl StreamedFetch {
         self.left == 0
     }
 
-    /// Makes the changes in the next bytes, of which `here` has arrived. Returns how many bytes may be sent now, including
-    /// records that are still to arrive; 0 if more bytes are needed first.
+    /// Rewrites the next bytes, of which `buffered` has arrived. Returns how many bytes may be sent
+    /// now, including records that are still to arrive; 0 if more bytes are needed first.
     ///
     /// # Errors
-    /// The response cannot be parsed. The connection has to end, because the client already has a part of it.
-    pub fn release(&mut self, here: &mut [u8]) -> Result<usize, ReadError> {
+    /// The response cannot be parsed. The connection must close, because the client already has a
+    /// part of it.
+    pub fn release(&mut self, buffered: &mut [u8]) -> Result<usize, ReadError> {
         let Some(cursor) = &mut self.cursor else {
             return Ok(mem::take(&mut self.left));
         };
         // The next response may follow it.
-        let known = here.len().min(self.left);
-        let here = &mut here[..known];
-        let passed = cursor.advance(here)?;
-        let left = self.left.checked_sub(passed).ok_or(ReadError::Short)?;
+        let available = buffered.len().min(self.left);
+        let buffered = &mut buffered[..available];
+        let consumed = cursor.advance(buffered)?;
+        let left = self
+            .left
+            .checked_sub(consumed)
+            .ok_or(ReadError::Truncated)?;
         if cursor.left_without_tags() == Some(left) {
             return Ok(mem::take(&mut self.left));
         }
-        if known == self.left {
+        if available == self.left {
             if !cursor.is_at_end() {
-                return Err(ReadError::Short);
+                return Err(ReadError::Truncated);
             }
-            cursor.hide_addresses(&mut here[passed..])?;
+            cursor.hide_addresses(&mut buffered[consumed..])?;
             return Ok(mem::take(&mut self.left));
         }
         self.left = left;
-        Ok(passed)
+        Ok(consumed)
     }
 }

@@ -1,19 +1,21 @@
-//! API keys as accounts: which user and password a key stands for, and what servers need to check them by SCRAM.
+//! API keys as SASL accounts: the user and password of a key, and the data needed to verify them
+//! with SCRAM.
 //!
-//! A key is a password, its user is the MD5 of the key in hexadecimal; a key of the form `user:password` is what it says.
-//! Keys themselves are not kept. What SCRAM needs is derived when a key is made, sealed under a secret of the environment and
-//! opened where clients log in. The salt follows from the user's name, so that unknown users have one like all others.
+//! A key is the password, and its MD5 in hexadecimal is the user; a key of the form `user:password`
+//! is split instead. Keys themselves are not stored. The SCRAM keys are derived when an API key is
+//! created, sealed with an environment secret, and opened where clients log in. The salt is derived
+//! from the user name, so unknown users look like all others.
 
 use std::fmt;
 
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::STANDARD_NO_PAD};
 use md5::{Digest as _, Md5};
-use tidegate_sealing::{OpenError, Place, SealError, SealingKey};
+use tidegate_sealing::{OpenError, PropertyRef, SealError, SealingKey};
 
 use crate::scram::{self, Hash, ITERATIONS, Keys};
 
-/// Stands where a sealed value names its API: no API has such an id.
+/// Used in place of the API ID of a sealed value; no API has this ID.
 const SEALED_FOR: &str = "\u{1}scram";
 
 /// The user and password that an API key stands for.
@@ -27,9 +29,9 @@ pub fn user_and_password(key: &str) -> (String, &str) {
     }
 }
 
-/// The keys that a user with a password may mean, the likelier first.
+/// Returns the candidate API keys for a user and password, the likelier first.
 #[must_use]
-pub fn keys(user: &str, password: &str) -> [Option<String>; 2] {
+pub fn candidate_keys(user: &str, password: &str) -> [Option<String>; 2] {
     let is_hash = user.eq_ignore_ascii_case(&user_of(password));
     [
         is_hash.then(|| password.to_owned()),
@@ -42,7 +44,7 @@ fn user_of(key: &str) -> String {
     digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What a server keeps of one key.
+/// Server-side SCRAM credentials of one API key.
 #[derive(Clone, PartialEq, Eq)]
 pub struct KeyAccount {
     /// The user's name.
@@ -57,7 +59,7 @@ impl fmt::Debug for KeyAccount {
     }
 }
 
-/// Makes, seals and opens accounts of one environment.
+/// Creates, seals and opens the accounts of one environment.
 pub struct Accounts {
     salts: hmac::Key,
     sealing: SealingKey,
@@ -70,7 +72,7 @@ impl fmt::Debug for Accounts {
 }
 
 impl Accounts {
-    /// Prepares the secret under which the environment's API keys are hashed.
+    /// Derives the keys from the environment's API-key pepper.
     #[must_use]
     #[expect(clippy::expect_used, reason = "HMAC-SHA256 has the length of a key")]
     pub fn new(pepper: &[u8]) -> Self {
@@ -89,8 +91,8 @@ impl Accounts {
     /// See [`SealingKey::seal`].
     pub fn seal(&self, key: &str, hash: &str) -> Result<String, SealError> {
         let (user, password) = user_and_password(key);
-        let keys = |hash| Keys::derive(hash, password, &self.salt(hash, &user), ITERATIONS);
-        let (sha256, sha512) = (keys(Hash::Sha256), keys(Hash::Sha512));
+        let derive_keys = |hash| Keys::derive(hash, password, &self.salt(hash, &user), ITERATIONS);
+        let (sha256, sha512) = (derive_keys(Hash::Sha256), derive_keys(Hash::Sha512));
         let parts = [
             &sha256.stored,
             &sha256.server,
@@ -99,19 +101,19 @@ impl Accounts {
         ];
         let parts = parts.map(|part| &**part).concat();
         let text = format!("{} {user}", STANDARD_NO_PAD.encode(parts));
-        self.sealing.seal(place(hash), &text)
+        self.sealing.seal(sealing_context(hash), &text)
     }
 
-    /// Opens what [`Self::seal`] gave for the key of this hash.
+    /// Opens the output of [`Self::seal`] for the key with this hash.
     ///
     /// # Errors
-    /// It is nothing that was sealed for it in this environment.
+    /// The value was not sealed for this key in this environment.
     pub fn open(&self, sealed: &str, hash: &str) -> Result<KeyAccount, OpenError> {
-        let text = self.sealing.open(place(hash), sealed)?;
-        read(&text).ok_or(OpenError::Foreign)
+        let text = self.sealing.open(sealing_context(hash), sealed)?;
+        read(&text).ok_or(OpenError::NotSealed)
     }
 
-    /// What is known of a user when SCRAM begins: the same for one without an account.
+    /// Returns the SCRAM account of a user; an unknown user gets an indistinguishable one.
     #[must_use]
     pub fn account(&self, hash: Hash, user: &str, known: Option<&KeyAccount>) -> scram::Account {
         let keys = known.map(|known| match hash {
@@ -132,8 +134,8 @@ impl Accounts {
     }
 }
 
-fn place(hash: &str) -> Place<'_> {
-    Place {
+fn sealing_context(hash: &str) -> PropertyRef<'_> {
+    PropertyRef {
         api: SEALED_FOR,
         property: hash,
     }
@@ -170,9 +172,9 @@ mod tests {
             ("alice".to_owned(), "se:cret")
         );
         assert_eq!(user_and_password(":secret").1, ":secret");
-        assert_eq!(keys(abc, "abc")[0].as_deref(), Some("abc"));
+        assert_eq!(candidate_keys(abc, "abc")[0].as_deref(), Some("abc"));
         assert_eq!(
-            keys("alice", "secret"),
+            candidate_keys("alice", "secret"),
             [None, Some("alice:secret".to_owned())]
         );
     }

@@ -1,23 +1,26 @@
-//! One login, whatever its mechanism.
+//! Client side of a login with any mechanism.
 
 use std::fmt;
 
 use crate::{
     Malformed, Mechanism, oauthbearer, plain,
-    scram::{Hash, NONCE_BYTES, Question, SaltedPassword, ScramClient, ServerFault, Waiting},
+    scram::{
+        AwaitingServerFinal, Hash, NONCE_BYTES, SaltedPassword, ScramClient, ServerError,
+        ServerFirst,
+    },
 };
 
-/// Who logs in, and by what.
+/// Credentials for a login.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Login {
-    /// A user with a password that is sent.
+    /// A user and a password that is sent in clear.
     Plain {
         /// The user.
         user: String,
         /// The password.
         password: String,
     },
-    /// A user with a password that is proven.
+    /// A user and a password that is proven with SCRAM.
     Scram {
         /// The hash of the mechanism.
         hash: Hash,
@@ -33,9 +36,9 @@ pub enum Login {
         /// SASL extensions, as keys and values.
         extensions: Vec<(String, String)>,
     },
-    /// An account of AWS.
+    /// AWS credentials.
     AwsMskIam {
-        /// What it has signed for this login alone.
+        /// The token signed for this login.
         signed: Vec<u8>,
     },
 }
@@ -61,54 +64,55 @@ impl fmt::Debug for Login {
 
 /// The client's side of one login.
 #[derive(Debug)]
-pub struct Client(State);
+pub struct SaslClient(State);
 
 #[derive(Debug)]
 enum State {
-    /// The server has all it needs.
-    Shown,
-    /// The same, but it says something of its own when it lets the client in.
-    Signed,
-    /// The server asks for a proof.
-    Named(ScramClient),
-    /// The server has to prove itself.
-    Proven(Waiting),
-    /// The server has said why it does not accept the token.
-    Refused(String),
+    /// The credentials have been sent.
+    Sent,
+    /// The signed token has been sent; the server's success response is not empty.
+    SentSigned,
+    /// The SCRAM client-first message has been sent.
+    SentClientFirst(ScramClient),
+    /// The SCRAM proof has been sent; the server's signature is next.
+    SentProof(AwaitingServerFinal),
+    /// The server has rejected the token for this reason.
+    Rejected(String),
 }
 
-/// What a client does next.
+/// The client's next step.
 #[derive(Debug)]
 pub enum Next {
-    /// It sends this.
+    /// Send this token.
     Send(Vec<u8>),
-    /// It has to prove its password, which takes milliseconds: [`Client::prove`] says what to send then.
-    Prove(Question),
-    /// Nothing: it is logged in.
+    /// Derive the salted password, which takes milliseconds; [`SaslClient::prove`] then returns the
+    /// token to send.
+    Prove(ServerFirst),
+    /// The login is complete.
     Done,
 }
 
-/// Why a login ends without success.
+/// Why a login failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Rejected {
-    /// The server is not to be answered.
+pub enum ClientError {
+    /// The server's message is invalid.
     #[error(transparent)]
-    Server(#[from] ServerFault),
-    /// The server does not accept the token, and says this.
-    #[error("the token is not accepted: {0}")]
+    Server(#[from] ServerError),
+    /// The server rejected the token, with this reason.
+    #[error("the token was rejected: {0}")]
     Token(String),
 }
 
-impl Client {
-    /// Begins: what to send first, and what takes the answers. `random` must never come twice.
+impl SaslClient {
+    /// Starts a login and returns the first token. `random` must never be reused.
     ///
     /// # Errors
-    /// User, password or token cannot be sent by this mechanism.
+    /// The mechanism cannot encode the user, password or token.
     pub fn new(login: &Login, random: &[u8; NONCE_BYTES]) -> Result<(Vec<u8>, Self), Malformed> {
         Ok(match login {
             Login::Plain { user, password } => {
                 let token = plain::write(plain::Credentials { user, password })?;
-                (token, Self(State::Shown))
+                (token, Self(State::Sent))
             }
             Login::Scram {
                 hash,
@@ -116,51 +120,54 @@ impl Client {
                 password,
             } => {
                 let (token, client) = ScramClient::new(*hash, user, password, random);
-                (token, Self(State::Named(client)))
+                (token, Self(State::SentClientFirst(client)))
             }
             Login::OAuthBearer { token, extensions } => {
-                (oauthbearer::write(token, extensions)?, Self(State::Shown))
+                (oauthbearer::write(token, extensions)?, Self(State::Sent))
             }
-            Login::AwsMskIam { signed } => (signed.clone(), Self(State::Signed)),
+            Login::AwsMskIam { signed } => (signed.clone(), Self(State::SentSigned)),
         })
     }
 
-    /// Takes a token of the server.
+    /// Processes a server token.
     ///
     /// # Errors
-    /// The login has failed on this side.
-    pub fn answer(&mut self, token: &[u8]) -> Result<Next, Rejected> {
-        match std::mem::replace(&mut self.0, State::Shown) {
-            State::Signed => Ok(Next::Done),
-            State::Shown if token.is_empty() => Ok(Next::Done),
-            // What comes then is the end; the server only waits to be heard (RFC 7628 §3.2.3).
-            State::Shown => {
-                self.0 = State::Refused(String::from_utf8_lossy(token).into_owned());
+    /// The login has failed on the client side.
+    pub fn step(&mut self, token: &[u8]) -> Result<Next, ClientError> {
+        match std::mem::replace(&mut self.0, State::Sent) {
+            State::SentSigned => Ok(Next::Done),
+            State::Sent if token.is_empty() => Ok(Next::Done),
+            // This is an error message, which must be acknowledged before the login fails (RFC 7628
+            // §3.2.3).
+            State::Sent => {
+                self.0 = State::Rejected(String::from_utf8_lossy(token).into_owned());
                 Ok(Next::Send(oauthbearer::ACKNOWLEDGEMENT.to_vec()))
             }
-            State::Named(client) => Ok(Next::Prove(client.hear(token)?)),
-            State::Proven(waiting) => {
+            State::SentClientFirst(client) => Ok(Next::Prove(client.read_server_first(token)?)),
+            State::SentProof(waiting) => {
                 waiting.verify(token)?;
                 Ok(Next::Done)
             }
-            State::Refused(reason) => Err(Rejected::Token(reason)),
+            State::Rejected(reason) => Err(ClientError::Token(reason)),
         }
     }
 
-    /// Answers the question of [`Next::Prove`] with the password that its salting derives: what to send.
+    /// Returns the proof for the challenge of [`Next::Prove`], given the salted password.
     #[must_use]
-    pub fn prove(&mut self, question: Question, salted: &SaltedPassword) -> Vec<u8> {
-        let (proof, waiting) = question.prove(salted);
-        self.0 = State::Proven(waiting);
+    pub fn prove(&mut self, server_first: ServerFirst, salted: &SaltedPassword) -> Vec<u8> {
+        let (proof, waiting) = server_first.prove(salted);
+        self.0 = State::SentProof(waiting);
         proof
     }
 
-    /// What the server has said of a token that it does not accept.
+    /// Returns the server's reason for rejecting the token.
     #[must_use]
-    pub fn refusal(&self) -> Option<&str> {
+    pub fn rejection(&self) -> Option<&str> {
         match &self.0 {
-            State::Refused(reason) => Some(reason),
-            State::Shown | State::Signed | State::Named(_) | State::Proven(_) => None,
+            State::Rejected(reason) => Some(reason),
+            State::Sent | State::SentSigned | State::SentClientFirst(_) | State::SentProof(_) => {
+                None
+            }
         }
     }
 }
@@ -170,35 +177,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refused_token_is_acknowledged_before_the_login_fails() {
+    fn acknowledges_token_error_before_failing() {
         let token = "t".to_owned();
         let login = Login::OAuthBearer {
             token,
             extensions: Vec::new(),
         };
-        let (_, mut client) = Client::new(&login, &[0; NONCE_BYTES]).unwrap();
-        let next = client.answer(oauthbearer::INVALID_TOKEN).unwrap();
+        let (_, mut client) = SaslClient::new(&login, &[0; NONCE_BYTES]).unwrap();
+        let next = client.step(oauthbearer::INVALID_TOKEN).unwrap();
         assert!(matches!(next, Next::Send(token) if token == oauthbearer::ACKNOWLEDGEMENT));
-        assert_eq!(client.refusal(), Some(r#"{"status":"invalid_token"}"#));
-        assert!(matches!(client.answer(b""), Err(Rejected::Token(_))));
+        assert_eq!(client.rejection(), Some(r#"{"status":"invalid_token"}"#));
+        assert!(matches!(client.step(b""), Err(ClientError::Token(_))));
     }
 
     #[test]
-    fn a_server_that_accepts_says_nothing_more() {
+    fn login_completes_on_acceptance() {
         let (user, password) = ("alice".to_owned(), "secret".to_owned());
         let login = Login::Plain { user, password };
-        let (first, mut client) = Client::new(&login, &[0; NONCE_BYTES]).unwrap();
+        let (first, mut client) = SaslClient::new(&login, &[0; NONCE_BYTES]).unwrap();
         assert_eq!(first, b"\0alice\0secret");
-        assert!(matches!(client.answer(b""), Ok(Next::Done)));
+        assert!(matches!(client.step(b""), Ok(Next::Done)));
         assert!(!format!("{login:?}").contains("secret"));
 
-        // Those of AWS number their answers.
+        // AWS brokers send a request ID.
         let signed = b"signed".to_vec();
         let (first, mut client) =
-            Client::new(&Login::AwsMskIam { signed }, &[0; NONCE_BYTES]).unwrap();
+            SaslClient::new(&Login::AwsMskIam { signed }, &[0; NONCE_BYTES]).unwrap();
         assert_eq!(first, b"signed");
         assert!(matches!(
-            client.answer(br#"{"request-id":"1"}"#),
+            client.step(br#"{"request-id":"1"}"#),
             Ok(Next::Done)
         ));
     }

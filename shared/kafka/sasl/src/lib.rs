@@ -1,9 +1,9 @@
-//! The SASL mechanisms of Kafka, both sides, as state machines: tokens in, tokens out. Who may come in is decided elsewhere,
-//! and may take a call to another system between two tokens.
+//! Kafka's SASL mechanisms, client and server, as sans-I/O state machines. Authorisation is decided
+//! elsewhere, and may call another system between two tokens.
 //!
-//! Kafka has its own ways where general libraries follow the standards: no channel binding, no normalisation of names and
-//! passwords (SASLprep), failures told by the protocol around the tokens. A server must not show which users exist, so
-//! that the salt of an unknown one has to be the same each time ([`accounts`]).
+//! Kafka deviates from the standards that general libraries follow: there is no channel binding and
+//! no SASLprep, and failures are reported by the surrounding protocol. A server must not reveal
+//! which users exist, so the salt of an unknown user has to be stable ([`accounts`]).
 
 #![warn(missing_docs)]
 
@@ -15,6 +15,6 @@ pub mod oauthbearer;
 pub mod plain;
 pub mod scram;
 
-pub use client::{Client, Login, Next, Rejected};
+pub use client::{ClientError, Login, Next, SaslClient};
 pub use error::Malformed;
 pub use mechanism::Mechanism;

@@ -2,21 +2,21 @@
 
 use crate::scram::Hash;
 
-/// A way to prove who one is.
+/// A SASL mechanism.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Mechanism {
     /// User and password in clear (RFC 4616).
     Plain,
-    /// A password that is not shown (RFC 5802, RFC 7677).
+    /// Challenge-response proof of a password (RFC 5802, RFC 7677).
     Scram(Hash),
     /// A token of an authorisation server (RFC 7628).
     OAuthBearer,
-    /// A signed request, for clusters of AWS. Only clients speak it here.
+    /// A signed request, for Amazon MSK. Only the client side is implemented.
     AwsMskIam,
 }
 
 impl Mechanism {
-    /// All mechanisms that are spoken here as a server.
+    /// All mechanisms implemented on the server side.
     pub const ALL: [Self; 4] = [
         Self::Plain,
         Self::Scram(Hash::Sha256),
@@ -36,9 +36,9 @@ impl Mechanism {
         }
     }
 
-    /// The mechanism of a name, if a server speaks it.
+    /// Looks up a server-side mechanism by name.
     #[must_use]
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|mechanism| mechanism.name() == name)

@@ -1,7 +1,7 @@
-//! OAUTHBEARER: a token of an authorisation server. Source: RFC 7628.
+//! OAUTHBEARER: a bearer token from an authorisation server. Source: RFC 7628.
 //!
-//! A bad token is refused in two steps: the server says what is wrong with it, the client answers [`ACKNOWLEDGEMENT`], and
-//! only then the authentication has failed.
+//! A bad token is rejected in two steps: the server sends an error, the client responds with
+//! [`ACKNOWLEDGEMENT`], and only then does the authentication fail.
 
 use std::fmt;
 
@@ -9,32 +9,32 @@ use crate::Malformed;
 
 const MALFORMED: Malformed = Malformed("OAUTHBEARER");
 
-/// Longest client message that is looked at, in bytes.
+/// Maximum size of a client message, in bytes.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// Ends every part of a message.
+/// Terminates every part of a message.
 const SEPARATOR: char = '\u{1}';
 
-/// What a client answers when it has heard why its token is refused.
+/// The client's acknowledgement of an error.
 pub const ACKNOWLEDGEMENT: &[u8] = b"\x01";
 
-/// What a server says of a token that it does not accept (RFC 7628 §3.2.2).
+/// The server's error for a rejected token (RFC 7628 §3.2.2).
 pub const INVALID_TOKEN: &[u8] = br#"{"status":"invalid_token"}"#;
 
-/// What a client shows.
+/// A client's initial response.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Bearer<'a> {
     /// Its token.
     pub token: &'a str,
-    /// The user it wants to act as, if it says so.
-    pub acting_as: Option<&'a str>,
+    /// The authorisation identity, if any.
+    pub authzid: Option<&'a str>,
 }
 
 impl fmt::Debug for Bearer<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
             .debug_struct("Bearer")
-            .field("acting_as", &self.acting_as)
+            .field("acting_as", &self.authzid)
             .finish_non_exhaustive()
     }
 }
@@ -49,8 +49,8 @@ pub fn read(message: &[u8]) -> Result<Bearer<'_>, Malformed> {
     }
     let text = std::str::from_utf8(message).map_err(|_bytes| MALFORMED)?;
     let (header, pairs) = text.split_once(SEPARATOR).ok_or(MALFORMED)?;
-    let acting_as = acting_as(header)?;
-    // The last pair ends like the others, and the message once more.
+    let authzid = authzid(header)?;
+    // One separator terminates the last pair, and another the message.
     let pairs = pairs.strip_suffix(SEPARATOR).ok_or(MALFORMED)?;
     let pairs = pairs.strip_suffix(SEPARATOR).ok_or(MALFORMED)?;
     let mut token = None;
@@ -70,10 +70,10 @@ pub fn read(message: &[u8]) -> Result<Bearer<'_>, Malformed> {
     if !scheme.eq_ignore_ascii_case("bearer") || token.is_empty() {
         return Err(MALFORMED);
     }
-    Ok(Bearer { token, acting_as })
+    Ok(Bearer { token, authzid })
 }
 
-fn acting_as(header: &str) -> Result<Option<&str>, Malformed> {
+fn authzid(header: &str) -> Result<Option<&str>, Malformed> {
     let names = header.strip_prefix("n,").or(header.strip_prefix("y,"));
     let name = names.and_then(|names| names.strip_suffix(','));
     match name.ok_or(MALFORMED)? {
@@ -115,13 +115,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_message_of_the_standard_is_read() {
+    fn parses_rfc_example() {
         // RFC 7628 §4.1.
         let message = b"n,a=user@example.com,\x01host=server.example.com\x01port=143\x01\
             auth=Bearer vF9dft4qmTc2Nvb3RlckBhbHRhdmlzdGEuY29tCg==\x01\x01";
         let bearer = read(message).unwrap();
         assert_eq!(bearer.token, "vF9dft4qmTc2Nvb3RlckBhbHRhdmlzdGEuY29tCg==");
-        assert_eq!(bearer.acting_as, Some("user@example.com"));
+        assert_eq!(bearer.authzid, Some("user@example.com"));
     }
 
     #[test]
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused() {
+    fn rejects_malformed_messages() {
         for message in [
             "",
             "\u{1}",

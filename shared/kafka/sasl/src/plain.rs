@@ -6,15 +6,15 @@ use crate::Malformed;
 
 const MALFORMED: Malformed = Malformed("PLAIN");
 
-/// Longest token that is looked at, in bytes.
+/// Maximum size of a token, in bytes.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// What a client says of itself.
+/// PLAIN credentials.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Credentials<'a> {
-    /// Who it is.
+    /// The user name.
     pub user: &'a str,
-    /// What it proves that by.
+    /// The password.
     pub password: &'a str,
 }
 
@@ -27,32 +27,32 @@ impl fmt::Debug for Credentials<'_> {
     }
 }
 
-/// Reads a client's only token: `[authzid] NUL user NUL password`. Nobody may act for another user.
+/// Parses a client's token: `[authzid] NUL user NUL password`. An `authzid` must equal the user.
 ///
 /// # Errors
-/// The token has another form.
+/// The token is malformed.
 pub fn read(token: &[u8]) -> Result<Credentials<'_>, Malformed> {
     if token.len() > BYTES_MAX {
         return Err(MALFORMED);
     }
     let text = std::str::from_utf8(token).map_err(|_bytes| MALFORMED)?;
     let mut parts = text.split('\0');
-    let (Some(acting_as), Some(user), Some(password), None) =
+    let (Some(authzid), Some(user), Some(password), None) =
         (parts.next(), parts.next(), parts.next(), parts.next())
     else {
         return Err(MALFORMED);
     };
-    let is_itself = acting_as.is_empty() || acting_as == user;
+    let is_itself = authzid.is_empty() || authzid == user;
     if user.is_empty() || password.is_empty() || !is_itself {
         return Err(MALFORMED);
     }
     Ok(Credentials { user, password })
 }
 
-/// A client's only token. Neither part may hold a NUL: the server would read something else.
+/// Encodes a client's token.
 ///
 /// # Errors
-/// One of them does, or is empty.
+/// The user or password is empty or contains a NUL, which would change how the server parses it.
 pub fn write(credentials: Credentials<'_>) -> Result<Vec<u8>, Malformed> {
     let Credentials { user, password } = credentials;
     let token = ["\0", user, "\0", password].concat().into_bytes();
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused() {
+    fn rejects_malformed_tokens() {
         let long = format!("\0a\0{}", "x".repeat(BYTES_MAX));
         for token in [
             "",

@@ -1,7 +1,7 @@
-//! Checks a configuration against the JSON Schema of its policy.
+//! Validates a configuration against its policy's JSON Schema.
 //!
-//! Wrong types are violations, unless what is there says the same in the right one. Members the schema does not know
-//! are kept and reported as notices: newer definitions must stay deployable.
+//! A value of the wrong type is a violation unless it can be coerced without changing its meaning.
+//! Unknown fields are kept and reported as notices, so that newer definitions stay deployable.
 
 use std::borrow::Cow;
 
@@ -11,13 +11,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use tidegate_model::{Notice, Violation, validate::unknown_security_setting};
-use tidegate_policy::{ConfigError, read_configuration, resolved, with_types_of};
+use tidegate_policy::{ConfigError, coerce_scalars, read_configuration, resolved};
 use tidegate_schema_errors::{Cause, Problem, explain};
 
-/// Deepest nesting of a configuration that is walked for unknown members.
+/// Maximum nesting depth searched for unknown fields.
 const DEPTH_MAX: usize = 16;
 
-/// What a check found; paths begin at the given root.
+/// Validation results, with paths that start at the given root.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     pub(crate) violations: Vec<Violation>,
@@ -28,7 +28,7 @@ pub(crate) struct Findings {
 pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findings {
     let mut findings = Findings::default();
     let configuration = match normalized(configuration) {
-        Ok(configuration) => with_types_of(schema, &configuration),
+        Ok(configuration) => coerce_scalars(schema, &configuration),
         Err(reason) => {
             let violation = Violation::new(path, reason, "an object, or JSON text of one");
             findings.violations.push(violation);
@@ -42,14 +42,14 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
             .map(|cause| violation(&cause, &configuration, path));
         findings.violations.extend(violations);
     }
-    unknown_members(
+    visit_unknown_fields(
         &configuration,
         schema,
         schema,
         path,
         0,
         &mut |path, _, _| {
-            let message = "this member is not known; it is kept without effect";
+            let message = "unknown field; it is kept but has no effect";
             findings
                 .notices
                 .push(Notice::new("unknown-field", path, message));
@@ -58,7 +58,7 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
     findings
 }
 
-/// Lists the unknown fields of `configuration` at `path` that ask for TLS or authentication.
+/// Lists the unknown fields of `configuration` at `path` that configure TLS or authentication.
 pub(crate) fn unknown_security_settings(
     configuration: &Value,
     schema: &Value,
@@ -66,7 +66,7 @@ pub(crate) fn unknown_security_settings(
 ) -> Vec<Violation> {
     let mut found = Vec::new();
     if let Ok(configuration) = normalized(configuration) {
-        unknown_members(
+        visit_unknown_fields(
             &configuration,
             schema,
             schema,
@@ -80,25 +80,25 @@ pub(crate) fn unknown_security_settings(
     found
 }
 
-/// Returns the configuration as an object: null is empty, and text is JSON of an object, as older
-/// definitions write it.
+/// Returns the configuration as an object. Null becomes an empty object, and a string is parsed as
+/// JSON, as in older definitions.
 pub(crate) fn normalized(configuration: &Value) -> Result<Cow<'_, Value>, String> {
     match configuration {
         Value::Null => Ok(Cow::Owned(Value::Object(Map::new()))),
         Value::String(text) if text.trim().is_empty() => Ok(Cow::Owned(Value::Object(Map::new()))),
         Value::String(text) => match serde_json::from_str(text) {
             Ok(value @ Value::Object(_)) => Ok(Cow::Owned(value)),
-            Ok(_) => Err("text of another kind".to_owned()),
-            Err(error) => Err(format!("text that is no JSON ({error})")),
+            Ok(_) => Err("JSON text that is not an object".to_owned()),
+            Err(error) => Err(format!("text that is not valid JSON ({error})")),
         },
         other => Ok(Cow::Borrowed(other)),
     }
 }
 
-/// Reads the configuration of a plan's security or of a resource.
+/// Deserializes the configuration of a plan's security or of a resource.
 ///
 /// # Errors
-/// Fails with the first member that has a wrong form.
+/// Fails on the first invalid field.
 pub(crate) fn read<C: DeserializeOwned + JsonSchema>(
     configuration: &Value,
 ) -> Result<C, ConfigError> {
@@ -107,7 +107,7 @@ pub(crate) fn read<C: DeserializeOwned + JsonSchema>(
     read_configuration(&configuration)
 }
 
-/// Reads null as the default: exported definitions write out members that are not set.
+/// Deserializes null as the default, because exported definitions write unset fields as null.
 pub(crate) fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -117,16 +117,20 @@ where
 }
 
 fn violation(cause: &Cause, configuration: &Value, path: &str) -> Violation {
-    let place = format!("{path}{}", dotted(&cause.pointer));
+    let field_path = format!("{path}{}", dotted(&cause.pointer));
     if let Problem::Missing(fields) = &cause.problem
         && let [name] = fields.as_slice()
     {
-        return Violation::new(format!("{place}.{name}"), "nothing", "a value (required)");
+        return Violation::new(
+            format!("{field_path}.{name}"),
+            "nothing",
+            "a value (required)",
+        );
     }
     let value = configuration
         .pointer(&cause.pointer)
         .unwrap_or(configuration);
-    Violation::new(place, value, cause.problem.expected())
+    Violation::new(field_path, value, cause.problem.expected())
 }
 
 /// Turns a JSON pointer into the dotted form: `/a/0/b` into `.a[0].b`.
@@ -144,7 +148,7 @@ fn dotted(pointer: &str) -> String {
     path
 }
 
-fn unknown_members(
+fn visit_unknown_fields(
     value: &Value,
     schema: &Value,
     root: &Value,
@@ -157,23 +161,23 @@ fn unknown_members(
     }
     let schema = resolved(root, schema);
     match value {
-        Value::Object(members) => {
-            let nothing = Map::new();
+        Value::Object(fields) => {
+            let empty = Map::new();
             let is_closed = schema.get("type").is_some_and(|kind| kind == "object")
                 && schema.get("additionalProperties").is_none();
             let known = match schema.get("properties").and_then(Value::as_object) {
                 Some(known) => known,
-                // A configuration without members, unlike a map of names that the user chooses.
-                None if is_closed => &nothing,
+                // A configuration with no fields, as opposed to a map with user-defined keys.
+                None if is_closed => &empty,
                 None => return,
             };
-            for (name, member) in members {
+            for (name, field) in fields {
                 let path = format!("{path}.{name}");
                 match known.get(name) {
                     Some(schema) => {
-                        unknown_members(member, schema, root, &path, depth + 1, visit);
+                        visit_unknown_fields(field, schema, root, &path, depth + 1, visit);
                     }
-                    None => visit(&path, name, member),
+                    None => visit(&path, name, field),
                 }
             }
         }
@@ -183,7 +187,7 @@ fn unknown_members(
             };
             for (index, item) in items.iter().enumerate() {
                 let path = format!("{path}[{index}]");
-                unknown_members(item, schema, root, &path, depth + 1, visit);
+                visit_unknown_fields(item, schema, root, &path, depth + 1, visit);
             }
         }
         _ => {}
@@ -211,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_types_and_missing_members_are_violations_with_their_place() {
+    fn reports_wrong_types_and_missing_fields_with_path() {
         let configuration = json!({"items": [{"name": [5]}, {}], "flag": "yes", "limit": "ten"});
         let findings = check(&configuration, &schema(), "c");
         let mut found: Vec<String> = findings
@@ -250,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn scalars_that_say_the_same_in_the_right_type_are_fine() {
+    fn coerces_scalars() {
         let configuration = json!({"items": [{"name": 5}], "flag": "true", "limit": "10"});
         let findings = check(&configuration, &schema(), "c");
         assert!(findings.violations.is_empty(), "{findings:?}");
@@ -260,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_members_are_notices_at_any_depth() {
+    fn unknown_fields_are_notices_at_any_depth() {
         let configuration = json!({"scope": "REQUEST", "items": [{"name": "a", "extra": 1}]});
         let findings = check(&configuration, &schema(), "c");
         assert!(findings.violations.is_empty());

@@ -1,8 +1,8 @@
-//! Every policy Tidegate ships, one folder each, and the checks of their configurations.
+//! Built-in policies, one folder each, and validation of their configurations.
 //!
-//! A policy is a folder with its configuration, its run functions, a README whose example a test loads,
-//! and one line in the registry. Plan security kinds have their configuration here; their
-//! verification lives where credentials meet subscriptions, in the edge.
+//! Each policy has a configuration type, run functions, a README whose example is loaded by a test,
+//! and one line in the registry. Plan security kinds are configured here, but credentials are
+//! matched to subscriptions in the edge.
 
 #![warn(missing_docs)]
 
@@ -28,7 +28,7 @@ mod validate;
 pub mod validation;
 
 pub use access::bearer::bearer_token;
-pub use compile::{StepPlace, StepWrapper, compile_steps, compile_wrapped_steps};
+pub use compile::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps};
 pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security};
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::resolved;

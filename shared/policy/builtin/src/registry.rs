@@ -193,22 +193,22 @@ pub struct SecurityKind {
     pub name: &'static str,
     /// JSON Schema of the configuration (draft 2020-12).
     pub schema: fn() -> Value,
-    /// Checks what the schema cannot say, such as keys and expressions.
+    /// Validates what the schema cannot express, such as keys and expressions.
     pub check: fn(&Value) -> Result<(), ConfigError>,
 }
 
-/// Finds a policy by the `policy` member of a step.
+/// Finds a policy by the `policy` field of a step.
 #[must_use]
 pub fn find(id: &str) -> Option<&'static dyn RegisteredPolicy> {
     POLICIES.iter().copied().find(|policy| policy.name() == id)
 }
 
-/// The policy that a misspelt id was probably meant to be.
+/// Suggests the closest policy name for a misspelt ID.
 pub(crate) fn nearest(id: &str) -> Option<&'static str> {
     let names = POLICIES.iter().map(|policy| policy.name());
     let distances = names.map(|name| (strsim::damerau_levenshtein(id, name), name));
     let (distance, name) = distances.min()?;
-    // A slip or two; more would be a guess.
+    // Allow up to two typos; more would be a guess.
     (distance <= 2 && distance < id.len()).then_some(name)
 }
 

@@ -1,7 +1,8 @@
-//! Long work, which must not block the thread of a worker.
+//! Offloading of long-running work, which must not block a worker thread.
 //!
-//! What only computes goes to the threads of [`Compute`]. A step that also waits, such as for an answer over HTTP, goes to a
-//! [`SlowLane`], which has services of its own: those of the worker cannot leave its thread.
+//! Pure computation goes to the [`Compute`] threads. A step that also waits, for example for an
+//! HTTP response, goes to a [`SlowLane`], which has its own services because the worker's cannot
+//! leave its thread.
 
 use std::fmt;
 use std::pin::pin;
@@ -10,52 +11,53 @@ use std::rc::Rc;
 use futures::channel::oneshot;
 use futures::future::{Either, select};
 use http::StatusCode;
-use tidegate_expression::{Evaluation, Needs};
+use tidegate_expression::{EvalCost, Needs};
 
 use crate::kind::BoxFuture;
 use crate::outcome::Failure;
 use crate::services::{Overloaded, Services};
 
-/// Longest text that a worker processes itself, in bytes.
+/// Maximum size of input that a worker processes inline, in bytes.
 const SMALL_BYTES_MAX: usize = 64 * 1024;
 
 /// Work for another thread.
 pub type Job = Box<dyn FnOnce() + Send>;
 
-/// Runs work on threads of its own. Implementations bound how much of it waits.
+/// A thread pool. Implementations bound their queue.
 pub trait Compute: fmt::Debug + Send + Sync {
     /// Runs `job` as soon as a thread is free.
     ///
     /// # Errors
-    /// Refuses the job when too many are waiting.
+    /// Rejects the job if the queue is full.
     fn run(&self, job: Job) -> Result<(), Overloaded>;
 }
 
 /// A task for a slow lane. It gets the services of that lane.
 pub type LaneTask = Box<dyn FnOnce(Rc<Services>) -> BoxFuture<'static, ()> + Send>;
 
-/// Runs steps that wait and may also compute for long, on a thread beside the worker's. They delay only each other.
+/// Runs steps that both wait and compute for a long time, on a separate thread, where they delay
+/// only each other.
 pub trait SlowLane: fmt::Debug {
     /// Runs `task` concurrently with others.
     ///
     /// # Errors
-    /// Refuses the task when too many are running.
+    /// Rejects the task when too many are running.
     fn run(&self, task: LaneTask) -> Result<(), Overloaded>;
 }
 
-/// How much work something is, as far as that is known beforehand.
+/// Estimated cost of a piece of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effort {
-    /// So little that a worker does it itself.
+    /// Small enough to run inline on the worker.
     Small,
-    /// More than that, or unknown.
+    /// Large or unknown, so it is offloaded.
     Large,
 }
 
 impl Effort {
-    /// The effort of work that is linear in a text of so many bytes.
+    /// Estimates work that is linear in `bytes`.
     #[must_use]
-    pub fn on(bytes: usize) -> Self {
+    pub fn for_bytes(bytes: usize) -> Self {
         if bytes <= SMALL_BYTES_MAX {
             Self::Small
         } else {
@@ -63,56 +65,56 @@ impl Effort {
         }
     }
 
-    /// The effort of evaluating expressions that read so many bytes.
+    /// Estimates the evaluation of expressions that read `bytes` bytes.
     #[must_use]
-    pub fn of(needs: Needs, bytes: usize) -> Self {
-        match needs.evaluation {
-            Evaluation::Instant | Evaluation::Linear => Self::on(bytes),
-            Evaluation::Searching => Self::Large,
+    pub fn for_expressions(needs: Needs, bytes: usize) -> Self {
+        match needs.cost {
+            EvalCost::Negligible | EvalCost::Linear => Self::for_bytes(bytes),
+            EvalCost::Superlinear => Self::Large,
         }
     }
 }
 
-/// Why work has no result.
+/// Why offloaded work produced no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unfinished {
-    /// It was not started.
-    #[error("too much work is waiting")]
+pub enum OffloadError {
+    /// The queue was full, so it never started.
+    #[error("offload queue is full")]
     Overloaded,
     /// It panicked.
-    #[error("the work failed")]
+    #[error("offloaded work panicked")]
     Failed,
 }
 
-impl From<Overloaded> for Unfinished {
-    fn from(_refused: Overloaded) -> Self {
+impl From<Overloaded> for OffloadError {
+    fn from(_rejected: Overloaded) -> Self {
         Self::Overloaded
     }
 }
 
 /// An internal error: the client did nothing wrong.
-impl From<Unfinished> for Box<Failure> {
-    fn from(unfinished: Unfinished) -> Self {
+impl From<OffloadError> for Box<Failure> {
+    fn from(error: OffloadError) -> Self {
         let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR);
         let failure = failure.with_message("Internal Server Error");
-        Self::new(failure.with_cause(unfinished))
+        Self::new(failure.with_cause(error))
     }
 }
 
 impl Services {
-    /// Does small work at once and large work on another thread, as [`Services::compute`] does.
+    /// Runs small work inline and offloads large work with [`Services::compute`].
     ///
-    /// `shared` is what all threads use, such as a schema in an `Arc`. It is cloned only for another thread, because workers
-    /// contend for its reference count.
+    /// `shared` is data used by all threads, such as a schema in an `Arc`. It is cloned only when
+    /// offloading, because workers contend for its reference count.
     ///
     /// # Errors
-    /// [`Unfinished`] if there is no result.
-    pub async fn work<S: Clone + Send + 'static, T: Send + 'static>(
+    /// Returns [`OffloadError`] if the work was rejected or panicked.
+    pub async fn run_or_offload<S: Clone + Send + 'static, T: Send + 'static>(
         &self,
         effort: Effort,
         shared: &S,
         work: impl FnOnce(&S) -> T + Send + 'static,
-    ) -> Result<T, Unfinished> {
+    ) -> Result<T, OffloadError> {
         if effort == Effort::Small {
             return Ok(work(shared));
         }
@@ -120,34 +122,34 @@ impl Services {
         self.compute(move || work(&shared)).await
     }
 
-    /// Computes a value on another thread. Dropping the future cancels work that has not started; work that has started
-    /// runs to its end, so it has to bound itself.
+    /// Computes a value on another thread. Dropping the future cancels work that has not started.
+    /// Started work runs to completion, so it must bound itself.
     ///
     /// # Errors
-    /// [`Unfinished`] if there is no result.
+    /// Returns [`OffloadError`] if the work was rejected or panicked.
     pub async fn compute<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Unfinished> {
-        value_of(&*self.compute, work).await
+    ) -> Result<T, OffloadError> {
+        run_on(&*self.compute, work).await
     }
 
-    /// As [`Services::compute`], for scripts of users.
+    /// Like [`Services::compute`], but on the threads for user scripts.
     ///
     /// # Errors
-    /// [`Unfinished`] if there is no result.
+    /// Returns [`OffloadError`] if the work was rejected or panicked.
     pub async fn run_script<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Unfinished> {
-        value_of(&*self.scripts, work).await
+    ) -> Result<T, OffloadError> {
+        run_on(&*self.scripts, work).await
     }
 }
 
-async fn value_of<T: Send + 'static>(
+async fn run_on<T: Send + 'static>(
     threads: &dyn Compute,
     work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, Unfinished> {
+) -> Result<T, OffloadError> {
     let (sender, value) = oneshot::channel();
     threads.run(Box::new(move || {
         if !sender.is_canceled() {
@@ -155,14 +157,14 @@ async fn value_of<T: Send + 'static>(
             let _ = sender.send(work());
         }
     }))?;
-    value.await.map_err(|_dropped| Unfinished::Failed)
+    value.await.map_err(|_dropped| OffloadError::Failed)
 }
 
-/// Runs something in a slow lane. Dropping the future cancels it.
-pub(crate) async fn run_in<T: Send + 'static, F: Future<Output = T> + 'static>(
+/// Runs a future in a slow lane. Dropping the returned future cancels it.
+pub(crate) async fn run_in_lane<T: Send + 'static, F: Future<Output = T> + 'static>(
     lane: &dyn SlowLane,
     work: impl FnOnce(Rc<Services>) -> F + Send + 'static,
-) -> Result<T, Unfinished> {
+) -> Result<T, OffloadError> {
     let (mut sender, value) = oneshot::channel();
     lane.run(Box::new(move |services| {
         Box::pin(async move {
@@ -175,7 +177,7 @@ pub(crate) async fn run_in<T: Send + 'static, F: Future<Output = T> + 'static>(
             let _ = sender.send(value);
         })
     }))?;
-    value.await.map_err(|_dropped| Unfinished::Failed)
+    value.await.map_err(|_dropped| OffloadError::Failed)
 }
 
 #[cfg(test)]
@@ -188,15 +190,16 @@ mod tests {
     use crate::testing::{Busy, services};
 
     #[test]
-    fn small_work_is_done_at_once_and_counts_no_references() {
+    fn small_work_runs_inline_without_cloning() {
         let mut services = services();
         services.compute = Arc::new(Busy);
         let shared = Arc::new(());
         let work = |bytes| {
-            let working = services.work(Effort::on(bytes), &shared, Arc::strong_count);
+            let working =
+                services.run_or_offload(Effort::for_bytes(bytes), &shared, Arc::strong_count);
             block_on(working)
         };
         assert_eq!(work(SMALL_BYTES_MAX), Ok(1));
-        assert_eq!(work(SMALL_BYTES_MAX + 1), Err(Unfinished::Overloaded));
+        assert_eq!(work(SMALL_BYTES_MAX + 1), Err(OffloadError::Overloaded));
     }
 }

@@ -1,7 +1,8 @@
-//! Reads configurations whose scalars have another type than they should.
+//! Lenient deserialization of configurations whose scalars have the wrong type.
 //!
-//! Gravitee reads them with Jackson, to which `"10"` is a number, `"true"` a flag and `5` a text, and definitions rely
-//! on it. What a member should be is asked of the schema: serde does not always know (`untagged`, `flatten`).
+//! Gravitee reads them with Jackson, which accepts `"10"` as a number, `"true"` as a boolean and
+//! `5` as a string, and definitions rely on that. The expected type comes from the schema, because
+//! serde does not always know it (`untagged`, `flatten`).
 
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
@@ -10,16 +11,16 @@ use serde_json::{Number, Value};
 use crate::kind::ConfigError;
 use crate::schema::{resolved, schema_of};
 
-/// Reads a configuration; scalars are converted as by [`with_types_of`].
+/// Deserializes a configuration, coercing scalars as [`coerce_scalars`] does.
 ///
 /// # Errors
-/// Fails with the first member that has a wrong form.
+/// Fails on the first invalid field.
 pub fn read_configuration<C: DeserializeOwned + JsonSchema>(
     configuration: &Value,
 ) -> Result<C, ConfigError> {
-    // Nearly all are as they should be, and need no schema.
+    // Nearly all configurations have the right types and need no schema.
     deserialize(configuration)
-        .or_else(|_strict| deserialize(&with_types_of(&schema_of::<C>(), configuration)))
+        .or_else(|_strict| deserialize(&coerce_scalars(&schema_of::<C>(), configuration)))
 }
 
 fn deserialize<C: DeserializeOwned>(configuration: &Value) -> Result<C, ConfigError> {
@@ -32,11 +33,12 @@ fn deserialize<C: DeserializeOwned>(configuration: &Value) -> Result<C, ConfigEr
     })
 }
 
-/// Returns the configuration with its scalars in the types that `schema` asks for, where they say the same in them.
+/// Returns the configuration with its scalars coerced to the types in `schema`, where that
+/// preserves their meaning.
 ///
-/// An empty text is null where a number or a flag may be missing. Everything else stays as it is.
+/// An empty string becomes null for an optional number or boolean. Everything else is unchanged.
 #[must_use]
-pub fn with_types_of(schema: &Value, configuration: &Value) -> Value {
+pub fn coerce_scalars(schema: &Value, configuration: &Value) -> Value {
     let mut configuration = configuration.clone();
     convert(&mut configuration, schema, schema);
     configuration
@@ -47,11 +49,11 @@ fn convert(value: &mut Value, schema: &Value, root: &Value) {
     let may_be_null = alternatives.any(|one| one["type"] == "null");
     let schema = resolved(root, schema);
     match value {
-        Value::Object(members) => {
-            for (name, member) in members {
+        Value::Object(fields) => {
+            for (name, field) in fields {
                 let known = schema["properties"].get(name);
                 if let Some(schema) = known.or_else(|| schema.get("additionalProperties")) {
-                    convert(member, schema, root);
+                    convert(field, schema, root);
                 }
             }
         }
@@ -60,45 +62,46 @@ fn convert(value: &mut Value, schema: &Value, root: &Value) {
                 convert(item, &schema["items"], root);
             }
         }
-        // A number that may be written as text has alternatives; none of them is empty.
+        // A number that may be written as a string has `anyOf` alternatives, none of which accepts
+        // an empty string.
         Value::String(text)
             if may_be_null && schema.get("anyOf").is_some() && text.trim().is_empty() =>
         {
             *value = Value::Null;
         }
         scalar => {
-            if let Some(converted) = converted(scalar, &schema["type"]) {
-                *scalar = converted;
+            if let Some(coerce) = coerce(scalar, &schema["type"]) {
+                *scalar = coerce;
             }
         }
     }
 }
 
-/// The scalar in one of `types`; `None` if it has one already, or says nothing in them.
-fn converted(scalar: &Value, types: &Value) -> Option<Value> {
-    let takes = |name: &str| match types {
+/// Coerces a scalar to one of `types`. Returns `None` if it already has one or cannot be coerced.
+fn coerce(scalar: &Value, types: &Value) -> Option<Value> {
+    let accepts = |name: &str| match types {
         Value::Array(types) => types.iter().any(|one| one == name),
         one => one == name,
     };
     match scalar {
-        Value::String(_) if takes("string") => None,
+        Value::String(_) if accepts("string") => None,
         Value::String(text) => match text.trim() {
-            "" => takes("null").then_some(Value::Null),
-            text if takes("boolean") => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
-            text if takes("integer") => text.parse::<i64>().ok().map(Value::from),
-            text if takes("number") => Number::from_f64(text.parse().ok()?).map(Value::Number),
+            "" => accepts("null").then_some(Value::Null),
+            text if accepts("boolean") => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
+            text if accepts("integer") => text.parse::<i64>().ok().map(Value::from),
+            text if accepts("number") => Number::from_f64(text.parse().ok()?).map(Value::Number),
             _ => None,
         },
-        Value::Number(number) if takes("integer") => whole(number),
-        Value::Number(_) if takes("number") => None,
-        Value::Number(number) if takes("boolean") => {
+        Value::Number(number) if accepts("integer") => whole(number),
+        Value::Number(_) if accepts("number") => None,
+        Value::Number(number) if accepts("boolean") => {
             number.as_i64().map(|number| Value::Bool(number != 0))
         }
         // A fraction may have lost digits by now: `1.10` is 1.1.
-        Value::Number(number) if takes("string") && !number.is_f64() => {
+        Value::Number(number) if accepts("string") && !number.is_f64() => {
             Some(Value::String(number.to_string()))
         }
-        Value::Bool(flag) if takes("string") && !takes("boolean") => {
+        Value::Bool(flag) if accepts("string") && !accepts("boolean") => {
             Some(Value::String(flag.to_string()))
         }
         _ => None,
@@ -164,14 +167,14 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_text_is_a_number_or_flag_that_is_missing_but_stays_a_text() {
+    fn empty_string_is_null_except_for_strings() {
         let found = read(&json!({"timeout": "", "strict": " ", "name": ""})).unwrap();
         assert_eq!((found.timeout, found.strict), (None, None));
         assert_eq!(found.name.as_deref(), Some(""));
     }
 
     #[test]
-    fn what_says_nothing_in_the_right_type_is_refused_with_its_place() {
+    fn rejects_uncoercible_value_with_path() {
         for (configuration, path) in [
             (json!({"limit": "abc"}), "limit"),
             (json!({"timeout": "5", "limit": "abc"}), "limit"),

@@ -1,4 +1,4 @@
-//! What policies put around the call of the endpoint, and what they ask to happen with the exchange later.
+//! Interceptors around the endpoint call, and reporting hooks that policies attach to an exchange.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,11 +11,11 @@ use crate::kind::BoxFuture;
 use crate::outcome::Failure;
 use crate::services::Services;
 
-/// Stands around the invoker: may answer in its place, call it again or watch it.
+/// Wraps the invoker, and may respond instead of it, retry it or observe it.
 ///
 /// A request step adds one to [`Exchange::interceptors`]; the last one added is the outermost. The
-/// request's headers and content stay in the exchange after a call, so that it can be repeated; who repeats it declares
-/// that it needs the content.
+/// request's headers and content stay in the exchange after a call, so that it can be retried. An
+/// interceptor that retries must declare that it needs the content.
 pub trait Interceptor: Send + Sync + fmt::Debug {
     /// Leaves a response in the exchange.
     fn around<'a>(
@@ -26,7 +26,7 @@ pub trait Interceptor: Send + Sync + fmt::Debug {
     ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
 }
 
-/// What an interceptor stands around.
+/// The inner call that an interceptor wraps.
 pub trait Invocation {
     /// Calls what is inside and leaves the response's head in the exchange; its body streams to the client
     /// unless [`Invocation::read_response`] takes it.
@@ -41,24 +41,24 @@ pub trait Invocation {
         exchange: &'a mut Exchange,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
 
-    /// Drops the response of the last call, its body included, before another call or an own answer.
+    /// Drops the last call's response, including its body, before a retry or a local response.
     fn discard_response(&mut self, exchange: &mut Exchange);
 }
 
-/// What the exchange's record carries besides the platform's own facts.
+/// Data that policies add to the exchange's access-log record.
 #[derive(Clone, Debug, Default)]
 pub struct Reporting {
     /// Metrics set by policies, in order; a later one of the same name replaces the earlier.
     pub metrics: Vec<(Text, Value)>,
-    /// What policies found wrong with an exchange that they let go on all the same.
-    pub faults: Vec<String>,
+    /// Errors that policies found in an exchange but tolerated.
+    pub tolerated_errors: Vec<String>,
     /// Masks of logged headers and bodies, applied in order.
     pub masks: Vec<Arc<dyn LogMask>>,
-    /// Told about the exchange when its response is complete.
+    /// Notified when the exchange's response is complete.
     pub reporters: Vec<Arc<dyn Reporter>>,
 }
 
-/// Hides parts of what is logged. What is sent is never touched.
+/// Masks parts of what is logged. The traffic itself is never changed.
 pub trait LogMask: Send + Sync + fmt::Debug {
     /// Returns the value to log for a header.
     fn header<'a>(&self, name: &str, value: &'a str) -> Cow<'a, str>;
@@ -67,8 +67,9 @@ pub trait LogMask: Send + Sync + fmt::Debug {
     fn body<'a>(&self, content_type: Option<&str>, body: &'a str) -> Cow<'a, str>;
 }
 
-/// Is told about finished exchanges.
+/// Receives the records of finished exchanges.
 pub trait Reporter: Send + Sync + fmt::Debug {
-    /// Takes the record of an exchange as JSON; work that waits goes to `services.tasks`.
+    /// Receives an exchange's access-log record as JSON. Asynchronous work must be spawned on
+    /// `services.tasks`.
     fn report(&self, record: &serde_json::Value, services: &Services);
 }

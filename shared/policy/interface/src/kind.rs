@@ -23,11 +23,11 @@ use crate::services::Services;
 /// A boxed future on the worker that serves the exchange; it never moves to another thread.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// How a step of an [`AsyncPolicy`] goes on: only one that must wait allocates.
+/// Result of starting a step of an [`AsyncPolicy`]. Only a step that must wait allocates.
 pub enum Progress<'a> {
-    /// The step is over.
+    /// The step has finished.
     Done(Outcome),
-    /// The step waits for something outside.
+    /// The step is waiting for I/O.
     Waiting(BoxFuture<'a, Outcome>),
 }
 
@@ -40,13 +40,13 @@ impl<'a> Progress<'a> {
         Self::Waiting(Box::pin(future))
     }
 
-    /// Ends the chain with a failure.
+    /// Stops the chain with a failure.
     #[must_use]
     pub fn fail(failure: Failure) -> Self {
         Self::Done(Outcome::fail(failure))
     }
 
-    /// Waits for the end of the step.
+    /// Waits for the step to finish.
     pub async fn outcome(self) -> Outcome {
         match self {
             Self::Done(outcome) => outcome,
@@ -66,7 +66,7 @@ impl fmt::Debug for Progress<'_> {
 
 /// A kind of policy: its name, its phases, its configuration and how that compiles.
 pub trait PolicyKind: Send + Sync + 'static {
-    /// The `policy` member of a step.
+    /// The `policy` field of a step.
     const NAME: &'static str;
     /// Phases in which the policy does something; elsewhere a step is skipped.
     const PHASES: &'static [Phase];
@@ -78,11 +78,12 @@ pub trait PolicyKind: Send + Sync + 'static {
     /// Compiles a configuration once, so that running it parses nothing.
     ///
     /// # Errors
-    /// Fails with the member of the configuration that is wrong.
+    /// Fails on the first invalid field.
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError>;
 
-    /// Says why an enabled step with this configuration, valid as it is, cannot be deployed: the member that
-    /// asks for what Tidegate does not do, and what could stand there. `None` for all that works.
+    /// Returns why an enabled step with this valid configuration cannot be deployed: the field that
+    /// requests an unsupported feature, and what is expected instead. Returns `None` if it can be
+    /// deployed.
     #[must_use]
     fn undeployable(_config: &Self::Config) -> Option<ConfigError> {
         None
@@ -92,11 +93,11 @@ pub trait PolicyKind: Send + Sync + 'static {
 /// What a configuration is compiled for.
 #[derive(Clone, Copy, Debug)]
 pub struct CompileContext<'a> {
-    /// Phase the step stands in.
+    /// Phase of the step.
     pub phase: Phase,
     /// Environment of the API.
     pub environment: &'a str,
-    /// Id of the API.
+    /// ID of the API.
     pub api: &'a str,
     /// Files of the node that will run the policy; `None` where a configuration is only checked, on another node.
     pub files: Option<&'a dyn Files>,
@@ -107,7 +108,7 @@ pub trait Files: fmt::Debug {
     /// Reads a whole file; implementations bound its length.
     ///
     /// # Errors
-    /// The file cannot be read, or is none that ends.
+    /// Fails if the file cannot be read or is unbounded.
     fn read(&self, path: &str) -> io::Result<Vec<u8>>;
 }
 
@@ -154,7 +155,7 @@ impl Compiled {
 pub enum CompiledPolicy {
     /// Never waits; running it allocates no future.
     Inline(Arc<dyn InlinePolicy>),
-    /// May wait for something outside.
+    /// May wait for I/O.
     Async(Arc<dyn AsyncPolicy>),
     /// Decides about connections of native Kafka APIs; it has no part in HTTP exchanges.
     Kafka(Arc<dyn KafkaPolicy>),
@@ -177,7 +178,7 @@ pub trait InlinePolicy: Send + Sync {
         Outcome::Continue
     }
 
-    /// Runs after the endpoint has answered.
+    /// Runs after the endpoint has responded.
     fn on_response(&self, _exchange: &mut Exchange) -> Outcome {
         Outcome::Continue
     }
@@ -194,7 +195,7 @@ pub trait AsyncPolicy: Send + Sync {
         Progress::CONTINUE
     }
 
-    /// Runs after the endpoint has answered.
+    /// Runs after the endpoint has responded.
     fn on_response<'a>(
         &'a self,
         _exchange: &'a mut Exchange,
@@ -208,16 +209,16 @@ pub trait AsyncPolicy: Send + Sync {
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{path}: found {value}, expected {expected}")]
 pub struct ConfigError {
-    /// Place in the configuration, such as `addHeaders[0].value`; empty for the whole.
+    /// Path in the configuration, such as `addHeaders[0].value`; empty for the root.
     pub path: String,
-    /// What stands there.
+    /// The value found.
     pub value: String,
-    /// What could have stood there.
+    /// The value expected.
     pub expected: String,
 }
 
 impl ConfigError {
-    /// Makes an error for the member at `path`.
+    /// Creates an error for the field at `path`.
     #[must_use]
     pub fn new(
         path: impl Into<String>,
@@ -239,18 +240,18 @@ impl ConfigError {
         }
     }
 
-    /// Compiles the text of the member at `path`.
+    /// Compiles the template in the field at `path`.
     ///
     /// # Errors
-    /// Fails with the place in the configuration and in the text.
+    /// Fails with the field's path and the position in the text.
     pub fn template(path: impl Into<String>, source: &str) -> Result<Template, Self> {
         Template::compile(source).map_err(|error| Self::expression(path, &error))
     }
 
-    /// Compiles the condition of the member at `path`.
+    /// Compiles the condition in the field at `path`.
     ///
     /// # Errors
-    /// Fails with the place in the configuration and in the text.
+    /// Fails with the field's path and the position in the text.
     pub fn condition(path: impl Into<String>, source: &str) -> Result<Condition, Self> {
         Condition::compile(source).map_err(|error| Self::expression(path, &error))
     }
@@ -258,7 +259,7 @@ impl ConfigError {
 
 /// A [`PolicyKind`] with its configuration type erased, as registries hold it.
 pub trait RegisteredPolicy: Send + Sync {
-    /// The `policy` member of a step.
+    /// The `policy` field of a step.
     fn name(&self) -> &'static str;
 
     /// Phases in which the policy does something.
@@ -270,14 +271,14 @@ pub trait RegisteredPolicy: Send + Sync {
     /// JSON Schema of the configuration (draft 2020-12).
     fn schema(&self) -> Value;
 
-    /// Compiles a configuration; null stands for an empty one.
+    /// Compiles a configuration; null is treated as empty.
     ///
     /// # Errors
-    /// Fails with the first member that has a wrong type or value.
+    /// Fails on the first field with a wrong type or value.
     fn compile(&self, config: &Value, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError>;
 
-    /// Says why an enabled step with this configuration cannot be deployed; a configuration that is not valid
-    /// is left to [`RegisteredPolicy::compile`].
+    /// Returns why an enabled step with this configuration cannot be deployed. Invalid
+    /// configurations are left to [`RegisteredPolicy::compile`].
     fn undeployable(&self, config: &Value) -> Option<ConfigError>;
 }
 
@@ -307,7 +308,7 @@ impl<P: PolicyKind> RegisteredPolicy for P {
     }
 }
 
-/// Reads a configuration; null stands for an empty one.
+/// Deserializes a configuration; null is treated as empty.
 fn parse<C: DeserializeOwned + JsonSchema>(config: &Value) -> Result<C, ConfigError> {
     let empty = Value::Object(serde_json::Map::new());
     read_configuration(if config.is_null() { &empty } else { config })

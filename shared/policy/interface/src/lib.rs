@@ -1,7 +1,7 @@
-//! What a policy is: the phases it runs in, the exchange it sees and changes, the outcome it gives.
+//! The policy interface: phases, the exchange that a policy reads and changes, and its outcome.
 //!
-//! Policies themselves live in `tidegate-policies`. Nothing here does I/O: time, randomness and later
-//! calls, counters and secrets come through [`Services`].
+//! The policies themselves live in `tidegate-policies`. This crate does no I/O: time, randomness,
+//! outbound calls, counters and secrets come through [`Services`].
 
 #![warn(missing_docs)]
 
@@ -9,7 +9,7 @@ mod chain;
 mod compute;
 mod configuration;
 mod exchange;
-mod facts;
+mod info;
 mod interceptor;
 mod kafka;
 mod kind;
@@ -24,28 +24,28 @@ mod services;
 mod testing;
 
 pub use chain::{Chain, CompiledStep};
-pub use compute::{Compute, Effort, Job, LaneTask, SlowLane, Unfinished};
-pub use configuration::{read_configuration, with_types_of};
+pub use compute::{Compute, Effort, Job, LaneTask, OffloadError, SlowLane};
+pub use configuration::{coerce_scalars, read_configuration};
 pub use exchange::{
-    Attributes, BodyLimit, Content, ErrorFacts, Exchange, FailedConditions, FieldKind, FieldLine,
-    Headers, Invoker, MockResponse, PathParameter, Query, QueryParameter, RequestFacts,
-    RequestPath, Responder, ResponseFacts, TlsFacts, are_lookalike_names, escape_query,
-    is_unusual_name, other_readings,
+    Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
+    FailedConditions, FieldKind, FieldLine, Headers, Invoker, MockResponse, PathParameter, Query,
+    QueryParameter, RequestPath, Responder, TlsInfo, alternative_interpretations,
+    are_lookalike_names, escape_query, is_unusual_name,
 };
-pub use facts::{ApiFacts, NodeFacts, PlanFacts, SubscriptionFacts};
+pub use info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
 pub use interceptor::{Interceptor, Invocation, LogMask, Reporter, Reporting};
 pub use kafka::{
-    KafkaBatch, KafkaClient, KafkaConnection, KafkaHeader, KafkaMeasure, KafkaNames,
+    BindError, KafkaBatch, KafkaClient, KafkaConnection, KafkaHeader, KafkaMeasure, KafkaNames,
     KafkaOperation, KafkaPolicy, KafkaProducing, KafkaRate, KafkaRecord, KafkaRecords,
-    KafkaResource, KafkaStep, KafkaVerdict, Unbound,
+    KafkaResource, KafkaStep, KafkaVerdict,
 };
 pub use kind::{
     AsyncPolicy, BoxFuture, CompileContext, Compiled, CompiledPolicy, ConfigError, Files,
     InlinePolicy, PolicyKind, Progress, RegisteredPolicy,
 };
 pub use limiter::{
-    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, LocalLimiter, Mode, Rest, Standing, Take,
-    UNCOUNTED_PAUSE, Unreachable, Window,
+    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, LocalLimiter, Mode, OwnerBackoff,
+    RateLimitStatus, Take, UNCOUNTED_PAUSE, Unreachable, Window,
 };
 pub use outbound::{CallError, CallOptions, HttpClient, NameResolver, OutboundCall};
 pub use outcome::{Failure, Outcome, Response};

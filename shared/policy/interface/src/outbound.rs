@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::kind::BoxFuture;
 
-/// Calls other systems over HTTP and keeps connections to them.
+/// An HTTP client with connection pooling.
 pub trait HttpClient: fmt::Debug {
     /// Sends a request and reads the whole response.
     ///
@@ -19,7 +19,7 @@ pub trait HttpClient: fmt::Debug {
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>>;
 }
 
-/// Finds addresses of host names.
+/// Resolves host names.
 pub trait NameResolver: fmt::Debug {
     /// Returns the addresses of `host`, which may be an address itself; never an empty list.
     ///
@@ -40,9 +40,9 @@ pub struct OutboundCall {
 /// How a call is sent. Compiled with the configuration: calls with equal options share connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CallOptions {
-    /// Time for name lookup, connection and handshake.
+    /// Timeout for name lookup, connection and handshake.
     pub connect_timeout: Duration,
-    /// Time for the whole call.
+    /// Timeout for the whole call.
     pub timeout: Duration,
     /// Longest response body in bytes.
     pub response_bytes_max: u64,
@@ -50,7 +50,7 @@ pub struct CallOptions {
     pub redirects_max: u8,
     /// Whether the node's outbound proxy is used.
     pub use_system_proxy: bool,
-    /// Whether a TLS peer must prove its name; leave it on.
+    /// Whether the TLS peer's name is verified; leave it on.
     pub verify_peer: bool,
     /// PEM certificates trusted besides the system's.
     pub trusted_certificates: Option<Arc<str>>,
@@ -70,7 +70,7 @@ impl Default for CallOptions {
     }
 }
 
-/// Why a call brought no response.
+/// Why a call produced no response.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CallError {
     /// The URL is not absolute, or its scheme is not http or https.
@@ -85,7 +85,7 @@ pub enum CallError {
     /// No connection.
     #[error("cannot connect: {0}")]
     Connect(String),
-    /// The time of the call was over.
+    /// The call timed out.
     #[error("no complete response in time")]
     Timeout,
     /// The response was longer than allowed.
@@ -94,7 +94,7 @@ pub enum CallError {
         /// The limit in bytes.
         bytes_max: u64,
     },
-    /// The connection broke or spoke something else.
+    /// The connection failed or the response was not valid HTTP.
     #[error("broken response: {0}")]
     Broken(String),
 }

@@ -1,11 +1,11 @@
-//! The places of an exchange in which steps run.
+//! The phases of an exchange in which steps run.
 
-/// A place in the life of an exchange in which policies run.
+/// A phase of an exchange in which policies run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Phase {
     /// Before the endpoint is called.
     Request,
-    /// After the endpoint has answered.
+    /// After the endpoint has responded.
     Response,
     /// Per message from the client (`publish`).
     MessageRequest,
@@ -18,9 +18,9 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// Returns the member of a flow that holds the steps of this phase.
+    /// Returns the name of the flow field that holds this phase's steps.
     #[must_use]
-    pub const fn flow_member(self) -> &'static str {
+    pub const fn flow_field(self) -> &'static str {
         match self {
             Self::Request => "request",
             Self::Response => "response",

@@ -21,11 +21,11 @@ pub struct Resources(BTreeMap<String, Resource>);
 /// One resource.
 #[derive(Clone, Debug)]
 pub enum Resource {
-    /// Keeps values for a while.
+    /// Caches values.
     Cache(Arc<dyn Cache>),
-    /// Knows OAuth2 tokens.
+    /// Introspects OAuth2 tokens.
     OAuth2(Arc<dyn OAuth2Provider>),
-    /// Knows users and passwords.
+    /// Authenticates users by password.
     Authentication(Arc<dyn AuthenticationProvider>),
     /// Fetches a document such as a schema or an API description.
     Content(Arc<dyn ContentProvider>),
@@ -33,14 +33,14 @@ pub enum Resource {
 
 /// A cache of bytes.
 pub trait Cache: Send + Sync + fmt::Debug {
-    /// Returns the value of `key` if it is known and fresh.
+    /// Returns the value of `key` if it is present and fresh.
     fn get<'a>(
         &'a self,
         key: &'a str,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Bytes>, ResourceError>>;
 
-    /// Keeps a value; without `time_to_live` as long as the cache is configured to.
+    /// Stores a value. Without `time_to_live`, the cache's default applies.
     fn put<'a>(
         &'a self,
         key: &'a str,
@@ -49,7 +49,7 @@ pub trait Cache: Send + Sync + fmt::Debug {
         services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>>;
 
-    /// Forgets the value of `key`.
+    /// Removes the value of `key`.
     fn evict<'a>(
         &'a self,
         key: &'a str,
@@ -59,14 +59,14 @@ pub trait Cache: Send + Sync + fmt::Debug {
 
 /// An OAuth2 authorisation server.
 pub trait OAuth2Provider: Send + Sync + fmt::Debug {
-    /// Asks whether a token is good (RFC 7662). The answer's payload is the server's JSON.
+    /// Introspects a token (RFC 7662). The result's payload is the server's JSON.
     fn introspect<'a>(
         &'a self,
         token: &'a str,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Introspection, ResourceError>>;
 
-    /// Asks for the claims of the token's user (OpenID Connect Core §5.3).
+    /// Fetches the claims of the token's user (OpenID Connect Core §5.3).
     fn user_info<'a>(
         &'a self,
         token: &'a str,
@@ -84,18 +84,18 @@ pub trait OAuth2Provider: Send + Sync + fmt::Debug {
     }
 }
 
-/// What an authorisation server says of a token.
+/// Result of a token introspection.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Introspection {
-    /// Whether the token is good now.
+    /// Whether the token is currently active.
     pub is_active: bool,
-    /// The server's answer.
+    /// The server's response.
     pub payload: serde_json::Value,
 }
 
 /// A directory of users.
 pub trait AuthenticationProvider: Send + Sync + fmt::Debug {
-    /// Returns the user if name and password fit.
+    /// Returns the user if the username and password match.
     fn authenticate<'a>(
         &'a self,
         user: &'a str,
@@ -104,16 +104,16 @@ pub trait AuthenticationProvider: Send + Sync + fmt::Debug {
     ) -> BoxFuture<'a, Result<Option<Identity>, ResourceError>>;
 }
 
-/// A user who is known.
+/// An authenticated user.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Identity {
     /// Name of the user.
     pub user: String,
-    /// What else the directory says, such as roles.
+    /// Other attributes from the directory, such as roles.
     pub attributes: BTreeMap<String, Value>,
 }
 
-/// A document behind a name.
+/// A source of documents.
 pub trait ContentProvider: Send + Sync + fmt::Debug {
     /// Returns the document that `reference` names in this resource; empty for its only one.
     fn fetch<'a>(
@@ -123,7 +123,7 @@ pub trait ContentProvider: Send + Sync + fmt::Debug {
     ) -> BoxFuture<'a, Result<Bytes, ResourceError>>;
 }
 
-/// Why a resource did not help.
+/// Why a resource request failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ResourceError {
     /// The API has no such resource.
@@ -134,16 +134,16 @@ pub enum ResourceError {
         /// Name that was looked for.
         name: String,
     },
-    /// The system behind it could not be reached in time.
+    /// Its backend could not be reached in time.
     #[error("unavailable: {0}")]
     Unavailable(String),
-    /// The system behind it answered something that means nothing here.
-    #[error("unexpected answer: {0}")]
+    /// Its backend returned an unexpected response.
+    #[error("unexpected response: {0}")]
     Unexpected(String),
 }
 
 impl Resources {
-    /// Adds a resource; the first of a name stays.
+    /// Adds a resource. If the name is taken, the existing one is kept.
     pub fn insert(&mut self, name: impl Into<String>, resource: Resource) {
         self.0.entry(name.into()).or_insert(resource);
     }

@@ -1,4 +1,4 @@
-//! Configurations as JSON Schema: what checks them, and what tools are told of them.
+//! JSON Schemas of configurations, for validation and tooling.
 
 use schemars::transform::{RecursiveTransform, Transform as _};
 use schemars::{JsonSchema, Schema, schema_for};
@@ -7,10 +7,11 @@ use serde_json::Value;
 /// How many references in a row are followed.
 const REFERENCES_MAX: usize = 8;
 
-/// JSON Schema of a configuration (draft 2020-12).
+/// Returns the JSON Schema of a configuration (draft 2020-12).
 ///
-/// Configurations are read leniently: what is missing is null or empty at first. To tools that would look like defaults. A
-/// member that may be null has none unless it says one with `extend("default" = …)`; any other has to be given.
+/// Configurations are deserialized leniently, with missing fields as null or empty, which tools
+/// would mistake for defaults. A nullable field therefore has no default unless it declares one
+/// with `extend("default" = …)`, and any other such field is required.
 #[must_use]
 pub fn schema_of<C: JsonSchema>() -> Value {
     let mut schema = schema_for!(C);
@@ -19,13 +20,13 @@ pub fn schema_of<C: JsonSchema>() -> Value {
 }
 
 fn without_empty_defaults(schema: &mut Schema) {
-    let members = schema.get_mut("properties").and_then(Value::as_object_mut);
-    let mut needed = Vec::new();
-    for (name, member) in members.into_iter().flatten() {
-        let Some(member) = member.as_object_mut() else {
+    let fields = schema.get_mut("properties").and_then(Value::as_object_mut);
+    let mut required_names = Vec::new();
+    for (name, field) in fields.into_iter().flatten() {
+        let Some(field) = field.as_object_mut() else {
             continue;
         };
-        let is_empty = match member.get("default") {
+        let is_empty = match field.get("default") {
             Some(Value::Null) => true,
             Some(Value::String(text)) => text.is_empty(),
             Some(Value::Array(items)) => items.is_empty(),
@@ -34,22 +35,22 @@ fn without_empty_defaults(schema: &mut Schema) {
         if !is_empty {
             continue;
         }
-        member.remove("default");
-        // A type of its own leaves no room for null.
-        if member.get("type").is_some_and(Value::is_string) {
-            needed.push(Value::from(name.as_str()));
+        field.remove("default");
+        // A single type means that the field is not nullable.
+        if field.get("type").is_some_and(Value::is_string) {
+            required_names.push(Value::from(name.as_str()));
         }
     }
-    if needed.is_empty() {
+    if required_names.is_empty() {
         return;
     }
     let required = schema.ensure_object().entry("required");
     if let Value::Array(required) = required.or_insert_with(|| Value::Array(Vec::new())) {
-        required.extend(needed);
+        required.extend(required_names);
     }
 }
 
-/// Follows references into the definitions of `root`, and what is optional to what it is if it is there.
+/// Follows references into the definitions of `root`, and unwraps optional types.
 #[must_use]
 pub fn resolved<'s>(root: &'s Value, schema: &'s Value) -> &'s Value {
     let mut schema = schema;
@@ -96,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn only_real_defaults_are_told_and_what_has_none_must_be_given() {
+    fn lists_only_real_defaults_and_requires_the_rest() {
         let schema = schema_of::<Config>();
         let defaults: Vec<_> = ["url", "method", "retries", "is_strict"]
             .map(|name| schema["properties"][name].get("default").cloned())

@@ -13,16 +13,16 @@ use crate::kind::BoxFuture;
 use crate::limiter::{Limiter, LocalLimiter};
 use crate::outbound::{CallError, HttpClient, NameResolver, OutboundCall};
 
-/// Capabilities handed to policies; each worker has its own, a simulation hands out others.
+/// Capabilities available to policies. Each worker has its own; simulations substitute theirs.
 #[derive(Clone, Debug)]
 pub struct Services {
     /// Time and randomness.
     pub ambient: Arc<dyn Ambient>,
     /// Calls to other systems over HTTP.
     pub http: Rc<dyn HttpClient>,
-    /// Addresses of host names.
+    /// DNS resolver.
     pub names: Rc<dyn NameResolver>,
-    /// Waiting, and work that outlives the exchange.
+    /// Timers and background tasks.
     pub tasks: Rc<dyn Tasks>,
     /// Threads for long work; see [`Services::compute`].
     pub compute: Arc<dyn Compute>,
@@ -37,8 +37,8 @@ pub struct Services {
 }
 
 impl Services {
-    /// Services without access to anything outside: calls are refused, timers fire at once, limits are
-    /// counted here, and long work blocks the caller.
+    /// Services without access to anything outside: calls are rejected, timers fire at once, limits
+    /// are counted here, and long work blocks the caller.
     #[must_use]
     pub fn isolated(ambient: Arc<dyn Ambient>) -> Self {
         Self {
@@ -55,19 +55,19 @@ impl Services {
     }
 }
 
-/// Waiting, and work that outlives the exchange. Implementations bound how much work is under way.
+/// Timers and background tasks. Implementations bound the number of running tasks.
 pub trait Tasks: fmt::Debug {
     /// Becomes ready after `duration`.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 
-    /// Runs `task` beside the exchange.
+    /// Runs `task` in the background.
     ///
     /// # Errors
-    /// Refuses the task when too many are under way.
+    /// Rejects the task if too many are running.
     fn spawn(&self, task: BoxFuture<'static, ()>) -> Result<(), Overloaded>;
 }
 
-/// Too much work is under way beside the exchanges.
+/// Too much background work is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("too many background tasks")]
 pub struct Overloaded;

@@ -6,7 +6,7 @@ use http::Method;
 use http::uri::PathAndQuery;
 use tidegate_expression::{Ambient, ValueMap};
 
-use crate::{ApiFacts, Compute, Exchange, Job, NodeFacts, Overloaded, RequestFacts, Services};
+use crate::{ApiInfo, Compute, Exchange, ExchangeRequest, Job, NodeInfo, Overloaded, Services};
 
 #[derive(Debug)]
 struct FixedAmbient;
@@ -25,7 +25,7 @@ impl Ambient for FixedAmbient {
     }
 }
 
-/// Threads that take no more work.
+/// A thread pool that rejects all jobs.
 #[derive(Debug)]
 pub(crate) struct Busy;
 
@@ -42,8 +42,8 @@ pub(crate) fn services() -> Services {
 /// `GET` of a target of the API `shop` below `/shop/`.
 pub(crate) fn exchange(target: &'static str) -> Exchange {
     let target = PathAndQuery::from_static(target);
-    let request = RequestFacts::new(Method::GET, target, Arc::from("/shop/"));
-    let api = ApiFacts {
+    let request = ExchangeRequest::new(Method::GET, target, Arc::from("/shop/"));
+    let api = ApiInfo {
         id: "shop-id".into(),
         name: "Shop".into(),
         version: "1".into(),
@@ -55,7 +55,7 @@ pub(crate) fn exchange(target: &'static str) -> Exchange {
         dictionaries: Arc::new(ValueMap::new()),
         resources: Arc::default(),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge-1".into(),
         version: "0.1.0".into(),
         tenant: None,

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 pub struct NativeApi<'a> {
     /// Its name, which is its host, too.
     pub name: &'a str,
-    /// The port that clients are told, and where those without TLS connect; that of the edge if there is none.
+    /// Advertised port, also used by plaintext clients; defaults to the edge's.
     pub port: Option<u16>,
-    /// Brokers to begin with.
+    /// Bootstrap servers.
     pub servers: String,
     /// How the edge connects to them: `security` of the endpoint.
     pub security: Value,
@@ -24,7 +24,8 @@ pub struct NativeApi<'a> {
 }
 
 impl<'a> NativeApi<'a> {
-    /// An API for everybody, on the port of the edge and without policies, in front of brokers that ask nobody who they are.
+    /// A keyless API on the edge's port, without policies, in front of brokers without
+    /// authentication.
     #[must_use]
     pub fn open(name: &'a str, servers: String) -> Self {
         Self {

@@ -10,8 +10,8 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 
-use super::cluster::{ANSWER_DEADLINE, BOUND, Kafka, Listener, USERS};
-use crate::{PATIENCE, wait_for};
+use super::cluster::{Kafka, Listener, RESPONSE_TIMEOUT, STDIN_BOUND_WRAPPER, USERS};
+use crate::{TEST_TIMEOUT, wait_for};
 
 #[derive(Debug)]
 pub(super) struct Broker {
@@ -65,7 +65,7 @@ impl Kafka {
         let java = self.java();
         let mut command = Command::new("sh");
         command
-            .args(["-c", BOUND, "kafka"])
+            .args(["-c", STDIN_BOUND_WRAPPER, "kafka"])
             .arg(java.get_program())
             .args(java.get_args())
             .args(["-Dlog4j2.level=WARN", "kafka.Kafka"])
@@ -84,17 +84,17 @@ impl Kafka {
         let broker = self.broker(id)?;
         let address = SocketAddr::from((broker.address, Listener::Plaintext as u16));
         let process = broker.process.as_mut().context("the broker runs")?;
-        let ended = wait_for("the broker to answer", PATIENCE, || {
+        let ended = wait_for("the broker to respond", TEST_TIMEOUT, || {
             if let Some(status) = process.try_wait()? {
                 return Ok(Some(Some(status)));
             }
-            answers(address)?;
+            probe(address)?;
             Ok(Some(None))
         })
         .with_context(|| fs::read_to_string(&log).unwrap_or_default())?;
         if let Some(status) = ended {
             bail!(
-                "broker {id} ended with {status}: {}",
+                "broker {id} exited with {status}: {}",
                 fs::read_to_string(&log)?
             );
         }
@@ -125,22 +125,25 @@ impl Kafka {
 impl Drop for Broker {
     fn drop(&mut self) {
         if let Some(process) = &mut self.process {
-            // Fails for a process that is gone, which is the goal.
+            // Fails only if the process has already exited.
             let _ = process.kill();
             let _ = process.wait();
         }
     }
 }
 
-/// Asks for the versions a broker speaks: it answers once it takes part in its cluster.
-fn answers(address: SocketAddr) -> anyhow::Result<()> {
+/// Sends `ApiVersions`, to which a broker responds once it has joined its cluster.
+fn probe(address: SocketAddr) -> anyhow::Result<()> {
     /// A frame of 10 bytes: API key 18, version 0, correlation id 1, no client id.
     const API_VERSIONS: [u8; 14] = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
-    let mut stream = TcpStream::connect_timeout(&address, ANSWER_DEADLINE)?;
-    stream.set_read_timeout(Some(ANSWER_DEADLINE))?;
+    let mut stream = TcpStream::connect_timeout(&address, RESPONSE_TIMEOUT)?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     stream.write_all(&API_VERSIONS)?;
     let mut head = [0; 10];
     stream.read_exact(&mut head)?;
-    ensure!(head.ends_with(&[0, 0, 0, 1, 0, 0]), "answered {head:?}");
+    ensure!(
+        head.ends_with(&[0, 0, 0, 1, 0, 0]),
+        "unexpected response {head:?}"
+    );
     Ok(())
 }

@@ -17,17 +17,17 @@ use nix::{
 use tempfile::TempDir;
 
 use super::{broker::Broker, certificates, properties};
-use crate::{PATIENCE, wait_for};
+use crate::{TEST_TIMEOUT, wait_for};
 
-/// How long a broker may take to answer its first request.
-pub(super) const ANSWER_DEADLINE: Duration = Duration::from_secs(2);
+/// Timeout for a broker's first response.
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs a program until its standard input ends, so that no broker outlives the test that started it.
-pub(super) const BOUND: &str =
+pub(super) const STDIN_BOUND_WRAPPER: &str =
     r#"exec 3<&0; (read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null"#;
 
-/// Quick to start and small, not fast.
-const QUICK: [&str; 3] = ["-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
+/// JVM options for a quick start and low memory use, rather than throughput.
+const QUICK_JVM_OPTIONS: [&str; 3] = ["-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
 
 /// Users of all SASL listeners and mechanisms with their passwords. Access rules hold for all but `admin`.
 pub const USERS: [(&str, &str); 3] = [
@@ -40,17 +40,17 @@ pub const USERS: [(&str, &str); 3] = [
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u16)]
 pub enum Listener {
-    /// Anybody, who may do everything.
+    /// No authentication, full access.
     Plaintext = 9092,
     /// [`USERS`] with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.
     Sasl = 9093,
-    /// TLS; whoever shows [`Kafka::client_certificate`] is `User:CN=client`.
+    /// TLS; a client with [`Kafka::client_certificate`] is `User:CN=client`.
     Tls = 9094,
     /// As [`Listener::Sasl`], over TLS.
     SaslTls = 9095,
 }
 
-/// A running cluster. Its brokers end, and their files go, when it is dropped.
+/// A running cluster. On drop, its brokers are killed and their files removed.
 #[derive(Debug)]
 pub struct Kafka {
     pub(super) jars: String,
@@ -60,10 +60,10 @@ pub struct Kafka {
 }
 
 impl Kafka {
-    /// Starts a cluster of brokers with these node ids and waits until all of them answer.
+    /// Starts a cluster of brokers with these node IDs and waits until all respond.
     ///
     /// # Errors
-    /// Fails if Kafka cannot be downloaded, or a broker does not come up.
+    /// Fails if Kafka cannot be downloaded, or a broker does not start.
     pub fn start(ids: &[u32]) -> anyhow::Result<Self> {
         Self::start_with(ids, "")
     }
@@ -73,10 +73,10 @@ impl Kafka {
     /// # Errors
     /// As [`Kafka::start`].
     pub fn start_with(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        Self::start_on(&QUICK, ids, settings)
+        Self::start_on(&QUICK_JVM_OPTIONS, ids, settings)
     }
 
-    /// As [`Kafka::start_with`], on a Java machine as it is in production, for many clients or measurements.
+    /// As [`Kafka::start_with`], with production JVM options, for load tests and benchmarks.
     ///
     /// # Errors
     /// As [`Kafka::start`].
@@ -123,7 +123,7 @@ impl Kafka {
         Ok(cluster)
     }
 
-    /// Where brokers listen, separated by commas: what clients call bootstrap servers.
+    /// Returns the comma-separated bootstrap servers.
     #[must_use]
     pub fn bootstrap(&self, listener: Listener) -> String {
         let servers: Vec<String> = self
@@ -146,7 +146,8 @@ impl Kafka {
         self.directory.path().join(certificates::CLIENT)
     }
 
-    /// Runs a console tool such as `org.apache.kafka.tools.TopicCommand` on [`Listener::Plaintext`], and gives what it printed.
+    /// Runs a console tool such as `org.apache.kafka.tools.TopicCommand` on
+    /// [`Listener::Plaintext`], and returns its output.
     ///
     /// # Errors
     /// Fails if the tool does.
@@ -173,18 +174,18 @@ impl Kafka {
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         ensure!(
             output.status.success(),
-            "{class} {arguments:?} ended with {}: {text}{}",
+            "{class} {arguments:?} exited with {}: {text}{}",
             output.status,
             String::from_utf8_lossy(&output.stderr)
         );
         Ok(text)
     }
 
-    /// Lets a user do things, or forbids them: the arguments are those of `kafka-acls.sh --add`.
+    /// Adds an ACL. The arguments are those of `kafka-acls.sh --add`.
     ///
     /// # Errors
-    /// Fails if the rule is refused.
-    pub fn rule(&self, arguments: &[&str]) -> anyhow::Result<()> {
+    /// Fails if the ACL is rejected.
+    pub fn add_acl(&self, arguments: &[&str]) -> anyhow::Result<()> {
         self.tool(
             "org.apache.kafka.tools.AclCommand",
             &[&["--add"], arguments].concat(),
@@ -192,15 +193,17 @@ impl Kafka {
         Ok(())
     }
 
-    /// Ends a broker: SIGTERM lets it hand over what it leads, SIGKILL does not.
+    /// Stops a broker. SIGTERM lets it hand over its partition leadership, SIGKILL does not.
     ///
     /// # Errors
-    /// Fails if there is no such broker, or it does not end.
+    /// Fails if there is no such broker, or it does not exit.
     pub fn stop(&mut self, id: u32, signal: Signal) -> anyhow::Result<()> {
         let broker = self.broker(id)?;
         let mut process = broker.process.take().context("the broker runs")?;
         kill(Pid::from_raw(i32::try_from(process.id())?), signal)?;
-        wait_for("the broker to end", PATIENCE, || Ok(process.try_wait()?))?;
+        wait_for("the broker to exit", TEST_TIMEOUT, || {
+            Ok(process.try_wait()?)
+        })?;
         Ok(())
     }
 
@@ -228,7 +231,7 @@ pub fn tools() -> anyhow::Result<PathBuf> {
     Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
 }
 
-/// An address of the loopback network that nothing else has: all its ports are free.
+/// Returns a unique loopback address, whose ports are all free.
 #[must_use]
 pub fn own_address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(64);

@@ -67,9 +67,9 @@ ssl.truststore.location={}
         directory.join(certificates::BROKERS).display(),
         directory.join(certificates::AUTHORITY).display(),
     );
-    let copies = voters.len().min(3);
-    // Other topics have copies as well: a write that all brokers have confirmed shows that all of them have heard of its topic.
-    // Clients that ask one that has not fail, or wait for minutes.
+    let replicas = voters.len().min(3);
+    // Replicate ordinary topics too: a write acknowledged by all brokers shows that all know its
+    // topic. Clients that query a broker that does not yet know it fail, or wait for minutes.
     for topic in [
         "default",
         "offsets.topic",
@@ -77,16 +77,16 @@ ssl.truststore.location={}
         "share.coordinator.state.topic",
     ] {
         // Writing to a string does not fail.
-        let _ = writeln!(text, "{topic}.replication.factor={copies}");
+        let _ = writeln!(text, "{topic}.replication.factor={replicas}");
     }
     for listener in ["sasl_plaintext", "sasl_ssl"] {
-        text += &logins(listener);
+        text += &jaas_config(listener);
     }
     text
 }
 
-/// Who may log in to a listener. SCRAM has its users in the cluster.
-fn logins(listener: &str) -> String {
+/// Returns a listener's JAAS configuration. SCRAM users are stored in the cluster.
+fn jaas_config(listener: &str) -> String {
     let users = USERS.map(|(user, password)| format!("user_{user}=\"{password}\""));
     let module = "org.apache.kafka.common.security";
     format!(

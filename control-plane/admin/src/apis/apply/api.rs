@@ -5,52 +5,55 @@ use tidegate_model::{Notice, Violation, document::ApiDocument};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
 use tidegate_state::{ApiRecord, Op, Resource, ResourceKind};
 
-use super::batch::{Batch, Deploys};
+use super::batch::{Batch, DeployOutcome};
 use crate::{
-    Fault,
+    AdminError,
     apis::{
         definition::deployed_part,
         deploy,
         draft::{self, CheckedDraft},
-        history::unified,
+        history::unified_diff,
         render,
     },
     etag, lookup, mint,
 };
 
-/// An API document with the API it is about.
-struct Wanted {
+/// The desired state of an API, with its stored version.
+struct DesiredApi {
     stored: Option<Resource<ApiRecord>>,
     before: Option<Value>,
-    /// With all ids.
+    /// The document, with all IDs assigned.
     document: Value,
     started: bool,
     notices: Vec<Notice>,
 }
 
-impl Wanted {
-    /// What changes, for people: the document, and the state if that changes too.
+impl DesiredApi {
+    /// Returns a readable diff of the document, including the started state if that changes.
     fn diff(&self, draft: &CheckedDraft, source: &str) -> String {
         let (before, after) = (self.before.as_ref(), &draft.document);
         let was_started = self.stored.as_ref().map(|stored| stored.value.started);
         match (before, was_started) {
             (Some(before), Some(was_started)) if was_started != self.started => {
-                let (before, after) = (stated(before, was_started), stated(after, self.started));
-                unified(&before, &after, "stored", source)
+                let (before, after) = (
+                    with_state(before, was_started),
+                    with_state(after, self.started),
+                );
+                unified_diff(&before, &after, "stored", source)
             }
-            (before, _) => unified(before.unwrap_or(&Value::Null), after, "stored", source),
+            (before, _) => unified_diff(before.unwrap_or(&Value::Null), after, "stored", source),
         }
     }
 }
 
-/// A document that says whether its API is started.
-fn stated(document: &Value, is_started: bool) -> Value {
-    let mut stated = document.clone();
-    if let Value::Object(members) = &mut stated {
+/// Returns the document with a `state` field.
+fn with_state(document: &Value, is_started: bool) -> Value {
+    let mut with_state = document.clone();
+    if let Value::Object(fields) = &mut with_state {
         let state = if is_started { "started" } else { "stopped" };
-        members.insert("state".to_owned(), Value::from(state));
+        fields.insert("state".to_owned(), Value::from(state));
     }
-    stated
+    with_state
 }
 
 impl<'a> Batch<'a> {
@@ -59,13 +62,13 @@ impl<'a> Batch<'a> {
         index: usize,
         source: &str,
         api: &ApiDocument,
-    ) -> Result<(), Fault> {
-        let Some(wanted) = self.identify(index, api)? else {
+    ) -> Result<(), AdminError> {
+        let Some(desired) = self.identify(index, api)? else {
             return Ok(());
         };
-        let (document, started) = (wanted.document.clone(), wanted.started);
+        let (document, started) = (desired.document.clone(), desired.started);
         match draft::check(self.groups(), document, started, &self.claims)? {
-            Ok(checked) => self.add_draft(index, source, &wanted, &checked),
+            Ok(checked) => self.add_draft(index, source, &desired, &checked),
             Err(violations) => {
                 self.violations.extend(violations);
                 Ok(())
@@ -73,8 +76,13 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Finds out which API a document is about and gives it ids; `None` after a violation.
-    fn identify(&mut self, index: usize, api: &ApiDocument) -> Result<Option<Wanted>, Fault> {
+    /// Resolves the API that a document describes and assigns IDs. Returns `None` after a
+    /// violation.
+    fn identify(
+        &mut self,
+        index: usize,
+        api: &ApiDocument,
+    ) -> Result<Option<DesiredApi>, AdminError> {
         let stored = match self.target(api)? {
             Ok(stored) => stored,
             Err(violation) => {
@@ -88,14 +96,13 @@ impl<'a> Batch<'a> {
             (None, Some(id)) => id.clone(),
             (None, None) => mint::resource_id("api", &seed),
         };
-        for (set, member, value) in [
+        for (set, field, value) in [
             (&mut self.ids, "id", &id),
             (&mut self.names, "name", &api.name),
         ] {
             if !set.insert(value.clone()) {
                 let expected = "an API that no other document of the request describes";
-                self.violations
-                    .push(Violation::new(member, value, expected));
+                self.violations.push(Violation::new(field, value, expected));
                 return Ok(None);
             }
         }
@@ -104,15 +111,15 @@ impl<'a> Batch<'a> {
             .map(|stored| lookup::document(&stored.value))
             .transpose()?;
         self.check_mode(api, stored.as_ref(), before.as_ref())?;
-        let (document, remarks) = match self.prepare(api, &id, &seed, before.as_ref())? {
+        let (document, warnings) = match self.prepare(api, &id, &seed, before.as_ref())? {
             Ok(prepared) => prepared,
             Err(violations) => {
                 self.violations.extend(violations);
                 return Ok(None);
             }
         };
-        let mut notices = [api.notices.as_slice(), &remarks].concat();
-        // Who only creates an API starts it with a call of its own, whatever the document says.
+        let mut notices = [api.notices.as_slice(), &warnings].concat();
+        // In create mode an API is started by a separate call, whatever the document says.
         let creates = self.parsed.mode == ApplyMode::Create;
         let started = match (api.desired_started.filter(|_| !creates), &stored) {
             (Some(started), _) => started,
@@ -131,7 +138,7 @@ impl<'a> Batch<'a> {
                 &mut notices,
             )?;
         }
-        Ok(Some(Wanted {
+        Ok(Some(DesiredApi {
             stored,
             before,
             document,
@@ -144,24 +151,25 @@ impl<'a> Batch<'a> {
         &mut self,
         index: usize,
         source: &str,
-        wanted: &Wanted,
+        desired: &DesiredApi,
         checked: &CheckedDraft,
-    ) -> Result<(), Fault> {
-        let stored = wanted.stored.as_ref();
-        let unchanged = wanted.before.as_ref() == Some(&checked.document);
+    ) -> Result<(), AdminError> {
+        let stored = desired.stored.as_ref();
+        let unchanged = desired.before.as_ref() == Some(&checked.document);
         let id = &checked.record.id;
         self.claims.extend(checked.claims.iter().cloned());
         let plan_ids = checked.record.plan_ids.iter();
         self.plans
             .extend(plan_ids.map(|plan| (plan.clone(), id.clone())));
         self.bytes += checked.record.document.len();
-        // A file that lists a plan as closed closes it for good, even if a rollback has closed it already.
+        // A file that lists a plan as closed closes it permanently, even if a rollback has already
+        // closed it.
         let was_rolled_back =
             stored.is_some_and(|stored| !stored.value.rolled_back_plan_ids.is_empty());
         if !unchanged || was_rolled_back {
             let revision = stored.map_or(0, |stored| stored.revision);
             let environment = &self.parsed.environment;
-            draft::put(&mut self.decision, environment, checked, revision);
+            draft::put(&mut self.write, environment, checked, revision);
         }
         let deploys = self.add_deployment(checked, stored, unchanged)?;
         let outcome = match stored {
@@ -172,18 +180,18 @@ impl<'a> Batch<'a> {
             Some(_) => Outcome::Updated,
         };
         let diff = match self.parsed.dry_run {
-            true => wanted.diff(checked, source),
+            true => desired.diff(checked, source),
             false => String::new(),
         };
-        let notices = wanted.notices.iter().chain(&checked.notices);
-        // Equal documents may be written in another order: what counts is what is stored.
-        let kept = stored.filter(|_| unchanged).map(|stored| &stored.value);
+        let notices = desired.notices.iter().chain(&checked.notices);
+        // Equal documents may differ in field order, so take the etag from the stored one.
+        let existing = stored.filter(|_| unchanged).map(|stored| &stored.value);
         let result = ApplyResult {
             kind: "Api".to_owned(),
             name: checked.record.name.clone(),
             id: id.clone(),
             outcome: outcome.into(),
-            etag: etag::of_api(kept.unwrap_or(&checked.record), checked.record.started),
+            etag: etag::of_api(existing.unwrap_or(&checked.record), checked.record.started),
             notices: notices.map(render::notice).collect(),
             diff,
             ..ApplyResult::default()
@@ -192,14 +200,14 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
-    /// Adds what changes on edges: a deployment if one is asked for and there is something new to
-    /// deploy, and the state if the document wants another one.
+    /// Adds the changes that reach edges: a deployment if requested and there is something new, and
+    /// a start or stop if the document asks for one.
     fn add_deployment(
         &mut self,
         draft: &CheckedDraft,
         stored: Option<&Resource<ApiRecord>>,
         unchanged: bool,
-    ) -> Result<Deploys, Fault> {
+    ) -> Result<DeployOutcome, AdminError> {
         let environment = &self.parsed.environment;
         let record = &draft.record;
         let live = lookup::live_object(self.state, environment, &record.id)?;
@@ -210,12 +218,12 @@ impl<'a> Batch<'a> {
             .is_some_and(|live| live.definition == definition)
             && self.runs_same_groups(&definition, live.as_ref())?;
         let deploys = match (self.parsed.deploy, same) {
-            (false, true) => Deploys::No,
-            (false, false) => Deploys::Later,
-            (true, true) => Deploys::Already(number),
-            (true, false) => Deploys::Now(number + 1),
+            (false, true) => DeployOutcome::Skipped,
+            (false, false) => DeployOutcome::Pending,
+            (true, true) => DeployOutcome::UpToDate(number),
+            (true, false) => DeployOutcome::Deployed(number + 1),
         };
-        let deploys_now = matches!(deploys, Deploys::Now(_));
+        let deploys_now = matches!(deploys, DeployOutcome::Deployed(_));
         let stored_differs =
             unchanged && stored.is_some_and(|stored| stored.value.started != record.started);
         let live_differs = live
@@ -226,8 +234,14 @@ impl<'a> Batch<'a> {
             ops.push(deploy::state_change(environment, &record.id, live, record.started)?.into());
         }
         if deploys_now {
-            let remarks = &self.parsed.remarks;
-            match deploy::deployment(self.groups(), record, &draft.document, number + 1, remarks)? {
+            let annotation = &self.parsed.annotation;
+            match deploy::deployment(
+                self.groups(),
+                record,
+                &draft.document,
+                number + 1,
+                annotation,
+            )? {
                 Err(violations) => self.violations.extend(violations),
                 Ok(deployed) => {
                     self.bytes += deployed.object.len();
@@ -237,10 +251,10 @@ impl<'a> Batch<'a> {
         }
         if let Some(stored) = stored.filter(|_| unchanged && !ops.is_empty()) {
             let kind = ResourceKind::Api;
-            self.decision
-                .relies_on(kind, environment, &record.id, stored.revision);
+            self.write
+                .require_revision(kind, environment, &record.id, stored.revision);
         }
-        self.decision.ops.extend(ops);
+        self.write.ops.extend(ops);
         Ok(deploys)
     }
 }

@@ -13,55 +13,59 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
 use tidegate_state::{Applications, StateReader};
 
-use super::{answer, rehearsal, request::Parsed, resources::Pending};
+use super::{dry_run, request::ParsedApply, resources::Pending, response};
 use crate::{
-    Decision, Fault,
+    AdminError, PreparedWrite,
     apis::render,
     assets::{NewGroup, group_of},
     lookup,
 };
 
-/// Bytes of all drafts and published objects of one request: it must fit one log entry.
+/// Maximum total size of the drafts and published objects of a request, which must fit into one log
+/// entry.
 const BYTES_MAX: usize = tidegate_state::TXN_BYTES_MAX - (1 << 20);
 
-/// Whether a document is deployed.
+/// Deployment outcome of a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Deploys {
-    /// Nothing that is deployed, or nothing new.
-    No,
-    /// Not asked for, and edges run something else.
-    Later,
-    /// Under this number, the next.
-    Now(u64),
-    /// The live deployment already holds exactly this.
-    Already(u64),
+pub(crate) enum DeployOutcome {
+    /// The resource is not deployable, or has nothing new.
+    Skipped,
+    /// No deployment was requested, and the deployed version differs.
+    Pending,
+    /// Deployed now, with this number.
+    Deployed(u64),
+    /// The live deployment already has exactly this content.
+    UpToDate(u64),
 }
 
-impl Deploys {
+impl DeployOutcome {
     fn number(self) -> Option<u64> {
         match self {
-            Self::No | Self::Later => None,
-            Self::Already(number) | Self::Now(number) => Some(number),
+            Self::Skipped | Self::Pending => None,
+            Self::UpToDate(number) | Self::Deployed(number) => Some(number),
         }
     }
 }
 
-/// Decides what a parsed request does; the answer says what becomes of each document. A dry run decides the same,
-/// and describes the changes.
-pub(in crate::apis) fn decide(state: &dyn StateReader, parsed: &Parsed) -> Result<Decision, Fault> {
+/// Prepares a parsed request. The response data holds the result of each document. A dry run does
+/// the same and adds diffs.
+pub(in crate::apis) fn prepare(
+    state: &dyn StateReader,
+    parsed: &ParsedApply,
+) -> Result<PreparedWrite, AdminError> {
     lookup::environment(state, &parsed.environment)?;
     let mut batch = Batch::new(state, parsed);
     batch.prune_apis()?;
-    let left = rehearsal::after(state, &batch.decision)?;
+    let pruned = dry_run::after(state, &batch.write)?;
     let mut batch = Batch {
-        state: &left,
+        state: &pruned,
         ..batch
     };
     let documents = || parsed.documents.iter().enumerate();
-    // What APIs share comes first, whatever the order of the files: APIs may name it.
-    let (shared, others): (Vec<_>, Vec<_>) =
+    // Assets come first, whatever the file order, because APIs may refer to them.
+    let (asset_documents, others): (Vec<_>, Vec<_>) =
         documents().partition(|(_, (_, one))| matches!(one, SourceDocument::Asset(_)));
-    for (index, (source, document)) in shared.into_iter().chain(others) {
+    for (index, (source, document)) in asset_documents.into_iter().chain(others) {
         let before = batch.violations.len();
         batch.add(index, source, document)?;
         for violation in batch.violations.iter_mut().skip(before) {
@@ -73,21 +77,22 @@ pub(in crate::apis) fn decide(state: &dyn StateReader, parsed: &Parsed) -> Resul
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
     batch.add_plain(state)?;
-    let decision = batch.finish()?;
+    let write = batch.finish()?;
     if parsed.dry_run {
-        rehearsal::check(state, &decision)?;
+        dry_run::check(state, &write)?;
     }
-    Ok(decision)
+    Ok(write)
 }
 
 pub(super) struct Batch<'a> {
     pub(super) state: &'a dyn StateReader,
-    pub(super) parsed: &'a Parsed,
-    pub(super) decision: Decision,
-    /// With the position of each document: what is shared is decided first, and answered in its place.
+    pub(super) parsed: &'a ParsedApply,
+    pub(super) write: PreparedWrite,
+    /// Results with their document index: assets are processed first, but reported in document
+    /// order.
     pub(super) results: Vec<(usize, ApplyResult)>,
     pub(super) violations: Vec<Violation>,
-    /// What the documents before this one take.
+    /// Claims of the preceding documents.
     pub(super) claims: Vec<ListenerClaim>,
     pub(super) groups: Vec<NewGroup>,
     /// Kind and id of the resources that documents describe, other than APIs.
@@ -96,17 +101,17 @@ pub(super) struct Batch<'a> {
     pub(super) names: BTreeSet<String>,
     pub(super) ids: BTreeSet<String>,
     pub(super) plans: BTreeMap<String, String>,
-    /// Ids of the stored APIs by cross id, read when the first document needs them.
+    /// IDs of the stored APIs by cross ID, loaded on first use.
     pub(super) cross_ids: OnceCell<BTreeMap<String, String>>,
     pub(super) bytes: usize,
 }
 
 impl<'a> Batch<'a> {
-    fn new(state: &'a dyn StateReader, parsed: &'a Parsed) -> Self {
+    fn new(state: &'a dyn StateReader, parsed: &'a ParsedApply) -> Self {
         Self {
             state,
             parsed,
-            decision: Decision::default(),
+            write: PreparedWrite::default(),
             results: Vec::new(),
             violations: Vec::new(),
             claims: Vec::new(),
@@ -121,25 +126,25 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn finish(mut self) -> Result<Decision, Fault> {
+    fn finish(mut self) -> Result<PreparedWrite, AdminError> {
         if !self.violations.is_empty() {
-            return Err(Fault::Invalid(self.violations));
+            return Err(AdminError::Invalid(self.violations));
         }
         self.results.sort_by_key(|(index, _)| *index);
         let results = self.results.into_iter().map(|(_, result)| result);
-        let answer = answer::encode(results.collect());
-        // What a dry run says is not stored.
+        let response = response::encode(results.collect());
+        // The response of a dry run is not stored.
         let bytes = match self.parsed.dry_run {
             true => self.bytes,
-            false => self.bytes + answer.len(),
+            false => self.bytes + response.len(),
         };
         if bytes > BYTES_MAX {
             let expected = format!("at most {BYTES_MAX} bytes in one request, not {bytes}");
-            return Err(Fault::field("documents", &expected));
+            return Err(AdminError::field("documents", &expected));
         }
-        Ok(Decision {
-            answer,
-            ..self.decision
+        Ok(PreparedWrite {
+            response,
+            ..self.write
         })
     }
 
@@ -148,26 +153,31 @@ impl<'a> Batch<'a> {
         index: usize,
         source: &str,
         result: ApplyResult,
-        deploys: Deploys,
+        deploys: DeployOutcome,
     ) {
-        let remarks = &self.parsed.remarks;
+        let annotation = &self.parsed.annotation;
         let deployment = deploys.number().map(|number| Deployment {
             api_id: result.id.clone(),
             number,
-            label: remarks.label.clone(),
-            message: remarks.message.clone(),
+            label: annotation.label.clone(),
+            message: annotation.message.clone(),
             ..Deployment::default()
         });
         let result = ApplyResult {
             source: source.to_owned(),
             deployment,
-            awaits_deployment: deploys == Deploys::Later,
+            awaits_deployment: deploys == DeployOutcome::Pending,
             ..result
         };
         self.results.push((index, result));
     }
 
-    fn add(&mut self, index: usize, source: &str, document: &SourceDocument) -> Result<(), Fault> {
+    fn add(
+        &mut self,
+        index: usize,
+        source: &str,
+        document: &SourceDocument,
+    ) -> Result<(), AdminError> {
         match document {
             SourceDocument::Api(api) => self.add_api(index, source, api)?,
             SourceDocument::Asset(asset) => {
@@ -178,7 +188,8 @@ impl<'a> Batch<'a> {
                 self.add_resource(index, source, Applications, application)?;
             }
             SourceDocument::Manifest(manifest) => self.add_manifest(index, source, manifest),
-            // A resource stands in the APIs that refer to it; subscriptions are decided last.
+            // Resources are inlined into the APIs that refer to them; subscriptions are processed
+            // last.
             SourceDocument::Resource(_) | SourceDocument::Subscription(_) => {}
             SourceDocument::LeftOut { kind, name, notice } => {
                 let result = ApplyResult {
@@ -188,7 +199,7 @@ impl<'a> Batch<'a> {
                     notices: vec![render::notice(notice)],
                     ..ApplyResult::default()
                 };
-                self.push(index, source, result, Deploys::No);
+                self.push(index, source, result, DeployOutcome::Skipped);
             }
             SourceDocument::Unsupported { kind, name } => {
                 self.violations.push(unsupported(kind, name));

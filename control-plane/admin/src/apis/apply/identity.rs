@@ -1,4 +1,5 @@
-//! Which API a document is about, whether a request may touch it, and the ids that its parts get.
+//! Resolves the API that a document describes, checks that the request may change it, and assigns
+//! IDs.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,7 @@ use serde_json::Value;
 use tidegate_model::{
     ApiId, Notice, Violation,
     deployment::{Difference, differences},
-    document::{ApiDocument, manage},
+    document::{ApiDocument, set_manager},
 };
 use tidegate_proto::admin::v1::ApplyMode;
 use tidegate_state::{ApiRecord, Resource, query};
@@ -18,23 +19,23 @@ use super::{
     },
     batch::Batch,
     properties,
-    request::Parsed,
+    request::ParsedApply,
 };
-use crate::{EditConflict, Fault, etag, lookup, mint};
+use crate::{AdminError, EditConflict, etag, lookup, mint};
 
-/// Changed places named in a conflict.
+/// Maximum number of changes listed in a conflict.
 const CHANGES_MAX: usize = 20;
 
-/// A document with remarks, or what is wrong with it.
+/// A document with its notices, or its violations.
 type Prepared = Result<(Value, Vec<Notice>), Vec<Violation>>;
 
 impl Batch<'_> {
-    /// The stored API a document is about: the one with its id; for a document without id the one with its cross
-    /// id, else the one with its name.
+    /// Finds the stored API that a document describes: by ID if it has one, otherwise by cross ID
+    /// and then by name.
     pub(super) fn target(
         &self,
         api: &ApiDocument,
-    ) -> Result<Result<Option<Resource<ApiRecord>>, Violation>, Fault> {
+    ) -> Result<Result<Option<Resource<ApiRecord>>, Violation>, AdminError> {
         let environment = &self.parsed.environment;
         let by_name = match api.name.is_empty() {
             true => None,
@@ -46,10 +47,10 @@ impl Batch<'_> {
                 None => None,
             };
             return Ok(match (by_cross_id, by_name) {
-                (Some(known), Some(other)) if known.value.id != other.value.id => {
+                (Some(matched), Some(other)) if matched.value.id != other.value.id => {
                     Err(taken_name(api, &other))
                 }
-                (Some(known), _) => Ok(Some(known)),
+                (Some(matched), _) => Ok(Some(matched)),
                 (None, by_name) => Ok(by_name),
             });
         };
@@ -63,7 +64,7 @@ impl Batch<'_> {
     }
 
     /// The API whose draft has this cross id.
-    fn by_cross_id(&self, cross_id: &str) -> Result<Option<Resource<ApiRecord>>, Fault> {
+    fn by_cross_id(&self, cross_id: &str) -> Result<Option<Resource<ApiRecord>>, AdminError> {
         let environment = &self.parsed.environment;
         let ids = match self.cross_ids.get() {
             Some(ids) => ids,
@@ -78,29 +79,29 @@ impl Batch<'_> {
         }
     }
 
-    /// What is stored of a document, and remarks on that: with the parts that others look after, its manager and all
-    /// ids, and sealed.
+    /// Returns the document to store and its notices: with preserved fields, manager and IDs added,
+    /// and properties sealed.
     pub(super) fn prepare(
         &self,
         api: &ApiDocument,
         id: &str,
         seed: &str,
         before: Option<&Value>,
-    ) -> Result<Prepared, Fault> {
+    ) -> Result<Prepared, AdminError> {
         let mut canonical = match (self.parsed.mode, before) {
             (ApplyMode::Update, Some(before)) => updated(&api.canonical, before),
             _ => api.canonical.clone(),
         };
-        if let Err(violation) = manage(&mut canonical, before, &self.parsed.managed_by) {
+        if let Err(violation) = set_manager(&mut canonical, before, &self.parsed.managed_by) {
             return Ok(Err(vec![violation]));
         }
         let (mut document, mut notices) = self.with_ids(id, seed, canonical, before)?;
-        let Parsed {
+        let ParsedApply {
             copied_from, key, ..
         } = self.parsed;
         let sealed = properties::seal(&mut document, id, copied_from, key);
-        Ok(sealed.map(|remarks| {
-            notices.extend(remarks);
+        Ok(sealed.map(|warnings| {
+            notices.extend(warnings);
             (document, notices)
         }))
     }
@@ -111,7 +112,7 @@ impl Batch<'_> {
         seed: &str,
         mut document: Value,
         before: Option<&Value>,
-    ) -> Result<(Value, Vec<Notice>), Fault> {
+    ) -> Result<(Value, Vec<Notice>), AdminError> {
         let mut taken = BTreeSet::new();
         let plans = document.get("plans").and_then(Value::as_array);
         for plan in plans.into_iter().flatten().filter_map(plan_id) {
@@ -124,10 +125,10 @@ impl Batch<'_> {
                 taken.insert(plan.to_owned());
             }
         }
-        let mut made = 0;
+        let mut generated = 0;
         let mut new_id = || {
-            made += 1;
-            mint::resource_id("plan", &format!("{seed}/{made}"))
+            generated += 1;
+            mint::resource_id("plan", &format!("{seed}/{generated}"))
         };
         let mut stored = before.map(plans_of).unwrap_or_default().to_vec();
         if before.is_some() {
@@ -144,37 +145,37 @@ impl Batch<'_> {
         Ok((document, notices))
     }
 
-    /// Refuses APIs that exist when they are to be created, and those that do not when they are to be updated.
+    /// Rejects an existing API in create mode, and a missing one in update mode.
     pub(super) fn check_mode(
         &self,
         api: &ApiDocument,
         stored: Option<&Resource<ApiRecord>>,
         before: Option<&Value>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         match (self.parsed.mode, stored) {
             (ApplyMode::Create, Some(stored)) => {
                 let cross_id = text(&api.canonical, "crossId");
-                let is_meant = api.id.is_none()
+                let matches_cross_id = api.id.is_none()
                     && cross_id.is_some()
                     && before.and_then(|before| text(before, "crossId")) == cross_id;
-                if is_meant {
+                if matches_cross_id {
                     return Ok(());
                 }
                 let ApiRecord { id, name, .. } = &stored.value;
-                Err(Fault::Exists {
+                Err(AdminError::Exists {
                     key: "API_EXISTS",
-                    message: format!("API {name:?} exists already, with the id {id:?}"),
+                    message: format!("API {name:?} already exists, with the id {id:?}"),
                 })
             }
             (ApplyMode::Update, None) => {
                 let name = api.id.as_deref().unwrap_or(&api.name);
-                Err(Fault::not_found("API", name))
+                Err(AdminError::not_found("API", name))
             }
             _ => Ok(()),
         }
     }
 
-    /// Refuses to overwrite what the author of the document has not seen.
+    /// Rejects a write that would overwrite changes which the document's author has not seen.
     pub(super) fn check_etag(
         &self,
         api: &ApiDocument,
@@ -182,25 +183,29 @@ impl Batch<'_> {
         before: Option<&Value>,
         after: &Value,
         notices: &mut Vec<Notice>,
-    ) -> Result<(), Fault> {
-        let given = &self.parsed.if_match;
-        let yours = if given.is_empty() {
+    ) -> Result<(), AdminError> {
+        let if_match = &self.parsed.if_match;
+        let expected = if if_match.is_empty() {
             api.etag.as_ref()
         } else {
-            Some(given)
+            Some(if_match)
         };
-        let Some(yours) = yours else { return Ok(()) };
+        let Some(expected) = expected else {
+            return Ok(());
+        };
         let with_state = |started| {
             let etag = stored.map(|stored| etag::of_api(&stored.value, started));
             etag.unwrap_or_default()
         };
         let state = stored.is_some_and(|stored| stored.value.started);
         let current = with_state(state);
-        // A document without a state leaves that of the API alone, whatever it was.
-        if *yours == current || (api.desired_started.is_none() && *yours == with_state(!state)) {
+        // A document without a state does not change the API's, so accept the etag of either state.
+        if *expected == current
+            || (api.desired_started.is_none() && *expected == with_state(!state))
+        {
             return Ok(());
         }
-        if stored.is_none() && given.is_empty() {
+        if stored.is_none() && if_match.is_empty() {
             let message = "the document carries an etag, but the API does not exist here";
             notices.push(Notice::new("stale-etag", "metadata.etag", message));
             return Ok(());
@@ -215,10 +220,10 @@ impl Batch<'_> {
                 name(started)
             ));
         }
-        Err(Fault::Conflict(Box::new(EditConflict {
+        Err(AdminError::Conflict(Box::new(EditConflict {
             resource: format!("API {:?}", api.name),
             current,
-            yours: yours.clone(),
+            expected_etag: expected.clone(),
             changes,
         })))
     }
@@ -244,7 +249,7 @@ fn describe(change: &Difference) -> String {
 
 fn taken_name(api: &ApiDocument, other: &Resource<ApiRecord>) -> Violation {
     let expected = format!(
-        "a name of its own: API {:?} has this one already",
+        "a unique name: API {:?} already has this one",
         other.value.id
     );
     Violation::new("name", &api.name, expected)

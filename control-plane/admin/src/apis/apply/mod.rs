@@ -1,22 +1,23 @@
-//! Storing documents as drafts, all or none: what each becomes, every violation, and the operations.
+//! Applies documents as drafts, atomically: computes the outcome of each, all violations, and the
+//! operations.
 
-mod answer;
 mod api;
+mod asset_documents;
 mod batch;
+mod dry_run;
 mod identity;
 #[cfg(test)]
 mod plain_tests;
 mod properties;
 mod prune;
-mod rehearsal;
 mod request;
 mod resources;
-mod shared;
-mod subscribed;
+mod response;
+mod subscription_documents;
 
-pub(crate) use self::batch::Deploys;
+pub(crate) use self::batch::DeployOutcome;
 pub(super) use self::{
-    answer::{complete, updated_applications},
-    batch::decide,
+    batch::prepare,
     request::parse,
+    response::{complete, updated_applications},
 };

@@ -11,11 +11,11 @@ use tidegate_state::{
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
-use super::{decide, parse};
+use super::{parse, prepare};
 use crate::{
-    Decision, Fault, Page,
+    AdminError, Page, PreparedWrite,
     resource::{
-        self, Kind as _, Named,
+        self, AssetRef, Kind as _,
         plain::Plain,
         test_kind::{NOTEBOOKS, NOTES},
     },
@@ -46,9 +46,9 @@ impl Cluster {
                 api_key_pepper: vec![7; 32].into(),
             }),
         ];
-        cluster.commit(Decision {
+        cluster.commit(PreparedWrite {
             ops,
-            ..Decision::default()
+            ..PreparedWrite::default()
         });
         cluster
     }
@@ -57,7 +57,7 @@ impl Cluster {
         Self::at_level(level::DOCUMENTS)
     }
 
-    fn commit(&mut self, decision: Decision) -> Reply {
+    fn commit(&mut self, decision: PreparedWrite) -> Reply {
         let txn = Txn {
             preconditions: decision.preconditions,
             ops: decision.ops,
@@ -69,15 +69,15 @@ impl Cluster {
         applied.reply
     }
 
-    fn decide(&self, request: &ApplyRequest) -> Result<Decision, Fault> {
+    fn decide(&self, request: &ApplyRequest) -> Result<PreparedWrite, AdminError> {
         let key = SealingKey::new(&[7; 32]).unwrap();
         let parsed = parse(ENV.into(), key, request, self.index.to_string())?;
-        decide(&self.state, &parsed)
+        prepare(&self.state, &parsed)
     }
 
-    fn apply(&mut self, request: &ApplyRequest) -> Result<Vec<ApplyResult>, Fault> {
+    fn apply(&mut self, request: &ApplyRequest) -> Result<Vec<ApplyResult>, AdminError> {
         let decision = self.decide(request)?;
-        let response = ApplyResponse::decode(decision.answer.clone()).unwrap();
+        let response = ApplyResponse::decode(decision.response.clone()).unwrap();
         if !request.dry_run {
             let reply = self.commit(decision);
             assert!(matches!(reply, Reply::Done { .. }), "{reply:?}");
@@ -105,9 +105,9 @@ impl Cluster {
         }
     }
 
-    fn deletion(&self, kind: Plain, name: &str) -> Result<Decision, Fault> {
+    fn deletion(&self, kind: Plain, name: &str) -> Result<PreparedWrite, AdminError> {
         let stored = resource::find(&self.state, ENV, kind, name)?;
-        let mut decision = Decision::default();
+        let mut decision = PreparedWrite::default();
         resource::delete(&self.state, &mut decision, ENV, kind, &stored)?;
         Ok(decision)
     }
@@ -138,9 +138,9 @@ fn files<const N: usize>(texts: [String; N]) -> ApplyRequest {
     }
 }
 
-fn error_key<T: std::fmt::Debug>(result: Result<T, Fault>) -> &'static str {
+fn error_key<T: std::fmt::Debug>(result: Result<T, AdminError>) -> &'static str {
     match result {
-        Err(Fault::Refused { key, .. }) => key,
+        Err(AdminError::FailedPrecondition { key, .. }) => key,
         other => panic!("{other:?}"),
     }
 }
@@ -165,7 +165,10 @@ fn a_kind_is_created_updated_listed_and_deleted() {
     }
     assert!(cluster.names(NOTEBOOKS).is_empty());
     let again = cluster.deletion(NOTES, "a");
-    assert!(matches!(again, Err(Fault::NotFound { kind: "note", .. })));
+    assert!(matches!(
+        again,
+        Err(AdminError::NotFound { kind: "note", .. })
+    ));
 }
 
 #[test]
@@ -184,7 +187,7 @@ fn an_export_applies_until_its_etag_is_stale() {
     assert_eq!(cluster.outcomes(&edit("second")), [Outcome::Updated]);
     assert!(matches!(
         cluster.apply(&edit("third")),
-        Err(Fault::Conflict(_))
+        Err(AdminError::Conflict(_))
     ));
 }
 
@@ -198,9 +201,9 @@ fn a_service_creates_once_and_updates_by_etag() {
         assert_eq!(decision.ops.len(), ops);
         cluster.commit(decision);
     }
-    let named = Named::parse(ENV, NOTEBOOKS, "old").unwrap();
+    let named = AssetRef::parse(ENV, NOTEBOOKS, "old").unwrap();
     let rename = |etag| resource::update(&cluster.state, &named, etag, |_| record("new"));
-    assert!(matches!(rename("stale"), Err(Fault::Conflict(_))));
+    assert!(matches!(rename("stale"), Err(AdminError::Conflict(_))));
     let decision = rename(&NOTEBOOKS.etag(&old)).unwrap();
     cluster.commit(decision);
     assert_eq!(cluster.names(NOTEBOOKS), ["new"]);
@@ -252,7 +255,7 @@ fn wrong_documents_are_reported_with_their_file() {
         (files([manifest("Notebook", &other_id, &json!({}))]), "name"),
         (files([notebook("work"), notebook("work")]), "name"),
     ] {
-        let Err(Fault::Invalid(violations)) = cluster.decide(&request) else {
+        let Err(AdminError::Invalid(violations)) = cluster.decide(&request) else {
             panic!("{request:?} was accepted");
         };
         assert_eq!(

@@ -1,20 +1,21 @@
-//! Properties that are to be encrypted: clear text goes no further than here.
+//! Encrypts API properties. Plaintext goes no further than this module.
 
 use serde_json::{Map, Value};
 use tidegate_model::{Notice, Violation};
-use tidegate_sealing::{OpenError, Place, SealingKey, is_sealed};
+use tidegate_sealing::{OpenError, PropertyRef, SealingKey, is_sealed};
 
-/// Asks for the encryption of a value that is written in clear (as in Gravitee APIM 4.6).
+/// Flag that requests encryption of a plaintext value (as in Gravitee APIM 4.6).
 const ENCRYPTABLE: &str = "encryptable";
 const ENCRYPTED: &str = "encrypted";
 
-/// Seals every property of a document that asks for it, and checks those that are sealed already.
+/// Seals every property that requests it, and verifies those already sealed.
 ///
-/// What another installation encrypted is kept with a remark: it cannot be read here. What was sealed for the API
-/// `origin`, of which the document is a copy, is sealed anew for `api`.
+/// A value encrypted by another installation cannot be read here and is kept, with a warning. A
+/// value sealed for the API `origin`, of which the document is a copy, is resealed for `api`.
 ///
-/// The request names `origin`, never a document: who writes one may not be who applies it, and must not get at values of
-/// other APIs that way. Who applies it could read them anyway, with a policy.
+/// `origin` comes from the request, never from a document: the author of a document may not be the
+/// operator who applies it, and must not gain access to other APIs' values. The operator could read
+/// them anyway, with a policy.
 pub(super) fn seal(
     document: &mut Value,
     api: &str,
@@ -25,19 +26,19 @@ pub(super) fn seal(
     let mut violations = Vec::new();
     let properties = document.get_mut("properties").and_then(Value::as_array_mut);
     for (index, property) in properties.into_iter().flatten().enumerate() {
-        let Value::Object(members) = property else {
+        let Value::Object(fields) = property else {
             continue;
         };
         let path = format!("properties[{index}].value");
-        match seal_property(members, api, origin, key) {
+        match seal_property(fields, api, origin, key) {
             Ok(()) => {}
-            Err(OpenError::Foreign) => notices.push(Notice::new(
+            Err(OpenError::NotSealed) => notices.push(Notice::new(
                 "foreign-secret",
                 path,
-                format!("{}; {REMEDY} before it is deployed", OpenError::Foreign),
+                format!("{}; {REMEDY} before it is deployed", OpenError::NotSealed),
             )),
             Err(error) => {
-                let expected = format!("a value that opens here ({error}): {REMEDY}");
+                let expected = format!("a value that can be decrypted here ({error}): {REMEDY}");
                 violations.push(Violation::new(path, "(encrypted)", expected));
             }
         }
@@ -52,31 +53,31 @@ pub(super) fn seal(
 const REMEDY: &str = "write it in clear with `encryptable: true`";
 
 fn seal_property(
-    members: &mut Map<String, Value>,
+    fields: &mut Map<String, Value>,
     api: &str,
     origin: &str,
     key: &SealingKey,
 ) -> Result<(), OpenError> {
-    let wants_sealing = members
+    let wants_sealing = fields
         .shift_remove(ENCRYPTABLE)
         .is_some_and(|flag| is_true(&flag));
-    let is_encrypted = members.get(ENCRYPTED).is_some_and(is_true);
-    let (Some(property), Some(value)) = (text(members, "key"), text(members, "value")) else {
-        // The model says what is wrong with it.
+    let is_encrypted = fields.get(ENCRYPTED).is_some_and(is_true);
+    let (Some(property), Some(value)) = (text(fields, "key"), text(fields, "value")) else {
+        // The model reports the violation.
         return Ok(());
     };
-    let place = Place {
+    let location = PropertyRef {
         api,
         property: &property,
     };
-    let clear = if is_encrypted || is_sealed(&value) {
-        match key.open(place, &value) {
-            Err(OpenError::OtherPlace) => {
-                let place = Place {
+    let plaintext = if is_encrypted || is_sealed(&value) {
+        match key.open(location, &value) {
+            Err(OpenError::OtherProperty) => {
+                let location = PropertyRef {
                     api: origin,
-                    ..place
+                    ..location
                 };
-                key.open(place, &value)?
+                key.open(location, &value)?
             }
             opened => opened?,
         }
@@ -85,11 +86,11 @@ fn seal_property(
     } else {
         return Ok(());
     };
-    // The same value gives the same text. Values are far below the lengths at which the cipher gives in.
-    let sealed = key.seal(place, &clear);
-    let sealed = sealed.map_err(|_too_long| OpenError::OtherPlace)?;
-    members.insert("value".to_owned(), Value::from(sealed));
-    members.insert(ENCRYPTED.to_owned(), Value::from(true));
+    // Sealing is deterministic. Values are far below the cipher's length limit.
+    let sealed = key.seal(location, &plaintext);
+    let sealed = sealed.map_err(|_too_long| OpenError::OtherProperty)?;
+    fields.insert("value".to_owned(), Value::from(sealed));
+    fields.insert(ENCRYPTED.to_owned(), Value::from(true));
     Ok(())
 }
 
@@ -101,8 +102,8 @@ fn is_true(flag: &Value) -> bool {
     }
 }
 
-fn text(members: &Map<String, Value>, name: &str) -> Option<String> {
-    match members.get(name)? {
+fn text(fields: &Map<String, Value>, name: &str) -> Option<String> {
+    match fields.get(name)? {
         Value::String(text) => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
         Value::Bool(flag) => Some(flag.to_string()),
@@ -135,18 +136,18 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_sealed_once_and_an_export_keeps_it() {
-        let clear = json!([
+    fn sealing_is_idempotent() {
+        let plaintext = json!([
             {"key": "token", "value": "s3cret", "encryptable": true},
             {"key": "plain", "value": "seen", "encryptable": false},
             {"key": "number", "value": 42, "encryptable": true, "encrypted": false},
         ]);
-        let (first, notices) = sealed("a", &clear).unwrap();
+        let (first, notices) = sealed("a", &plaintext).unwrap();
         assert_eq!(notices, []);
         assert!(!first.to_string().contains("s3cret") && !first.to_string().contains("42"));
         assert_eq!(first[0]["encrypted"], true);
         assert_eq!(first[1], json!({"key": "plain", "value": "seen"}));
-        assert_eq!(sealed("a", &clear).unwrap().0, first, "applied twice");
+        assert_eq!(sealed("a", &plaintext).unwrap().0, first, "applied twice");
         assert_eq!(
             sealed("a", &first).unwrap().0,
             first,
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_of_another_api_is_refused_and_one_of_another_installation_kept() {
+    fn rejects_other_apis_value_and_keeps_foreign_one() {
         let (first, _) = sealed(
             "a",
             &json!([{"key": "t", "value": "v", "encryptable": true}]),
@@ -177,11 +178,11 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_has_encrypted_values_of_its_own() {
-        let clear = json!([{"key": "t", "value": "v", "encryptable": true}]);
-        let (original, _) = sealed("a", &clear).unwrap();
+    fn copy_reseals_values() {
+        let plaintext = json!([{"key": "t", "value": "v", "encryptable": true}]);
+        let (original, _) = sealed("a", &plaintext).unwrap();
         let (copy, _) = copied("b", "a", &original).unwrap();
-        assert_eq!(copy, sealed("b", &clear).unwrap().0);
+        assert_eq!(copy, sealed("b", &plaintext).unwrap().0);
         assert!(copied("b", "c", &original).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! What goes when documents are all that somebody manages: the resources of that manager that none describes.
+//! Pruning: finds the resources of a manager that no applied document describes.
 
 use std::collections::BTreeSet;
 
@@ -16,64 +16,66 @@ use tidegate_state::{
     query,
 };
 
-use super::{super::history::unified, batch::Batch};
+use super::{super::history::unified_diff, batch::Batch};
 use crate::{
-    Decision, Fault, bounded, page,
+    AdminError, PreparedWrite, bounded, page,
     resource::{self, Kind, Record},
 };
 
-/// Entries read at once.
+/// Page size when reading entries.
 const PAGE: usize = 100;
-/// Most characters of the name of a manager.
+/// Maximum length of a manager name.
 const MANAGER_CHARS_MAX: usize = 128;
-/// APIs that a refusal names.
+/// Maximum number of APIs named in an error.
 const NAMES_MAX: usize = 10;
-/// Behind the results of all documents.
+/// Sorts after the results of all documents.
 const LAST: usize = usize::MAX;
 
-/// What a request lets go, as `<kind>/<id>`: nothing for `None`, anything for an empty list.
-pub(super) fn requested(request: &ApplyRequest) -> Result<Option<Vec<String>>, Fault> {
+/// Returns what a request allows to be pruned, as `<kind>/<id>`. `None` allows nothing, and an
+/// empty list anything.
+pub(super) fn requested(request: &ApplyRequest) -> Result<Option<Vec<String>>, AdminError> {
     let manager = &request.managed_by;
     bounded("managed_by", manager, 0, MANAGER_CHARS_MAX)?;
     if request.prune && manager.is_empty() {
-        let expected = "who manages what is to be deleted";
-        return Err(Fault::field("managed_by", expected));
+        let expected = "the manager of the resources to prune";
+        return Err(AdminError::field("managed_by", expected));
     }
     Ok(request.prune.then(|| request.prunable.clone()))
 }
 
 impl Batch<'_> {
-    /// Decides that APIs go. This comes before all documents, which may take their names and paths.
-    pub(super) fn prune_apis(&mut self) -> Result<(), Fault> {
+    /// Adds the deletion of APIs. Runs before the documents, which may reuse their names and paths.
+    pub(super) fn prune_apis(&mut self) -> Result<(), AdminError> {
         let parsed = self.parsed;
         let environment = &parsed.environment;
         if parsed.prunable.is_none() {
             return Ok(());
         }
-        // What is wrong with a document that could be about two APIs is said when it is decided.
-        let Some(described) = self.described()? else {
+        // An ambiguous document is reported later, when it is processed.
+        let Some(described_ids) = self.described_ids()? else {
             return Ok(());
         };
-        let is_managed = managed_by_same(&parsed.managed_by);
-        let mut leaving = Vec::new();
-        page::each(
+        let is_managed = manager_filter(&parsed.managed_by);
+        let mut pruned = Vec::new();
+        page::for_each(
             |after| query::apis(self.state, environment, after, PAGE),
             |api| {
-                if !described.contains(&api.value.id) && is_managed(&api.value.document) {
-                    leaving.push(api);
+                if !described_ids.contains(&api.value.id) && is_managed(&api.value.document) {
+                    pruned.push(api);
                 }
             },
         )?;
-        if leaving.is_empty() {
+        if pruned.is_empty() {
             return Ok(());
         }
-        self.refuse_subscribed(&leaving)?;
-        for api in leaving {
+        self.reject_subscribed(&pruned)?;
+        for api in pruned {
             let ApiRecord { id, name, .. } = &api.value;
-            self.note_deletion("Api", id, name, &api.value.document)?;
-            let decision = &mut self.decision;
-            decision.relies_on(ResourceKind::Api, environment, id, api.revision);
-            // Plans disappear only without open subscriptions: who subscribes right now is not lost silently.
+            self.record_deletion("Api", id, name, &api.value.document)?;
+            let write = &mut self.write;
+            write.require_revision(ResourceKind::Api, environment, id, api.revision);
+            // Plans can only be removed without open subscriptions, so a concurrent subscription is
+            // not silently lost.
             let without_plans = PutApi {
                 environment: environment.clone(),
                 record: ApiRecord {
@@ -86,19 +88,19 @@ impl Batch<'_> {
                 environment: environment.clone(),
                 id: id.clone(),
             };
-            decision.ops.push(without_plans.into());
-            decision.ops.push(delete.into());
+            write.ops.push(without_plans.into());
+            write.ops.push(delete.into());
         }
         Ok(())
     }
 
-    /// Decides that assets go. This comes after all documents, which may end their use.
-    pub(super) fn prune_assets(&mut self) -> Result<(), Fault> {
+    /// Adds the deletion of assets. Runs after the documents, which may stop using them.
+    pub(super) fn prune_assets(&mut self) -> Result<(), AdminError> {
         for kind in AssetKind::ALL {
             for asset in self.undescribed(self.state, kind)? {
-                let decision = self.prune(self.state, kind, &asset)?;
-                self.decision.preconditions.extend(decision.preconditions);
-                self.decision.ops.extend(decision.ops);
+                let write = self.prune(self.state, kind, &asset)?;
+                self.write.preconditions.extend(write.preconditions);
+                self.write.ops.extend(write.ops);
             }
         }
         Ok(())
@@ -109,14 +111,14 @@ impl Batch<'_> {
         &self,
         state: &dyn StateReader,
         kind: K,
-    ) -> Result<Vec<Resource<Record<K>>>, Fault> {
+    ) -> Result<Vec<Resource<Record<K>>>, AdminError> {
         let parsed = self.parsed;
-        let mut leaving = Vec::new();
+        let mut pruned = Vec::new();
         if parsed.prunable.is_none() || !self.violations.is_empty() {
-            return Ok(leaving);
+            return Ok(pruned);
         }
-        let is_managed = managed_by_same(&parsed.managed_by);
-        page::each(
+        let is_managed = manager_filter(&parsed.managed_by);
+        page::for_each(
             |after| {
                 kind.collection()
                     .list(state, &parsed.environment, after, PAGE)
@@ -125,11 +127,11 @@ impl Batch<'_> {
                 let key = (kind.name(), stored.value.id().to_owned());
                 let document = kind.document(&stored.value);
                 if !self.described.contains(&key) && document.is_some_and(|json| is_managed(json)) {
-                    leaving.push(stored);
+                    pruned.push(stored);
                 }
             },
         )?;
-        Ok(leaving)
+        Ok(pruned)
     }
 
     /// Reports that a resource is pruned, and returns the decision that deletes it.
@@ -138,17 +140,18 @@ impl Batch<'_> {
         state: &dyn StateReader,
         kind: K,
         stored: &Resource<Record<K>>,
-    ) -> Result<Decision, Fault> {
+    ) -> Result<PreparedWrite, AdminError> {
         let record = &stored.value;
         let document = kind.document(record).cloned().unwrap_or_default();
-        self.note_deletion(kind.manifest_kind(), record.id(), record.name(), &document)?;
-        let mut decision = Decision::default();
-        resource::delete(state, &mut decision, &self.parsed.environment, kind, stored)?;
-        Ok(decision)
+        self.record_deletion(kind.manifest_kind(), record.id(), record.name(), &document)?;
+        let mut write = PreparedWrite::default();
+        resource::delete(state, &mut write, &self.parsed.environment, kind, stored)?;
+        Ok(write)
     }
 
-    /// Ids of the stored APIs that the documents are about; `None` if one could be about two.
-    fn described(&self) -> Result<Option<BTreeSet<String>>, Fault> {
+    /// Returns the IDs of the stored APIs that the documents describe; `None` if a document is
+    /// ambiguous.
+    fn described_ids(&self) -> Result<Option<BTreeSet<String>>, AdminError> {
         let mut ids = BTreeSet::new();
         for (_, document) in &self.parsed.documents {
             let SourceDocument::Api(api) = document else {
@@ -162,14 +165,14 @@ impl Batch<'_> {
         Ok(Some(ids))
     }
 
-    fn refuse_subscribed(&self, leaving: &[Resource<ApiRecord>]) -> Result<(), Fault> {
+    fn reject_subscribed(&self, pruned: &[Resource<ApiRecord>]) -> Result<(), AdminError> {
         let environment = &self.parsed.environment;
         let mut subscribed = Vec::new();
-        for ApiRecord { id, name, .. } in leaving.iter().map(|api| &api.value) {
+        for ApiRecord { id, name, .. } in pruned.iter().map(|api| &api.value) {
             let mut open = 0_usize;
-            page::each(
+            page::for_each(
                 |after| query::subscriptions_of_api(self.state, environment, id, after, PAGE),
-                |held| open += usize::from(held.value.status().is_open()),
+                |subscription| open += usize::from(subscription.value.status().is_open()),
             )?;
             if open > 0 {
                 subscribed.push(format!("{name:?} ({open})"));
@@ -184,29 +187,28 @@ impl Batch<'_> {
             return Ok(());
         }
         let names = subscribed.join(", ");
-        let message =
-            format!("no document describes APIs that have open subscriptions: {names}{more}");
-        Err(Fault::refused("API_SUBSCRIBED", message))
+        let message = format!("cannot prune APIs that have open subscriptions: {names}{more}");
+        Err(AdminError::precondition("API_SUBSCRIBED", message))
     }
 
-    /// Says that something goes, if the client has seen that it would.
-    fn note_deletion(
+    /// Records a deletion in the results. Fails if the client has not confirmed it.
+    fn record_deletion(
         &mut self,
         kind: &str,
         id: &str,
         name: &str,
         document: &[u8],
-    ) -> Result<(), Fault> {
+    ) -> Result<(), AdminError> {
         let allowed = self.parsed.prunable.as_deref().unwrap_or_default();
         if !allowed.is_empty() && !allowed.contains(&format!("{kind}/{id}")) {
             let message =
                 format!("{kind} {name:?} would be deleted as well, which was not asked for");
-            return Err(Fault::refused("PRUNE_CHANGED", message));
+            return Err(AdminError::precondition("PRUNE_CHANGED", message));
         }
         let diff = if self.parsed.dry_run {
             let document: Value = serde_json::from_slice(document)
-                .map_err(|error| Fault::Internal(format!("draft of {kind} {id}: {error}")))?;
-            unified(&document, &Value::Null, "stored", "nothing")
+                .map_err(|error| AdminError::Internal(format!("draft of {kind} {id}: {error}")))?;
+            unified_diff(&document, &Value::Null, "stored", "nothing")
         } else {
             String::new()
         };
@@ -223,11 +225,12 @@ impl Batch<'_> {
     }
 }
 
-/// Recognises stored documents of a manager. Few are parsed: the name stands in them as it does here.
-fn managed_by_same(manager: &str) -> impl Fn(&[u8]) -> bool {
-    let written = Value::from(manager).to_string();
+/// Returns a filter for the stored documents of a manager. Only those that contain the name are
+/// parsed.
+fn manager_filter(manager: &str) -> impl Fn(&[u8]) -> bool {
+    let quoted = Value::from(manager).to_string();
     move |document| {
-        memmem::find(document, written.as_bytes()).is_some()
+        memmem::find(document, quoted.as_bytes()).is_some()
             && serde_json::from_slice(document)
                 .is_ok_and(|document: Value| managed_by(&document) == Some(manager))
     }

@@ -9,35 +9,35 @@ use tidegate_sealing::SealingKey;
 
 use super::prune;
 use crate::{
-    Fault,
-    apis::{deploy::Remarks, domains::RestrictedDomains},
+    AdminError,
+    apis::{deploy::DeploymentAnnotation, domains::RestrictedDomains},
 };
 
-/// Files of one request.
+/// Maximum number of files per request.
 const FILES_MAX: usize = 1000;
-/// Documents of one request, all files together.
+/// Maximum number of documents per request, across all files.
 const DOCUMENTS_MAX: usize = 500;
 
-/// A request whose files were parsed.
+/// A parsed apply request.
 #[derive(Debug)]
-pub(in crate::apis) struct Parsed {
+pub(in crate::apis) struct ParsedApply {
     pub environment: String,
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
     pub(super) deploy: bool,
     pub(super) if_match: String,
-    pub(super) remarks: Remarks,
+    pub(super) annotation: DeploymentAnnotation,
     pub(super) dry_run: bool,
     pub(super) mode: ApplyMode,
-    /// Who manages what the documents describe; may be empty.
+    /// Manager of the described resources; may be empty.
     pub(super) managed_by: String,
-    /// Whose encrypted properties the documents may hold beside their own; may be empty.
+    /// API whose encrypted properties the documents may also contain; may be empty.
     pub(super) copied_from: String,
-    /// What may be deleted because no document describes it.
+    /// Resources that may be deleted if no document describes them.
     pub(super) prunable: Option<Vec<String>>,
-    /// Seed of the ids that are made.
+    /// Seed for generated IDs.
     pub(super) seed: String,
-    /// Seals properties.
+    /// Key that seals properties.
     pub(super) key: SealingKey,
 }
 
@@ -47,14 +47,14 @@ pub(in crate::apis) fn parse(
     key: SealingKey,
     request: &ApplyRequest,
     seed: String,
-) -> Result<Parsed, Fault> {
+) -> Result<ParsedApply, AdminError> {
     if request.documents.len() > FILES_MAX {
-        return Err(Fault::field(
+        return Err(AdminError::field(
             "documents",
             &format!("at most {FILES_MAX} files"),
         ));
     }
-    let remarks = Remarks::parse(&request.label, &request.message)?;
+    let annotation = DeploymentAnnotation::parse(&request.label, &request.message)?;
     let prunable = prune::requested(request)?;
     let mut documents = Vec::new();
     let mut violations = Vec::new();
@@ -70,11 +70,11 @@ pub(in crate::apis) fn parse(
         }
     }
     if !violations.is_empty() {
-        return Err(Fault::Invalid(violations));
+        return Err(AdminError::Invalid(violations));
     }
     resolve_references(&mut documents);
     if documents.is_empty() || documents.len() > DOCUMENTS_MAX {
-        return Err(Fault::field(
+        return Err(AdminError::field(
             "documents",
             &format!("1 to {DOCUMENTS_MAX} documents, not {}", documents.len()),
         ));
@@ -84,17 +84,17 @@ pub(in crate::apis) fn parse(
         .filter(|(_, one)| matches!(one, SourceDocument::Api(_)))
         .count();
     if !request.if_match.is_empty() && apis != 1 {
-        return Err(Fault::field(
+        return Err(AdminError::field(
             "if_match",
             "an etag only when exactly one API is applied",
         ));
     }
-    Ok(Parsed {
+    Ok(ParsedApply {
         environment,
         documents,
         deploy: request.deploy,
         if_match: request.if_match.clone(),
-        remarks,
+        annotation,
         dry_run: request.dry_run,
         mode: request.mode(),
         managed_by: request.managed_by.clone(),
@@ -105,12 +105,12 @@ pub(in crate::apis) fn parse(
     })
 }
 
-impl Parsed {
-    /// Holds the listeners of APIs to the domains of this installation.
+impl ParsedApply {
+    /// Restricts API listeners to the configured domains.
     pub(in crate::apis) fn restricted(
         mut self,
         domains: &RestrictedDomains,
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, AdminError> {
         let mut violations = Vec::new();
         for (source, document) in &mut self.documents {
             let SourceDocument::Api(api) = document else {
@@ -126,7 +126,7 @@ impl Parsed {
         if violations.is_empty() {
             Ok(self)
         } else {
-            Err(Fault::Invalid(violations))
+            Err(AdminError::Invalid(violations))
         }
     }
 }

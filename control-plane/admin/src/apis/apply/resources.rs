@@ -6,9 +6,9 @@ use tidegate_model::{
 };
 use tidegate_state::StateReader;
 
-use super::{batch::Batch, rehearsal, request::Parsed};
+use super::{batch::Batch, dry_run, request::ParsedApply};
 use crate::{
-    Decision, Fault,
+    AdminError, PreparedWrite,
     resource::{self, Applied, Declarative, Kind as _, Request, plain::Plain, plain_kinds},
 };
 
@@ -20,26 +20,26 @@ pub(super) struct Pending {
     document: PlainDocument,
 }
 
-impl Parsed {
+impl ParsedApply {
     /// Decides the document at `index` on `state`.
     fn apply<K: Declarative>(
         &self,
         state: &dyn StateReader,
-        decision: &mut Decision,
+        write: &mut PreparedWrite,
         index: usize,
         kind: K,
         document: &K::Document,
-    ) -> Result<Applied<K>, Fault> {
+    ) -> Result<Applied<K>, AdminError> {
         let request = Request {
             state,
             environment: &self.environment,
-            remarks: &self.remarks,
+            annotation: &self.annotation,
             deploys: self.deploy,
             is_dry_run: self.dry_run,
             managed_by: &self.managed_by,
         };
         let seed = format!("{}/{index}", self.seed);
-        resource::apply(request, decision, kind, document, &seed)
+        resource::apply(request, write, kind, document, &seed)
     }
 }
 
@@ -51,9 +51,9 @@ impl Batch<'_> {
         source: &str,
         kind: K,
         document: &K::Document,
-    ) -> Result<Option<Applied<K>>, Fault> {
-        let (parsed, decision) = (self.parsed, &mut self.decision);
-        let applied = parsed.apply(self.state, decision, index, kind, document);
+    ) -> Result<Option<Applied<K>>, AdminError> {
+        let (parsed, write) = (self.parsed, &mut self.write);
+        let applied = parsed.apply(self.state, write, index, kind, document);
         self.record(index, source, kind, applied)
     }
 
@@ -77,33 +77,33 @@ impl Batch<'_> {
     /// Stores and prunes plain kinds. `stored` is the state before the request.
     ///
     /// Each step is decided on the state that the earlier ones leave, so hooks see the other resources of the request.
-    pub(super) fn add_plain(&mut self, stored: &dyn StateReader) -> Result<(), Fault> {
+    pub(super) fn add_plain(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
         let parsed = self.parsed;
         let pending = std::mem::take(&mut self.pending);
         let prunes = parsed.prunable.is_some() && plain_kinds().next().is_some();
         if (pending.is_empty() && !prunes) || !self.violations.is_empty() {
             return Ok(());
         }
-        let mut after = rehearsal::after(stored, &self.decision)?;
+        let mut after = dry_run::after(stored, &self.write)?;
         for kind in plain_kinds() {
             for next in pending
                 .iter()
                 .filter(|next| next.kind.name() == kind.name())
             {
-                let mut decision = Decision::default();
-                let applied = parsed.apply(&after, &mut decision, next.index, kind, &next.document);
+                let mut write = PreparedWrite::default();
+                let applied = parsed.apply(&after, &mut write, next.index, kind, &next.document);
                 if self
                     .record(next.index, &next.source, kind, applied)?
                     .is_some()
                 {
-                    rehearsal::join(&mut after, &mut self.decision, decision)?;
+                    dry_run::merge(&mut after, &mut self.write, write)?;
                 }
             }
         }
         for kind in plain_kinds().rev() {
             for resource in self.undescribed(&after, kind)? {
-                let decision = self.prune(&after, kind, &resource)?;
-                rehearsal::join(&mut after, &mut self.decision, decision)?;
+                let write = self.prune(&after, kind, &resource)?;
+                dry_run::merge(&mut after, &mut self.write, write)?;
             }
         }
         Ok(())
@@ -115,8 +115,8 @@ impl Batch<'_> {
         index: usize,
         source: &str,
         kind: K,
-        applied: Result<Applied<K>, Fault>,
-    ) -> Result<Option<Applied<K>>, Fault> {
+        applied: Result<Applied<K>, AdminError>,
+    ) -> Result<Option<Applied<K>>, AdminError> {
         let violations = match applied {
             Ok(applied) => {
                 let is_first = self
@@ -130,8 +130,8 @@ impl Batch<'_> {
                 let expected = "a resource that no other document of the request describes";
                 vec![Violation::new("name", &applied.result.name, expected)]
             }
-            Err(Fault::Invalid(violations)) => violations,
-            Err(fault) => return Err(fault),
+            Err(AdminError::Invalid(violations)) => violations,
+            Err(error) => return Err(error),
         };
         let located = violations.into_iter().map(|found| found.in_source(source));
         self.violations.extend(located);

@@ -1,4 +1,4 @@
-//! Peers that send nonsense, hang or fall silent: no node may end or wait for them.
+//! Misbehaving peers that send garbage or hang. No node may crash or block on them.
 
 use std::{
     path::PathBuf,
@@ -25,15 +25,15 @@ use tonic::Code;
 
 use super::{
     cluster::Cluster,
-    requests::{PATIENCE, leadership, put, write},
+    requests::{TIMEOUT, leadership, put, write},
 };
 use crate::{
-    Dismissal, Member, ProposeError,
+    EvictionReason, Member, ProposeError,
+    disk_reserve::DiskReserve,
     forward::TXNS_MAX,
     handle::node::Shared,
     peers::{Lane, Transport},
     propose,
-    space::Space,
     types::{SnapshotMeta, Vote, encode},
 };
 
@@ -46,7 +46,7 @@ fn client(cluster: &Cluster, node: u64) -> RaftServiceClient<Transport> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_replicas_cannot_apply_never_enters_the_log() {
+async fn rejects_unsupported_transactions() {
     let cluster = Cluster::start(3).await;
     let leader = cluster.leader().await;
     let newer = level::SUPPORTED + 1;
@@ -75,12 +75,12 @@ async fn what_replicas_cannot_apply_never_enters_the_log() {
         deadline_ms: 5_000,
         term: 0,
     };
-    let answer = client(&cluster, leader).forward(request).await.unwrap();
-    let outcomes = answer.into_inner().outcomes;
+    let response = client(&cluster, leader).forward(request).await.unwrap();
+    let outcomes = response.into_inner().outcomes;
     assert_eq!(outcomes.len(), 6);
     for (position, outcome) in outcomes.into_iter().enumerate() {
-        let is_refused = matches!(outcome.kind, Some(Kind::Refused(_)));
-        assert_eq!(is_refused, position != 2, "{position}: {outcome:?}");
+        let is_rejected = matches!(outcome.kind, Some(Kind::Refused(_)));
+        assert_eq!(is_rejected, position != 2, "{position}: {outcome:?}");
     }
     assert!(cluster.node(leader).has("fine"));
     let crowded = ForwardRequest {
@@ -88,14 +88,14 @@ async fn what_replicas_cannot_apply_never_enters_the_log() {
         txns: vec![Bytes::new(); TXNS_MAX + 1],
         ..ForwardRequest::default()
     };
-    let refused = client(&cluster, leader).forward(crowded).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument, "{refused}");
+    let rejected = client(&cluster, leader).forward(crowded).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::InvalidArgument, "{rejected}");
     for node in cluster.running() {
         for txn in [&raised, &demanding] {
-            let refused = node.consensus.propose(txn.clone(), PATIENCE).await;
+            let rejected = node.consensus.propose(txn.clone(), TIMEOUT).await;
             assert!(
-                matches!(refused, Err(ProposeError::LevelTooNew { .. })),
-                "{refused:?}"
+                matches!(rejected, Err(ProposeError::LevelTooNew { .. })),
+                "{rejected:?}"
             );
         }
         write(
@@ -108,9 +108,9 @@ async fn what_replicas_cannot_apply_never_enters_the_log() {
     cluster.finish().await;
 }
 
-/// It has a wrong address of another node, and takes itself for that one.
+/// It has a wrong address for a peer and so calls itself.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_calls_itself_stays() {
+async fn self_call_does_not_evict() {
     let cluster = Cluster::start(1).await;
     let consensus = &cluster.node(1).consensus;
     let stamp = |from_node| {
@@ -121,29 +121,29 @@ async fn a_node_that_calls_itself_stays() {
             ..stamp
         })
     };
-    for (from_node, expected) in [(1, None), (2, Some(Dismissal::Wiped))] {
+    for (from_node, expected) in [(1, None), (2, Some(EvictionReason::Wiped))] {
         let request = CompareStateRequest {
             stamp: stamp(from_node),
             index: 1,
         };
-        let refused = client(&cluster, 1).compare_state(request).await;
-        assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
-        assert_eq!(consensus.dismissal(), expected);
+        let rejected = client(&cluster, 1).compare_state(request).await;
+        assert_eq!(rejected.unwrap_err().code(), Code::PermissionDenied);
+        assert_eq!(consensus.eviction_reason(), expected);
     }
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_hangs_costs_one_attempt_and_not_the_deadline() {
+async fn hung_leader_costs_one_attempt() {
     let cluster = Cluster::start(1).await;
     let consensus = &cluster.node(1).consensus;
-    // Takes connections and says nothing, like a process that is stopped.
+    // Accepts connections and never responds, like a paused process.
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = silent.local_addr().unwrap().to_string();
-    let asked = AtomicU32::new(0);
+    let call_count = AtomicU32::new(0);
     let status = || {
         let mut status = consensus.status();
-        if asked.fetch_add(1, Ordering::Relaxed) == 0 {
+        if call_count.fetch_add(1, Ordering::Relaxed) == 0 {
             let (raft_address, grpc_address) = (address.clone(), address.clone());
             status.members.push(Member {
                 id: 2,
@@ -157,16 +157,16 @@ async fn a_leader_that_hangs_costs_one_attempt_and_not_the_deadline() {
     let Shared {
         raft,
         forwarder,
-        space,
+        reserve,
         ..
     } = &*consensus.shared;
     let txn = Txn {
         idempotency_key: "key".to_owned(),
         ..put("done")
     };
-    let deadline = Instant::now() + PATIENCE;
-    let begun = Instant::now();
-    let reply = propose::until_done(raft, space, forwarder, status, &txn, deadline)
+    let deadline = Instant::now() + TIMEOUT;
+    let started = Instant::now();
+    let reply = propose::propose_with_retry(raft, reserve, forwarder, status, &txn, deadline)
         .await
         .unwrap();
     assert!(
@@ -179,21 +179,21 @@ async fn a_leader_that_hangs_costs_one_attempt_and_not_the_deadline() {
         ),
         "{reply:?}"
     );
-    assert!(begun.elapsed() < PATIENCE / 3, "{:?}", begun.elapsed());
+    assert!(started.elapsed() < TIMEOUT / 3, "{:?}", started.elapsed());
     cluster.finish().await;
 }
 
 /// The first attempt may have been committed by the leader that hangs.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_disk_does_not_deny_what_an_earlier_attempt_may_have_done() {
+async fn disk_full_after_timeout_keeps_outcome_unknown() {
     let cluster = Cluster::start(1).await;
     let consensus = &cluster.node(1).consensus;
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = silent.local_addr().unwrap().to_string();
-    let asked = AtomicU32::new(0);
+    let call_count = AtomicU32::new(0);
     let status = || {
         let mut status = consensus.status();
-        if asked.fetch_add(1, Ordering::Relaxed) == 0 {
+        if call_count.fetch_add(1, Ordering::Relaxed) == 0 {
             let (raft_address, grpc_address) = (address.clone(), address.clone());
             status.members.push(Member {
                 id: 2,
@@ -207,21 +207,22 @@ async fn a_full_disk_does_not_deny_what_an_earlier_attempt_may_have_done() {
     let Shared {
         raft, forwarder, ..
     } = &*consensus.shared;
-    let full = Space::new(1, PathBuf::new(), u64::MAX, Arc::new(|| Ok(0)));
-    let deadline = Instant::now() + PATIENCE;
+    let full = DiskReserve::new(1, PathBuf::new(), u64::MAX, Arc::new(|| Ok(0)));
+    let deadline = Instant::now() + TIMEOUT;
     for expected_unknown in [true, false] {
         let txn = put("denied");
-        let refused = propose::until_done(raft, &full, forwarder, status, &txn, deadline).await;
-        let is_unknown = matches!(refused, Err(ProposeError::Timeout));
-        assert_eq!(is_unknown, expected_unknown, "{refused:?}");
-        assert!(refused.is_err());
+        let rejected =
+            propose::propose_with_retry(raft, &full, forwarder, status, &txn, deadline).await;
+        let is_unknown = matches!(rejected, Err(ProposeError::Timeout));
+        assert_eq!(is_unknown, expected_unknown, "{rejected:?}");
+        assert!(rejected.is_err());
     }
     cluster.finish().await;
 }
 
-/// Who takes a lost answer for the end of a leadership tells its client that nothing happened.
+/// Treating a lost response as a leadership change would wrongly report that nothing was written.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_answer_is_not_the_end_of_a_leadership() {
+async fn lost_response_is_not_leadership_change() {
     let cluster = Cluster::start(3).await;
     for id in [cluster.leader().await, cluster.follower().await] {
         let node = cluster.node(id);
@@ -229,7 +230,7 @@ async fn a_lost_answer_is_not_the_end_of_a_leadership() {
         let Shared {
             raft,
             forwarder,
-            space,
+            reserve,
             ..
         } = &*node.consensus.shared;
         let txn = Txn {
@@ -237,7 +238,7 @@ async fn a_lost_answer_is_not_the_end_of_a_leadership() {
             ..put("late")
         };
         let past = Instant::now() - Duration::from_secs(1);
-        let outcome = propose::under(led, raft, space, forwarder, &txn, past).await;
+        let outcome = propose::under(led, raft, reserve, forwarder, &txn, past).await;
         assert!(
             matches!(outcome, Err(ProposeError::Timeout)),
             "{id}: {outcome:?}"
@@ -247,7 +248,7 @@ async fn a_lost_answer_is_not_the_end_of_a_leadership() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_without_a_quorum_looks_for_another_before_the_deadline() {
+async fn leader_without_quorum_retries_before_deadline() {
     let mut cluster = Cluster::start(3).await;
     let survivor = cluster.leader().await;
     for id in (1..=3).filter(|id| *id != survivor) {
@@ -263,7 +264,7 @@ async fn a_leader_without_a_quorum_looks_for_another_before_the_deadline() {
     let Shared {
         raft,
         forwarder,
-        space,
+        reserve,
         ..
     } = &*consensus.shared;
     let txn = Txn {
@@ -271,14 +272,15 @@ async fn a_leader_without_a_quorum_looks_for_another_before_the_deadline() {
         ..put("lost")
     };
     let deadline = Instant::now() + Duration::from_secs(4);
-    let outcome = propose::until_done(raft, space, forwarder, status, &txn, deadline).await;
+    let outcome =
+        propose::propose_with_retry(raft, reserve, forwarder, status, &txn, deadline).await;
     assert!(outcome.is_err(), "{outcome:?}");
     assert!(looked.into_inner() >= 2, "one attempt took the whole time");
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_one_snapshot_comes_in_at_a_time() {
+async fn receives_one_snapshot_at_a_time() {
     let cluster = Cluster::start(1).await;
     let header = encode(&(Vote::new(1, 1), SnapshotMeta::default())).unwrap();
     let first = SnapshotChunk {
@@ -290,12 +292,12 @@ async fn only_one_snapshot_comes_in_at_a_time() {
         let (sender, receiver) = mpsc::channel(1);
         sender.try_send(first.clone()).unwrap();
         let mut client = client(&cluster, 1);
-        let answer = async move { client.install_snapshot(ReceiverStream::new(receiver)).await };
-        (sender, tokio::spawn(answer))
+        let response = async move { client.install_snapshot(ReceiverStream::new(receiver)).await };
+        (sender, tokio::spawn(response))
     };
     let incoming = &cluster.node(1).consensus.shared.incoming;
     let (holding, held) = begin();
-    timeout(PATIENCE, async {
+    timeout(TIMEOUT, async {
         while incoming.available_permits() > 0 {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -303,13 +305,13 @@ async fn only_one_snapshot_comes_in_at_a_time() {
     .await
     .unwrap();
 
-    let (_second, refused) = begin();
+    let (_second, rejected) = begin();
     assert_eq!(
-        refused.await.unwrap().unwrap_err().code(),
+        rejected.await.unwrap().unwrap_err().code(),
         Code::Unavailable
     );
 
-    // A stream that ends early is refused and makes room.
+    // A truncated stream is rejected and frees the slot.
     drop(holding);
     assert_eq!(held.await.unwrap().unwrap_err().code(), Code::DataLoss);
     assert_eq!(incoming.available_permits(), 1);

@@ -11,7 +11,7 @@ use super::{cluster::Cluster, node::certificates};
 use crate::peers::Lane;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_message_of_another_cluster_is_refused() {
+async fn rejects_message_from_other_cluster() {
     let cluster = Cluster::start(1).await;
     let peers = &cluster.node(1).consensus.shared.peers;
     let mut client = peers
@@ -26,23 +26,23 @@ async fn a_message_of_another_cluster_is_refused() {
         stamp: Some(stamp),
         payload: Bytes::from_static(b"anything"),
     };
-    for refused in [
+    for rejected in [
         client.vote(foreign.clone()).await,
         client.pre_vote(foreign.clone()).await,
         client.append(foreign.clone()).await,
     ] {
-        assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
+        assert_eq!(rejected.unwrap_err().code(), Code::PermissionDenied);
     }
-    let answers = client.replicate(futures::stream::iter([foreign])).await;
-    let refused = answers.unwrap().into_inner().message().await;
-    assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
+    let responses = client.replicate(futures::stream::iter([foreign])).await;
+    let rejected = responses.unwrap().into_inner().message().await;
+    assert_eq!(rejected.unwrap_err().code(), Code::PermissionDenied);
     let unstamped = client.append(Envelope::default()).await;
     assert_eq!(unstamped.unwrap_err().code(), Code::InvalidArgument);
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_peer_without_a_certificate_of_the_cluster_is_refused() {
+async fn rejects_peer_without_cluster_certificate() {
     let cluster = Cluster::start(1).await;
     let stranger = certificates();
     let tls = tonic::transport::ClientTlsConfig::new()

@@ -7,7 +7,7 @@ use tokio::{net::TcpListener, time::sleep};
 
 use super::{
     node::{Node, certificates, incarnation},
-    requests::{PATIENCE, until},
+    requests::{TIMEOUT, until},
 };
 use crate::{Incarnation, Member, PeerTls};
 
@@ -20,10 +20,10 @@ pub(super) struct Cluster {
 }
 
 impl Drop for Cluster {
-    /// A database that is closing still makes files, and a removal that meets a new file gives up.
+    /// Retries, since a closing database still creates files, which makes the removal fail.
     fn drop(&mut self) {
         let directory = self.directory.path();
-        let deadline = std::time::Instant::now() + PATIENCE;
+        let deadline = std::time::Instant::now() + TIMEOUT;
         while std::fs::remove_dir_all(directory).is_err()
             && directory.exists()
             && std::time::Instant::now() < deadline
@@ -56,7 +56,7 @@ impl Cluster {
         cluster
     }
 
-    /// The place of one node that was never started.
+    /// Prepares a single node without starting it.
     pub(super) async fn prepare() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
@@ -107,30 +107,27 @@ impl Cluster {
         self.restart_as(id, incarnation(id), 0).await;
     }
 
-    /// Starts a stopped node whose disk has less room than it has to leave free.
+    /// Restarts a node with less free space than its reserve.
     pub(super) async fn restart_full(&mut self, id: u64) {
         self.restart_as(id, incarnation(id), u64::MAX).await;
     }
 
     /// Starts a stopped node whose data directory is gone.
     pub(super) async fn restart_wiped(&mut self, id: u64) {
-        let place = self.data_dir(id);
-        // What was stopped may still close its files.
-        until("the disk to be free", || {
-            std::fs::remove_dir_all(&place).ok()
-        })
-        .await;
+        let dir = self.data_dir(id);
+        // The stopped node may still be closing its files.
+        until("the disk to be free", || std::fs::remove_dir_all(&dir).ok()).await;
         self.restart_as(id, [99; 16], 0).await;
     }
 
     async fn restart_as(&mut self, id: u64, incarnation: Incarnation, reserve_bytes: u64) {
         let position = usize::try_from(id - 1).unwrap();
         let address = &self.members[position].raft_address;
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         let listener = loop {
             match TcpListener::bind(address).await {
                 Ok(listener) => break listener,
-                // The node that was stopped lets go of it a little later.
+                // The stopped node releases the port a little later.
                 Err(error) if tokio::time::Instant::now() > deadline => panic!("{error}"),
                 Err(_in_use) => sleep(Duration::from_millis(50)).await,
             }
@@ -152,8 +149,8 @@ impl Cluster {
         self.directory.path().join(id.to_string())
     }
 
-    /// Stops every node. A runtime that is dropped around a running node looks to its supervisor like the death of
-    /// consensus, which ends the process.
+    /// Stops every node. Dropping the runtime under a running node looks like a consensus crash to
+    /// its supervisor, which exits the process.
     pub(super) async fn finish(mut self) {
         for node in self.nodes.iter_mut().filter_map(Option::take) {
             node.stop().await;
@@ -178,7 +175,7 @@ impl Cluster {
         .await
     }
 
-    /// The node that says it leads, while others may be no members yet.
+    /// Returns the node that reports itself as leader; other nodes may not be members yet.
     pub(super) async fn member_leader(&self) -> u64 {
         until("a leader", || {
             let mut statuses = self.running().map(|node| node.consensus.status());
@@ -197,7 +194,7 @@ impl Cluster {
             .unwrap()
     }
 
-    /// Waits until all running nodes have applied the same, and demands equal content.
+    /// Waits until all running nodes have the same applied index, and asserts equal content.
     pub(super) async fn check_equal(&self) {
         until("all nodes at the same index", || {
             let applied: BTreeSet<_> = self

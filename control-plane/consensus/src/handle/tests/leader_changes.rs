@@ -5,17 +5,17 @@ use tidegate_state::{Reply, Txn};
 
 use super::{
     cluster::Cluster,
-    requests::{PATIENCE, leadership, put, until, write},
+    requests::{TIMEOUT, leadership, put, until, write},
 };
 use crate::{members::alive, transfer};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leadership_moves_on_request_from_any_node() {
     let cluster = Cluster::start(3).await;
-    for asked in 1..=3 {
+    for queried_node in 1..=3 {
         let to = cluster.follower().await;
         cluster
-            .node(asked)
+            .node(queried_node)
             .consensus
             .transfer_leader(Some(to))
             .await
@@ -35,38 +35,42 @@ async fn leadership_moves_on_request_from_any_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn leadership_moves_to_a_live_node_whoever_is_asked() {
+async fn leadership_transfers_to_live_node() {
     let mut cluster = Cluster::start(3).await;
-    for asked in 1..=3 {
+    for queried_node in 1..=3 {
         let before = cluster.leader().await;
-        let consensus = &cluster.node(asked).consensus;
+        let consensus = &cluster.node(queried_node).consensus;
         consensus.transfer_leader(None).await.unwrap();
         assert_ne!(
             consensus.status().leader_id,
             Some(before),
-            "by node {asked}"
+            "by node {queried_node}"
         );
     }
     let (leader, dead) = (cluster.leader().await, cluster.follower().await);
     let metrics = cluster.node(leader).consensus.shared.raft.metrics();
-    let is_present = || alive(&metrics.borrow_watched(), transfer::PRESENT).contains(&dead);
-    // A new leader misses everybody until their first answers, which may come after they have stopped.
+    let is_present = || alive(&metrics.borrow_watched(), transfer::LIVENESS_WINDOW).contains(&dead);
+    // A new leader counts every member as down until its first ack, which may arrive after the
+    // member has stopped.
     until("the leader to hear it", || is_present().then_some(())).await;
     cluster.stop(dead).await;
     until("the leader to miss it", || (!is_present()).then_some(())).await;
-    let asked = cluster.follower().await;
-    let refused = cluster.node(asked).consensus.transfer_leader(Some(dead));
-    let refused = refused.await.unwrap_err().to_string();
-    assert!(refused.contains("does not answer"), "{refused}");
+    let queried_node = cluster.follower().await;
+    let rejected = cluster
+        .node(queried_node)
+        .consensus
+        .transfer_leader(Some(dead));
+    let rejected = rejected.await.unwrap_err().to_string();
+    assert!(rejected.contains("is not responding"), "{rejected}");
     assert_eq!(cluster.leader().await, leader);
-    let consensus = &cluster.node(asked).consensus;
+    let consensus = &cluster.node(queried_node).consensus;
     consensus.transfer_leader(None).await.unwrap();
-    assert_eq!(consensus.status().leader_id, Some(asked));
+    assert_eq!(consensus.status().leader_id, Some(queried_node));
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_decided_without_a_quorum_is_written_only_under_the_same_leader() {
+async fn bound_write_requires_same_leadership() {
     let cluster = Cluster::start(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
     let first = leadership(cluster.node(leader)).await;
@@ -76,13 +80,13 @@ async fn what_is_decided_without_a_quorum_is_written_only_under_the_same_leader(
             ..put(environment)
         };
         let consensus = &cluster.node(node).consensus;
-        let written = consensus.propose_under(first, &txn, PATIENCE);
+        let written = consensus.propose_under(first, &txn, TIMEOUT);
         written.await.unwrap()
     };
     for (node, environment) in [(leader, "leading"), (follower, "following")] {
         let reply = write(node, environment).await;
         assert!(matches!(reply, Some(Reply::Done { .. })), "{reply:?}");
-        // Who is to decide next has what was acknowledged.
+        // The node that decides next has all acknowledged writes.
         assert_eq!(leadership(cluster.node(follower)).await, first);
         assert!(cluster.node(follower).has(environment));
     }
@@ -91,7 +95,7 @@ async fn what_is_decided_without_a_quorum_is_written_only_under_the_same_leader(
     consensus.transfer_leader(Some(follower)).await.unwrap();
     assert_eq!(write(leader, "deposed").await, None);
     assert_eq!(write(follower, "deposed").await, None);
-    // A leadership that was won again is another one: somebody else may have written meanwhile.
+    // A regained leadership is a different one: another leader may have written in between.
     consensus.transfer_leader(Some(leader)).await.unwrap();
     assert_ne!(leadership(cluster.node(leader)).await, first);
     assert_eq!(write(leader, "late").await, None);

@@ -1,4 +1,4 @@
-//! Nodes come, go, lose their disks and diverge; clusters begin anew from what is left.
+//! Membership changes, wiped and diverged nodes, and disaster recovery.
 
 use std::time::Duration;
 
@@ -14,9 +14,12 @@ use tidegate_storage::{Commit, StateDb};
 use super::{
     cluster::Cluster,
     node::incarnation,
-    requests::{PATIENCE, until, write},
+    requests::{TIMEOUT, until, write},
 };
-use crate::{Dismissal, Error, MemberChange, MembersError, Refill, force_sole_voter, found_on};
+use crate::{
+    Error, EvictionReason, MemberChange, MembershipChangeError, Refill, force_sole_voter,
+    init_from_state,
+};
 
 fn record(id: u64, is_removed: bool) -> Op {
     let record = NodeRecord {
@@ -33,12 +36,12 @@ async fn propose(cluster: &Cluster, node: u64, ops: Vec<Op>) {
         ops,
         ..Txn::default()
     };
-    let reply = cluster.node(node).consensus.propose(txn, PATIENCE).await;
+    let reply = cluster.node(node).consensus.propose(txn, TIMEOUT).await;
     assert!(matches!(reply, Ok(Reply::Done { .. })), "{reply:?}");
 }
 
-/// A cluster that knows who its nodes are.
-async fn named_cluster(size: u64) -> Cluster {
+/// Starts a cluster with node records.
+async fn cluster_with_node_records(size: u64) -> Cluster {
     let cluster = Cluster::start(size).await;
     let mut ops = vec![
         PutCluster {
@@ -57,19 +60,23 @@ async fn named_cluster(size: u64) -> Cluster {
     cluster
 }
 
-/// A node that was just stopped in this process lets go of its files a little later.
+/// Retries, since a node just stopped in this process releases its files a little later.
 async fn once_released<T, E: std::fmt::Debug>(mut open: impl FnMut() -> Result<T, E>) -> T {
     until("the files to be free", || open().ok()).await
 }
 
-async fn change(cluster: &Cluster, node: u64, change: MemberChange) -> Result<(), MembersError> {
+async fn change(
+    cluster: &Cluster,
+    node: u64,
+    change: MemberChange,
+) -> Result<(), MembershipChangeError> {
     let consensus = &cluster.node(node).consensus;
-    consensus.change_members(&change, PATIENCE).await
+    consensus.change_members(&change, TIMEOUT).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_grows_replaces_and_lets_go_through_any_node() {
-    let mut cluster = named_cluster(1).await;
+async fn adds_replaces_and_removes_through_any_node() {
+    let mut cluster = cluster_with_node_records(1).await;
     write(cluster.node(1), "before").await;
     for id in 2..=4 {
         cluster.add(id).await;
@@ -80,17 +87,17 @@ async fn a_cluster_grows_replaces_and_lets_go_through_any_node() {
         })
         .await;
     }
-    // Two voters cannot spare one, and pass through here on their way to three.
+    // Two voters tolerate no failure; this is a step on the way to three.
     for id in [2, 3] {
         change(&cluster, id, MemberChange::Promote(id))
             .await
             .unwrap();
     }
     let leader = cluster.member_leader().await;
-    let refused = change(&cluster, 2, MemberChange::Demote(leader)).await;
+    let rejected = change(&cluster, 2, MemberChange::Demote(leader)).await;
     assert!(
-        matches!(refused, Err(MembersError::Refused(_))),
-        "{refused:?}"
+        matches!(rejected, Err(MembershipChangeError::Rejected(_))),
+        "{rejected:?}"
     );
 
     let old = if leader == 3 { 2 } else { 3 };
@@ -99,15 +106,15 @@ async fn a_cluster_grows_replaces_and_lets_go_through_any_node() {
     propose(&cluster, leader, vec![record(old, true)]).await;
     let gone = cluster.members[usize::try_from(old - 1).unwrap()].clone();
     let leading = &cluster.node(leader).consensus;
-    leading.tell_removed(&gone).await.unwrap();
-    let dismissed = cluster.node(old).consensus.dismissed().await;
-    assert_eq!(dismissed, Dismissal::Removed);
+    leading.notify_removed(&gone).await.unwrap();
+    let evicted = cluster.node(old).consensus.evicted().await;
+    assert_eq!(evicted, EvictionReason::Removed);
     let stamp = ClusterStamp {
         cluster_id: "test".to_owned(),
         from_node: old,
         ..ClusterStamp::default()
     };
-    until("nobody to listen to it", || {
+    until("its messages to be rejected", || {
         leading.admit(&stamp).is_err().then_some(())
     })
     .await;
@@ -118,18 +125,18 @@ async fn a_cluster_grows_replaces_and_lets_go_through_any_node() {
     );
     write(cluster.node(4), "after").await;
 
-    // Started again, it is told by whomever it asks.
+    // After a restart, any peer that it contacts tells it of its eviction.
     cluster.stop(old).await;
     cluster.restart(old).await;
     let consensus = &cluster.node(old).consensus;
-    let dismissed = tokio::time::timeout(PATIENCE, consensus.dismissed()).await;
-    assert_eq!(dismissed, Ok(Dismissal::Removed));
+    let evicted = tokio::time::timeout(TIMEOUT, consensus.evicted()).await;
+    assert_eq!(evicted, Ok(EvictionReason::Removed));
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_that_lost_its_leader_half_way_is_finished_by_command() {
-    let mut cluster = named_cluster(1).await;
+async fn repairs_interrupted_membership_change() {
+    let mut cluster = cluster_with_node_records(1).await;
     write(cluster.node(1), "before").await;
     cluster.add(2).await;
     let added = cluster.members[1].clone();
@@ -138,14 +145,15 @@ async fn a_change_that_lost_its_leader_half_way_is_finished_by_command() {
         cluster.node(2).has("before").then_some(())
     })
     .await;
-    // The first half needs both: it waits for the second voter until its leader is gone, too.
+    // The joint configuration needs both voters, so it blocks on the second until the leader is
+    // gone too.
     cluster.stop(2).await;
     let promote = MemberChange::Promote(2);
     let consensus = &cluster.node(1).consensus;
     let half = Duration::from_millis(500);
     let promoted = consensus.change_members(&promote, half).await;
     assert!(
-        matches!(promoted, Err(MembersError::Unknown(_))),
+        matches!(promoted, Err(MembershipChangeError::Unknown(_))),
         "{promoted:?}"
     );
     cluster.stop(1).await;
@@ -154,8 +162,8 @@ async fn a_change_that_lost_its_leader_half_way_is_finished_by_command() {
     }
     write(cluster.node(1), "between").await;
     assert!(cluster.node(1).consensus.status().is_joint);
-    let refused = change(&cluster, 1, promote).await.unwrap_err().to_string();
-    assert!(refused.contains("tidegate cluster repair"), "{refused}");
+    let rejected = change(&cluster, 1, promote).await.unwrap_err().to_string();
+    assert!(rejected.contains("tidegate cluster repair"), "{rejected}");
 
     change(&cluster, 2, MemberChange::Settle).await.unwrap();
     let status = cluster.node(1).consensus.status();
@@ -166,14 +174,14 @@ async fn a_change_that_lost_its_leader_half_way_is_finished_by_command() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_voter_that_lost_its_disk_does_not_vote_again() {
-    let mut cluster = named_cluster(3).await;
+    let mut cluster = cluster_with_node_records(3).await;
     write(cluster.node(1), "before").await;
     let wiped = cluster.follower().await;
     cluster.stop(wiped).await;
     cluster.restart_wiped(wiped).await;
     let consensus = &cluster.node(wiped).consensus;
-    let dismissed = tokio::time::timeout(PATIENCE, consensus.dismissed()).await;
-    assert_eq!(dismissed, Ok(Dismissal::Wiped));
+    let evicted = tokio::time::timeout(TIMEOUT, consensus.evicted()).await;
+    assert_eq!(evicted, Ok(EvictionReason::Wiped));
     assert!(
         !consensus.is_initialized(),
         "it took entries under the old id"
@@ -184,8 +192,8 @@ async fn a_voter_that_lost_its_disk_does_not_vote_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_that_was_tampered_with_is_found_and_its_node_leaves() {
-    let mut cluster = named_cluster(3).await;
+async fn evicts_node_with_diverged_state() {
+    let mut cluster = cluster_with_node_records(3).await;
     write(cluster.node(1), "before").await;
     let index = cluster.node(1).consensus.check_replicas().await.unwrap();
     until("all digests", || {
@@ -200,8 +208,8 @@ async fn a_state_that_was_tampered_with_is_found_and_its_node_leaves() {
     let victim = cluster.follower().await;
     cluster.stop(victim).await;
     {
-        let place = cluster.data_dir(victim).join("state");
-        let state = once_released(|| StateDb::open(&place)).await;
+        let dir = cluster.data_dir(victim).join("state");
+        let state = once_released(|| StateDb::open(&dir)).await;
         let applied = state.applied().unwrap().unwrap();
         let write = Write {
             table: Table::Meta,
@@ -218,15 +226,15 @@ async fn a_state_that_was_tampered_with_is_found_and_its_node_leaves() {
     }
     cluster.restart(victim).await;
     let consensus = &cluster.node(victim).consensus;
-    consensus.read_index(PATIENCE).await.unwrap();
+    consensus.read_index(TIMEOUT).await.unwrap();
     consensus.check_replicas().await.unwrap();
-    let dismissed = tokio::time::timeout(PATIENCE, consensus.dismissed()).await;
-    assert_eq!(dismissed, Ok(Dismissal::Diverged));
+    let evicted = tokio::time::timeout(TIMEOUT, consensus.evicted()).await;
+    assert_eq!(evicted, Ok(EvictionReason::Diverged));
     for node in cluster.running() {
         let status = node.consensus.status();
-        let expected = (status.node_id == victim).then_some(Dismissal::Diverged);
+        let expected = (status.node_id == victim).then_some(EvictionReason::Diverged);
         assert_eq!(
-            node.consensus.dismissal(),
+            node.consensus.eviction_reason(),
             expected,
             "node {}",
             status.node_id
@@ -237,16 +245,16 @@ async fn a_state_that_was_tampered_with_is_found_and_its_node_leaves() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_survivor_becomes_the_cluster_and_the_others_are_left_behind() {
-    let mut cluster = named_cluster(3).await;
+    let mut cluster = cluster_with_node_records(3).await;
     write(cluster.node(1), "before").await;
     for node in cluster.running() {
-        node.consensus.read_index(PATIENCE).await.unwrap();
+        node.consensus.read_index(TIMEOUT).await.unwrap();
     }
     for id in 1..=3 {
         cluster.stop(id).await;
     }
-    let (place, survivor) = (cluster.data_dir(2), cluster.members[1].clone());
-    once_released(|| force_sole_voter(&place, &survivor)).await;
+    let (dir, survivor) = (cluster.data_dir(2), cluster.members[1].clone());
+    once_released(|| force_sole_voter(&dir, &survivor)).await;
     cluster.restart(2).await;
     write(cluster.node(2), "after").await;
     assert!(cluster.node(2).has("before"));
@@ -258,19 +266,19 @@ async fn one_survivor_becomes_the_cluster_and_the_others_are_left_behind() {
     let ops = vec![epoch.into(), record(1, true), record(3, true)];
     propose(&cluster, 2, ops).await;
 
-    // Two of three would be a majority, if anybody still listened to them.
+    // Two of three would be a majority, if their messages were still accepted.
     cluster.restart(1).await;
     let consensus = &cluster.node(1).consensus;
-    let dismissed = tokio::time::timeout(PATIENCE, consensus.dismissed()).await;
-    assert_eq!(dismissed, Ok(Dismissal::LeftBehind));
+    let evicted = tokio::time::timeout(TIMEOUT, consensus.evicted()).await;
+    assert_eq!(evicted, Ok(EvictionReason::LeftBehind));
     assert_eq!(cluster.node(2).consensus.status().voters.len(), 1);
     write(cluster.node(2), "still-alone").await;
     cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn records_become_a_cluster_of_one_node_that_goes_on_from_their_revision() {
-    let source = named_cluster(1).await;
+async fn restores_single_node_cluster_from_records() {
+    let source = cluster_with_node_records(1).await;
     write(source.node(1), "kept").await;
     let view = source.node(1).consensus.state().snapshot();
     let revision = view.applied().unwrap().unwrap().index;
@@ -281,8 +289,8 @@ async fn records_become_a_cluster_of_one_node_that_goes_on_from_their_revision()
     let fill = |tables: &mut Refill<'_>| {
         view.visit_records(|table, key, value| tables.put(table, key, value).map_err(Error::from))
     };
-    found_on::<Error>(&target.data_dir(1), &member, revision, fill).unwrap();
-    let again = found_on::<Error>(&target.data_dir(1), &member, revision, |_| Ok(()));
+    init_from_state::<Error>(&target.data_dir(1), &member, revision, fill).unwrap();
+    let again = init_from_state::<Error>(&target.data_dir(1), &member, revision, |_| Ok(()));
     assert!(again.is_err(), "data is never overwritten");
     target.restart(1).await;
     let node = target.node(1);

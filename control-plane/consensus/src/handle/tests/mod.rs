@@ -1,4 +1,4 @@
-//! Whole nodes, several in one process, that talk over real sockets and mutual TLS.
+//! In-process cluster tests over real sockets and mutual TLS.
 
 mod abuse;
 mod authentication;

@@ -9,7 +9,7 @@ use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle, time::sleep};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Certificate, Identity, Server, ServerTlsConfig};
 
-use super::requests::{PATIENCE, until};
+use super::requests::{TIMEOUT, until};
 use crate::{Consensus, Incarnation, Options, PeerTls, Timing};
 
 pub(super) fn certificates() -> PeerTls {
@@ -52,7 +52,7 @@ impl Node {
         Self::start_as(id, incarnation(id), 0, directory, tls, listener).await
     }
 
-    /// A node that may not be who had its id before, and keeps so much of its disk free.
+    /// Starts a node with the given incarnation and disk reserve.
     pub(super) async fn start_as(
         id: u64,
         incarnation: Incarnation,
@@ -98,9 +98,9 @@ impl Node {
         }
     }
 
-    /// A node that was just stopped in this process lets go of its files a little later.
+    /// Retries, since a node just stopped in this process releases its files a little later.
     async fn open(options: &Options) -> Consensus {
-        let deadline = tokio::time::Instant::now() + PATIENCE;
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
             match Consensus::open(options.clone()).await {
                 Ok(consensus) => return consensus,

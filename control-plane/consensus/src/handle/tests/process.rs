@@ -1,4 +1,4 @@
-//! What happens to a whole process with one node: this test binary runs itself as a child.
+//! Process-level tests of a single node. The test binary re-executes itself as a child.
 
 use std::{
     env,
@@ -14,11 +14,11 @@ use tokio::net::TcpListener;
 
 use super::{
     node::{Node, certificates},
-    requests::{PATIENCE, write},
+    requests::{TIMEOUT, write},
 };
 use crate::{Member, types::Command};
 
-/// Tells a child where its data is; unset in a normal run.
+/// Passes the data directory to a child process; unset in a normal run.
 const DIRECTORY: &str = "TIDEGATE_TEST_NODE_DIRECTORY";
 
 fn child(test: &str, directory: &Path) -> process::Child {
@@ -82,7 +82,7 @@ async fn acknowledged_writes_survive_kill_9() {
         assert_eq!(child.wait().unwrap().signal(), Some(9));
     }
     let node = lone_node(directory.path()).await;
-    node.consensus.read_index(PATIENCE).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
     for number in 0..=last {
         assert!(
             node.has(&format!("env-{number}")),
@@ -92,7 +92,7 @@ async fn acknowledged_writes_survive_kill_9() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn child_with_an_entry_nobody_understands() {
+async fn child_with_unknown_entry() {
     let Ok(directory) = env::var(DIRECTORY) else {
         return;
     };
@@ -100,13 +100,13 @@ async fn child_with_an_entry_nobody_understands() {
     write(&node, "before").await;
     let raft = node.consensus.shared.raft.clone();
     let _ = raft.client_write(Command(vec![0xff; 8].into())).await;
-    tokio::time::sleep(PATIENCE).await;
+    tokio::time::sleep(TIMEOUT).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_entry_nobody_understands_ends_the_process() {
+async fn undecodable_entry_exits_process() {
     let directory = TempDir::new().unwrap();
-    let mut child = child("child_with_an_entry_nobody_understands", directory.path());
+    let mut child = child("child_with_unknown_entry", directory.path());
     let status = tokio::task::spawn_blocking(move || child.wait())
         .await
         .unwrap()
@@ -121,14 +121,14 @@ async fn child_whose_consensus_task_dies() {
     };
     let node = lone_node(Path::new(&directory)).await;
     write(&node, "before").await;
-    // Ends the core task behind the back of the supervisor.
+    // Stops the core task without telling the supervisor.
     node.consensus.shared.raft.shutdown().await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
     process::exit(0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_dead_consensus_task_ends_the_process_within_a_second() {
+async fn dead_consensus_task_exits_process() {
     let directory = TempDir::new().unwrap();
     let mut child = child("child_whose_consensus_task_dies", directory.path());
     let status = tokio::task::spawn_blocking(move || child.wait())

@@ -8,17 +8,17 @@ use tidegate_state::{Precondition, Reply, ResourceKind, Txn, query};
 
 use super::{
     cluster::Cluster,
-    requests::{PATIENCE, put, write},
+    requests::{TIMEOUT, put, write},
 };
 use crate::{AppliedBatch, read_index};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn writes_that_travel_together_get_their_own_replies() {
+async fn batched_writes_get_own_replies() {
     let cluster = Cluster::start(3).await;
     let node = cluster.node(cluster.follower().await);
     let names: Vec<_> = (0..200).map(|number| format!("env-{number}")).collect();
     let revisions = join_all(names.iter().map(|name| write(node, name))).await;
-    node.consensus.read_index(PATIENCE).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
     for (name, revision) in names.iter().zip(revisions) {
         let written = query::environment(&node.consensus.state(), name).unwrap();
         assert_eq!(written.unwrap().revision, revision, "{name}");
@@ -27,13 +27,13 @@ async fn writes_that_travel_together_get_their_own_replies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_node_takes_writes_and_reads_what_was_acknowledged_elsewhere() {
+async fn every_node_serves_writes_and_linearizable_reads() {
     let cluster = Cluster::start(3).await;
     for writer in 1..=3 {
         let environment = format!("env-{writer}");
         let revision = write(cluster.node(writer), &environment).await;
         for reader in cluster.running() {
-            let index = reader.consensus.read_index(PATIENCE).await.unwrap();
+            let index = reader.consensus.read_index(TIMEOUT).await.unwrap();
             assert!(index >= revision, "{index} is older than {revision}");
             assert!(reader.has(&environment), "stale read");
         }
@@ -50,7 +50,7 @@ async fn concurrent_writes_and_reads_leave_equal_nodes() {
         tokio::spawn(async move {
             let node = cluster.node(number % 3 + 1);
             let revision = write(node, &format!("env-{number}")).await;
-            assert!(node.consensus.read_index(PATIENCE).await.unwrap() >= revision);
+            assert!(node.consensus.read_index(TIMEOUT).await.unwrap() >= revision);
             revision
         })
     });
@@ -64,7 +64,7 @@ async fn concurrent_writes_and_reads_leave_equal_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_retried_transaction_happens_once() {
+async fn retried_transaction_applies_once() {
     let cluster = Cluster::start(3).await;
     let txn = Txn {
         idempotency_key: "key".to_owned(),
@@ -73,7 +73,7 @@ async fn a_retried_transaction_happens_once() {
     let first = cluster
         .node(1)
         .consensus
-        .propose(txn.clone(), PATIENCE)
+        .propose(txn.clone(), TIMEOUT)
         .await
         .unwrap();
     let Reply::Done {
@@ -85,14 +85,14 @@ async fn a_retried_transaction_happens_once() {
         panic!("{first:?}")
     };
     for node in cluster.running() {
-        let again = node.consensus.propose(txn.clone(), PATIENCE).await.unwrap();
+        let again = node.consensus.propose(txn.clone(), TIMEOUT).await.unwrap();
         assert_eq!(
             again,
             Reply::Done {
                 revision,
                 numbers: Vec::new(),
                 duplicate: true,
-                answer: Bytes::new(),
+                response: Bytes::new(),
             }
         );
     }
@@ -113,7 +113,7 @@ async fn events_come_in_log_order_on_every_node() {
     for events in &mut followers {
         let mut seen = Vec::new();
         while seen.len() < revisions.len() {
-            let batch: Arc<AppliedBatch> = tokio::time::timeout(PATIENCE, events.recv())
+            let batch: Arc<AppliedBatch> = tokio::time::timeout(TIMEOUT, events.recv())
                 .await
                 .unwrap()
                 .unwrap();
@@ -122,9 +122,9 @@ async fn events_come_in_log_order_on_every_node() {
         }
         assert_eq!(seen, revisions);
     }
-    // Views that were grown from a state ahead of the events wait for this index.
+    // Views built from a state ahead of the events wait for this index.
     let node = cluster.node(1);
-    let refused = Txn {
+    let rejected = Txn {
         preconditions: vec![Precondition {
             kind: ResourceKind::Environment,
             environment: String::new(),
@@ -133,10 +133,10 @@ async fn events_come_in_log_order_on_every_node() {
         }],
         ..put("env-1")
     };
-    let reply = node.consensus.propose(refused, PATIENCE).await.unwrap();
+    let reply = node.consensus.propose(rejected, TIMEOUT).await.unwrap();
     assert!(matches!(reply, Reply::Conflict { .. }), "{reply:?}");
     for events in &mut followers {
-        let batch = tokio::time::timeout(PATIENCE, events.recv()).await;
+        let batch = tokio::time::timeout(TIMEOUT, events.recv()).await;
         let batch = batch.unwrap().unwrap();
         assert!(
             batch.events.is_empty() && batch.index > revisions[9],
@@ -155,7 +155,7 @@ async fn writes_resume_when_the_leader_stops_and_it_catches_up_later() {
 
     let survivor = cluster.running().next().unwrap();
     write(survivor, "after").await;
-    survivor.consensus.read_index(PATIENCE).await.unwrap();
+    survivor.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(survivor.has("before") && survivor.has("after"));
     assert_ne!(cluster.leader().await, old);
 
@@ -163,7 +163,7 @@ async fn writes_resume_when_the_leader_stops_and_it_catches_up_later() {
     cluster
         .node(old)
         .consensus
-        .read_index(PATIENCE)
+        .read_index(TIMEOUT)
         .await
         .unwrap();
     assert!(cluster.node(old).has("before") && cluster.node(old).has("after"));
@@ -179,25 +179,31 @@ async fn without_a_quorum_nothing_is_acknowledged() {
         cluster.stop(id).await;
     }
     let node = cluster.node(survivor);
-    let patience = Duration::from_secs(3);
-    assert!(node.consensus.propose(put("lost"), patience).await.is_err());
-    assert!(node.consensus.read_index(patience).await.is_err());
+    let wait_timeout = Duration::from_secs(3);
+    assert!(
+        node.consensus
+            .propose(put("lost"), wait_timeout)
+            .await
+            .is_err()
+    );
+    assert!(node.consensus.read_index(wait_timeout).await.is_err());
     assert!(!node.has("lost"));
     cluster.finish().await;
 }
 
-/// Streams of entries hold back answers that could confirm a stale read only while they know of a read.
+/// Replication streams withhold acks that could confirm a stale read only while a read is
+/// registered.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_read_that_waits_for_its_confirmation_is_announced() {
+async fn pending_read_is_registered() {
     let cluster = Cluster::start(3).await;
     let shared = &cluster.node(cluster.leader().await).consensus.shared;
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     {
-        let confirming = read_index::on_this_node(&shared.raft, &shared.peers, deadline);
+        let confirming = read_index::confirm_local(&shared.raft, &shared.peers, deadline);
         let mut confirming = std::pin::pin!(confirming);
         let is_waiting = futures::poll!(&mut confirming).is_pending();
-        assert_eq!(shared.peers.confirmations().are_awaited(), is_waiting);
+        assert_eq!(shared.peers.pending_reads().has_pending(), is_waiting);
     }
-    assert!(!shared.peers.confirmations().are_awaited());
+    assert!(!shared.peers.pending_reads().has_pending());
     cluster.finish().await;
 }

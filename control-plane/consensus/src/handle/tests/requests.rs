@@ -9,12 +9,12 @@ use tokio::time::sleep;
 use super::node::Node;
 use crate::Leadership;
 
-/// How long anything may take on a busy machine.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+/// Test timeout, sized for a busy machine.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Polls until `condition` gives a value.
+/// Polls until `condition` returns a value.
 pub(super) async fn until<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     loop {
         if let Some(value) = condition() {
             return value;
@@ -43,7 +43,7 @@ pub(super) fn put(environment: &str) -> Txn {
 pub(super) async fn write(node: &Node, environment: &str) -> u64 {
     match node
         .consensus
-        .propose(put(environment), PATIENCE)
+        .propose(put(environment), TIMEOUT)
         .await
         .unwrap()
     {
@@ -54,12 +54,12 @@ pub(super) async fn write(node: &Node, environment: &str) -> u64 {
 
 /// The present leadership, with all that was acknowledged under it applied on `node`.
 pub(super) async fn leadership(node: &Node) -> Leadership {
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     loop {
-        if let Some(leadership) = node.consensus.leadership(PATIENCE).await {
+        if let Some(leadership) = node.consensus.leadership(TIMEOUT).await {
             return leadership;
         }
-        assert!(tokio::time::Instant::now() < deadline, "nobody leads");
+        assert!(tokio::time::Instant::now() < deadline, "no leader");
         sleep(Duration::from_millis(10)).await;
     }
 }

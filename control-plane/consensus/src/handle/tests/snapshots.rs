@@ -9,15 +9,15 @@ use tokio::time::sleep;
 use super::{
     cluster::Cluster,
     node::{certificates, incarnation},
-    requests::{PATIENCE, put, write},
+    requests::{TIMEOUT, put, write},
 };
 use crate::{
-    Compaction, Consensus, Ground, Member, Options, ReadError, Timing, peers::TlsConnect,
+    Compaction, Consensus, Member, NodeIo, Options, ReadError, Timing, peers::TlsConnect,
     types::PeerNode,
 };
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_was_away_catches_up_from_a_snapshot() {
+async fn lagging_node_catches_up_from_snapshot() {
     let mut cluster = Cluster::start(3).await;
     write(cluster.node(1), "before").await;
     let away = cluster.follower().await;
@@ -27,13 +27,13 @@ async fn a_node_that_was_away_catches_up_from_a_snapshot() {
         write(cluster.node(leader), &format!("meanwhile-{number}")).await;
     }
     for node in cluster.running() {
-        node.consensus.read_index(PATIENCE).await.unwrap();
+        node.consensus.read_index(TIMEOUT).await.unwrap();
         node.snapshot_and_purge().await;
     }
 
     cluster.restart(away).await;
     let node = cluster.node(away);
-    node.consensus.read_index(PATIENCE).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(node.has("before") && node.has("meanwhile-19"));
     assert!(node.consensus.shared.snapshots.current().unwrap().is_some());
     write(node, "afterwards").await;
@@ -42,7 +42,7 @@ async fn a_node_that_was_away_catches_up_from_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_snapshot_is_made_anew_and_keeps_nobody_out() {
+async fn rebuilds_corrupt_snapshot() {
     let mut cluster = Cluster::start(3).await;
     let away = cluster.follower().await;
     cluster.stop(away).await;
@@ -52,7 +52,7 @@ async fn a_damaged_snapshot_is_made_anew_and_keeps_nobody_out() {
     }
     for id in (1..=3).filter(|id| *id != away) {
         let node = cluster.node(id);
-        node.consensus.read_index(PATIENCE).await.unwrap();
+        node.consensus.read_index(TIMEOUT).await.unwrap();
         node.snapshot_and_purge().await;
         let files = std::fs::read_dir(cluster.data_dir(id).join("snapshots")).unwrap();
         for file in files {
@@ -66,14 +66,14 @@ async fn a_damaged_snapshot_is_made_anew_and_keeps_nobody_out() {
 
     cluster.restart(away).await;
     let node = cluster.node(away);
-    node.consensus.read_index(PATIENCE).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(node.has("meanwhile-19"));
     cluster.check_equal().await;
     cluster.finish().await;
 }
 
-/// A node alone, whose disk is in memory.
-async fn alone_on(disk: &MemoryDisk, compaction: Compaction) -> Consensus {
+/// Starts a single-node cluster on an in-memory disk.
+async fn single_node_on(disk: &MemoryDisk, compaction: Compaction) -> Consensus {
     let (storage, writer) = disk.open(LogLimits::default()).unwrap();
     tokio::spawn(async move {
         loop {
@@ -88,7 +88,7 @@ async fn alone_on(disk: &MemoryDisk, compaction: Compaction) -> Consensus {
         grpc_address: address.clone(),
     };
     let tls = certificates();
-    let ground = Ground {
+    let io = NodeIo {
         storage,
         connect: Arc::new(TlsConnect::new(&tls)),
         compaction,
@@ -105,23 +105,23 @@ async fn alone_on(disk: &MemoryDisk, compaction: Compaction) -> Consensus {
         peers: Vec::new(),
         reserve_bytes: 1 << 20,
     };
-    let consensus = Consensus::open_on(ground, options).await.unwrap();
+    let consensus = Consensus::open_on(io, options).await.unwrap();
     consensus.bootstrap(vec![me]).await.unwrap();
     consensus
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_waits_for_room_on_the_disk_and_the_node_goes_on() {
+async fn snapshot_waits_for_disk_space() {
     let disk = MemoryDisk::new();
     let compaction = Compaction {
         snapshot_entries: 5,
         kept_entries: 5,
     };
-    let consensus = alone_on(&disk, compaction).await;
+    let consensus = single_node_on(&disk, compaction).await;
     // Enough for writes, and not for a snapshot.
     disk.set_free_bytes((1 << 20) + 100);
     let write = async |environment: String| {
-        let reply = consensus.propose(put(&environment), PATIENCE).await;
+        let reply = consensus.propose(put(&environment), TIMEOUT).await;
         assert!(matches!(reply, Ok(Reply::Done { .. })), "{reply:?}");
     };
     for number in 0..20 {
@@ -141,15 +141,15 @@ async fn a_snapshot_waits_for_room_on_the_disk_and_the_node_goes_on() {
 
 /// A leader applies what the others have made durable, and may die before its own log has it.
 #[tokio::test(start_paused = true)]
-async fn a_node_whose_state_is_ahead_of_its_log_starts_with_a_snapshot_as_new_as_the_state() {
+async fn snapshots_state_ahead_of_log_on_start() {
     let disk = MemoryDisk::new();
     let compaction = Compaction {
         snapshot_entries: 5,
         kept_entries: 1_000,
     };
-    let consensus = alone_on(&disk, compaction).await;
+    let consensus = single_node_on(&disk, compaction).await;
     let write = async |consensus: &Consensus, environment: String| {
-        let reply = consensus.propose(put(&environment), PATIENCE).await;
+        let reply = consensus.propose(put(&environment), TIMEOUT).await;
         assert!(matches!(reply, Ok(Reply::Done { .. })), "{reply:?}");
     };
     for number in 0..10 {
@@ -169,7 +169,7 @@ async fn a_node_whose_state_is_ahead_of_its_log_starts_with_a_snapshot_as_new_as
     assert_eq!(storage.log.reader().end().unwrap(), applied - 1);
     drop((storage, writer));
 
-    let consensus = alone_on(&disk, compaction).await;
+    let consensus = single_node_on(&disk, compaction).await;
     let snapshot = consensus.shared.snapshots.current().unwrap().unwrap();
     assert_eq!(snapshot.applied().unwrap().index, applied);
     write(&consensus, "afterwards".to_owned()).await;
@@ -177,14 +177,14 @@ async fn a_node_whose_state_is_ahead_of_its_log_starts_with_a_snapshot_as_new_as
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_follower_with_a_full_disk_takes_nothing_more_and_goes_on() {
+async fn full_follower_rejects_entries_and_keeps_running() {
     let mut cluster = Cluster::start(3).await;
     write(cluster.node(1), "before").await;
     let full = cluster.follower().await;
     cluster
         .node(full)
         .consensus
-        .read_index(PATIENCE)
+        .read_index(TIMEOUT)
         .await
         .unwrap();
     cluster.stop(full).await;
@@ -194,7 +194,7 @@ async fn a_follower_with_a_full_disk_takes_nothing_more_and_goes_on() {
     let leader = cluster.member_leader().await;
     write(cluster.node(leader), "after").await;
     let node = cluster.node(full);
-    // It hears of the write, and does not get it.
+    // It learns of the write but does not store it.
     let late = node.consensus.read_index(Duration::from_secs(5)).await;
     assert!(matches!(late, Err(ReadError::Timeout)), "{late:?}");
     assert!(node.has("before") && !node.has("after"));
@@ -202,7 +202,7 @@ async fn a_follower_with_a_full_disk_takes_nothing_more_and_goes_on() {
     cluster.stop(full).await;
     cluster.restart(full).await;
     let node = cluster.node(full);
-    node.consensus.read_index(PATIENCE).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(node.has("after"));
     cluster.check_equal().await;
     cluster.finish().await;
@@ -215,7 +215,7 @@ async fn a_wiped_node_returns_under_a_new_id_from_a_snapshot() {
     let wiped = cluster.follower().await;
     cluster.stop(wiped).await;
     for node in cluster.running() {
-        node.consensus.read_index(PATIENCE).await.unwrap();
+        node.consensus.read_index(TIMEOUT).await.unwrap();
         node.snapshot_and_purge().await;
     }
 
@@ -241,14 +241,14 @@ async fn a_wiped_node_returns_under_a_new_id_from_a_snapshot() {
     let voters: BTreeSet<u64> = (1..=4).filter(|id| *id != wiped).collect();
     raft.change_membership(voters.clone(), false).await.unwrap();
 
-    let batch = tokio::time::timeout(PATIENCE, events.recv())
+    let batch = tokio::time::timeout(TIMEOUT, events.recv())
         .await
         .unwrap()
         .unwrap();
     assert!(batch.reset, "the installation is announced: {batch:?}");
     let new = cluster.node(4);
     write(new, "after").await;
-    new.consensus.read_index(PATIENCE).await.unwrap();
+    new.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(new.has("before") && new.has("after"));
     assert_eq!(new.consensus.status().voters, voters);
     cluster.check_equal().await;

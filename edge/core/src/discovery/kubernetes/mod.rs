@@ -6,4 +6,4 @@ mod slices;
 mod tests;
 
 pub(crate) use self::provider::KubernetesSource;
-pub(super) use self::provider::{ANSWER_TIMEOUT, Kubernetes};
+pub(super) use self::provider::{Kubernetes, RESPONSE_TIMEOUT};

@@ -15,26 +15,27 @@ use tidegate_edge_transport::{body::Body, upstream::UpstreamPools};
 use super::slices::{Event, SliceList, Slices};
 use crate::discovery::{
     Instance,
-    api_client::{ApiPlace, encoded},
+    api_client::{ApiClient, encoded},
     provider::{DiscoveryError, Provider},
 };
 
-/// How long one watch may last; the API server ends it then, and the next begins where it was.
+/// Maximum duration of one watch. The API server then closes it, and the next one resumes from the
+/// same version.
 const WATCH_SECONDS: u32 = 290;
 
-/// Time for an answer, and longest silence of a watch: a connection that died is noticed then.
-pub(in crate::discovery) const ANSWER_TIMEOUT: Duration = Duration::from_secs(305);
+/// Response and idle timeout of a watch, which detects dead connections.
+pub(in crate::discovery) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(305);
 
-/// A watch that stays open this long works; one that the server ends earlier has failed.
+/// A watch that stays open this long is healthy; one that the server closes earlier has failed.
 const WATCH_ESTABLISHED: Duration = Duration::from_secs(1);
 
-/// Time for a list: unlike a watch it is answered at once.
+/// Timeout of a list, which, unlike a watch, returns immediately.
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Slices of one page of a list.
 const PAGE_SLICES: u32 = 250;
 
-/// Pages of one list: with the slices of a page, more endpoints than are kept.
+/// Maximum pages of one list; this covers more endpoints than the instance limit.
 const PAGES_MAX: usize = 40;
 
 /// Largest page. A slice holds 100 endpoints, rarely 1000.
@@ -49,19 +50,19 @@ const TOKEN_BYTES_MAX: u64 = 64 * 1024;
 /// The EndpointSlices of a service.
 #[derive(Debug, Clone)]
 pub(crate) struct KubernetesSource {
-    pub(in crate::discovery) place: ApiPlace,
+    pub(in crate::discovery) client: ApiClient,
     pub(in crate::discovery) namespace: Box<str>,
     pub(in crate::discovery) service: Box<str>,
     pub(in crate::discovery) port: Option<Box<str>>,
     pub(in crate::discovery) token_file: Option<Box<str>>,
 }
 
-/// Follows the slices of a service.
+/// Watches the slices of a service.
 pub(in crate::discovery) struct Kubernetes {
     source: KubernetesSource,
     pools: UpstreamPools,
     slices: Slices,
-    /// The version up to which `slices` is known; `None` asks for a list.
+    /// Resource version of `slices`; `None` forces a list.
     version: Option<String>,
     watch: Option<Watch>,
     /// True after a failure, until the endpoints have been reported again.
@@ -71,22 +72,22 @@ pub(in crate::discovery) struct Kubernetes {
 /// An open watch.
 struct Watch {
     body: Body,
-    read: BytesMut,
-    begun: Instant,
+    buffer: BytesMut,
+    started: Instant,
 }
 
-/// How reading an event ended without one.
-enum End {
-    /// The server ended the watch in order.
-    Over,
-    /// The version is too old to go on from.
+/// Why a watch produced no event.
+enum WatchEnd {
+    /// The server closed the watch cleanly.
+    Closed,
+    /// The version is too old to resume from.
     Gone,
     Failed(DiscoveryError),
 }
 
-impl<E: Into<DiscoveryError>> From<E> for End {
+impl<E: Into<DiscoveryError>> From<E> for WatchEnd {
     fn from(error: E) -> Self {
-        End::Failed(error.into())
+        WatchEnd::Failed(error.into())
     }
 }
 
@@ -103,7 +104,7 @@ impl Kubernetes {
         }
     }
 
-    /// Where the slices of the service are; `query` is added to their selection.
+    /// Returns the URL path of the service's slices, with `query` appended.
     fn path(&self, query: &str) -> String {
         let KubernetesSource {
             namespace, service, ..
@@ -129,11 +130,11 @@ impl Kubernetes {
     /// Reads all slices, page by page.
     async fn list(&mut self) -> Result<(), DiscoveryError> {
         let mut slices = Slices::new(self.source.port.clone());
-        let mut following = String::new();
+        let mut continuation = String::new();
         for _ in 0..PAGES_MAX {
-            let path = self.path(&format!("&limit={PAGE_SLICES}{following}"));
-            let place = &self.source.place;
-            let page = place.read(&self.pools, &path, self.headers()?, PAGE_BYTES_MAX);
+            let path = self.path(&format!("&limit={PAGE_SLICES}{continuation}"));
+            let client = &self.source.client;
+            let page = client.read(&self.pools, &path, self.headers()?, PAGE_BYTES_MAX);
             let (_, content) = page.await?;
             let SliceList { metadata, items } = serde_json::from_slice(&content)?;
             for slice in items.unwrap_or_default() {
@@ -141,7 +142,7 @@ impl Kubernetes {
             }
             match metadata.next_page {
                 Some(token) if !token.is_empty() => {
-                    following = format!("&continue={}", encoded(&token));
+                    continuation = format!("&continue={}", encoded(&token));
                 }
                 Some(_) | None => {
                     self.version = Some(metadata.resource_version);
@@ -150,31 +151,31 @@ impl Kubernetes {
                 }
             }
         }
-        Err(DiscoveryError::Unusable("too many pages"))
+        Err(DiscoveryError::InvalidResponse("too many pages"))
     }
 
-    /// Begins to watch from the version that is known.
-    async fn watch(&self, version: &str) -> Result<Watch, End> {
+    /// Starts a watch from `version`.
+    async fn watch(&self, version: &str) -> Result<Watch, WatchEnd> {
         let version = encoded(version);
         let path = self.path(&format!(
             "&watch=true&allowWatchBookmarks=true&timeoutSeconds={WATCH_SECONDS}&resourceVersion={version}"
         ));
-        let headers = self.headers().map_err(End::Failed)?;
-        let place = &self.source.place;
-        let (parts, body) = place.get(&self.pools, &path, headers).await?.into_parts();
+        let headers = self.headers().map_err(WatchEnd::Failed)?;
+        let client = &self.source.client;
+        let (parts, body) = client.get(&self.pools, &path, headers).await?.into_parts();
         match parts.status {
             StatusCode::OK => Ok(Watch {
                 body,
-                read: BytesMut::new(),
-                begun: Instant::now(),
+                buffer: BytesMut::new(),
+                started: Instant::now(),
             }),
-            StatusCode::GONE => Err(End::Gone),
-            other => Err(End::Failed(DiscoveryError::Status(other.as_u16()))),
+            StatusCode::GONE => Err(WatchEnd::Gone),
+            other => Err(WatchEnd::Failed(DiscoveryError::Status(other.as_u16()))),
         }
     }
 
-    /// Lists at the first time, and watches from then on; tells when endpoints may have changed.
-    async fn follow(&mut self) -> Result<(), DiscoveryError> {
+    /// Lists on the first call and watches afterwards. Returns when the endpoints may have changed.
+    async fn wait_for_change(&mut self) -> Result<(), DiscoveryError> {
         loop {
             let Some(version) = self.version.clone() else {
                 self.watch = None;
@@ -185,14 +186,14 @@ impl Kubernetes {
                 Some(watch) => watch,
                 None => match self.watch(&version).await {
                     Ok(watch) => watch,
-                    Err(End::Failed(error)) => return Err(error),
-                    Err(End::Gone | End::Over) => {
+                    Err(WatchEnd::Failed(error)) => return Err(error),
+                    Err(WatchEnd::Gone | WatchEnd::Closed) => {
                         self.version = None;
                         continue;
                     }
                 },
             };
-            let established = tokio::time::sleep_until((watch.begun + WATCH_ESTABLISHED).into());
+            let established = tokio::time::sleep_until((watch.started + WATCH_ESTABLISHED).into());
             let next = tokio::select! {
                 biased;
                 next = watch.next() => next,
@@ -205,22 +206,26 @@ impl Kubernetes {
             match next {
                 Ok(event) => {
                     self.watch = Some(watch);
-                    if self.take(event)? {
+                    if self.apply(event)? {
                         return Ok(());
                     }
                 }
-                Err(End::Gone) => self.version = None,
-                // Going on from the same version loses nothing; a server that ends every watch at once
-                // is as good as one that fails.
-                Err(End::Over) if watch.begun.elapsed() >= WATCH_ESTABLISHED => {}
-                Err(End::Over) => return Err(DiscoveryError::Unusable("an early end")),
-                Err(End::Failed(error)) => return Err(error),
+                Err(WatchEnd::Gone) => self.version = None,
+                // Resuming from the same version loses nothing. A server that closes every watch
+                // immediately counts as failing.
+                Err(WatchEnd::Closed) if watch.started.elapsed() >= WATCH_ESTABLISHED => {}
+                Err(WatchEnd::Closed) => {
+                    return Err(DiscoveryError::InvalidResponse(
+                        "the watch closed too early",
+                    ));
+                }
+                Err(WatchEnd::Failed(error)) => return Err(error),
             }
         }
     }
 
-    /// Notes an event; true if it may have changed the endpoints.
-    fn take(&mut self, event: Event) -> Result<bool, DiscoveryError> {
+    /// Applies an event; returns whether the endpoints may have changed.
+    fn apply(&mut self, event: Event) -> Result<bool, DiscoveryError> {
         match event {
             Event::Changed(slice) => {
                 // After an error the slices are listed again.
@@ -254,31 +259,35 @@ impl Kubernetes {
 impl Provider for Kubernetes {
     fn next(&mut self) -> LocalBoxFuture<'_, Result<Vec<Instance>, DiscoveryError>> {
         Box::pin(async move {
-            let followed = self.follow().await;
-            self.has_failed = followed.is_err();
-            followed.map(|()| self.slices.instances())
+            let result = self.wait_for_change().await;
+            self.has_failed = result.is_err();
+            result.map(|()| self.slices.instances())
         })
     }
 }
 
 impl Watch {
-    /// Reads one line. Called again after it was dropped it goes on where it was: what was read is kept.
-    async fn next(&mut self) -> Result<Event, End> {
+    /// Reads one event line. Cancel safe: partial input stays buffered.
+    async fn next(&mut self) -> Result<Event, WatchEnd> {
         loop {
-            if let Some(end) = memchr::memchr(b'\n', &self.read) {
-                let line = self.read.split_to(end + 1);
+            if let Some(end) = memchr::memchr(b'\n', &self.buffer) {
+                let line = self.buffer.split_to(end + 1);
                 if line.iter().all(u8::is_ascii_whitespace) {
                     continue;
                 }
                 return Ok(Event::parse(&line)?);
             }
-            if self.read.len() > LINE_BYTES_MAX {
-                return Err(DiscoveryError::Unusable("a line that is too long").into());
+            if self.buffer.len() > LINE_BYTES_MAX {
+                return Err(DiscoveryError::InvalidResponse("a line is too long").into());
             }
             match self.frame().await? {
-                Some(data) => self.read.extend_from_slice(&data),
-                None if self.read.is_empty() => return Err(End::Over),
-                None => return Err(DiscoveryError::Unusable("half a line at its end").into()),
+                Some(data) => self.buffer.extend_from_slice(&data),
+                None if self.buffer.is_empty() => return Err(WatchEnd::Closed),
+                None => {
+                    return Err(
+                        DiscoveryError::InvalidResponse("the last line is truncated").into(),
+                    );
+                }
             }
         }
     }

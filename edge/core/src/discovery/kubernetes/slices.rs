@@ -1,4 +1,4 @@
-//! EndpointSlices (`discovery.k8s.io/v1`) and what a watch says about them.
+//! EndpointSlices (`discovery.k8s.io/v1`) and their watch events.
 
 use std::collections::BTreeMap;
 
@@ -72,16 +72,17 @@ impl Slice {
         &self.metadata.resource_version
     }
 
-    /// Returns the TCP port with the name or number `wanted`, or without `wanted` the only one. The order of a slice's
-    /// ports is not that of the Service, so there is no first one to choose.
-    fn port(&self, wanted: Option<&str>) -> Result<Option<u16>, DiscoveryError> {
+    /// Returns the TCP port whose name or number is `selector`, or the only port if there is no
+    /// selector. A slice's ports are not in the order of the Service, so the first one cannot be a
+    /// default.
+    fn port(&self, selector: Option<&str>) -> Result<Option<u16>, DiscoveryError> {
         let ports = self.ports.as_deref().unwrap_or_default().iter();
         let ports: Vec<(&str, u16)> = ports
             .filter(|port| port.protocol.as_deref().is_none_or(|it| it == "TCP"))
             .filter_map(|port| Some((port.name.as_deref().unwrap_or_default(), port.port?)))
             .filter(|(_, number)| *number > 0)
             .collect();
-        if wanted.is_none() && ports.len() > 1 {
+        if selector.is_none() && ports.len() > 1 {
             let mut listed: Vec<String> = ports
                 .iter()
                 .map(|(name, number)| format!("{name} ({number})"))
@@ -90,7 +91,7 @@ impl Slice {
             return Err(DiscoveryError::AmbiguousPort(listed.join(", ")));
         }
         let found = ports.into_iter().find(|(name, number)| {
-            wanted.is_none_or(|wanted| *name == wanted || wanted.parse() == Ok(*number))
+            selector.is_none_or(|selector| *name == selector || selector.parse() == Ok(*number))
         });
         Ok(found.map(|(_, number)| number))
     }
@@ -130,7 +131,7 @@ impl Event {
                     version.cloned().unwrap_or_default(),
                 )?)
             }
-            // `ERROR`; what a newer server may say is taken as one, and a list puts it right.
+            // `ERROR`, or an unknown type from a newer server; a new list recovers from either.
             _ => {
                 let code = object.get("code").and_then(serde_json::Value::as_u64);
                 match code.and_then(|code| u16::try_from(code).ok()) {
@@ -157,7 +158,7 @@ impl Slices {
         }
     }
 
-    /// Puts a slice in the place of the one of its name.
+    /// Inserts or replaces a slice by name.
     pub(super) fn put(&mut self, slice: Slice) -> Result<(), DiscoveryError> {
         let port = slice.port(self.port.as_deref())?;
         let ready = port.into_iter().flat_map(|port| {
@@ -173,7 +174,8 @@ impl Slices {
         self.by_name.remove(&slice.metadata.name);
     }
 
-    /// The endpoints that are ready. One that moves between slices may stand in two for a moment.
+    /// Returns the ready endpoints, deduplicated: one that moves between slices may briefly appear
+    /// in both.
     pub(super) fn instances(&self) -> Vec<Instance> {
         let mut all: Vec<Instance> = self.by_name.values().flatten().cloned().collect();
         all.sort();
@@ -182,7 +184,8 @@ impl Slices {
     }
 }
 
-/// Only the first address counts: the others of an endpoint are the same pod. Unknown readiness is readiness.
+/// Only the first address is used: the others belong to the same pod. Unknown readiness counts as
+/// ready.
 fn instance(endpoint: &Endpoint, port: u16) -> Option<Instance> {
     let conditions = endpoint.conditions.as_ref();
     if conditions.and_then(|conditions| conditions.ready) == Some(false) {

@@ -64,7 +64,7 @@ fn a_port_is_chosen_by_name_or_number() {
 }
 
 #[test]
-fn lines_of_a_watch_are_understood() {
+fn parses_watch_events() {
     let object = json!({"metadata": {"name": "a", "resourceVersion": "7"}});
     let line = |kind: &str, object: &Value| json!({"type": kind, "object": object}).to_string();
     let parse = |text: String| Event::parse(text.as_bytes());

@@ -19,7 +19,7 @@ pub(crate) struct Edge {
 }
 
 /// Status and body of a response.
-pub(crate) type Answer = (u16, String);
+pub(crate) type Response = (u16, String);
 
 impl Edge {
     /// Starts an edge whose files are in `directory` and which follows `control`.
@@ -80,7 +80,7 @@ impl Edge {
         let line = lines
             .next_line()
             .await?
-            .ok_or("the edge ended before it was ready")?;
+            .ok_or("the edge exited before it was ready")?;
         let ready: serde_json::Value = serde_json::from_str(&line)?;
         let address = |name: &str| -> Outcome<SocketAddr> {
             Ok(ready[name].as_str().ok_or("no address")?.parse()?)
@@ -105,27 +105,27 @@ impl Edge {
 
     /// Files and sockets that the process has open.
     pub(crate) fn open_files(&self) -> Outcome<usize> {
-        let id = self.child.id().ok_or("the edge has ended")?;
+        let id = self.child.id().ok_or("the edge has exited")?;
         Ok(std::fs::read_dir(format!("/proc/{id}/fd"))?.count())
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Outcome<Answer> {
+    pub(crate) async fn get(&self, path: &str) -> Outcome<Response> {
         get(self.http, path).await
     }
 
-    pub(crate) async fn technical(&self, path: &str) -> Outcome<Answer> {
+    pub(crate) async fn technical(&self, path: &str) -> Outcome<Response> {
         get(self.technical, path).await
     }
 
-    /// Facts from `/_node`.
+    /// Returns the JSON of `/_node`.
     pub(crate) async fn node(&self) -> Outcome<serde_json::Value> {
         Ok(serde_json::from_str(&self.technical("/_node").await?.1)?)
     }
 
     pub(crate) async fn until_ready(&self) -> Outcome {
         eventually("readiness", || async {
-            let answer = self.technical("/health/ready").await.ok()?;
-            (answer.0 == 200).then_some(())
+            let response = self.technical("/health/ready").await.ok()?;
+            (response.0 == 200).then_some(())
         })
         .await
     }
@@ -144,22 +144,22 @@ impl Edge {
         Ok(())
     }
 
-    /// Asks the process to stop.
-    pub(crate) fn ask_to_stop(&self) -> Outcome {
-        let id = i32::try_from(self.child.id().ok_or("the edge has ended")?)?;
+    /// Sends SIGTERM.
+    pub(crate) fn send_sigterm(&self) -> Outcome {
+        let id = i32::try_from(self.child.id().ok_or("the edge has exited")?)?;
         let id = nix::unistd::Pid::from_raw(id);
         nix::sys::signal::kill(id, nix::sys::signal::Signal::SIGTERM)?;
         Ok(())
     }
 
-    /// Asks the process to stop and gives whether it ended well.
+    /// Sends SIGTERM and returns whether the process exited successfully.
     pub(crate) async fn terminate(mut self) -> Outcome<bool> {
-        self.ask_to_stop()?;
+        self.send_sigterm()?;
         Ok(self.child.wait().await?.success())
     }
 }
 
-async fn get(address: SocketAddr, path: &str) -> Outcome<Answer> {
+async fn get(address: SocketAddr, path: &str) -> Outcome<Response> {
     let mut stream = TcpStream::connect(address).await?;
     let request = format!("GET {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await?;

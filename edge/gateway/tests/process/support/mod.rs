@@ -1,22 +1,22 @@
-//! What the process tests need: an author of signed views, a node that serves them over real TLS,
-//! an upstream, and the edge binary itself.
+//! Support for the process tests: a view signer, a node that serves views over real TLS, an
+//! upstream, and the edge binary.
 
-pub(crate) mod author;
 pub(crate) mod edge;
 pub(crate) mod node;
 pub(crate) mod owner;
 pub(crate) mod upstream;
+pub(crate) mod view_signer;
 
 use std::{
     future::Future,
     time::{Duration, Instant},
 };
 
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// Waits until `check` gives something.
+/// Polls until `check` returns a value.
 pub(crate) async fn eventually<T, F>(what: &str, mut check: impl FnMut() -> F) -> Outcome<T>
 where
     F: Future<Output = Option<T>>,
@@ -26,8 +26,8 @@ where
         if let Some(value) = check().await {
             return Ok(value);
         }
-        if begun.elapsed() > PATIENCE {
-            return Err(format!("{what}: not within {PATIENCE:?}").into());
+        if begun.elapsed() > TEST_TIMEOUT {
+            return Err(format!("{what}: not within {TEST_TIMEOUT:?}").into());
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

@@ -1,4 +1,4 @@
-//! A control-plane node as small as can be: the real session of `tidegate-sync` behind real TLS.
+//! Minimal control-plane node: the real `tidegate-sync` session behind real TLS.
 
 use std::{
     net::SocketAddr,
@@ -29,7 +29,7 @@ use tidegate_proto::{
 };
 use tidegate_sync::{
     keyset_to_wire,
-    node::{Effect, Input, NodeSession, Opening, Report, check_hello},
+    node::{Effect, Input, NodeSession, Report, SessionParams, check_hello},
 };
 use time::OffsetDateTime;
 use tokio::{net::TcpListener, sync::mpsc, task::JoinHandle};
@@ -39,7 +39,7 @@ use tonic::{
     transport::{Certificate, Identity, Server, ServerTlsConfig, server::TcpIncoming},
 };
 
-use super::{Outcome, author::Author, owner::CounterOwner};
+use super::{Outcome, owner::CounterOwner, view_signer::ViewSigner};
 
 const TOKEN: &str = "edge-token";
 const CLUSTER: &str = "test";
@@ -59,29 +59,29 @@ pub(crate) struct Node {
 /// What the test and the streams share.
 #[derive(Clone)]
 pub(crate) struct Shared {
-    author: Arc<Mutex<Author>>,
+    view_signer: Arc<Mutex<ViewSigner>>,
     reports: Arc<Mutex<Vec<Report>>>,
 }
 
 impl Node {
     /// Starts a node and writes the bundle with which an edge joins it into `directory`.
-    pub(crate) async fn start(author: Author, directory: &Path) -> Outcome<Self> {
-        Self::start_ahead(author, directory, time::Duration::ZERO).await
+    pub(crate) async fn start(view_signer: ViewSigner, directory: &Path) -> Outcome<Self> {
+        Self::start_ahead(view_signer, directory, time::Duration::ZERO).await
     }
 
     /// The same, by a clock that is ahead when certificates for edges are made.
     pub(crate) async fn start_ahead(
-        author: Author,
+        view_signer: ViewSigner,
         directory: &Path,
         ahead: time::Duration,
     ) -> Outcome<Self> {
-        let (now, life) = (OffsetDateTime::now_utc(), time::Duration::DAY);
+        let (now, validity) = (OffsetDateTime::now_utc(), time::Duration::DAY);
         let ca_key = KeyPair::generate()?;
-        let ca = first_authority(&ca_key, CLUSTER, now, life)?;
+        let ca = first_authority(&ca_key, CLUSTER, now, validity)?;
         let authority = Authority::new(&ca, ca_key)?;
         let key = KeyPair::generate()?;
         let peer = peer(PeerKind::Node, "1");
-        let certificate = authority.node(&peer, &key, &[], now, life)?;
+        let certificate = authority.issue_node(&peer, &key, &[], now, validity)?;
         let ca_pem = certificate_pem(&ca);
 
         let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -89,16 +89,16 @@ impl Node {
         let mut bundle = JoinBundle::new(PeerKind::Edge, TOKEN.to_owned());
         bundle.control.push(format!("https://{address}"));
         bundle.authorities.clone_from(&ca_pem);
-        bundle.trust.clone_from(&author.pin);
+        bundle.trust.clone_from(&view_signer.pin);
         "DEFAULT".clone_into(&mut bundle.environment);
         std::fs::write(directory.join("edge.join"), bundle.to_text())?;
         let identity = Identity::from_pem(certificate_pem(&certificate), key.serialize_pem());
         let shared = Shared {
-            author: Arc::new(Mutex::new(author)),
+            view_signer: Arc::new(Mutex::new(view_signer)),
             reports: Arc::default(),
         };
         let issued = Arc::<AtomicUsize>::default();
-        let joining = Joining {
+        let joining = TestJoinService {
             authority: Arc::new(authority),
             ca_pem: ca_pem.clone(),
             ahead,
@@ -127,7 +127,7 @@ impl Node {
         })
     }
 
-    pub(crate) fn author<T>(&self, act: impl FnOnce(&mut Author) -> T) -> T {
+    pub(crate) fn view_signer<T>(&self, act: impl FnOnce(&mut ViewSigner) -> T) -> T {
         act(&mut self.shared.lock_author())
     }
 
@@ -135,7 +135,7 @@ impl Node {
         self.shared.lock_reports().clone()
     }
 
-    /// Certificates that edges got.
+    /// Returns the number of certificates issued to edges.
     pub(crate) fn issued(&self) -> usize {
         self.issued.load(Ordering::Relaxed)
     }
@@ -168,23 +168,23 @@ impl SyncService for Shared {
     }
 }
 
-/// Lets in whoever has the token.
-struct Joining {
+/// Join service that admits any edge with the token.
+struct TestJoinService {
     authority: Arc<Authority<KeyPair>>,
     ca_pem: String,
     ahead: time::Duration,
     issued: Arc<AtomicUsize>,
 }
 
-impl Joining {
+impl TestJoinService {
     fn certify(&self, request: &[u8]) -> Result<Response<Credentials>, Status> {
         let invalid = |error: &dyn std::fmt::Display| Status::invalid_argument(error.to_string());
         let request = CertificateRequest::read(request).map_err(|error| invalid(&error))?;
         let edge = peer(PeerKind::Edge, request.name());
-        let (now, life) = (OffsetDateTime::now_utc() + self.ahead, time::Duration::DAY);
-        let certificate = self
-            .authority
-            .edge(&edge, &request, Grant::default(), now, life);
+        let (now, validity) = (OffsetDateTime::now_utc() + self.ahead, time::Duration::DAY);
+        let certificate =
+            self.authority
+                .issue_edge(&edge, &request, Grant::default(), now, validity);
         let certificate = certificate.map_err(|error| invalid(&error))?;
         self.issued.fetch_add(1, Ordering::Relaxed);
         Ok(Response::new(Credentials {
@@ -198,7 +198,7 @@ impl Joining {
 }
 
 #[tonic::async_trait]
-impl JoinService for Joining {
+impl JoinService for TestJoinService {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<Credentials>, Status> {
         let request = request.into_inner();
         if request.token != TOKEN {
@@ -228,8 +228,10 @@ fn peer(kind: PeerKind, name: &str) -> Peer {
 }
 
 impl Shared {
-    fn lock_author(&self) -> MutexGuard<'_, Author> {
-        self.author.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_author(&self) -> MutexGuard<'_, ViewSigner> {
+        self.view_signer
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock_reports(&self) -> MutexGuard<'_, Vec<Report>> {
@@ -281,14 +283,14 @@ impl Shared {
 
     fn open(&self, hello: Hello) -> Outcome<(NodeSession, Vec<Effect>)> {
         let hello = check_hello(hello)?;
-        let author = self.lock_author();
+        let view_signer = self.lock_author();
         let known = usize::try_from(hello.keyset_version)?;
-        let opening = Opening {
+        let params = SessionParams {
             stream_id: "test".to_owned(),
             view_id: "DEFAULT/".to_owned(),
             held: hello.held_of("DEFAULT/"),
-            newest: author.newest(),
-            keysets: author
+            newest: view_signer.newest(),
+            keysets: view_signer
                 .keysets
                 .iter()
                 .skip(known)
@@ -300,10 +302,10 @@ impl Shared {
             beat_ms: 500,
             seed: 1,
         };
-        Ok(NodeSession::open(opening, 0))
+        Ok(NodeSession::open(params, 0))
     }
 
-    /// Does what the session asks for, and gives what it waits for.
+    /// Performs a session effect, and returns the resulting input, if any.
     async fn perform(
         &self,
         effect: Effect,
@@ -313,8 +315,8 @@ impl Shared {
             Effect::Send(message) => outbox.send(Ok(message)).await?,
             Effect::Close(reason) => return Err(reason.into()),
             Effect::Report(report) => self.lock_reports().push(report),
-            // Nobody asks anything here.
-            Effect::Answer(_) => {}
+            // These tests send no queries.
+            Effect::QueryResponse(_) => {}
             Effect::LoadDelta { from, to } => {
                 let delta = self.lock_author().delta(from, to);
                 return Ok(Some(Input::Delta { from, delta }));

@@ -1,4 +1,5 @@
-//! The owner of all counters: the real books of `tidegate-quota` behind one node, without a replicated state.
+//! Owner of all counters: the real shard state of `tidegate-quota` on one node, without
+//! replication.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -14,7 +15,7 @@ use tidegate_proto::quota::v1::{
 };
 use tidegate_quota::{
     CounterId, EdgeId, GroupId, Report, TenantId,
-    owner::{Books, Bounds, Effect, Input, Tenure},
+    owner::{Bounds, Effect, Input, OwnerEpoch, ShardState},
 };
 use tokio::sync::mpsc;
 use tokio_stream::{Stream, wrappers::ReceiverStream};
@@ -28,42 +29,42 @@ type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 pub(crate) struct CounterOwner {
     url: String,
     origin: Instant,
-    books: Arc<Mutex<Shared>>,
+    shared: Arc<Mutex<Shared>>,
     stopped: CancellationToken,
 }
 
 struct Shared {
-    books: Books,
+    shard: ShardState,
     edges: BTreeMap<EdgeId, Outbox>,
 }
 
 impl CounterOwner {
     pub(crate) fn new(address: SocketAddr) -> Self {
-        let tenure = Tenure {
+        let epoch = OwnerEpoch {
             epoch: 1,
             is_inherited: false,
             margin_ms: 0,
         };
-        let books = Books::new(tenure, Bounds::default(), [], 0);
+        let shard = ShardState::new(epoch, Bounds::default(), [], 0);
         Self {
             url: format!("https://{address}"),
             origin: Instant::now(),
-            books: Arc::new(Mutex::new(Shared {
-                books,
+            shared: Arc::new(Mutex::new(Shared {
+                shard,
                 edges: BTreeMap::new(),
             })),
             stopped: CancellationToken::new(),
         }
     }
 
-    /// Ends all streams.
+    /// Closes all streams.
     pub(crate) fn stop(&self) {
         self.stopped.cancel();
         self.lock().edges.clear();
     }
 
     fn lock(&self) -> MutexGuard<'_, Shared> {
-        self.books.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn serve(&self, mut inbound: Streaming<EdgeMessage>, outbox: Outbox) {
@@ -86,7 +87,7 @@ impl CounterOwner {
                 }
                 Some(edge_message::Kind::Reports(reports)) => {
                     for report in &reports.reports {
-                        self.book(Input::Report(edge, read(report)));
+                        self.apply(Input::Report(edge, read(report)));
                     }
                 }
                 None => {}
@@ -94,16 +95,16 @@ impl CounterOwner {
         }
     }
 
-    fn book(&self, input: Input) {
+    fn apply(&self, input: Input) {
         let now_ms = u64::try_from(self.origin.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut shared = self.lock();
-        // It is the only node: its office needs no proof.
+        // As the only node, it needs no confirmation of its owner lease.
         shared
-            .books
+            .shard
             .handle(Input::Confirmed { at_ms: now_ms }, now_ms);
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
-            for effect in shared.books.handle(input, now_ms) {
+            for effect in shared.shard.handle(input, now_ms) {
                 match effect {
                     Effect::Reserve(mark) => inputs.push_back(Input::Reserved(mark)),
                     Effect::Grant(edge, grant) => {
@@ -170,6 +171,6 @@ fn write(grant: &tidegate_quota::Grant) -> wire::Grant {
         remaining_ms: grant.remaining_ms,
         others: grant.others,
         retry_ms: grant.retry_ms,
-        crowded: grant.is_crowded,
+        crowded: grant.is_over_capacity,
     }
 }

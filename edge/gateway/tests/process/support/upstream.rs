@@ -1,4 +1,4 @@
-//! An upstream that answers every request the same way.
+//! An upstream that returns the same response to every request.
 
 use std::net::SocketAddr;
 
@@ -11,7 +11,7 @@ use super::Outcome;
 
 pub(crate) const BODY: &str = "hello from upstream";
 
-/// Serves until the runtime ends; gives its URL.
+/// Serves until the runtime stops. Returns its URL.
 pub(crate) async fn start() -> Outcome<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address: SocketAddr = listener.local_addr()?;

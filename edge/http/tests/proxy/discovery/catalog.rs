@@ -1,5 +1,5 @@
-//! Consul: a stand-in that follows its HTTP API (`/v1/health/service/{name}`: token, index, blocking queries),
-//! and a real agent.
+//! Consul: a fake that follows its HTTP API (`/v1/health/service/{name}`: token, index, blocking
+//! queries), and a real agent.
 
 use std::{
     fs,
@@ -12,7 +12,7 @@ use std::{
 use serde_json::{Value, json};
 
 use super::{
-    stand_in::{answer, field, parameter, serve},
+    fake_server::{field, parameter, serve, write_response},
     support::wait_until,
 };
 use crate::client::send;
@@ -20,13 +20,13 @@ use crate::client::send;
 pub const TOKEN: &str = "s3cret";
 pub const SERVICE: &str = "web api";
 
-/// Longest time the stand-in holds a query back, whatever it is asked for.
+/// Maximum time the fake blocks a query, regardless of the requested wait.
 const HOLD: Duration = Duration::from_secs(2);
 
-/// What can be registered somewhere.
+/// A service catalog.
 pub trait Catalog {
     fn url(&self) -> String;
-    /// Registers an instance of [`SERVICE`]; `more` joins what is said of it.
+    /// Registers an instance of [`SERVICE`]; `more` adds fields to its entry.
     fn register(&self, id: &str, address: SocketAddr, more: &Value);
     fn deregister(&self, id: &str);
 }
@@ -36,25 +36,25 @@ struct Contents {
     index: u64,
     entries: Vec<(String, Value)>,
     is_down: bool,
-    /// Queries answered or refused so far.
-    asked: usize,
+    /// Number of queries received.
+    queries: usize,
 }
 
-/// The stand-in.
+/// A fake Consul.
 #[derive(Clone, Default)]
-pub struct StandIn {
+pub struct FakeConsul {
     contents: Arc<(Mutex<Contents>, Condvar)>,
     address: Option<SocketAddr>,
 }
 
-impl StandIn {
+impl FakeConsul {
     pub fn start() -> Self {
         let catalog = Self::default();
         catalog.contents.0.lock().unwrap().index = 10;
         let served = catalog.clone();
         let address = serve(None, move |head, wire| {
             let (status, fields, body) = served.respond(head);
-            answer(wire, status, &fields, &body)
+            write_response(wire, status, &fields, &body)
         });
         Self {
             address: Some(address),
@@ -65,9 +65,9 @@ impl StandIn {
     fn respond(&self, head: &str) -> (&'static str, String, String) {
         let (contents, changed) = &*self.contents;
         let mut contents = contents.lock().unwrap();
-        contents.asked += 1;
-        let is_asked = head.starts_with("GET /v1/health/service/web%20api?passing=true");
-        if !is_asked {
+        contents.queries += 1;
+        let is_service_query = head.starts_with("GET /v1/health/service/web%20api?passing=true");
+        if !is_service_query {
             return ("404 Not Found", String::new(), String::new());
         }
         if field(head, "x-consul-token") != Some(TOKEN) {
@@ -111,12 +111,12 @@ impl StandIn {
         self.change(|contents| contents.index = 1);
     }
 
-    pub fn asked(&self) -> usize {
-        self.contents.0.lock().unwrap().asked
+    pub fn queries(&self) -> usize {
+        self.contents.0.lock().unwrap().queries
     }
 }
 
-impl Catalog for StandIn {
+impl Catalog for FakeConsul {
     fn url(&self) -> String {
         format!("http://{}", self.address.unwrap())
     }
@@ -210,8 +210,8 @@ impl Catalog for Agent {
             service[name] = value.clone();
         }
         let path = "/v1/agent/service/register";
-        let answer = send(self.address, "PUT", path, &[], &service.to_string());
-        assert_eq!(answer.status, 200, "{}", answer.body);
+        let response = send(self.address, "PUT", path, &[], &service.to_string());
+        assert_eq!(response.status, 200, "{}", response.body);
     }
 
     fn deregister(&self, id: &str) {

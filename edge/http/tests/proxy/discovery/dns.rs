@@ -15,7 +15,9 @@ use hickory_server::{
 use serde_json::{Value, json};
 use tokio::{net::UdpSocket, runtime::Runtime};
 
-use super::support::{Traffic, answering, current, discovered, known, wait_for, wait_until};
+use super::support::{
+    Traffic, current_metric, discovered, endpoints_metric, serving_upstream, wait_for, wait_until,
+};
 use crate::{edge::Edge, upstream::Upstream};
 
 const TTL: u32 = 1;
@@ -28,7 +30,7 @@ struct NameServer {
 }
 
 impl NameServer {
-    /// Answers for `test.`.
+    /// Serves the zone `test.`.
     fn start() -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -107,27 +109,27 @@ fn addresses_come_and_go_with_their_time_to_live() {
         &json!({"name": "web.test", "port": one.address.port()}),
     );
     let edge = Edge::serving(vec![api]);
-    wait_for(&edge, &known("dns", 1));
-    let answer = crate::client::get(edge.address, "/a", &[]);
+    wait_for(&edge, &endpoints_metric("dns", 1));
+    let response = crate::client::get(edge.address, "/a", &[]);
     let host = format!("host: web.test:{}", one.address.port());
     assert!(
-        answer.body.to_ascii_lowercase().contains(&host),
+        response.body.to_ascii_lowercase().contains(&host),
         "endpoints are called by the name: {}",
-        answer.body
+        response.body
     );
     server.add("web.test.", address(2));
-    wait_for(&edge, &known("dns", 2));
+    wait_for(&edge, &endpoints_metric("dns", 2));
     server.remove("web.test.", RecordType::A);
-    wait_for(&edge, &known("dns", 0));
+    wait_for(&edge, &endpoints_metric("dns", 0));
     assert_eq!(crate::client::get(edge.address, "/a", &[]).status, 503);
     server.add("web.test.", address(1));
-    wait_for(&edge, &known("dns", 1));
+    wait_for(&edge, &endpoints_metric("dns", 1));
     let traffic = Traffic::start(edge.address);
     server.stop();
-    wait_for(&edge, &current("dns", 0));
-    wait_for(&edge, &known("dns", 1));
+    wait_for(&edge, &current_metric("dns", 0));
+    wait_for(&edge, &endpoints_metric("dns", 1));
     server.listen();
-    wait_for(&edge, &current("dns", 1));
+    wait_for(&edge, &current_metric("dns", 1));
     traffic.stop();
 }
 
@@ -150,14 +152,19 @@ fn services_bring_ports_weights_and_priorities() {
     let mut api = dns(&server, &json!({"name": "_web._tcp.test.", "type": "SRV"}));
     api["endpointGroups"][0]["loadBalancer"]["type"] = json!("weighted-round-robin");
     let edge = Edge::serving(vec![api]);
-    wait_for(&edge, &known("dns", 3));
-    let answers: Vec<_> = (0..8).filter_map(|_| answering(&edge)).collect();
-    let count = |name: &str| answers.iter().filter(|answer| *answer == name).count();
+    wait_for(&edge, &endpoints_metric("dns", 3));
+    let responses: Vec<_> = (0..8).filter_map(|_| serving_upstream(&edge)).collect();
+    let count = |name: &str| {
+        responses
+            .iter()
+            .filter(|response| *response == name)
+            .count()
+    };
     // Two workers count on their own or together: either way three quarters go to the heavier one.
     assert_eq!((count("one"), count("two"), count("spare")), (6, 2, 0));
     server.remove("_web._tcp.test.", RecordType::SRV);
     server.add("_web._tcp.test.", service(20, 1, &spare));
     wait_until("what is left is the primary one", || {
-        answering(&edge).as_deref() == Some("spare")
+        serving_upstream(&edge).as_deref() == Some("spare")
     });
 }

@@ -1,5 +1,5 @@
-//! Kubernetes: a stand-in of the EndpointSlice API over TLS: bearer tokens, pages, watches from a version,
-//! bookmarks, versions that are gone, connections that break.
+//! Kubernetes: a fake EndpointSlice API over TLS, with bearer tokens, pages, watches from a
+//! version, bookmarks, expired versions and broken connections.
 
 use std::{
     collections::BTreeMap,
@@ -16,8 +16,11 @@ use rustls_pki_types::PrivateKeyDer;
 use serde_json::{Value, json};
 
 use super::{
-    stand_in::{Wire, answer, field, parameter, serve},
-    support::{Traffic, answering, current, discovered, known, wait_for, wait_until},
+    fake_server::{Wire, field, parameter, serve, write_response},
+    support::{
+        Traffic, current_metric, discovered, endpoints_metric, serving_upstream, wait_for,
+        wait_until,
+    },
 };
 use crate::{edge::Edge, upstream::Upstream};
 
@@ -166,11 +169,11 @@ impl Cluster {
 fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire) -> bool {
     let mut contents = shared.0.lock().unwrap();
     if contents.is_down {
-        return answer(wire, "503 Service Unavailable", "", "");
+        return write_response(wire, "503 Service Unavailable", "", "");
     }
     let bearer = format!("Bearer {}", contents.token);
     if field(head, "authorization") != Some(&bearer) {
-        return answer(wire, "401 Unauthorized", "", "");
+        return write_response(wire, "401 Unauthorized", "", "");
     }
     assert!(head.starts_with(SLICES), "{head}");
     if parameter(head, "watch") == Some("true") {
@@ -190,7 +193,7 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
     };
     let metadata = json!({"resourceVersion": contents.version.to_string(), "continue": more});
     let list = json!({"kind": "EndpointSliceList", "metadata": metadata, "items": items});
-    answer(wire, "200 OK", "", &list.to_string())
+    write_response(wire, "200 OK", "", &list.to_string())
 }
 
 /// Sends what happens from a version on, until the watch is broken off.
@@ -242,19 +245,19 @@ fn slices_are_listed_once_and_watched_under_traffic() {
     let cluster = Cluster::start();
     cluster.put("web-1", &[&one]);
     let edge = Edge::serving(vec![cluster.api()]);
-    wait_for(&edge, &known("kubernetes", 1));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
     let traffic = Traffic::start(edge.address);
     cluster.put("web-2", &[&two]);
-    wait_for(&edge, &known("kubernetes", 2));
+    wait_for(&edge, &endpoints_metric("kubernetes", 2));
     wait_until("the new one is called", || two.served() > 0);
     cluster.put("web-1", &[]);
-    wait_for(&edge, &known("kubernetes", 1));
-    assert_eq!(answering(&edge).as_deref(), Some("two"));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
+    assert_eq!(serving_upstream(&edge).as_deref(), Some("two"));
     cluster.put("web-1", &[&one]);
-    wait_for(&edge, &known("kubernetes", 2));
+    wait_for(&edge, &endpoints_metric("kubernetes", 2));
     cluster.delete("web-2");
-    wait_for(&edge, &known("kubernetes", 1));
-    assert_eq!(answering(&edge).as_deref(), Some("one"));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
+    assert_eq!(serving_upstream(&edge).as_deref(), Some("one"));
     traffic.stop();
     let (lists, watches) = cluster.counts();
     assert_eq!(lists, 1, "a watch follows the only list");
@@ -262,25 +265,25 @@ fn slices_are_listed_once_and_watched_under_traffic() {
 }
 
 #[test]
-fn a_broken_watch_goes_on_from_its_version() {
+fn broken_watch_resumes_from_its_version() {
     let (one, two) = (Upstream::echo("one"), Upstream::echo("two"));
     let cluster = Cluster::start();
     cluster.put("web-1", &[&one]);
     let edge = Edge::serving(vec![cluster.api()]);
-    wait_for(&edge, &current("kubernetes", 1));
+    wait_for(&edge, &current_metric("kubernetes", 1));
     wait_until("it watches", || cluster.counts().1 == 1);
     cluster.set_token("second");
     cluster.put("web-2", &[&two]);
     cluster.break_watches();
-    wait_for(&edge, &known("kubernetes", 2));
+    wait_for(&edge, &endpoints_metric("kubernetes", 2));
     wait_until("it watches again", || cluster.counts().1 >= 2);
     cluster.put("web-1", &[]);
-    wait_for(&edge, &known("kubernetes", 1));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
     assert_eq!(cluster.counts().0, 1, "nothing was listed again");
 }
 
 #[test]
-fn a_version_that_is_gone_is_listed_anew() {
+fn expired_version_triggers_relist() {
     let (one, two) = (Upstream::echo("one"), Upstream::echo("two"));
     let cluster = Cluster::start();
     cluster.put("web-1", &[&one]);
@@ -289,27 +292,27 @@ fn a_version_that_is_gone_is_listed_anew() {
     let traffic = Traffic::start(edge.address);
     cluster.put("web-2", &[&two]);
     cluster.compact();
-    wait_for(&edge, &known("kubernetes", 2));
+    wait_for(&edge, &endpoints_metric("kubernetes", 2));
     wait_until("it lists again", || cluster.counts().0 >= 2);
     cluster.delete("web-1");
-    wait_for(&edge, &known("kubernetes", 1));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
     traffic.stop();
 }
 
 #[test]
-fn an_outage_of_the_api_server_keeps_what_is_known() {
+fn api_server_outage_keeps_endpoints() {
     let one = Upstream::echo("one");
     let cluster = Cluster::start();
     cluster.put("web-1", &[&one]);
     let edge = Edge::serving(vec![cluster.api()]);
-    wait_for(&edge, &known("kubernetes", 1));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
     let traffic = Traffic::start(edge.address);
     cluster.change(|contents| contents.is_down = true);
     cluster.break_watches();
-    wait_for(&edge, &current("kubernetes", 0));
-    wait_for(&edge, &known("kubernetes", 1));
+    wait_for(&edge, &current_metric("kubernetes", 0));
+    wait_for(&edge, &endpoints_metric("kubernetes", 1));
     cluster.change(|contents| contents.is_down = false);
-    wait_for(&edge, &current("kubernetes", 1));
+    wait_for(&edge, &current_metric("kubernetes", 1));
     traffic.stop();
 }
 

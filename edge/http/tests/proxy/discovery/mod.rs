@@ -4,6 +4,6 @@
 mod catalog;
 mod consul;
 mod dns;
+mod fake_server;
 mod kubernetes;
-mod stand_in;
 mod support;

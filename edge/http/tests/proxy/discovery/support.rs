@@ -12,7 +12,7 @@ use std::{
 
 use serde_json::{Value, json};
 use tidegate_edge_testkit::definition::api;
-use tidegate_testkit::PATIENCE;
+use tidegate_testkit::TEST_TIMEOUT;
 
 use crate::{client::get, edge::Edge};
 
@@ -24,14 +24,14 @@ pub(super) fn discovered(kind: &str, configuration: &Value) -> Value {
     api
 }
 
-/// The line of a scrape that says how many endpoints are known.
-pub(super) fn known(source: &str, count: usize) -> String {
+/// Returns the metrics line with the number of discovered endpoints.
+pub(super) fn endpoints_metric(source: &str, count: usize) -> String {
     let labels = format!("api=\"a\",group=\"default\",source=\"{source}\"");
     format!("tidegate_edge_discovery_endpoints{{{labels}}} {count}")
 }
 
-/// The line of a scrape that says whether the source answers.
-pub(super) fn current(source: &str, value: u8) -> String {
+/// Returns the metrics line that says whether the source is responding.
+pub(super) fn current_metric(source: &str, value: u8) -> String {
     let labels = format!("api=\"a\",group=\"default\",source=\"{source}\"");
     format!("tidegate_edge_discovery_current{{{labels}}} {value}")
 }
@@ -56,7 +56,7 @@ impl Traffic {
         Self { stop, thread }
     }
 
-    /// Asserts that every request was answered by an endpoint.
+    /// Asserts that every request reached an endpoint.
     pub(super) fn stop(self) {
         self.stop.store(true, Ordering::Relaxed);
         let statuses = self.thread.join().unwrap();
@@ -71,15 +71,15 @@ pub(super) fn wait_for(edge: &Edge, line: &str) {
 }
 
 pub(super) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while !holds() {
         assert!(Instant::now() < deadline, "{what}");
         thread::sleep(Duration::from_millis(10));
     }
 }
 
-/// Who answers a request.
-pub(super) fn answering(edge: &Edge) -> Option<String> {
-    let answer = get(edge.address, "/a", &[]);
-    answer.header("x-upstream").map(str::to_owned)
+/// Returns the name of the upstream that serves a request.
+pub(super) fn serving_upstream(edge: &Edge) -> Option<String> {
+    let response = get(edge.address, "/a", &[]);
+    response.header("x-upstream").map(str::to_owned)
 }

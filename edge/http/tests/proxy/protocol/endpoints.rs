@@ -1,4 +1,5 @@
-//! Endpoints that lie, break off or are slow: the statuses of Gravitee APIM 4.6, and never a hang.
+//! Endpoints that violate the protocol, disconnect or stall: the statuses of Gravitee APIM 4.6, and
+//! never a hang.
 
 use std::{
     io::{Read as _, Write as _},
@@ -8,7 +9,7 @@ use std::{
 use serde_json::json;
 use tidegate_edge_testkit::definition::api;
 
-use super::{answer, exchange};
+use super::{exchange, round_trip};
 use crate::{edge::Edge, upstream::Upstream};
 
 const GET: &str = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
@@ -37,12 +38,12 @@ fn a_head_that_cannot_be_used_is_502() {
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\n\r\n",
     ] {
         let edge = edge_before(move |stream| drop(stream.write_all(response.as_bytes())));
-        assert_eq!(answer(edge.address, GET).status, 502, "{response:?}");
+        assert_eq!(round_trip(edge.address, GET).status, 502, "{response:?}");
     }
 }
 
 #[test]
-fn a_body_that_breaks_off_is_cut_and_never_looks_complete() {
+fn truncated_body_never_looks_complete() {
     for response in [
         "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf",
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n",
@@ -65,17 +66,17 @@ fn more_than_the_announced_length_is_not_passed_on() {
     let response = "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nhalfHTTP/1.1 200 OK\r\n\r\nevil";
     let edge = edge_before(move |stream| drop(stream.write_all(response.as_bytes())));
     for _ in 0..3 {
-        let answer = answer(edge.address, GET);
-        assert_eq!((answer.status, answer.body.as_str()), (200, "half"));
+        let response = round_trip(edge.address, GET);
+        assert_eq!((response.status, response.body.as_str()), (200, "half"));
     }
 }
 
 #[test]
-fn silence_is_504_and_a_stalled_body_ends_the_response() {
+fn timeout_is_504_and_stalled_body_aborts() {
     let edge = edge_before(|stream| {
         let _ = stream.read(&mut [0]);
     });
-    assert_eq!(answer(edge.address, GET).status, 504);
+    assert_eq!(round_trip(edge.address, GET).status, 504);
     let edge = edge_before(|stream| {
         let _ = stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
         let _ = stream.read(&mut [0]);

@@ -1,4 +1,4 @@
-//! HTTP/2 as bytes: a client that can say what no library would (RFC 9113, 7541).
+//! Raw HTTP/2 client that can send frames that no library would (RFC 9113, 7541).
 
 use std::{
     io::{ErrorKind, Read as _, Write as _},
@@ -52,7 +52,7 @@ pub enum Outcome {
     Status(u16),
     Reset(u32),
     GoneAway(u32),
-    /// The connection ended without a word.
+    /// The connection closed without GOAWAY.
     Closed,
 }
 
@@ -116,7 +116,7 @@ impl Frames {
         }
     }
 
-    /// Waits for the answer to `stream`, or for the end of it all.
+    /// Waits for the response to `stream`, or for the connection to close.
     pub fn outcome(&mut self, stream: u32) -> Outcome {
         while let Some(frame) = self.receive() {
             match frame.kind {

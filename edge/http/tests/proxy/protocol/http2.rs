@@ -1,4 +1,4 @@
-//! What HTTP/2 clients may say, and what they may cost (RFC 9113).
+//! HTTP/2 protocol validation and resource limits (RFC 9113).
 
 use std::{
     io::Write as _,
@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::json;
 use tidegate_edge_testkit::definition::{api, flow};
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
 use super::frames::{
     ACK, CANCEL, COMPRESSION_ERROR, CONTINUATION, DATA, END_HEADERS, END_STREAM, ENHANCE_YOUR_CALM,
@@ -35,7 +35,7 @@ fn without(name: &str) -> Vec<(&'static str, &'static str)> {
 }
 
 #[test]
-fn malformed_requests_are_refused_before_anything_reads_them() {
+fn rejects_malformed_requests() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     for fields in [
@@ -77,19 +77,19 @@ fn malformed_requests_are_refused_before_anything_reads_them() {
         let mut client = Frames::connect(edge.address, &[]);
         client.send(HEADERS, END_HEADERS | END_STREAM, 1, &block(&fields));
         let outcome = client.outcome(1);
-        let is_refused = matches!(
+        let is_rejected = matches!(
             outcome,
             Outcome::Reset(PROTOCOL_ERROR)
                 | Outcome::GoneAway(PROTOCOL_ERROR | COMPRESSION_ERROR)
                 | Outcome::Status(400 | 501)
         );
-        assert!(is_refused, "{fields:?}: {outcome:?}");
+        assert!(is_rejected, "{fields:?}: {outcome:?}");
     }
     assert_eq!(upstream.served(), 0, "nothing malformed goes on");
 }
 
 #[test]
-fn content_is_as_long_as_announced_or_the_request_never_was() {
+fn rejects_content_length_mismatch() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let post = |length| {
@@ -117,12 +117,12 @@ fn content_is_as_long_as_announced_or_the_request_never_was() {
     assert_eq!(upstream.served(), 1);
 }
 
-/// What a frame of a wrong size is answered with; some implementations call it by the general name.
+/// Error codes for a frame of the wrong size; some implementations use the generic one.
 const SIZE: &[u32] = &[FRAME_SIZE_ERROR, PROTOCOL_ERROR];
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn frames_that_break_the_connection_end_it_with_their_reason() {
+fn connection_errors_send_goaway_with_code() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let get = block(&GET);
@@ -204,7 +204,7 @@ fn frames_that_break_the_connection_end_it_with_their_reason() {
         for (kind, flags, stream, payload) in frames {
             client.send(*kind, *flags, *stream, payload);
         }
-        // The streams that were well may be answered first.
+        // Valid streams may get their responses first.
         let outcome = client.outcome(u32::MAX);
         let is_expected = matches!(outcome, Outcome::GoneAway(code) if codes.contains(&code));
         assert!(is_expected, "{name}: {outcome:?}");
@@ -212,7 +212,7 @@ fn frames_that_break_the_connection_end_it_with_their_reason() {
 }
 
 #[test]
-fn what_is_unknown_is_skipped_and_what_asks_is_answered() {
+fn ignores_unknown_frames_and_sends_acks() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let mut client = Frames::connect(edge.address, &[(0xbeef, 1)]);
@@ -238,7 +238,7 @@ fn what_is_unknown_is_skipped_and_what_asks_is_answered() {
 }
 
 #[test]
-fn field_blocks_have_a_size() {
+fn header_block_size_is_limited() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let value = "x".repeat(120);
@@ -266,7 +266,7 @@ fn field_blocks_have_a_size() {
     let mut client = Frames::connect(edge.address, &[]);
     client.send(HEADERS, END_STREAM, 1, &block(&GET));
     let piece = many(100);
-    let begun = Instant::now();
+    let started = Instant::now();
     for _ in 0..10_000 {
         let _ = client.0.write(&[]);
         client.send(CONTINUATION, 0, 1, &piece);
@@ -277,7 +277,7 @@ fn field_blocks_have_a_size() {
         Outcome::Closed | Outcome::GoneAway(ENHANCE_YOUR_CALM | PROTOCOL_ERROR | COMPRESSION_ERROR)
     );
     assert!(is_ended, "{outcome:?}");
-    assert!(begun.elapsed() < HANGING);
+    assert!(started.elapsed() < HANG_TIMEOUT);
     edge.wait_for("tidegate_edge_http_connections 0");
 }
 
@@ -317,27 +317,27 @@ fn head_gets_the_fields_of_get_and_no_content() {
             (":authority", "a"),
         ];
         client.send(HEADERS, END_HEADERS | END_STREAM, 1, &block(&fields));
-        let answer = loop {
+        let response = loop {
             let frame = client.receive().unwrap();
             if frame.stream == 1 {
                 break frame;
             }
         };
         assert_eq!(
-            (answer.kind, answer.flags & END_STREAM),
+            (response.kind, response.flags & END_STREAM),
             (HEADERS, END_STREAM),
             "{path}"
         );
-        assert_eq!(super::frames::status(&answer.payload), status, "{path}");
+        assert_eq!(super::frames::status(&response.payload), status, "{path}");
     }
 }
 
 #[test]
-fn a_stopping_edge_says_so_and_finishes_what_is_in_flight() {
+fn drain_sends_goaway_and_finishes_streams() {
     let upstream = Upstream::scripted(|_, stream| {
         thread::sleep(Duration::from_secs(2));
-        let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
-        stream.write_all(answer).is_ok()
+        let response = b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+        stream.write_all(response).is_ok()
     });
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let mut client = Frames::connect(edge.address, &[]);
@@ -349,7 +349,7 @@ fn a_stopping_edge_says_so_and_finishes_what_is_in_flight() {
     let mut kinds = Vec::new();
     while let Some(frame) = client.receive() {
         if frame.kind == PING {
-            // By this the edge knows that the client has heard.
+            // This acknowledges the GOAWAY to the edge.
             client.send(PING, ACK, 0, &frame.payload);
         }
         kinds.push(frame.kind);
@@ -363,7 +363,7 @@ fn a_stopping_edge_says_so_and_finishes_what_is_in_flight() {
 }
 
 #[test]
-fn a_client_that_gives_up_all_its_requests_is_cut_off() {
+fn rapid_reset_closes_connection() {
     let upstream = Upstream::scripted(|_, _| {
         thread::sleep(Duration::from_millis(100));
         false

@@ -17,9 +17,9 @@ use std::{
     time::Instant,
 };
 
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 
-use crate::client::{Answer, connect, parse};
+use crate::client::{TestResponse, connect, parse};
 
 /// Sends bytes on a connection of their own and reads what comes until the edge closes it.
 ///
@@ -27,18 +27,18 @@ use crate::client::{Answer, connect, parse};
 fn exchange(edge: SocketAddr, bytes: &str) -> Vec<u8> {
     let mut client = connect(edge);
     client.write_all(bytes.as_bytes()).unwrap();
-    let begun = Instant::now();
+    let started = Instant::now();
     let mut received = Vec::new();
     match client.read_to_end(&mut received) {
         Ok(_) => {}
         Err(error) if error.kind() == ErrorKind::ConnectionReset => {}
-        Err(error) => panic!("{error} after {:?}: {bytes:?}", begun.elapsed()),
+        Err(error) => panic!("{error} after {:?}: {bytes:?}", started.elapsed()),
     }
-    assert!(begun.elapsed() < HANGING, "{bytes:?}");
+    assert!(started.elapsed() < HANG_TIMEOUT, "{bytes:?}");
     received
 }
 
-/// The same, for one whole answer.
-fn answer(edge: SocketAddr, bytes: &str) -> Answer {
+/// Like `exchange`, parsing one complete response.
+fn round_trip(edge: SocketAddr, bytes: &str) -> TestResponse {
     parse(&exchange(edge, bytes))
 }

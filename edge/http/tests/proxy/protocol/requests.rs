@@ -2,7 +2,7 @@
 
 use tidegate_edge_testkit::definition::api;
 
-use super::answer;
+use super::round_trip;
 use crate::{edge::Edge, upstream::Upstream};
 
 #[test]
@@ -29,15 +29,15 @@ fn targets_reach_the_endpoint_as_they_were_sent() {
     ] {
         let request =
             format!("GET {target} HTTP/1.1\r\nHost: gateway.test\r\nConnection: close\r\n\r\n");
-        let answer = answer(edge.address, &request);
-        assert_eq!(answer.status, 200, "{target}: {answer:?}");
-        let line = answer.body.lines().next().unwrap();
+        let response = round_trip(edge.address, &request);
+        assert_eq!(response.status, 200, "{target}: {response:?}");
+        let line = response.body.lines().next().unwrap();
         assert_eq!(line, format!("GET {expected} HTTP/1.1"), "{target}");
     }
 }
 
 #[test]
-fn no_spelling_of_a_path_leads_past_its_api() {
+fn path_encoding_cannot_bypass_api() {
     let (open, closed) = (Upstream::echo("open"), Upstream::echo("closed"));
     let edge = Edge::serving(vec![
         api("open", "/", &[&open.url()]),
@@ -57,20 +57,20 @@ fn no_spelling_of_a_path_leads_past_its_api() {
         ("//closed/x", 404, None),
         ("/closed;v=1/x", 404, None),
         ("/closed%3Bv=1/x", 404, None),
-        // These are others for everybody.
+        // No server reads these as paths of the closed API.
         ("/CLOSED/x", 200, Some("open")),
         ("/open%2Fx//y;v=1", 200, Some("open")),
         ("/%2563losed/x", 200, Some("open")),
     ] {
         let request = format!("GET {target} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-        let answer = answer(edge.address, &request);
-        let found = (answer.status, answer.header("x-upstream"));
-        assert_eq!(found, (status, expected), "{target}: {answer:?}");
+        let response = round_trip(edge.address, &request);
+        let found = (response.status, response.header("x-upstream"));
+        assert_eq!(found, (status, expected), "{target}: {response:?}");
     }
 }
 
 #[test]
-fn malformed_messages_are_refused_before_anything_reads_them() {
+fn rejects_malformed_messages() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let long = "x".repeat(70 * 1024);
@@ -119,21 +119,21 @@ fn malformed_messages_are_refused_before_anything_reads_them() {
             414,
         ),
     ] {
-        let answer = answer(edge.address, request);
+        let response = round_trip(edge.address, request);
         let shown = request.get(..80).unwrap_or(request);
-        assert_eq!(answer.status, status, "{shown:?}: {answer:?}");
+        assert_eq!(response.status, status, "{shown:?}: {response:?}");
     }
     assert_eq!(upstream.served(), 0, "nothing malformed goes on");
 }
 
 #[test]
-fn fields_keep_their_order_and_number_and_hops_stay_hops() {
+fn preserves_headers_and_strips_hop_by_hop() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let request = "GET / HTTP/1.1\r\nHost: a\r\nX-Many: 1\r\nX-Many: 2\r\nX-Empty:\r\n\
         X-Latin: \u{e9}\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\nKeep-Alive: timeout=5\r\n\
         TE: trailers\r\nProxy-Connection: keep-alive\r\nCookie: a=1\r\nCookie: b=2\r\n\r\n";
-    let seen = answer(edge.address, request).body.to_ascii_lowercase();
+    let seen = round_trip(edge.address, request).body.to_ascii_lowercase();
     for expected in [
         "x-many: 1\r\nx-many: 2\r\n",
         "x-empty: \r\n",
@@ -147,7 +147,7 @@ fn fields_keep_their_order_and_number_and_hops_stay_hops() {
 }
 
 #[test]
-fn a_body_is_asked_for_once_and_only_if_it_is_wanted() {
+fn sends_100_continue_once_and_only_if_needed() {
     let upstream = Upstream::echo("a");
     let edge = Edge::serving(vec![api("api", "/a", &[&upstream.url()])]);
     let head = "HTTP/1.1\r\nHost: a\r\nConnection: close\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n";
@@ -155,10 +155,10 @@ fn a_body_is_asked_for_once_and_only_if_it_is_wanted() {
     let text = String::from_utf8_lossy(&received).into_owned();
     assert!(text.contains("200 OK") && text.ends_with("hi"), "{text}");
     assert!(text.matches("100 Continue").count() <= 1, "{text}");
-    let refused = super::exchange(edge.address, &format!("POST /nowhere {head}"));
+    let rejected = super::exchange(edge.address, &format!("POST /nowhere {head}"));
     assert!(
-        refused.starts_with(b"HTTP/1.1 404"),
-        "no 100 before a refusal"
+        rejected.starts_with(b"HTTP/1.1 404"),
+        "no 100 before a rejection"
     );
 }
 
@@ -169,7 +169,7 @@ fn proxy_authentication_headers_end_at_the_edge() {
         ("Proxy-Authenticate", "Basic"),
         ("Proxy-Authorization", "Basic YTpi"),
     ];
-    for edge in crate::ways::both_ways(&api("api", "/", &[&upstream.url()])) {
+    for edge in crate::fast_path::both_paths(&api("api", "/", &[&upstream.url()])) {
         let seen = crate::client::get(edge.address, "/", &fields).body;
         assert!(
             seen.starts_with("GET /") && !seen.contains("Basic"),

@@ -1,11 +1,11 @@
-//! What reaches the client of what an endpoint answers well (RFC 9110, 9112).
+//! How valid endpoint responses reach the client (RFC 9110, 9112).
 
 use std::io::Write as _;
 
 use serde_json::json;
 use tidegate_edge_testkit::definition::{add_header, api, flow};
 
-use super::{answer, exchange};
+use super::{exchange, round_trip};
 use crate::{edge::Edge, upstream::Upstream};
 
 fn edge_before(response: &'static str) -> Edge {
@@ -17,7 +17,7 @@ fn edge_before(response: &'static str) -> Edge {
 }
 
 #[test]
-fn an_answer_without_content_has_none_whatever_its_fields_say() {
+fn bodyless_response_ignores_framing_headers() {
     for (method, response, length) in [
         (
             "HEAD",
@@ -38,11 +38,11 @@ fn an_answer_without_content_has_none_whatever_its_fields_say() {
     ] {
         let edge = edge_before(response);
         let request = format!("{method} / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-        let answer = answer(edge.address, &request);
-        assert_eq!(answer.body, "", "{method} {response}");
+        let received = round_trip(edge.address, &request);
+        assert_eq!(received.body, "", "{method} {response}");
         if let Some(length) = length {
             assert_eq!(
-                answer.header("content-length"),
+                received.header("content-length"),
                 Some(length),
                 "{method} {response}"
             );
@@ -69,7 +69,7 @@ fn early_hints_reach_browsers_with_their_links_alone() {
         let text = String::from_utf8_lossy(&received).into_owned();
         let (before, last) = text
             .split_once("HTTP/1.1 200 OK\r\n")
-            .expect("a final answer");
+            .expect("a final response");
         assert!(last.ends_with("\r\n\r\nok"), "{text}");
         assert_eq!(before.is_empty(), hints.is_empty(), "{text}");
         assert!(before.ends_with(hints) && !text.contains("ecret"), "{text}");
@@ -106,12 +106,12 @@ fn bodies_of_every_framing_arrive_whole() {
         "HTTP/1.0 200 OK\r\n\r\nhello",
     ] {
         let edge = edge_before(response);
-        let answer = answer(
+        let received = round_trip(
             edge.address,
             "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n",
         );
         assert_eq!(
-            (answer.status, answer.body.as_str()),
+            (received.status, received.body.as_str()),
             (200, "hello"),
             "{response}"
         );

@@ -1,4 +1,4 @@
-//! Many bad exchanges, and nothing of them left.
+//! Soak test: many failed exchanges leak no connections.
 
 use std::{
     io::{Read as _, Write as _},
@@ -20,7 +20,7 @@ const ROUNDS: usize = 40;
 fn no_connection_outlives_its_exchange_however_it_ends() {
     let turn = AtomicUsize::new(0);
     let upstream = Upstream::scripted(move |_, stream| {
-        let (answer, goes_on): (&[u8], bool) = match turn.fetch_add(1, Ordering::Relaxed) % 5 {
+        let (response, goes_on): (&[u8], bool) = match turn.fetch_add(1, Ordering::Relaxed) % 5 {
             0 => (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", true),
             1 => (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nok", false),
             2 => {
@@ -34,7 +34,7 @@ fn no_connection_outlives_its_exchange_however_it_ends() {
                 false,
             ),
         };
-        stream.write_all(answer).is_ok() && goes_on
+        stream.write_all(response).is_ok() && goes_on
     });
     let mut definition = api("api", "/", &[&upstream.url()]);
     // Sound connections are kept for a moment; broken ones must not be, nor those of clients that left.
@@ -67,5 +67,5 @@ fn no_connection_outlives_its_exchange_however_it_ends() {
         client.join().unwrap();
     }
     edge.wait_for("tidegate_edge_http_connections 0");
-    upstream.wait_until_left();
+    upstream.wait_until_disconnected();
 }

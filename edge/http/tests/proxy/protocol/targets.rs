@@ -1,13 +1,13 @@
-//! Which targets a client may ask for: the same whatever version of HTTP it speaks.
+//! Valid request targets are the same in every HTTP version.
 
 use serde_json::json;
 use tidegate_edge_testkit::definition::{add_header, api, flow};
 
 use super::{
-    answer,
     frames::{END_HEADERS, END_STREAM, Frames, HEADERS, Outcome, block},
+    round_trip,
 };
-use crate::{client::get, edge::Edge, upstream::Upstream, ways::both_ways};
+use crate::{client::get, edge::Edge, fast_path::both_paths, upstream::Upstream};
 
 #[test]
 fn every_version_takes_the_same_targets() {
@@ -37,7 +37,7 @@ fn every_version_takes_the_same_targets() {
         ("/a/%2E./b", 400),
     ] {
         let request = format!("GET {target} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-        let over_http1 = answer(edge.address, &request);
+        let over_http1 = round_trip(edge.address, &request);
         assert_eq!(over_http1.status, status, "{target}: {over_http1:?}");
         if status == 200 {
             let line = format!("GET {target} HTTP/1.1\r\n");
@@ -54,7 +54,7 @@ fn every_version_takes_the_same_targets() {
         let over_http2 = client.outcome(1);
         let is_same = match over_http2 {
             Outcome::Status(found) => found == status,
-            // The library refuses some of them itself.
+            // The client library rejects some of them itself.
             Outcome::Reset(_) => status == 400,
             Outcome::GoneAway(_) | Outcome::Closed => false,
         };
@@ -66,7 +66,7 @@ fn every_version_takes_the_same_targets() {
 fn quotes_and_angle_brackets_in_a_query_reach_the_upstream_unchanged() {
     let upstream = Upstream::echo("a");
     let target = format!("{}/v1?k=1", upstream.url());
-    for edge in both_ways(&api("api", "/shop", &[&target])) {
+    for edge in both_paths(&api("api", "/shop", &[&target])) {
         for (sent, expected) in [
             (r#"/shop/?where={"id":[7]}"#, r#"/v1/?where={"id":[7]}&k=1"#),
             ("/shop/%61?n=>2&m=%3C<", "/v1/a?n=>2&m=%3C<&k=1"),

@@ -1,5 +1,5 @@
-//! Websockets through the edge (RFC 6455): the opening handshake goes to the endpoint as the client sent it, its
-//! answer comes back, and every byte behind it passes unread.
+//! WebSockets through the edge (RFC 6455): the handshake reaches the endpoint as the client sent
+//! it, the response comes back, and all later bytes pass through unparsed.
 
 use std::{
     io::{BufRead as _, BufReader, Read as _, Write as _},
@@ -9,7 +9,7 @@ use std::{
 use serde_json::json;
 use tidegate_edge_testkit::definition::api;
 
-use super::answer;
+use super::round_trip;
 use crate::{
     client::connect,
     edge::Edge,
@@ -33,7 +33,8 @@ fn handshake(fields: &str) -> String {
     )
 }
 
-/// Accepts a handshake with the fields a client must get to see, and answers one masked frame.
+/// Accepts a handshake with the headers that the client must receive, and responds to one masked
+/// frame.
 fn accepting() -> Upstream {
     Upstream::scripted(|Received { head, .. }, stream| {
         let head = head.to_ascii_lowercase();
@@ -47,11 +48,11 @@ fn accepting() -> Upstream {
         ] {
             assert!(head.contains(expected), "{expected} in {head}");
         }
-        let answer = format!(
+        let response = format!(
             "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
              Sec-WebSocket-Accept: {ACCEPT}\r\nSec-WebSocket-Protocol: chat\r\n\r\n"
         );
-        stream.write_all(answer.as_bytes()).unwrap();
+        stream.write_all(response.as_bytes()).unwrap();
         let mut frame = [0; MASKED.len()];
         stream.read_exact(&mut frame).unwrap();
         assert_eq!(frame, MASKED, "frames pass as they are");
@@ -95,24 +96,24 @@ fn an_opening_handshake_and_its_frames_pass_unchanged() {
         client.shutdown(Shutdown::Both).unwrap();
     }
     edge.wait_for("tidegate_edge_http_connections 0");
-    upstream.wait_until_left();
+    upstream.wait_until_disconnected();
 }
 
 #[test]
-fn a_refused_handshake_is_an_ordinary_answer() {
-    let upstream = Upstream::answering(|_| {
+fn rejected_handshake_is_an_ordinary_response() {
+    let upstream = Upstream::responding(|_| {
         "HTTP/1.1 426 Upgrade Required\r\nSec-WebSocket-Version: 13\r\ncontent-length: 3\r\n\r\nold"
             .to_owned()
     });
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let request = handshake("Upgrade: websocket\r\n").replace("keep-alive, ", "close, ");
-    let answer = answer(edge.address, &request);
-    assert_eq!((answer.status, answer.body.as_str()), (426, "old"));
-    assert_eq!(answer.header("sec-websocket-version"), Some("13"));
+    let response = round_trip(edge.address, &request);
+    assert_eq!((response.status, response.body.as_str()), (426, "old"));
+    assert_eq!(response.header("sec-websocket-version"), Some("13"));
 }
 
 #[test]
-fn nothing_but_a_websocket_is_switched_to() {
+fn only_websocket_upgrades_are_forwarded() {
     let upstream = Upstream::echo("plain");
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     for request in [
@@ -123,20 +124,20 @@ fn nothing_but_a_websocket_is_switched_to() {
          Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n\r\n",
         "GET / HTTP/1.0\r\nHost: a\r\nConnection: close, Upgrade\r\nUpgrade: websocket\r\n\r\n",
     ] {
-        let answer = answer(edge.address, request);
-        assert_eq!(answer.status, 200, "{request}: {answer:?}");
-        let seen = answer.body.to_ascii_lowercase();
+        let response = round_trip(edge.address, request);
+        assert_eq!(response.status, 200, "{request}: {response:?}");
+        let seen = response.body.to_ascii_lowercase();
         assert!(!seen.contains("upgrade"), "{request}: {seen}");
     }
 }
 
 #[test]
-fn a_switch_that_nobody_asked_for_is_an_error_of_the_endpoint() {
-    let upstream = Upstream::answering(|_| {
+fn unsolicited_101_is_an_endpoint_error() {
+    let upstream = Upstream::responding(|_| {
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n"
             .to_owned()
     });
     let edge = Edge::serving(vec![api("api", "/", &[&upstream.url()])]);
     let request = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-    assert_eq!(answer(edge.address, request).status, 502);
+    assert_eq!(round_trip(edge.address, request).status, 502);
 }

@@ -56,7 +56,7 @@ async fn open(
     }
 }
 
-/// What a server answers to a key (RFC 6455 §1.3).
+/// Computes `Sec-WebSocket-Accept` for a key (RFC 6455 §1.3).
 fn accept(key: &str) -> String {
     let text = format!("{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11");
     BASE64_STANDARD.encode(digest::digest(
@@ -65,7 +65,7 @@ fn accept(key: &str) -> String {
     ))
 }
 
-/// Accepts the handshake with the right answer to its key, or another one, and then echoes.
+/// Accepts the handshake with a correct or wrong accept key, and then echoes.
 fn endpoint(is_right: bool) -> Upstream {
     Upstream::scripted(move |received, stream| {
         let head = received.head.to_ascii_lowercase();
@@ -83,12 +83,12 @@ fn endpoint(is_right: bool) -> Upstream {
             .lines()
             .find_map(|line| line.strip_prefix("sec-websocket-key: "));
         let key = if is_right { key.unwrap() } else { "another" };
-        let answer = format!(
+        let response = format!(
             "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
              Sec-WebSocket-Accept: {}\r\nSec-WebSocket-Protocol: chat\r\n\r\n",
             accept(key)
         );
-        stream.write_all(answer.as_bytes()).unwrap();
+        stream.write_all(response.as_bytes()).unwrap();
         let mut piece = [0; 64];
         while let Ok(length @ 1..) = stream.read(&mut piece) {
             stream.write_all(&piece[..length]).unwrap();
@@ -124,17 +124,17 @@ fn an_extended_connect_opens_a_websocket_of_the_endpoint() {
     });
     edge.wait_for("tidegate_edge_http_connections 0");
     edge.wait_for("tidegate_edge_upstream_connections 0");
-    upstream.wait_until_left();
+    upstream.wait_until_disconnected();
 }
 
 #[test]
-fn what_no_endpoint_agreed_to_is_not_opened() {
+fn websocket_needs_valid_endpoint_handshake() {
     let lying = endpoint(false);
     let plain = Upstream::echo("plain");
     let mut closed = api("closed", "/chat", &[&plain.url()]);
     for (upstream, protocol, status) in [
         (&lying, "websocket", StatusCode::BAD_GATEWAY),
-        // Over HTTP/2 a plain 200 would say that the websocket is open.
+        // Over HTTP/2 a plain 200 would mean that the websocket is open.
         (&plain, "websocket", StatusCode::BAD_GATEWAY),
         (&plain, "other", StatusCode::NOT_IMPLEMENTED),
     ] {

@@ -1,72 +1,81 @@
-//! Counts records by topic, if the edge is configured to. Records that a policy has removed do not count.
+//! Per-topic record counting, if enabled. Records that a policy has removed are not counted.
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{Frame, Meaning, RequestHead, Struct, Text, Value, response_body};
-use tidegate_kafka_rewrite::Asked;
+use tidegate_kafka_rewrite::PendingRequest;
 
 use super::run::Pump;
-use crate::usage::{self, Produced, Receiver, Used};
+use crate::usage::{self, Produced, Receiver, TopicUsage};
 
 impl Pump<'_> {
     /// Notes the records of a produce request, which count when the broker has accepted them. With `acks=0` there is no response,
     /// so they count now, under `(others)` unless the topic is known to exist.
-    pub(super) fn note_produced(&self, request: &Frame, asked: &Asked) -> Option<Box<Produced>> {
-        self.counted.as_ref()?;
+    pub(super) fn track_produced(
+        &self,
+        request: &Frame,
+        pending: &PendingRequest,
+    ) -> Option<Box<Produced>> {
+        self.usage_application.as_ref()?;
         let request = request.content();
-        // A malformed request ends the connection elsewhere.
+        // A malformed request closes the connection elsewhere.
         let body = RequestHead::read(&request).ok()?.read_body(&request).ok()?;
-        if asked.is_answered {
+        if pending.expects_response {
             return Some(Box::new(Produced::new(&body)));
         }
-        for (topic, used) in usage::records(&body) {
-            let name = self.known_as(topic);
+        for (topic, amount) in usage::records(&body) {
+            let name = self.client_topic_name(topic);
             let name = name.filter(|name| self.cells.usage.has(name));
-            self.count(name.as_deref(), Receiver::Cluster, used);
+            self.count(name.as_deref(), Receiver::Cluster, amount);
         }
         None
     }
 
     /// Counts the records that the broker has accepted, according to its response.
-    pub(super) fn count_produced(&self, produced: &Produced, asked: &Asked, answer: &Bytes) {
-        let Ok(body) = response_body(answer, asked.key, asked.version) else {
+    pub(super) fn count_produced(
+        &self,
+        produced: &Produced,
+        pending: &PendingRequest,
+        response: &Bytes,
+    ) {
+        let Ok(body) = response_body(response, pending.key, pending.version) else {
             return;
         };
-        for (topic, used) in produced.accepted(&body) {
-            let name = self.known_as(topic);
-            self.count(name.as_deref(), Receiver::Cluster, used);
+        for (topic, amount) in produced.accepted(&body) {
+            let name = self.client_topic_name(topic);
+            self.count(name.as_deref(), Receiver::Cluster, amount);
         }
     }
 
     /// Counts the records of a fetch response.
-    pub(super) fn count_consumed(&self, asked: &Asked, answer: &Frame) {
-        if self.counted.is_none() {
+    pub(super) fn count_consumed(&self, pending: &PendingRequest, response: &Frame) {
+        if self.usage_application.is_none() {
             return;
         }
-        let Ok(body) = response_body(&answer.content(), asked.key, asked.version) else {
+        let Ok(body) = response_body(&response.content(), pending.key, pending.version) else {
             return;
         };
-        for (topic, used) in usage::records(&body) {
-            let name = match topic.meant(Meaning::Topic) {
+        for (topic, amount) in usage::records(&body) {
+            let name = match topic.by_meaning(Meaning::Topic) {
                 // The response already has the client's names.
                 Some(Value::Text(name)) => Some(name.clone()),
-                _ => self.known_as(topic),
+                _ => self.client_topic_name(topic),
             };
-            self.count(name.as_deref(), Receiver::Client, used);
+            self.count(name.as_deref(), Receiver::Client, amount);
         }
     }
 
-    fn count(&self, topic: Option<&str>, to: Receiver, used: Used) {
-        if let Some(application) = &self.counted {
-            self.cells.usage.add(application, topic, to, used);
+    fn count(&self, topic: Option<&str>, to: Receiver, amount: TopicUsage) {
+        if let Some(application) = &self.usage_application {
+            self.cells.usage.add(application, topic, to, amount);
         }
     }
 
     /// The client's name of a topic of the broker; `None` for an unknown topic id.
-    fn known_as(&self, topic: &Struct) -> Option<Text> {
+    fn client_topic_name(&self, topic: &Struct) -> Option<Text> {
         let rewriter = self.rewriter.borrow();
-        match topic.meant(Meaning::Topic) {
-            Some(Value::Text(name)) => Some(rewriter.known_as(name.clone())),
-            _ => rewriter.topic(topic.meant(Meaning::TopicId)?.as_id()?),
+        match topic.by_meaning(Meaning::Topic) {
+            Some(Value::Text(name)) => Some(rewriter.client_topic_name(name.clone())),
+            _ => rewriter.topic(topic.by_meaning(Meaning::TopicId)?.as_id()?),
         }
     }
 }

@@ -6,7 +6,7 @@ use tidegate_policy::{KafkaMeasure, KafkaRate};
 use tokio::time::Instant;
 
 use super::run::Pump;
-use crate::{session::Ending, throttle::Throttle};
+use crate::{session::CloseReason, throttle::Throttle};
 
 impl Pump<'_> {
     /// Whether [`Pump::charge`] would wait. What is buffered should be sent first then.
@@ -17,17 +17,21 @@ impl Pump<'_> {
 
     /// Waits until the quotas of a measure have no debt, charges them, and mutes the connection if that exceeds one. Returns the
     /// throttle time for the client, in milliseconds.
-    pub(super) async fn charge(&self, measure: KafkaMeasure, amount: usize) -> Result<u32, Ending> {
+    pub(super) async fn charge(
+        &self,
+        measure: KafkaMeasure,
+        amount: usize,
+    ) -> Result<u32, CloseReason> {
         let services = &self.server.worker.services;
-        let api = self.outside.api.id.as_str();
+        let api = self.advertised.api.id.as_str();
         let mut pause = Duration::ZERO;
         for (rate, throttle) in self.quotas(measure) {
-            let charging = self.learn(async {
+            let charging = self.timed_lookup(async {
                 let charge = rate.charge(api, amount as u64, services.ambient.now_ms());
-                services.limiter.charge(&charge).answer().await
+                services.limiter.charge(&charge).result().await
             });
             let charged = throttle.charge(charging).await;
-            pause = pause.max(charged.map_err(|_timeout| Ending::Quota)?);
+            pause = pause.max(charged.map_err(|_timeout| CloseReason::Quota)?);
         }
         if pause.is_zero() {
             return Ok(0);
@@ -41,11 +45,12 @@ impl Pump<'_> {
     }
 
     /// As [`Pump::charge`], for a fetch response. The wait does not count against the broker's time for its next response.
-    pub(super) async fn charge_fetched(&self, bytes: usize) -> Result<u32, Ending> {
+    pub(super) async fn charge_fetched(&self, bytes: usize) -> Result<u32, CloseReason> {
         if self.rates.is_empty() {
             return Ok(0);
         }
-        self.aside(self.charge(KafkaMeasure::Fetched, bytes)).await
+        self.without_broker_timeout(self.charge(KafkaMeasure::Fetched, bytes))
+            .await
     }
 
     fn quotas(&self, measure: KafkaMeasure) -> impl Iterator<Item = &(KafkaRate, Arc<Throttle>)> {

@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
-use tidegate_kafka_rewrite::{self as rewrite, Asked, Rewriter};
+use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Rewriter};
 use tidegate_policy::{KafkaMeasure, KafkaRate, KafkaRecords};
 use tokio::{
     io::{AsyncWrite, AsyncWriteExt as _},
@@ -17,72 +17,73 @@ use tokio::{
 };
 
 use super::{
-    inward::Inward,
-    turns::{Turn, Turns},
+    in_flight::{InFlight, InFlightQueue},
+    requests::RequestLoop,
 };
 use crate::{
-    authentication::{Client, Entitlement},
-    cluster::Link,
+    advertised_brokers::AdvertisedBrokers,
+    authentication::{AuthenticatedClient, Entitlement},
+    cluster::BrokerConnection,
     login::BoundLogin,
     metrics::KafkaCells,
-    outside::Outside,
     record::{Connection, Denials, is_administrative, names},
     session::{
-        Ending,
+        CloseReason,
         admission::Admitted,
-        server::{GOODBYE, Near, Server},
+        server::{CLOSE_TIMEOUT, ClientConnection, Server},
     },
     sessions::KafkaSession,
     throttle::Throttle,
     usage,
 };
 
-/// Bytes that are gathered before they are sent.
-pub(super) const BURST_BYTES: usize = 256 * 1024;
-/// How often deadlines are looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Share of a session with a broker after which the edge logs in again, as clients do (KIP-368).
+/// Bytes batched before a write.
+pub(super) const BATCH_BYTES: usize = 256 * 1024;
+/// Interval at which deadlines are checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Fraction of a broker session after which the edge re-authenticates, as clients do (KIP-368).
 const RENEW_AFTER: f64 = 0.85;
 
 /// What both directions of a connection share.
 #[derive(Debug)]
 pub(in crate::session) struct Pump<'s> {
     pub(super) server: &'s Server,
-    pub(super) outside: Arc<Outside>,
+    pub(super) advertised: Arc<AdvertisedBrokers>,
     pub(super) node: Option<i32>,
     pub(super) cells: &'s KafkaCells,
     pub(super) session: &'s KafkaSession,
     pub(super) rewriter: RefCell<Rewriter>,
     /// Its quotas, each with the debt of its key.
     pub(super) rates: Vec<(KafkaRate, Arc<Throttle>)>,
-    /// The application for which records are counted by topic, if they are.
-    pub(super) counted: Option<Arc<str>>,
-    /// What the access log has of this connection already.
+    /// The application for per-topic metrics, if they are enabled.
+    pub(super) usage_application: Option<Arc<str>>,
+    /// Denials already logged for this connection.
     denials: RefCell<Denials>,
-    /// What the client waits for, in order.
-    pub(super) turns: RefCell<Turns>,
-    /// There is something for the client that no broker sends.
-    pub(super) outward: Notify,
-    /// There is room for requests, or a reason to look up.
-    pub(super) inward: Notify,
-    /// Why no further request is taken, and since when.
-    pub(super) closing: Cell<Option<(Ending, Instant)>>,
-    /// Since when other rules are deployed than those of this connection.
-    outdated: Cell<Option<Instant>>,
-    /// No further turn will come.
-    pub(super) is_last: Cell<bool>,
-    /// A request without an answer may still be on its way to the broker.
-    pub(super) is_unanswered: Cell<bool>,
-    /// The client waits to hear whether it may stay.
-    pub(super) is_judging: Cell<bool>,
-    /// When the last request or answer passed.
-    moved: Cell<Instant>,
-    /// Since when the broker owes its next answer; `None` while it has to wait for the edge or the client.
-    pub(super) listening: Cell<Option<Instant>>,
+    /// Requests awaiting a response, in order.
+    pub(super) in_flight: RefCell<InFlightQueue>,
+    /// Notified when a locally generated response is queued.
+    pub(super) response_ready: Notify,
+    /// Notified when the queue has capacity again, or the connection is closing.
+    pub(super) request_ready: Notify,
+    /// Why no further requests are accepted, and since when.
+    pub(super) closing: Cell<Option<(CloseReason, Instant)>>,
+    /// Since when the connection's configuration has been outdated.
+    outdated_since: Cell<Option<Instant>>,
+    /// No further request will be queued.
+    pub(super) is_input_closed: Cell<bool>,
+    /// A request that gets no response may still be on its way to the broker.
+    pub(super) has_unacked_request: Cell<bool>,
+    /// The client is re-authenticating.
+    pub(super) is_reauthenticating: Cell<bool>,
+    /// When the last request or response passed.
+    last_activity: Cell<Instant>,
+    /// Since when the edge has been waiting for the broker; `None` while the broker is blocked by
+    /// the edge or the client.
+    pub(super) awaiting_broker_since: Cell<Option<Instant>>,
     pub(super) muted_until: Cell<Option<Instant>>,
 }
 
-/// How the edge stays logged in.
+/// Re-authentication schedule of the broker login.
 #[derive(Debug)]
 pub(in crate::session) struct Renewal {
     pub(super) login: BoundLogin,
@@ -104,67 +105,68 @@ impl Renewal {
 impl<'s> Pump<'s> {
     pub(in crate::session) fn new(
         server: &'s Server,
-        outside: Arc<Outside>,
+        advertised: Arc<AdvertisedBrokers>,
         node: Option<i32>,
         cells: &'s KafkaCells,
         session: &'s KafkaSession,
         admitted: &Admitted,
     ) -> Self {
-        let decided = &admitted.decided;
+        let policy = &admitted.policy;
         let setting = server.worker.services.settings.get(usage::SETTING);
         let is_counted = setting.is_some_and(|text| text.trim() == "true");
-        let client = rewrite::Client {
+        let client = rewrite::ClientPolicy {
             learns_topics: is_counted,
-            fetch_bytes_max: fetch_bytes_max(&decided.rates),
-            ..decided.client.clone()
+            fetch_bytes_max: fetch_bytes_max(&policy.rates),
+            ..policy.client.clone()
         };
-        let rewriter = Rewriter::new(client, Arc::clone(&outside) as Arc<_>);
+        let rewriter = Rewriter::new(client, Arc::clone(&advertised) as Arc<_>);
         let with_throttle =
-            |rate: &KafkaRate| (rate.clone(), server.rooms.throttles.get(&rate.key));
+            |rate: &KafkaRate| (rate.clone(), server.budgets.throttles.get(&rate.key));
         Self {
             server,
-            outside,
+            advertised,
             node,
             cells,
             session,
             rewriter: RefCell::new(rewriter),
-            rates: decided.rates.iter().map(with_throttle).collect(),
+            rates: policy.rates.iter().map(with_throttle).collect(),
             denials: RefCell::default(),
-            counted: is_counted.then(|| session.application.as_deref().unwrap_or_default().into()),
-            turns: RefCell::default(),
-            outward: Notify::new(),
-            inward: Notify::new(),
+            usage_application: is_counted
+                .then(|| session.application.as_deref().unwrap_or_default().into()),
+            in_flight: RefCell::default(),
+            response_ready: Notify::new(),
+            request_ready: Notify::new(),
             closing: Cell::default(),
-            outdated: Cell::default(),
-            is_last: Cell::default(),
-            is_unanswered: Cell::default(),
-            is_judging: Cell::default(),
-            moved: Cell::new(Instant::now()),
-            listening: Cell::new(Some(Instant::now())),
+            outdated_since: Cell::default(),
+            is_input_closed: Cell::default(),
+            has_unacked_request: Cell::default(),
+            is_reauthenticating: Cell::default(),
+            last_activity: Cell::new(Instant::now()),
+            awaiting_broker_since: Cell::new(Some(Instant::now())),
             muted_until: Cell::default(),
         }
     }
 
-    /// Passes requests and responses until one side ends.
+    /// Proxies requests and responses until either side closes.
     pub(in crate::session) async fn run(
         &self,
-        near: Near,
-        link: Link,
+        downstream: ClientConnection,
+        upstream: BrokerConnection,
         admitted: Admitted,
         renewal: Renewal,
-    ) -> Ending {
-        let Near {
+    ) -> CloseReason {
+        let ClientConnection {
             mut requests,
             mut responses,
-        } = near;
-        let Link {
-            responses: mut answers,
+        } = downstream;
+        let BrokerConnection {
+            responses: mut from_broker,
             requests: mut to_broker,
             ..
-        } = link;
+        } = upstream;
         let client = RefCell::new(admitted.client);
         let pumping = async {
-            let inward = Inward {
+            let request_loop = RequestLoop {
                 pump: self,
                 requests: &mut requests,
                 broker: &mut to_broker,
@@ -172,182 +174,196 @@ impl<'s> Pump<'s> {
                 client: &client,
                 renewal,
             };
-            let inward = async {
-                let ending = inward.run().await;
-                self.close(ending);
-                self.is_last.set(true);
-                self.outward.notify_one();
-                Ok(ending)
+            let request_loop = async {
+                let close_reason = request_loop.run().await;
+                self.close(close_reason);
+                self.is_input_closed.set(true);
+                self.response_ready.notify_one();
+                Ok(close_reason)
             };
-            let outward = self.answer_all(&mut answers, &mut responses);
-            let ended = tokio::try_join!(inward, outward);
-            ended.map_or_else(|ending| ending, |(ending, ())| ending)
+            let response_loop = self.run_responses(&mut from_broker, &mut responses);
+            let ended = tokio::try_join!(request_loop, response_loop);
+            ended.map_or_else(
+                |close_reason| close_reason,
+                |(close_reason, ())| close_reason,
+            )
         };
-        let ending = tokio::select! {
-            ending = pumping => ending,
-            ending = self.watch(&client) => ending,
+        let close_reason = tokio::select! {
+            close_reason = pumping => close_reason,
+            close_reason = self.watch(&client) => close_reason,
         };
-        let goodbye = async {
-            say_goodbye(&mut responses).await;
-            say_goodbye(&mut to_broker).await;
-            // Closed with something unread, a connection is reset, and what is on its way is lost: responses, or records that
-            // nobody confirms.
+        let shutdown = async {
+            shutdown_write(&mut responses).await;
+            shutdown_write(&mut to_broker).await;
+            // Closing with unread data resets the connection and loses what is in transit:
+            // responses, or unacknowledged records.
             tokio::join!(requests.discard(), async {
-                if self.is_unanswered.get() {
-                    answers.discard().await;
+                if self.has_unacked_request.get() {
+                    from_broker.discard().await;
                 }
             });
         };
-        let _ = tokio::time::timeout(GOODBYE, goodbye).await;
-        ending
+        let _ = tokio::time::timeout(CLOSE_TIMEOUT, shutdown).await;
+        close_reason
     }
 
-    /// Watches over deadlines and changes; ends when the connection has to end at once.
-    async fn watch(&self, client: &RefCell<Client>) -> Ending {
+    /// Monitors deadlines and configuration changes; returns when the connection must close
+    /// immediately.
+    async fn watch(&self, client: &RefCell<AuthenticatedClient>) -> CloseReason {
         let mut changes = self.server.live.changes();
         loop {
             let is_open = self.closing.get().is_none();
             tokio::select! {
                 _ = changes.changed() => {}
-                () = tokio::time::sleep(LOOK_EVERY) => {}
+                () = tokio::time::sleep(CHECK_INTERVAL) => {}
                 () = self.server.stop.cancelled(), if is_open => {}
             }
             let now = Instant::now();
-            if let Some(ending) = self.overdue(now) {
-                return ending;
+            if let Some(close_reason) = self.check_timeouts(now) {
+                return close_reason;
             }
-            match (self.closing.get(), self.verdict(&client.borrow())) {
-                // Not even what is in flight is for this client any more.
-                (_, Some(Ending::Revoked)) => return Ending::Revoked,
+            match (self.closing.get(), self.check_config(&client.borrow())) {
+                // A revoked client does not even get its in-flight responses.
+                (_, Some(CloseReason::Revoked)) => return CloseReason::Revoked,
                 (None, None) => {}
-                (None, Some(ending)) => {
-                    self.close(ending);
-                    self.inward.notify_one();
+                (None, Some(close_reason)) => {
+                    self.close(close_reason);
+                    self.request_ready.notify_one();
                 }
-                (Some((ending, since)), _) => {
-                    if now.duration_since(since) > self.server.limits.grace {
-                        return ending;
+                (Some((close_reason, since)), _) => {
+                    if now.duration_since(since) > self.server.limits.close_grace_period {
+                        return close_reason;
                     }
                 }
             }
         }
     }
 
-    /// Takes no further request; what is in flight has a little time.
-    fn close(&self, ending: Ending) {
+    /// Stops accepting requests; in-flight ones get a grace period.
+    fn close(&self, close_reason: CloseReason) {
         if self.closing.get().is_none() {
-            self.closing.set(Some((ending, Instant::now())));
+            self.closing.set(Some((close_reason, Instant::now())));
         }
     }
 
-    /// Why the newest configuration does not let the connection go on.
-    fn verdict(&self, client: &Client) -> Option<Ending> {
-        let own = &self.outside.api;
+    /// Returns the reason to close, if the newest configuration no longer allows the connection.
+    fn check_config(&self, client: &AuthenticatedClient) -> Option<CloseReason> {
+        let own = &self.advertised.api;
         let routes = self.server.live.load();
         let Some(newest) = routes.api(own.id.as_str()) else {
-            return Some(Ending::Undeployed);
+            return Some(CloseReason::Undeployed);
         };
         let now_ms = self.server.worker.services.ambient.now_ms();
         let entitlement = client.entitlement(&newest.access, now_ms);
-        if entitlement == Entitlement::Gone {
-            return Some(Ending::Revoked);
+        if entitlement == Entitlement::Revoked {
+            return Some(CloseReason::Revoked);
         }
-        // Only now: a stop leaves time for what is in flight, a lost right does not.
+        // Checked after revocation: shutdown has a grace period, and revocation does not.
         if self.server.stop.is_cancelled() {
-            return Some(Ending::Stopped);
+            return Some(CloseReason::Stopped);
         }
         let plan = client.connection.plan.as_ref();
         let plan = plan.map_or("", |plan| plan.id.as_str());
-        let may_stay = entitlement == Entitlement::Same && newest.lets_in_like(own, plan);
-        let is_kept = may_stay && self.is_kept(newest.edition == own.edition);
-        (!is_kept).then_some(Ending::Replaced)
+        let may_stay = entitlement == Entitlement::Unchanged && newest.admits_like(own, plan);
+        let is_current = may_stay && self.is_config_current(newest.fingerprint == own.fingerprint);
+        (!is_current).then_some(CloseReason::Replaced)
     }
 
-    /// Whether the connection may go on under its rules, which are still those that are deployed or have been until lately.
-    fn is_kept(&self, are_deployed: bool) -> bool {
-        if are_deployed {
-            self.outdated.set(None);
+    /// Returns true if the connection's configuration is current, or still within its grace period.
+    fn is_config_current(&self, is_deployed: bool) -> bool {
+        if is_deployed {
+            self.outdated_since.set(None);
             return true;
         }
-        let since = self.outdated.get().unwrap_or_else(Instant::now);
-        self.outdated.set(Some(since));
-        since.elapsed() < self.server.limits.keep_time
+        let since = self.outdated_since.get().unwrap_or_else(Instant::now);
+        self.outdated_since.set(Some(since));
+        since.elapsed() < self.server.limits.config_grace_period
     }
 
-    fn overdue(&self, now: Instant) -> Option<Ending> {
+    fn check_timeouts(&self, now: Instant) -> Option<CloseReason> {
         let limits = &self.server.limits;
-        let (begun, patience) = match self.turns.borrow().front() {
-            Some(Turn::Broker { asked, begun, .. }) => (*begun, asked.patience),
-            Some(Turn::Edge { begun, .. }) => (*begun, Duration::ZERO),
-            Some(Turn::Here(_)) => return None,
+        let (started, timeout) = match self.in_flight.borrow().front() {
+            Some(InFlight::Broker {
+                pending: forwarded,
+                started,
+                ..
+            }) => (*started, forwarded.broker_timeout),
+            Some(InFlight::Internal { started, .. }) => (*started, Duration::ZERO),
+            Some(InFlight::Local(_)) => return None,
             None => {
-                let silent = now.duration_since(self.moved.get());
-                return (silent > limits.idle_timeout).then_some(Ending::Idle);
+                let idle = now.duration_since(self.last_activity.get());
+                return (idle > limits.idle_timeout).then_some(CloseReason::Idle);
             }
         };
-        let waited = now.duration_since(self.listening.get()?.max(begun));
-        let patience = patience.saturating_add(limits.answer_timeout);
-        (waited > patience).then_some(Ending::ClusterSlow)
+        let waited = now.duration_since(self.awaiting_broker_since.get()?.max(started));
+        let timeout = timeout.saturating_add(limits.response_timeout);
+        (waited > timeout).then_some(CloseReason::ClusterTimeout)
     }
 
-    /// Lets steps get what they are missing.
+    /// Lets steps fetch the data they are missing.
     pub(super) async fn prepare(&self, steps: &[Arc<dyn KafkaRecords>]) {
         let preparing = async {
             for step in steps {
                 step.prepare(&self.server.worker.services).await;
             }
         };
-        self.learn(preparing).await;
+        self.timed_lookup(preparing).await;
     }
 
-    /// Waits for what a decision needs, and counts how long that takes.
-    pub(super) async fn learn<T>(&self, asking: impl Future<Output = T>) -> T {
+    /// Awaits a lookup that a decision needs, and records its duration.
+    pub(super) async fn timed_lookup<T>(&self, lookup: impl Future<Output = T>) -> T {
         let begun = Instant::now();
-        let answer = asking.await;
-        self.cells.learnt(begun.elapsed());
-        answer
+        let output = lookup.await;
+        self.cells.record_lookup(begun.elapsed());
+        output
     }
 
-    /// Does something for which the broker has to wait.
-    pub(super) async fn aside<T>(&self, work: impl Future<Output = T>) -> T {
-        self.listening.set(None);
+    /// Runs `work` with the broker's response timeout suspended.
+    pub(super) async fn without_broker_timeout<T>(&self, work: impl Future<Output = T>) -> T {
+        self.awaiting_broker_since.set(None);
         let done = work.await;
-        self.listening.set(Some(Instant::now()));
+        self.awaiting_broker_since.set(Some(Instant::now()));
         done
     }
 
-    /// The answer that is next, for which there is room now.
-    pub(super) fn next_turn(&self, turns: &mut Turns) -> Option<Turn> {
-        if turns.is_full() {
-            // Requests wait for room.
-            self.inward.notify_one();
+    /// Pops the oldest in-flight entry.
+    pub(super) fn pop_in_flight(&self, queue: &mut InFlightQueue) -> Option<InFlight> {
+        if queue.is_full() {
+            // The request loop is waiting for capacity.
+            self.request_ready.notify_one();
         }
-        turns.pop()
+        queue.pop()
     }
 
-    /// Gives the client an answer of the edge when its turn has come.
-    pub(super) fn answer(&self, frame: Frame) {
-        self.turns.borrow_mut().push(Turn::Here(frame));
-        self.outward.notify_one();
+    /// Queues a locally generated response.
+    pub(super) fn queue_response(&self, frame: Frame) {
+        self.in_flight.borrow_mut().push(InFlight::Local(frame));
+        self.response_ready.notify_one();
     }
 
-    /// Writes about a request if somebody may want to know of it later. `asked` is what reaches the broker, if anything does.
-    pub(super) fn log(&self, head: &RequestHead, frame: &Bytes, asked: Option<&Asked>) {
+    /// Logs an administrative or denied request. `forwarded` is what reaches the broker, if
+    /// anything does.
+    pub(super) fn log(
+        &self,
+        head: &RequestHead,
+        frame: &Bytes,
+        forwarded: Option<&PendingRequest>,
+    ) {
         if self.server.access_log.is_none() {
             return;
         }
         let rewriter = self.rewriter.borrow();
         let topic = |id: [u8; 16]| rewriter.topic(id);
         let all = || names(&head.read_body(frame).ok(), &topic);
-        if asked.is_some() && is_administrative(head.key) {
+        if forwarded.is_some() && is_administrative(head.key) {
             self.write(head.key, all(), false);
         }
-        let denied = match asked.map(Asked::refused) {
+        let denied = match forwarded.map(PendingRequest::rejected) {
             None => all(),
-            Some(Some(refused)) => names([&refused], &topic),
+            Some(Some(denied_part)) => names([&denied_part], &topic),
             Some(None) => return,
         };
-        if self.denials.borrow_mut().are_news(head.key, &denied) {
+        if self.denials.borrow_mut().insert(head.key, &denied) {
             self.write(head.key, denied, true);
         }
     }
@@ -355,36 +371,37 @@ impl<'s> Pump<'s> {
     fn write(&self, key: ApiKey, names: String, is_denied: bool) {
         let connection = Connection {
             id: &self.session.id,
-            api: &self.outside.api,
+            api: &self.advertised.api,
             session: Some(self.session),
             remote: self.session.remote,
             edge_id: &self.server.edge_id,
         };
-        let record = connection.asked(key, names, is_denied);
-        self.server.log(&self.outside.api, record);
+        let record = connection.request_record(key, names, is_denied);
+        self.server.log(&self.advertised.api, record);
     }
 
     pub(super) fn sent(&self, bytes: usize) {
-        self.moved.set(Instant::now());
+        self.last_activity.set(Instant::now());
         self.session.sent.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     pub(super) fn received(&self, bytes: usize) {
-        self.moved.set(Instant::now());
+        self.last_activity.set(Instant::now());
         let received = &self.session.received;
         received.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 }
 
-/// What limits on fetched bytes allow in a second: whoever gets more at once has to pause for as long.
+/// Returns the lowest per-second limit on fetched bytes: a larger response would cause a pause of
+/// over a second.
 fn fetch_bytes_max(rates: &[KafkaRate]) -> Option<i32> {
     let fetched = rates.iter();
     let fetched = fetched.filter(|rate| rate.measure == KafkaMeasure::Fetched);
-    let least = fetched.map(|rate| rate.per_second).min()?;
-    Some(i32::try_from(least).unwrap_or(i32::MAX))
+    let lowest = fetched.map(|rate| rate.per_second).min()?;
+    Some(i32::try_from(lowest).unwrap_or(i32::MAX))
 }
 
-async fn say_goodbye(to: &mut (impl AsyncWrite + Unpin)) {
+async fn shutdown_write(to: &mut (impl AsyncWrite + Unpin)) {
     // The other side may be gone already.
     let _ = to.shutdown().await;
 }

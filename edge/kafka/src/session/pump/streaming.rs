@@ -14,35 +14,36 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{run::Pump, turns::Turn};
+use super::{in_flight::InFlight, run::Pump};
 use crate::{
-    conduit::Conduit,
-    frames::{Frames, LENGTH, time_for},
-    session::Ending,
+    frames::{FrameReader, LENGTH_BYTES, frame_timeout},
+    session::CloseReason,
+    splice::SplicePipe,
     streams::{Sink, Source},
 };
 
 /// Shorter responses are not streamed.
-const LONG_LEAST: usize = 128 * 1024;
-/// More than a first read returns. A response of which so much has arrived could not be streamed before.
-const BEGINNING_MOST: usize = 2 * LONG_LEAST;
+const STREAMED_BYTES_MIN: usize = 128 * 1024;
+/// More than a first read returns. If this much has arrived, an earlier attempt to stream the
+/// response was declined.
+const PREFIX_BYTES_MAX: usize = 2 * STREAMED_BYTES_MIN;
 /// Smallest piece that is worth a call to write or splice.
-const PIECE_BYTES: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 
 /// The response that is streamed from the broker to the client.
 #[derive(Debug)]
 struct Transfer<'a, 's> {
     pump: &'a Pump<'s>,
-    answers: &'a mut Frames<Source>,
+    from_broker: &'a mut FrameReader<Source>,
     client: &'a mut Sink,
     /// For splicing, if neither side has TLS.
-    conduit: Option<Conduit<'a>>,
-    sent: Sent,
+    pipe: Option<SplicePipe<'a>>,
+    sent: SendProgress,
 }
 
 /// How much of a response the client has received, and how long that took.
 #[derive(Debug, Default)]
-struct Sent {
+struct SendProgress {
     bytes: usize,
     time: Duration,
 }
@@ -52,84 +53,90 @@ impl Pump<'_> {
     /// on its way to the client.
     pub(super) async fn stream_response(
         &self,
-        answers: &mut Frames<Source>,
+        from_broker: &mut FrameReader<Source>,
         client: &mut Sink,
-    ) -> Result<bool, Ending> {
-        let length = answers.announced();
-        if length < LONG_LEAST || answers.arriving() > BEGINNING_MOST {
+    ) -> Result<bool, CloseReason> {
+        let length = from_broker.declared_len();
+        if length < STREAMED_BYTES_MIN || from_broker.buffered_len() > PREFIX_BYTES_MAX {
             return Ok(false);
         }
-        let beginning = Bytes::copy_from_slice(answers.beginning());
-        let Some((mut response, throttle_ms)) = self.start_stream(&beginning, length) else {
+        let prefix = Bytes::copy_from_slice(from_broker.partial_frame());
+        let Some((mut response, throttle_ms)) = self.start_stream(&prefix, length) else {
             return Ok(false);
         };
         let pause = self.charge_fetched(length).await?;
         let (head, replaced) = response.head(throttle_ms.max(pause));
-        answers.replace(replaced, &head);
+        from_broker.replace(replaced, &head);
         let mut transfer = Transfer {
             pump: self,
-            conduit: sockets(answers.source(), client)
-                .and_then(|_clear| Conduit::open(&self.server.rooms.conduits)),
-            answers,
+            pipe: sockets(from_broker.source(), client)
+                .and_then(|_clear| SplicePipe::open(&self.server.budgets.splice_pipes)),
+            from_broker,
             client,
-            sent: Sent::default(),
+            sent: SendProgress::default(),
         };
         // Bytes that may be sent. The last of them may still be to arrive.
-        let mut released = LENGTH + head.len();
+        let mut released = LENGTH_BYTES + head.len();
         loop {
-            if let Some(next) = transfer.answers.here_mut().get_mut(released..) {
+            if let Some(next) = transfer.from_broker.buffered_mut().get_mut(released..) {
                 let more = response.release(next);
-                released += more.map_err(|error| self.broken(&error.to_string()))?;
+                released += more.map_err(|error| self.protocol_error(&error.to_string()))?;
             }
             if response.is_released() {
-                transfer.pass(released).await?;
+                transfer.forward(released).await?;
                 break;
             }
-            if released < PIECE_BYTES {
+            if released < CHUNK_BYTES {
                 // Small partitions are sent together.
                 transfer.read().await?;
             } else {
-                transfer.pass(mem::take(&mut released)).await?;
+                transfer.forward(mem::take(&mut released)).await?;
             }
         }
-        let waited = transfer.end().await?;
-        if let Some(Turn::Broker { asked, begun, .. }) =
-            self.next_turn(&mut self.turns.borrow_mut())
+        let waited = transfer.finish().await?;
+        if let Some(InFlight::Broker {
+            pending, started, ..
+        }) = self.pop_in_flight(&mut self.in_flight.borrow_mut())
         {
             // The time that the client took is not the broker's.
-            self.answered(asked.key, begun + waited, length);
+            self.record_response(pending.key, started + waited, length);
         }
         Ok(true)
     }
 
-    /// The next response as a stream, if it can be streamed, and for how many milliseconds its client is throttled already.
-    fn start_stream(&self, beginning: &Bytes, length: usize) -> Option<(StreamedFetch, u32)> {
-        let mut turns = self.turns.borrow_mut();
-        let Some(Turn::Broker { asked, begun, .. }) = turns.front_mut() else {
+    /// Starts streaming the next response, if possible, and returns its remaining throttle time in
+    /// milliseconds.
+    fn start_stream(&self, prefix: &Bytes, length: usize) -> Option<(StreamedFetch, u32)> {
+        let mut queue = self.in_flight.borrow_mut();
+        let Some(InFlight::Broker {
+            pending, started, ..
+        }) = queue.front_mut()
+        else {
             return None;
         };
-        if self.counted.is_some() || correlation(beginning) != Ok(asked.correlation) {
+        if self.usage_application.is_some() || correlation(prefix) != Ok(pending.correlation) {
             return None;
         }
         let mut rewriter = self.rewriter.borrow_mut();
-        let response = rewriter.stream(asked, beginning, length)?;
-        let took_ms = u32::try_from(begun.elapsed().as_millis()).unwrap_or(u32::MAX);
-        Some((response, asked.throttle_ms.saturating_sub(took_ms)))
+        let response = rewriter.stream(pending, prefix, length)?;
+        let took_ms = u32::try_from(started.elapsed().as_millis()).unwrap_or(u32::MAX);
+        Some((response, pending.throttle_ms.saturating_sub(took_ms)))
     }
 
-    /// Waits until some bytes are sent. For all of them together the client has as much time as for any frame.
+    /// Awaits one write. All writes of a response share one frame timeout.
     async fn send(
         &self,
-        sent: &mut Sent,
+        sent: &mut SendProgress,
         bytes: usize,
         sending: impl Future<Output = io::Result<()>>,
-    ) -> Result<(), Ending> {
-        let begun = Instant::now();
-        let time = time_for(self.server.limits.frame_time, sent.bytes).saturating_sub(sent.time);
-        let done = self.aside(timeout(time, sending)).await;
-        done.map_err(|_elapsed| Ending::Slow)?
-            .map_err(|_gone| Ending::Broken)?;
-        sent.time += begun.elapsed();
+    ) -> Result<(), CloseReason> {
+        let started = Instant::now();
+        let time =
+            frame_timeout(self.server.limits.frame_timeout, sent.bytes).saturating_sub(sent.time);
+        let done = self.without_broker_timeout(timeout(time, sending)).await;
+        done.map_err(|_elapsed| CloseReason::SlowFrame)?
+            .map_err(|_gone| CloseReason::Broken)?;
+        sent.time += started.elapsed();
         sent.bytes += bytes;
         self.received(bytes);
         Ok(())
@@ -138,17 +145,17 @@ impl Pump<'_> {
 
 impl Transfer<'_, '_> {
     /// Sends the next bytes, including those that are still to arrive.
-    async fn pass(&mut self, mut count: usize) -> Result<(), Ending> {
+    async fn forward(&mut self, mut count: usize) -> Result<(), CloseReason> {
         while count > 0 {
-            let here = self.answers.arriving().min(count);
-            let missing = count - here;
-            let is_spliced = self.conduit.is_some() && missing >= PIECE_BYTES;
-            if !is_spliced && here < count.min(PIECE_BYTES) {
+            let buffered = self.from_broker.buffered_len().min(count);
+            let missing = count - buffered;
+            let is_spliced = self.pipe.is_some() && missing >= CHUNK_BYTES;
+            if !is_spliced && buffered < count.min(CHUNK_BYTES) {
                 self.read().await?;
                 continue;
             }
-            if here > 0 {
-                self.write(here).await?;
+            if buffered > 0 {
+                self.write(buffered).await?;
             }
             count = missing;
             if is_spliced {
@@ -158,47 +165,47 @@ impl Transfer<'_, '_> {
         Ok(())
     }
 
-    async fn read(&mut self) -> Result<(), Ending> {
-        let read = self.answers.read_on().await;
-        read.map_err(|_gone| Ending::ClusterBroken)
+    async fn read(&mut self) -> Result<(), CloseReason> {
+        let read = self.from_broker.read_more().await;
+        read.map_err(|_gone| CloseReason::ClusterBroken)
     }
 
-    async fn write(&mut self, count: usize) -> Result<(), Ending> {
-        let writing = self.client.write_all(&self.answers.here()[..count]);
+    async fn write(&mut self, count: usize) -> Result<(), CloseReason> {
+        let writing = self.client.write_all(&self.from_broker.buffered()[..count]);
         self.pump.send(&mut self.sent, count, writing).await?;
-        self.answers.skip(count);
+        self.from_broker.skip(count);
         Ok(())
     }
 
     /// Splices bytes from socket to socket; the buffer has to be empty. Returns how many: fewer only if the system does not
     /// support it.
-    async fn splice(&mut self, count: usize) -> Result<usize, Ending> {
-        self.answers.shrink();
+    async fn splice(&mut self, count: usize) -> Result<usize, CloseReason> {
+        self.from_broker.shrink();
         let mut left = count;
         while left > 0 {
-            let clear = sockets(self.answers.source(), self.client);
-            let Some(((broker, client), conduit)) = clear.zip(self.conduit.as_ref()) else {
+            let clear = sockets(self.from_broker.source(), self.client);
+            let Some(((broker, client), pipe)) = clear.zip(self.pipe.as_ref()) else {
                 break;
             };
-            let filled = conduit.fill(broker, left).await;
-            let held = match filled {
-                Ok(0) => return Err(Ending::ClusterBroken),
-                Ok(held) => held,
+            let filled = pipe.fill(broker, left).await;
+            let in_pipe = match filled {
+                Ok(0) => return Err(CloseReason::ClusterBroken),
+                Ok(in_pipe) => in_pipe,
                 Err(_) => {
-                    // If the connection is broken, the next read tells.
-                    self.conduit = None;
+                    // If the connection has failed, the next read reports it.
+                    self.pipe = None;
                     break;
                 }
             };
-            let sending = conduit.empty(client, held);
-            self.pump.send(&mut self.sent, held, sending).await?;
-            left -= held;
+            let sending = pipe.drain(client, in_pipe);
+            self.pump.send(&mut self.sent, in_pipe, sending).await?;
+            left -= in_pipe;
         }
         Ok(count - left)
     }
 
     /// Returns how long the client took.
-    async fn end(mut self) -> Result<Duration, Ending> {
+    async fn finish(mut self) -> Result<Duration, CloseReason> {
         // TLS buffers the last bytes until they fill a record.
         let flushing = self.client.flush();
         self.pump.send(&mut self.sent, 0, flushing).await?;

@@ -16,7 +16,7 @@ use http_body_util::{BodyStream, StreamBody};
 use tidegate_edge_transport::{
     body::{Body, BodyError},
     message::{Request, Response},
-    server::{ConnectionFacts, Handler, Refusal, Reply},
+    server::{ConnectionInfo, Handler, Rejection, Reply},
     upstream::{TargetOptions, UpstreamPools, UpstreamTarget, UpstreamVersion},
 };
 
@@ -29,9 +29,9 @@ pub(crate) enum Behaviour {
     EchoUnknownLength,
     /// Sends its head, then `first`, then the request's body.
     EchoAfterHead,
-    /// Reads the body before it answers.
+    /// Reads the body before it responds.
     Collect,
-    /// Answers after a while.
+    /// Responds after a delay.
     Slow(Duration),
     /// Forwards over HTTP/1.
     Forward(SocketAddr),
@@ -42,15 +42,15 @@ pub(crate) enum Behaviour {
 pub(crate) struct TestHandler {
     behaviour: Behaviour,
     pools: UpstreamPools,
-    refused: Arc<AtomicUsize>,
+    rejected: Arc<AtomicUsize>,
 }
 
 impl TestHandler {
-    pub(crate) fn new(behaviour: Behaviour, refused: Arc<AtomicUsize>) -> TestHandler {
+    pub(crate) fn new(behaviour: Behaviour, rejected: Arc<AtomicUsize>) -> TestHandler {
         TestHandler {
             behaviour,
             pools: UpstreamPools::new(1),
-            refused,
+            rejected,
         }
     }
 
@@ -80,7 +80,7 @@ impl TestHandler {
 }
 
 impl Handler for TestHandler {
-    async fn handle(&self, request: Request, _: &Rc<ConnectionFacts>) -> Reply {
+    async fn handle(&self, request: Request, _: &Rc<ConnectionInfo>) -> Reply {
         match self.behaviour {
             Behaviour::Echo => ok(request.body),
             Behaviour::EchoUnknownLength => {
@@ -112,8 +112,8 @@ impl Handler for TestHandler {
         }
     }
 
-    fn refused(&self, _: Refusal) {
-        self.refused.fetch_add(1, Ordering::Relaxed);
+    fn rejected(&self, _: Rejection) {
+        self.rejected.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -121,7 +121,7 @@ fn ok(body: Body) -> Reply {
     Reply::Response(Box::new(Response::new(http::StatusCode::OK, body)))
 }
 
-/// Content whose length is not told.
+/// A body of unknown length.
 struct Unsized(Cell<Option<bytes::Bytes>>);
 
 impl http_body::Body for Unsized {

@@ -10,14 +10,14 @@ use hyper::body::{Frame, Incoming};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::net::{TcpListener, TcpStream};
 
-/// Sends a body back with a trailer, and tells in fields what arrived.
+/// Echoes the body with a trailer, and reports what it received in headers.
 pub(crate) async fn http2_upstream() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
         loop {
             let (stream, _) = listener.accept().await.unwrap();
-            let service = hyper::service::service_fn(answer);
+            let service = hyper::service::service_fn(echo);
             tokio::spawn(
                 hyper::server::conn::http2::Builder::new(TokioExecutor::new())
                     .serve_connection(TokioIo::new(stream), service),
@@ -29,7 +29,7 @@ pub(crate) async fn http2_upstream() -> SocketAddr {
 
 type Frames = tokio_stream::Iter<std::vec::IntoIter<Result<Frame<Bytes>, Infallible>>>;
 
-async fn answer(request: Request<Incoming>) -> Result<Response<StreamBody<Frames>>, Infallible> {
+async fn echo(request: Request<Incoming>) -> Result<Response<StreamBody<Frames>>, Infallible> {
     let cookie = request.headers().get("cookie").cloned();
     let host = request.uri().authority().unwrap().as_str().to_owned();
     assert!(request.headers().get("host").is_none());
@@ -47,7 +47,7 @@ async fn answer(request: Request<Incoming>) -> Result<Response<StreamBody<Frames
     Ok(response)
 }
 
-/// Asks for `/` and leaves the response unread.
+/// Requests `/` and leaves the response unread.
 pub(crate) async fn http2_unread(address: SocketAddr) -> Response<Incoming> {
     let stream = TcpStream::connect(address).await.unwrap();
     let (mut sender, connection) =

@@ -1,6 +1,6 @@
 //! Reads responses as raw bytes.
 
-use tidegate_testkit::HANGING;
+use tidegate_testkit::HANG_TIMEOUT;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// Reads until the end; a reset counts as the end.
@@ -8,7 +8,7 @@ pub(crate) async fn read_all(stream: &mut (impl AsyncRead + Unpin)) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut piece = [0u8; 4096];
     loop {
-        let read = tokio::time::timeout(HANGING, stream.read(&mut piece)).await;
+        let read = tokio::time::timeout(HANG_TIMEOUT, stream.read(&mut piece)).await;
         match read.expect("the connection ends in time") {
             Ok(0) | Err(_) => return bytes,
             Ok(length) => bytes.extend_from_slice(&piece[..length]),
@@ -20,7 +20,7 @@ pub(crate) async fn read_all(stream: &mut (impl AsyncRead + Unpin)) -> Vec<u8> {
 pub(crate) async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> String {
     let mut bytes = Vec::new();
     while !bytes.ends_with(b"\r\n\r\n") {
-        let byte = tokio::time::timeout(HANGING, stream.read_u8()).await;
+        let byte = tokio::time::timeout(HANG_TIMEOUT, stream.read_u8()).await;
         bytes.push(byte.expect("a head in time").expect("a whole head"));
     }
     String::from_utf8(bytes).unwrap()

@@ -19,7 +19,7 @@ use super::handler::{Behaviour, TestHandler};
 
 pub(crate) struct Rig {
     pub(crate) address: SocketAddr,
-    refused: Arc<AtomicUsize>,
+    rejected: Arc<AtomicUsize>,
     workers: Option<Workers>,
     drain: CancellationToken,
 }
@@ -34,21 +34,21 @@ impl Rig {
     }
 
     pub(crate) async fn with_limits(behaviour: Behaviour, limits: Limits) -> Rig {
-        let refused = Arc::new(AtomicUsize::new(0));
+        let rejected = Arc::new(AtomicUsize::new(0));
         let drain = CancellationToken::new();
         let binds = Binds {
             http: Some("127.0.0.1:0".parse().unwrap()),
             ..Binds::default()
         };
         let make = {
-            let refused = Arc::clone(&refused);
-            move |_| TestHandler::new(behaviour, Arc::clone(&refused))
+            let rejected = Arc::clone(&rejected);
+            move |_| TestHandler::new(behaviour, Arc::clone(&rejected))
         };
         let workers = start_workers(1, &binds, make, &limits, drain.clone()).unwrap();
         let address = workers.addresses().http.unwrap();
         Rig {
             address,
-            refused,
+            rejected,
             workers: Some(workers),
             drain,
         }
@@ -58,8 +58,8 @@ impl Rig {
         TcpStream::connect(self.address).await.unwrap()
     }
 
-    pub(crate) fn refused(&self) -> usize {
-        self.refused.load(Ordering::Relaxed)
+    pub(crate) fn rejected(&self) -> usize {
+        self.rejected.load(Ordering::Relaxed)
     }
 
     pub(crate) fn drain(mut self) -> bool {

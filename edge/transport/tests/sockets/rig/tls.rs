@@ -54,8 +54,8 @@ pub(crate) async fn tls_rig() -> TlsRig {
         ..Binds::default()
     };
     let drain = CancellationToken::new();
-    let refused = Arc::new(AtomicUsize::new(0));
-    let make = move |_| TestHandler::new(Behaviour::Echo, Arc::clone(&refused));
+    let rejected = Arc::new(AtomicUsize::new(0));
+    let make = move |_| TestHandler::new(Behaviour::Echo, Arc::clone(&rejected));
     let workers = start_workers(1, &binds, make, &Limits::default(), drain.clone()).unwrap();
     let address = workers.addresses().https.unwrap();
     TlsRig {
@@ -84,7 +84,7 @@ impl TlsRig {
             .unwrap()
     }
 
-    /// The version in which a request over `alpn` is answered.
+    /// Returns the HTTP version of the response to a request over `alpn`.
     pub(crate) async fn version_over_tls(&self, alpn: &[u8]) -> String {
         let mut stream = self.connect(alpn).await;
         if alpn == b"h2" {

@@ -9,7 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
 
-/// An upstream that answers each connection once and closes it.
+/// An upstream that responds once on each connection and closes it.
 pub(crate) struct Script {
     pub(crate) address: SocketAddr,
     requests: mpsc::Receiver<Vec<u8>>,
@@ -22,13 +22,13 @@ impl Script {
     }
 }
 
-pub(crate) async fn upstream_script(answers: &[&'static [u8]]) -> Script {
+pub(crate) async fn upstream_script(responses: &[&'static [u8]]) -> Script {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (sender, requests) = mpsc::channel(8);
-    let answers = answers.to_vec();
+    let responses = responses.to_vec();
     tokio::spawn(async move {
-        for answer in answers {
+        for response in responses {
             let (mut stream, _) = listener.accept().await.unwrap();
             let mut seen = Vec::new();
             while !is_complete(&seen) {
@@ -36,7 +36,7 @@ pub(crate) async fn upstream_script(answers: &[&'static [u8]]) -> Script {
                 let read = stream.read(&mut piece).await.unwrap();
                 seen.extend_from_slice(&piece[..read]);
             }
-            stream.write_all(answer).await.unwrap();
+            stream.write_all(response).await.unwrap();
             let _ = sender.send(seen).await;
         }
     });
@@ -52,7 +52,7 @@ fn is_complete(request: &[u8]) -> bool {
     }
 }
 
-/// Answers 413 as soon as it has a head.
+/// Responds 413 as soon as it has a head.
 pub(crate) async fn early_responder() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -60,14 +60,14 @@ pub(crate) async fn early_responder() -> SocketAddr {
         let (mut stream, _) = listener.accept().await.unwrap();
         let mut piece = [0u8; 64];
         let _ = stream.read(&mut piece).await.unwrap();
-        let answer = b"HTTP/1.1 413 Payload Too Large\r\nContent-Length: 2\r\n\r\nno";
-        stream.write_all(answer).await.unwrap();
+        let response = b"HTTP/1.1 413 Payload Too Large\r\nContent-Length: 2\r\n\r\nno";
+        stream.write_all(response).await.unwrap();
         while stream.read(&mut piece).await.is_ok_and(|read| read > 0) {}
     });
     address
 }
 
-/// Never answers; tells when its connection closes.
+/// Never responds; signals when its connection closes.
 pub(crate) async fn silent_upstream() -> (SocketAddr, oneshot::Receiver<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -90,8 +90,8 @@ pub(crate) async fn upgrading_upstream() -> SocketAddr {
         let head = super::raw::read_head(&mut stream).await;
         let head = head.to_lowercase();
         assert!(head.contains("connection: upgrade\r\n") && head.contains("upgrade: websocket"));
-        let answer = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n";
-        stream.write_all(answer).await.unwrap();
+        let response = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n";
+        stream.write_all(response).await.unwrap();
         let (mut read, mut write) = stream.split();
         tokio::io::copy(&mut read, &mut write).await.unwrap();
         write.shutdown().await.unwrap();
@@ -117,7 +117,7 @@ pub(crate) async fn flooding_upstream() -> (SocketAddr, Arc<AtomicU64>) {
     (address, sent)
 }
 
-/// Sends without end; tells when it cannot any more.
+/// Sends endlessly; signals when a write fails.
 pub(crate) async fn endless_upstream() -> (SocketAddr, oneshot::Receiver<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -132,7 +132,7 @@ pub(crate) async fn endless_upstream() -> (SocketAddr, oneshot::Receiver<()>) {
     (address, closed)
 }
 
-/// Waits until the counter stands still, and tells where.
+/// Waits until the counter stops growing, and returns its value.
 pub(crate) async fn standstill(counter: &AtomicU64) -> u64 {
     let mut last = 0;
     loop {

@@ -4,92 +4,92 @@
 use super::tokens::Tokens;
 use crate::TenantId;
 use crate::mode::{Mode, Unreachable};
-use crate::time::look_ms;
+use crate::time::poll_interval_ms;
 
-/// The terms of a counter. The newest request says them for all.
+/// Parameters of a counter. Those of the latest request apply to all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Terms {
-    /// Who shares the bound on the number of counters with it.
+pub struct LimitSpec {
+    /// Tenant whose capacity the counter uses.
     pub tenant: TenantId,
-    /// Most tokens in a window.
+    /// Maximum tokens per window.
     pub limit: u64,
-    /// How long a window is that opens now, in milliseconds.
+    /// Length of a window that opens now, in milliseconds.
     pub length_ms: u64,
-    /// How the edges share the limit. `Local` counters belong elsewhere.
+    /// How the edges share the limit. `Local` counters are not handled here.
     pub mode: Mode,
-    /// What happens if no owner answers.
+    /// Behaviour when no owner responds.
     pub unreachable: Unreachable,
 }
 
-impl Terms {
-    /// The time between two regular looks at a counter.
-    pub(super) fn look_ms(&self) -> u64 {
+impl LimitSpec {
+    /// Returns the poll interval of a counter.
+    pub(super) fn poll_interval_ms(&self) -> u64 {
         match self.mode {
             Mode::Async { merge_ms } => merge_ms.max(10),
-            Mode::Local | Mode::Lease | Mode::Exact => look_ms(self.length_ms),
+            Mode::Local | Mode::Lease | Mode::Exact => poll_interval_ms(self.length_ms),
         }
     }
 }
 
-/// How often a request has asked already.
+/// Which attempt of a request this is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
-    /// Not yet.
+pub enum AcquireAttempt {
+    /// The first attempt.
     First,
-    /// It has waited and can wait longer.
-    Again {
-        /// When it asked first.
+    /// The request has waited and can wait longer.
+    Retry {
+        /// Time of the first attempt.
         since_ms: u64,
     },
-    /// It has waited and can wait no longer.
+    /// The request has waited and can wait no longer.
     Last {
-        /// When it asked first.
+        /// Time of the first attempt.
         since_ms: u64,
     },
-    /// It has waited, and the connection to the owner is lost.
-    Lost,
-    /// It cannot wait: there is no connection to the owner.
-    Only,
+    /// The request has waited, and the connection to the owner was lost.
+    Disconnected,
+    /// The request cannot wait, because there is no connection to the owner.
+    NoWait,
 }
 
-/// Where a counter stands, for the headers of an answer.
+/// Status of a counter, for response headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
-    /// Tokens of the window that were used, this request included. What other edges hold counts as used.
+pub struct RateLimitStatus {
+    /// Tokens used in the window, including this request. Tokens held by other edges count as used.
     pub count: u64,
-    /// When the window ends, by the clock of `now_ms`.
+    /// When the window expires, on the clock of `now_ms`.
     pub reset_ms: u64,
 }
 
-/// What [`Tokens::take`] says.
+/// Result of [`LeasedTokens::try_acquire`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Take {
-    /// The request may go on.
-    Yes(Standing),
+pub enum FastPathResult {
+    /// The request may proceed.
+    Allowed(RateLimitStatus),
     /// The limit is reached.
-    No(Standing),
-    /// [`Tokens::ask`] must say.
-    Ask,
+    Denied(RateLimitStatus),
+    /// The request must go to [`LeasedTokens::acquire`].
+    Undecided,
 }
 
-/// What [`Tokens::ask`] says.
+/// Result of [`LeasedTokens::acquire`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
-    /// The request may go on.
-    Yes(Standing),
+pub enum QuotaDecision {
+    /// The request may proceed.
+    Allowed(RateLimitStatus),
     /// The limit is reached.
-    No(Standing),
-    /// Wait until [`Tokens::granted`] returns true for the counter or this instant has come, and ask again.
+    Denied(RateLimitStatus),
+    /// Retry when [`LeasedTokens::granted`] returns true for the counter, or at `until_ms`.
     Wait {
-        /// The instant.
+        /// Latest time to retry.
         until_ms: u64,
     },
-    /// No owner decides: this is what [`Unreachable`] says.
-    Alone {
-        /// Whether the request may go on.
+    /// No owner is available, so the [`Unreachable`] strategy decided.
+    Degraded {
+        /// Whether the request may proceed.
         is_allowed: bool,
     },
-    /// There is no room for the counter, here or at its owner. Who asks should keep the limit by itself: else a flood of keys
-    /// would lift it.
-    Crowded,
+    /// There is no capacity for the counter, here or at its owner. The caller should enforce the
+    /// limit locally, or a flood of keys would disable it.
+    OverCapacity,
 }

@@ -1,14 +1,14 @@
-//! What was used before there were tokens for it.
+//! Debt: usage charged before tokens were available.
 
-use super::hand::Hand;
-use super::{DEBT_WINDOWS_MAX, Terms, WAIT_MS_MAX};
+use super::local_tokens::LocalTokens;
+use super::{DEBT_WINDOWS_MAX, LimitSpec, WAIT_MS_MAX};
 
-/// Weight that is charged to a counter and has no tokens yet: the next ones pay it.
+/// Weight charged to a counter without tokens, to be repaid from the next ones.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Debt {
     weight: u64,
-    /// Since when the owner is asked for tokens and has said nothing.
-    asked_ms: Option<u64>,
+    /// Time of the oldest request to the owner without a response.
+    requested_ms: Option<u64>,
 }
 
 impl Debt {
@@ -16,15 +16,15 @@ impl Debt {
         self.weight
     }
 
-    /// Adds what was used, up to [`DEBT_WINDOWS_MAX`].
-    pub(super) fn add(&mut self, weight: u64, terms: &Terms) {
-        let most = terms.limit.max(1).saturating_mul(DEBT_WINDOWS_MAX);
-        self.weight = self.weight.saturating_add(weight).min(most);
+    /// Adds usage, up to [`DEBT_WINDOWS_MAX`].
+    pub(super) fn add(&mut self, weight: u64, spec: &LimitSpec) {
+        let max = spec.limit.max(1).saturating_mul(DEBT_WINDOWS_MAX);
+        self.weight = self.weight.saturating_add(weight).min(max);
     }
 
-    pub(super) fn pay(&mut self, hand: &Hand) {
+    pub(super) fn pay(&mut self, local_tokens: &LocalTokens) {
         if self.weight > 0 {
-            self.weight -= hand.remove_some(self.weight);
+            self.weight -= local_tokens.remove_up_to(self.weight);
         }
     }
 
@@ -32,24 +32,24 @@ impl Debt {
         self.weight = 0;
     }
 
-    pub(super) fn ask(&mut self, now_ms: u64) {
-        self.asked_ms.get_or_insert(now_ms);
+    pub(super) fn mark_requested(&mut self, now_ms: u64) {
+        self.requested_ms.get_or_insert(now_ms);
     }
 
-    pub(super) fn answered(&mut self) {
-        self.asked_ms = None;
+    pub(super) fn mark_granted(&mut self) {
+        self.requested_ms = None;
     }
 
-    /// Whether the owner has had time enough to answer.
-    pub(super) fn is_unheard(&self, now_ms: u64) -> bool {
-        self.asked_ms
-            .is_some_and(|asked_ms| now_ms >= asked_ms + WAIT_MS_MAX)
+    /// Returns whether the owner's response is overdue.
+    pub(super) fn is_overdue(&self, now_ms: u64) -> bool {
+        self.requested_ms
+            .is_some_and(|requested_ms| now_ms >= requested_ms + WAIT_MS_MAX)
     }
 
-    /// The time in which the limit allows as much.
-    pub(super) fn length_ms(&self, terms: &Terms) -> u64 {
-        let weight_ms = u128::from(self.weight) * u128::from(terms.length_ms);
-        let length_ms = weight_ms.div_ceil(u128::from(terms.limit.max(1)));
+    /// Returns the time that the limit needs to cover the debt.
+    pub(super) fn length_ms(&self, spec: &LimitSpec) -> u64 {
+        let weight_ms = u128::from(self.weight) * u128::from(spec.length_ms);
+        let length_ms = weight_ms.div_ceil(u128::from(spec.limit.max(1)));
         u64::try_from(length_ms).unwrap_or(u64::MAX)
     }
 }

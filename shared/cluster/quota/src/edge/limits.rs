@@ -1,27 +1,28 @@
 //! Time and size limits of the edge's counters.
 
-/// How long a request should wait for an owner at most, in milliseconds.
+/// Maximum time that a request should wait for an owner, in milliseconds.
 pub const WAIT_MS_MAX: u64 = 250;
 
-/// How long whoever has a debt should pause while no owner decides and the limit shall hold, in milliseconds.
-pub const ALONE_PAUSE_MS: u64 = 1000;
+/// How long a caller in debt should pause while no owner is available and the limit must hold, in
+/// milliseconds.
+pub const DEGRADED_PAUSE_MS: u64 = 1000;
 
-/// Most windows that a debt fills. What is more is forgiven: else everybody would pause for hours after many had used too much
-/// for a while.
+/// Maximum debt, in windows. Any excess is forgiven; otherwise a period of heavy overuse would
+/// pause all clients for hours.
 pub const DEBT_WINDOWS_MAX: u64 = 10;
 
-/// Most counters of an edge at a time. It keeps those that were used in the last seconds, and as long as there is plenty of
-/// room those whose limit is reached.
+/// Limits on the number of counters of an edge. It keeps those used in the last few seconds and,
+/// while there is spare capacity, exhausted ones.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// Of all tenants together.
+    /// Maximum over all tenants.
     pub counters_max: usize,
-    /// Of one tenant.
+    /// Maximum per tenant.
     pub tenant_counters_max: usize,
 }
 
 impl Bounds {
-    /// Room for so many counters, half of them for one tenant.
+    /// Returns bounds of `counters_max` counters, with half of them per tenant.
     #[must_use]
     pub const fn of(counters_max: usize) -> Self {
         Self {
@@ -32,7 +33,8 @@ impl Bounds {
 }
 
 impl Default for Bounds {
-    /// A quarter of a million in use at a time: about 170 MB if all are, and 40 MB from a few hundred on.
+    /// A quarter of a million counters: about 170 MB when all are in use, and 40 MB from a few
+    /// hundred on.
     fn default() -> Self {
         Self::of(1 << 18)
     }

@@ -1,30 +1,31 @@
-//! The edge's half: tokens in hand, and what to tell the owners.
+//! The edge side: leased tokens, and reports to the owners.
 //!
-//! [`Tokens::take`] decides most requests. It takes no lock and allocates nothing. If it cannot say, the request goes
-//! to [`Tokens::ask`], perhaps waits, and asks again:
+//! [`LeasedTokens::try_acquire`] decides most requests, without locking or allocating. If it
+//! cannot, the request goes to [`LeasedTokens::acquire`], and may wait and retry:
 //!
 //! ```text
-//!  take ── Yes / No
-//!    └─ Ask ─► ask(First) ── Yes / No / Alone
-//!                  └─ Wait ─► (a grant, or until_ms) ─► ask(Again) ── …
-//!                                       └ (enough waited, no connection) ─► ask(Last / Lost)
+//!  try_acquire ── Allowed / Denied
+//!    └─ Undecided ─► acquire(First) ── Allowed / Denied / Degraded
+//!                      └─ Wait ─► (a grant, or until_ms) ─► acquire(Retry) ── …
+//!                                   └ (timed out, disconnected) ─► acquire(Last / Disconnected)
 //! ```
 //!
-//! Whoever drives this sends what [`Tokens::reports`] returns to the owners, at once after a `Wait` and otherwise when
-//! [`Tokens::due_ms`] says so, and hands their answers to [`Tokens::granted`].
+//! The caller sends the result of [`LeasedTokens::reports`] to the owners, immediately after a
+//! `Wait` and otherwise at [`LeasedTokens::due_ms`], and passes their grants to
+//! [`LeasedTokens::granted`].
 
 mod account;
 mod acquire;
-mod agenda;
 mod debt;
 mod demand;
-mod hand;
+mod lease;
 mod limits;
-mod lot;
+mod local_tokens;
 mod table;
+mod timer_queue;
 mod tokens;
 mod waiting;
 
-pub use acquire::{Answer, Standing, Take, Terms, Turn};
-pub use limits::{ALONE_PAUSE_MS, Bounds, DEBT_WINDOWS_MAX, WAIT_MS_MAX};
-pub use tokens::{Moved, Tokens};
+pub use acquire::{AcquireAttempt, FastPathResult, LimitSpec, QuotaDecision, RateLimitStatus};
+pub use limits::{Bounds, DEBT_WINDOWS_MAX, DEGRADED_PAUSE_MS, WAIT_MS_MAX};
+pub use tokens::{LeasedTokens, TokenTransfers};

@@ -1,8 +1,8 @@
-//! The counters of an edge, where workers find tokens without a lock.
+//! The counter table of an edge, in which workers find tokens without a lock.
 //!
-//! Counters lie in pages of memory by their names, which are hashes. What a request needs of one is a single line of the
-//! processor's cache, and the list of pages is short enough to stay there: among a million counters, it waits for memory
-//! about once.
+//! Counters are stored in pages by ID, which is a hash. A request needs one cache line of a
+//! counter, and the page list is short enough to stay cached, so a lookup among a million counters
+//! costs about one cache miss.
 
 use std::fmt;
 use std::iter;
@@ -11,110 +11,116 @@ use std::sync::OnceLock;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::account::Account;
-use super::hand::Hand;
+use super::local_tokens::LocalTokens;
 use crate::CounterId;
 
-/// Most places of one page: so many that the list of pages stays in the fastest cache.
-const PLACES: usize = 4096;
+/// Maximum slots per page, enough for the page list to stay in the L1 cache.
+const SLOTS_PER_PAGE: usize = 4096;
 
-/// Places where a counter may be. If there are twice as many places as counters, hardly ever are all of these taken.
-const REACH: usize = 64;
+/// Number of slots probed for a counter. With twice as many slots as counters, they are almost
+/// never all taken.
+const PROBE_LENGTH: usize = 64;
 
-/// Most pages: for 33 million counters.
+/// Maximum number of pages, enough for 33 million counters.
 const PAGES_MAX: usize = 1 << 14;
 
-/// All places. A page comes into being with its first counter, and stays.
+/// All slots. A page is allocated with its first counter and never freed.
 pub(super) struct Table {
     pages: Box<[OnceLock<Page>]>,
-    /// Places of each page. As the number of pages, a power of two.
-    places: usize,
+    /// Slots per page. Like the number of pages, it is a power of two.
+    slots: usize,
 }
 
 struct Page {
-    hands: Box<[Hand]>,
-    /// Apart, so that what workers touch lies close together.
+    tokens: Box<[LocalTokens]>,
+    /// Stored separately, so that the data that workers touch is contiguous.
     accounts: Box<[Mutex<Option<Box<Account>>>]>,
 }
 
-/// Where a counter is, or was until a moment ago.
+/// The slot that holds a counter, or did until a moment ago.
 #[derive(Clone, Copy)]
-pub(super) struct Place<'a> {
-    pub(super) hand: &'a Hand,
+pub(super) struct Slot<'a> {
+    pub(super) local_tokens: &'a LocalTokens,
     account: &'a Mutex<Option<Box<Account>>>,
 }
 
 impl Table {
     pub(super) fn new(counters_max: usize) -> Self {
-        let places = counters_max.saturating_mul(2);
-        let places = places.clamp(REACH, PAGES_MAX * PLACES).next_power_of_two();
-        let pages = places.div_ceil(PLACES);
+        let slots = counters_max.saturating_mul(2);
+        let slots = slots
+            .clamp(PROBE_LENGTH, PAGES_MAX * SLOTS_PER_PAGE)
+            .next_power_of_two();
+        let pages = slots.div_ceil(SLOTS_PER_PAGE);
         Self {
             pages: (0..pages).map(|_| OnceLock::new()).collect(),
-            places: places / pages,
+            slots: slots / pages,
         }
     }
 
-    /// The page of a counter, and the place where its search begins.
+    /// Returns the page of a counter and its first slot to probe.
     fn locate(&self, counter: CounterId) -> (&OnceLock<Page>, usize) {
         // Some bits of a hash are enough.
         let bits = counter.0 as usize;
-        let page = &self.pages[(bits / PLACES) & (self.pages.len() - 1)];
-        (page, bits % PLACES)
+        let page = &self.pages[(bits / SLOTS_PER_PAGE) & (self.pages.len() - 1)];
+        (page, bits % SLOTS_PER_PAGE)
     }
 
     #[inline]
-    pub(super) fn find(&self, counter: CounterId) -> Option<Place<'_>> {
+    pub(super) fn find(&self, counter: CounterId) -> Option<Slot<'_>> {
         let (page, home) = self.locate(counter);
-        let mut places = page.get()?.places(home);
-        let found = places.find(|place| place.hand.is(counter) || place.hand.is_new());
-        found.filter(|place| !place.hand.is_new())
+        let mut slots = page.get()?.slots(home);
+        let found =
+            slots.find(|slot| slot.local_tokens.holds(counter) || slot.local_tokens.is_unused());
+        found.filter(|slot| !slot.local_tokens.is_unused())
     }
 
-    /// Adds a counter that is not there, unless all its places are taken. One caller at a time.
+    /// Adds a new counter, unless all its slots are taken. Callers must be serialised.
     pub(super) fn add(&self, counter: CounterId, account: Account) -> bool {
         let (page, home) = self.locate(counter);
-        let mut places = page.get_or_init(|| Page::new(self.places)).places(home);
-        let Some(place) = places.find(|place| place.hand.is_free()) else {
+        let mut slots = page.get_or_init(|| Page::new(self.slots)).slots(home);
+        let Some(slot) = slots.find(|slot| slot.local_tokens.is_free()) else {
             return false;
         };
-        // Somebody may have waited for the counter that was here.
-        let mut free = place.account.lock();
-        place.hand.begin(counter, account.terms.limit);
+        // Another thread may still hold the lock for the slot's previous counter.
+        let mut free = slot.account.lock();
+        slot.local_tokens.assign(counter, account.spec.limit);
         *free = Some(Box::new(account));
         true
     }
 }
 
 impl Page {
-    fn new(places: usize) -> Self {
+    fn new(slots: usize) -> Self {
         Self {
-            hands: iter::repeat_with(Hand::default).take(places).collect(),
-            accounts: iter::repeat_with(Mutex::default).take(places).collect(),
+            tokens: iter::repeat_with(LocalTokens::default)
+                .take(slots)
+                .collect(),
+            accounts: iter::repeat_with(Mutex::default).take(slots).collect(),
         }
     }
 
-    /// The places of a counter, from that where a search begins.
+    /// Returns the slots to probe, starting at `home`.
     #[inline]
-    fn places(&self, home: usize) -> impl Iterator<Item = Place<'_>> {
-        (home..home + REACH).map(|at| {
-            let at = at & (self.hands.len() - 1);
-            Place {
-                hand: &self.hands[at],
+    fn slots(&self, home: usize) -> impl Iterator<Item = Slot<'_>> {
+        (home..home + PROBE_LENGTH).map(|at| {
+            let at = at & (self.tokens.len() - 1);
+            Slot {
+                local_tokens: &self.tokens[at],
                 account: &self.accounts[at],
             }
         })
     }
 }
 
-impl<'a> Place<'a> {
-    /// Waits for the account of a counter; `None` if the edge has forgotten it meanwhile.
+impl<'a> Slot<'a> {
+    /// Locks the account of a counter; returns `None` if it was evicted meanwhile.
     pub(super) fn lock(self, counter: CounterId) -> Option<Guard<'a>> {
         let account = self.account.lock();
-        self.hand.is(counter).then_some(account)
+        self.local_tokens.holds(counter).then_some(account)
     }
 }
 
-/// A locked account; `None` in a free place.
+/// A locked account; `None` in a free slot.
 pub(super) type Guard<'a> = MutexGuard<'a, Option<Box<Account>>>;
 
 impl fmt::Debug for Table {

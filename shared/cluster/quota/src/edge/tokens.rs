@@ -4,46 +4,46 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
-use super::account::{Account, Look};
-use super::acquire::{Answer, Take, Terms, Turn};
-use super::agenda::Agenda;
-use super::hand::{Draw, Hand};
+use super::account::{Account, PollOutcome};
+use super::acquire::{AcquireAttempt, FastPathResult, LimitSpec, QuotaDecision};
 use super::limits::Bounds;
+use super::local_tokens::{AcquireResult, LocalTokens};
 use super::table::Table;
+use super::timer_queue::TimerQueue;
 use crate::{CounterId, Grant, Report};
 
-/// How long a request waits at most before it asks again: the question or its answer may be lost.
-pub(super) const AGAIN_MS: u64 = 100;
+/// Maximum wait before a request retries, since a report or grant may be lost.
+pub(super) const RETRY_MS: u64 = 100;
 
-/// Tokens that went from owners to the edge and back.
+/// Totals of tokens transferred between owners and this edge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Moved {
-    /// Received, those for windows to come included.
+pub struct TokenTransfers {
+    /// Tokens received, including those of future windows.
     pub granted: u64,
-    /// Given back because they were not needed.
+    /// Surplus tokens returned.
     pub returned: u64,
 }
 
-/// The tokens of one edge, shared by its workers.
+/// The leased tokens of one edge, shared by its workers.
 ///
 /// All times are milliseconds of one monotonic clock with any origin.
 #[derive(Debug)]
-pub struct Tokens {
+pub struct LeasedTokens {
     table: Table,
-    agenda: Mutex<Agenda>,
+    timer_queue: Mutex<TimerQueue>,
     accounts: AtomicU64,
     granted: AtomicU64,
     returned: AtomicU64,
     bounds: Bounds,
 }
 
-impl Tokens {
-    /// Begins without any tokens.
+impl LeasedTokens {
+    /// Creates an empty store.
     #[must_use]
     pub fn new(bounds: Bounds) -> Self {
         Self {
             table: Table::new(bounds.counters_max),
-            agenda: Mutex::default(),
+            timer_queue: Mutex::default(),
             accounts: AtomicU64::new(1),
             granted: AtomicU64::new(0),
             returned: AtomicU64::new(0),
@@ -51,158 +51,177 @@ impl Tokens {
         }
     }
 
-    /// Takes `weight` tokens of a counter, if enough are in hand.
+    /// Takes `weight` tokens of a counter if enough are leased.
     ///
-    /// `limit` is the request's own; if it differs from the one before, the answer is [`Take::Ask`].
+    /// `limit` is the request's limit; if it has changed, the result is
+    /// [`FastPathResult::Undecided`].
     #[inline]
-    pub fn take(&self, counter: CounterId, limit: u64, weight: u64, now_ms: u64) -> Take {
-        let Some(place) = self.table.find(counter) else {
-            return Take::Ask;
+    pub fn try_acquire(
+        &self,
+        counter: CounterId,
+        limit: u64,
+        weight: u64,
+        now_ms: u64,
+    ) -> FastPathResult {
+        let Some(slot) = self.table.find(counter) else {
+            return FastPathResult::Undecided;
         };
-        match place.hand.draw(counter, limit, weight, now_ms) {
-            Draw::Taken { standing, is_low } => {
+        match slot
+            .local_tokens
+            .try_acquire(counter, limit, weight, now_ms)
+        {
+            AcquireResult::Acquired { status, is_low } => {
                 if is_low {
-                    self.agenda.lock().hurry(counter);
+                    self.timer_queue.lock().push_urgent(counter);
                 }
-                Take::Yes(standing)
+                FastPathResult::Allowed(status)
             }
-            Draw::Refused(standing) => Take::No(standing),
-            Draw::Unclear => Take::Ask,
+            AcquireResult::Denied(status) => FastPathResult::Denied(status),
+            AcquireResult::Undecided => FastPathResult::Undecided,
         }
     }
 
-    /// Decides a request for which [`Tokens::take`] could not, or says how long it should wait.
-    pub fn ask(
+    /// Decides a request that [`LeasedTokens::try_acquire`] could not, or returns how long it
+    /// should wait.
+    pub fn acquire(
         &self,
         counter: CounterId,
-        terms: &Terms,
+        spec: &LimitSpec,
         weight: u64,
-        turn: Turn,
+        attempt: AcquireAttempt,
         now_ms: u64,
-    ) -> Answer {
-        let answer = self.with_account(counter, terms, now_ms, |hand, account| {
-            let answer = account.ask(hand, terms, weight, turn, now_ms);
-            if matches!(answer, Answer::Wait { .. }) {
-                self.hurry(counter, hand, account, now_ms);
+    ) -> QuotaDecision {
+        let decision = self.with_account(counter, spec, now_ms, |local_tokens, account| {
+            let decision = account.acquire(local_tokens, spec, weight, attempt, now_ms);
+            if matches!(decision, QuotaDecision::Wait { .. }) {
+                self.queue_report(counter, local_tokens, account, now_ms);
             }
-            answer
+            decision
         });
-        answer.unwrap_or(Answer::Crowded)
+        decision.unwrap_or(QuotaDecision::OverCapacity)
     }
 
-    /// Books `weight` that was used already: with tokens in hand, or as a debt that the next tokens pay. `is_lost` says
-    /// that there is no connection to the owner. Never waits.
+    /// Charges `weight` that was already used, against leased tokens or as a debt that later tokens
+    /// repay. `is_lost` means that there is no connection to the owner. Never waits.
     ///
-    /// Returns for how many milliseconds whoever used it should pause. While an owner answers, as much is charged in the
-    /// long run as the limit allows, and a debt for each edge: what arrives before the answer and between pauses. Returns
-    /// nothing, and books nothing, if there is no room for the counter: see [`Answer::Crowded`].
+    /// Returns how many milliseconds the caller should pause. While an owner responds, the long-run
+    /// total is what the limit allows plus one debt per edge: what arrives before the grant and
+    /// between pauses. Returns `None`, and charges nothing, if there is no capacity for the
+    /// counter; see [`QuotaDecision::OverCapacity`].
     pub fn charge(
         &self,
         counter: CounterId,
-        terms: &Terms,
+        spec: &LimitSpec,
         weight: u64,
         is_lost: bool,
         now_ms: u64,
     ) -> Option<u64> {
-        let pause_ms = self.with_account(counter, terms, now_ms, |hand, account| {
-            let pause_ms = account.charge(hand, terms, weight, is_lost, now_ms);
-            if account.is_in_debt() && now_ms >= hand.refused_until_ms() {
-                self.hurry(counter, hand, account, now_ms);
+        let pause_ms = self.with_account(counter, spec, now_ms, |local_tokens, account| {
+            let pause_ms = account.charge(local_tokens, spec, weight, is_lost, now_ms);
+            if account.is_in_debt() && now_ms >= local_tokens.denied_until_ms() {
+                self.queue_report(counter, local_tokens, account, now_ms);
             }
             pause_ms
         });
         pause_ms.flatten()
     }
 
-    /// Puts a counter on the agenda for a question to its owner, unless that is there or would bring nothing new.
-    fn hurry(&self, counter: CounterId, hand: &Hand, account: &mut Account, now_ms: u64) {
-        if !account.is_queued && !account.is_resting(hand, now_ms) {
+    /// Queues an immediate report for a counter, unless one is queued or would be redundant.
+    fn queue_report(
+        &self,
+        counter: CounterId,
+        local_tokens: &LocalTokens,
+        account: &mut Account,
+        now_ms: u64,
+    ) {
+        if !account.is_queued && !account.is_report_redundant(local_tokens, now_ms) {
             account.is_queued = true;
-            self.agenda.lock().hurry(counter);
+            self.timer_queue.lock().push_urgent(counter);
         }
     }
 
-    /// Lets `decide` work on the account of a counter, which is opened if there is none. `None` if there is no room.
+    /// Runs `update` on the account of a counter, creating it if needed. Returns `None` if there is
+    /// no capacity.
     fn with_account<T>(
         &self,
         counter: CounterId,
-        terms: &Terms,
+        spec: &LimitSpec,
         now_ms: u64,
-        decide: impl FnOnce(&Hand, &mut Account) -> T,
+        update: impl FnOnce(&LocalTokens, &mut Account) -> T,
     ) -> Option<T> {
         loop {
-            let Some(place) = self.table.find(counter) else {
-                if self.add(counter, terms, now_ms) {
+            let Some(slot) = self.table.find(counter) else {
+                if self.add(counter, spec, now_ms) {
                     continue;
                 }
                 return None;
             };
-            let Some(mut account) = place.lock(counter) else {
+            let Some(mut account) = slot.lock(counter) else {
                 continue;
             };
             let account = account.as_deref_mut()?;
-            if account.terms.mode != terms.mode {
-                // Tokens mean something else now: a new account begins.
-                self.restart(place.hand, account, *terms);
+            if account.spec.mode != spec.mode {
+                // Tokens have a different meaning in the new mode, so start a new account.
+                self.restart(slot.local_tokens, account, *spec);
             }
-            return Some(decide(place.hand, account));
+            return Some(update(slot.local_tokens, account));
         }
     }
 
-    /// Drops all that is known of a counter, and begins a new account.
-    fn restart(&self, hand: &Hand, account: &mut Account, terms: Terms) {
-        hand.close();
-        account.restart(self.accounts.fetch_add(1, Ordering::Relaxed), terms);
-        hand.set_limit(terms.limit);
+    /// Discards the state of a counter and starts a new account.
+    fn restart(&self, local_tokens: &LocalTokens, account: &mut Account, spec: LimitSpec) {
+        local_tokens.close();
+        account.restart(self.accounts.fetch_add(1, Ordering::Relaxed), spec);
+        local_tokens.set_limit(spec.limit);
     }
 
-    /// Returns what the owners should know now: where requests wait, where tokens run low, and what a regular look
-    /// at each counter finds. Gives back tokens that are not needed.
+    /// Returns the reports that are due: for counters with waiting requests, low tokens, or a due
+    /// poll. Surplus tokens are returned in them.
     pub fn reports(&self, now_ms: u64) -> Vec<Report> {
-        let (hurried, due) = self.agenda.lock().take_due(now_ms);
-        let hurried = hurried.into_iter().map(|counter| (counter, false));
+        let (urgent, due) = self.timer_queue.lock().take_due(now_ms);
+        let urgent = urgent.into_iter().map(|counter| (counter, false));
         let due = due.into_iter().map(|counter| (counter, true));
-        let reports = hurried
+        let reports = urgent
             .chain(due)
-            .filter_map(|(counter, is_look)| self.look(counter, is_look, now_ms));
+            .filter_map(|(counter, is_poll)| self.poll(counter, is_poll, now_ms));
         reports.collect()
     }
 
-    /// Returns when the next report is due; 0 for at once, `None` while there are no counters.
+    /// Returns when the next report is due: 0 for immediately, `None` if there are no counters.
     #[must_use]
     pub fn due_ms(&self) -> Option<u64> {
-        self.agenda.lock().due_ms()
+        self.timer_queue.lock().due_ms()
     }
 
-    /// Takes an owner's answer. Returns whether requests that wait for the counter should ask again.
-    pub fn granted(&self, grant: &Grant, now_ms: u64) -> bool {
-        let place = self.table.find(grant.counter);
-        place.is_some_and(|place| {
-            let mut account = place.lock(grant.counter);
+    /// Applies a grant. Returns whether the requests waiting for the counter should retry.
+    pub fn apply_grant(&self, grant: &Grant, now_ms: u64) -> bool {
+        let slot = self.table.find(grant.counter);
+        slot.is_some_and(|slot| {
+            let mut account = slot.lock(grant.counter);
             let account = account.as_mut().and_then(|account| account.as_deref_mut());
             account.is_some_and(|account| {
                 if grant.is_reset() {
-                    self.restart(place.hand, account, account.terms);
+                    self.restart(slot.local_tokens, account, account.spec);
                     return true;
                 }
-                let is_news = account.granted(place.hand, grant, now_ms);
-                self.count(account);
-                is_news
+                let should_retry = account.apply_grant(slot.local_tokens, grant, now_ms);
+                self.record_transfers(account);
+                should_retry
             })
         })
     }
 
-    /// Returns the tokens of all counters that moved since the beginning.
+    /// Returns the tokens transferred for all counters since the start.
     #[must_use]
-    pub fn moved(&self) -> Moved {
-        Moved {
+    pub fn transfers(&self) -> TokenTransfers {
+        TokenTransfers {
             granted: self.granted.load(Ordering::Relaxed),
             returned: self.returned.load(Ordering::Relaxed),
         }
     }
 
-    fn count(&self, account: &mut Account) {
-        let Moved { granted, returned } = std::mem::take(&mut account.moved);
+    fn record_transfers(&self, account: &mut Account) {
+        let TokenTransfers { granted, returned } = std::mem::take(&mut account.transfers);
         self.granted.fetch_add(granted, Ordering::Relaxed);
         self.returned.fetch_add(returned, Ordering::Relaxed);
     }
@@ -210,52 +229,55 @@ impl Tokens {
     /// Returns the number of counters.
     #[must_use]
     pub fn counters(&self) -> usize {
-        self.agenda.lock().counters()
+        self.timer_queue.lock().counters()
     }
 
-    /// Adds a counter unless it is there. Returns whether it is.
-    fn add(&self, counter: CounterId, terms: &Terms, now_ms: u64) -> bool {
-        // One at a time, so that each counter has one place in the agenda.
-        let mut agenda = self.agenda.lock();
+    /// Adds a counter unless it exists. Returns whether it exists now.
+    fn add(&self, counter: CounterId, spec: &LimitSpec, now_ms: u64) -> bool {
+        // Serialised by the lock, so that each counter has one timer.
+        let mut timer_queue = self.timer_queue.lock();
         if self.table.find(counter).is_some() {
             return true;
         }
-        if !agenda.has_room(terms.tenant, self.bounds) {
+        if !timer_queue.has_capacity(spec.tenant, self.bounds) {
             return false;
         }
         let number = self.accounts.fetch_add(1, Ordering::Relaxed);
-        let is_added = self.table.add(counter, Account::new(number, *terms));
+        let is_added = self.table.add(counter, Account::new(number, *spec));
         if is_added {
-            agenda.add(counter, terms.tenant, now_ms + terms.look_ms());
+            timer_queue.add(counter, spec.tenant, now_ms + spec.poll_interval_ms());
         }
         is_added
     }
 
-    fn look(&self, counter: CounterId, is_look: bool, now_ms: u64) -> Option<Report> {
-        let place = self.table.find(counter)?;
-        let mut guard = place.lock(counter)?;
+    fn poll(&self, counter: CounterId, is_poll: bool, now_ms: u64) -> Option<Report> {
+        let slot = self.table.find(counter)?;
+        let mut guard = slot.lock(counter)?;
         let account = guard.as_deref_mut()?;
         account.is_queued = false;
-        let mut report = account.report(counter, place.hand, is_look, now_ms);
-        if report.is_some() && account.is_unanswered(now_ms) {
+        let mut report = account.report(counter, slot.local_tokens, is_poll, now_ms);
+        if report.is_some() && account.is_stale(now_ms) {
             let number = self.accounts.fetch_add(1, Ordering::Relaxed);
-            account.begin_again(place.hand, number);
-            report = account.report(counter, place.hand, false, now_ms);
+            account.reopen(slot.local_tokens, number);
+            report = account.report(counter, slot.local_tokens, false, now_ms);
         }
-        self.count(account);
-        if is_look {
-            let look = account.look_again(place.hand, now_ms);
-            let mut agenda = self.agenda.lock();
-            match look {
-                Look::At(at_ms) => agenda.look_at(counter, at_ms),
-                Look::Idle(at_ms) if !agenda.is_crowded(account.charged, self.bounds) => {
-                    agenda.look_at(counter, at_ms);
+        self.record_transfers(account);
+        if is_poll {
+            let outcome = account.next_poll(slot.local_tokens, now_ms);
+            let mut timer_queue = self.timer_queue.lock();
+            match outcome {
+                PollOutcome::At(at_ms) => timer_queue.schedule(counter, at_ms),
+                PollOutcome::Idle(at_ms)
+                    if !timer_queue.is_nearly_full(account.charged, self.bounds) =>
+                {
+                    timer_queue.schedule(counter, at_ms);
                 }
-                Look::Idle(_) | Look::Forget => {
-                    // First: whoever adds a counter holds the agenda and waits for free places.
-                    agenda.remove(account.charged);
-                    drop(agenda);
-                    place.hand.end();
+                PollOutcome::Idle(_) | PollOutcome::Evict => {
+                    // Unlock the timer queue first: adding a counter holds it while waiting for a
+                    // free slot.
+                    timer_queue.remove(account.charged);
+                    drop(timer_queue);
+                    slot.local_tokens.release();
                     *guard = None;
                 }
             }

@@ -1,38 +1,38 @@
-//! How many tokens requests wait for.
+//! Tracks the weight of waiting requests.
 
-use super::tokens::AGAIN_MS;
+use super::tokens::RETRY_MS;
 
-/// Longer than a request waits before it asks again.
-const INTERVAL_MS: u64 = AGAIN_MS * 3 / 2;
+/// Longer than a request waits before it retries.
+const INTERVAL_MS: u64 = RETRY_MS * 3 / 2;
 
-/// The weight of all requests that wait.
+/// Total weight of the waiting requests.
 ///
-/// Nobody says when a client goes away. But who waits asks again in time, so what was not renewed for an interval is
-/// gone.
+/// Client disconnects are not signalled. But a waiting request retries regularly, so weight that is
+/// not renewed within an interval is dropped.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Waiting {
     since_ms: u64,
-    /// Who asked in this interval.
+    /// Weight added in this interval.
     fresh: u64,
-    /// Who asked in the one before.
+    /// Weight added in the previous interval.
     older: u64,
 }
 
 impl Waiting {
-    /// Adds a request that begins to wait, or goes on.
+    /// Adds a request that starts or continues waiting.
     pub(super) fn join(&mut self, weight: u64, now_ms: u64) {
         self.count(now_ms);
         self.fresh = self.fresh.saturating_add(weight);
     }
 
-    /// Removes a request that asks again.
+    /// Removes a request that retries.
     pub(super) fn leave(&mut self, weight: u64) {
         let older = weight.min(self.older);
         self.older -= older;
         self.fresh = self.fresh.saturating_sub(weight - older);
     }
 
-    /// Forgets who went away, and returns the weight of the others.
+    /// Drops abandoned requests and returns the weight of the rest.
     pub(super) fn count(&mut self, now_ms: u64) -> u64 {
         let intervals = now_ms.saturating_sub(self.since_ms) / INTERVAL_MS;
         if intervals > 0 {

@@ -1,75 +1,77 @@
 //! Quota modes and the error bounds of each.
 
-use crate::time::{SOFT_MS, look_ms};
+use crate::time::{SOFT_MS, poll_interval_ms};
 
 /// How the edges share a limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {
-    /// They do not: the limit holds for each of them.
+    /// Not shared: the limit applies to each edge.
     Local,
-    /// Each decides with tokens it has in hand; the owner of the counter deals them out.
+    /// Each edge decides with tokens leased from the counter's owner.
     #[default]
     Lease,
-    /// As `Lease`, but nothing is kept in hand: each request asks the owner, many in one message.
+    /// Like `Lease`, but no tokens are leased in advance: every request goes to the owner, in
+    /// batches.
     Exact,
-    /// Each decides with what it last heard of the others, and tells them what it counted.
+    /// Each edge decides with the last known usage of the others, and reports its own.
     Async {
-        /// How often it tells, in milliseconds.
+        /// Report interval in milliseconds.
         merge_ms: u64,
     },
 }
 
-/// What an edge does when no owner answers and it has no tokens in hand.
+/// What an edge does when no owner responds and it has no leased tokens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Unreachable {
-    /// It refuses. The limit holds.
+    /// Denies requests, so that the limit holds.
     Closed,
-    /// It goes on as before for a while: at the part of the limit it had in the last window. All edges cut off
-    /// together let at most their part × L × F / W too many through.
+    /// Continues for a while at its share of the limit in the last window. All partitioned edges
+    /// together overshoot by at most their share × L × F / W.
     ///
-    /// 5,000 a second, a fifth of that at edges that were cut off, F = 30 s: at most 30,000.
+    /// For 5,000 a second, a fifth of that at partitioned edges, and F = 30 s, that is at most
+    /// 30,000.
     LastLease {
         /// F: how long, in milliseconds.
         for_ms: u64,
     },
-    /// It lets all through, counts, and tells the owner later.
+    /// Allows all requests, counts them, and reports them to the owner later.
     #[default]
     Open,
 }
 
-/// How long a message is taken to travel where nobody knows better, in milliseconds.
+/// Assumed message delay in milliseconds.
 const DELAY_MS: u64 = 50;
 
-/// How often edges merge at most, if the configuration does not say: as Gravitee.
+/// Longest merge interval chosen when none is configured; the same as Gravitee's.
 const MERGE_MS_DEFAULT: u64 = 5000;
 
-/// A window must be so many times longer than what `Async` is behind: then it lets 5 % too many through, if the
-/// traffic is as large as the limit.
-const MEANINGFUL: u64 = 20;
+/// Minimum ratio of the window to the lag of `Async`. It bounds the overshoot to 5 % when traffic
+/// equals the limit.
+const WINDOW_TO_LAG_MIN: u64 = 20;
 
-/// A combination of mode and window whose bound says nothing.
+/// Error for a merge interval that is too long for its window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "edges that merge every {merge_ms} ms are {behind_ms} ms behind, which is too much for a window of {window_ms} ms: \
-     expected a window of at least {least_ms} ms, a shorter interval or another mode"
+     expected a window of at least {window_ms_min} ms, a shorter interval or another mode"
 )]
-pub struct Meaningless {
+pub struct InvalidMode {
     /// The merge interval.
     pub merge_ms: u64,
-    /// How old what an edge knows of the others may be.
+    /// Maximum age of an edge's knowledge of the others.
     pub behind_ms: u64,
     /// The window.
     pub window_ms: u64,
     /// The shortest window for this interval.
-    pub least_ms: u64,
+    pub window_ms_min: u64,
 }
 
 impl Mode {
-    /// Returns the mode for `"async": true` without an interval: as Gravitee every 5 s, more often if the window asks for
-    /// it, and `Lease` if the window is too short for any interval.
+    /// Returns the mode for `"async": true` without an interval: every 5 s as in Gravitee, more
+    /// often if the window requires it, and `Lease` if the window is too short for any interval.
     #[must_use]
     pub fn merging(window_ms: u64) -> Self {
-        let merge_ms = (window_ms / MEANINGFUL / 2).saturating_sub(DELAY_MS);
+        let merge_ms = (window_ms / WINDOW_TO_LAG_MIN / 2).saturating_sub(DELAY_MS);
         match merge_ms {
             0..DELAY_MS => Self::Lease,
             merge_ms => Self::Async {
@@ -78,28 +80,29 @@ impl Mode {
         }
     }
 
-    /// Checks that the bound of the mode means something for a window.
+    /// Checks that the mode has a useful overshoot bound for a window.
     ///
     /// # Errors
-    /// [`Meaningless`] if the edges of an `Async` limit would know too little of each other.
-    pub fn check(self, window_ms: u64) -> Result<(), Meaningless> {
+    /// Returns [`InvalidMode`] if the edges of an `Async` limit would lag too far behind each
+    /// other.
+    pub fn check(self, window_ms: u64) -> Result<(), InvalidMode> {
         let Self::Async { merge_ms } = self else {
             return Ok(());
         };
         let behind_ms = behind_ms(merge_ms, DELAY_MS);
-        let least_ms = behind_ms.saturating_mul(MEANINGFUL);
-        if window_ms >= least_ms {
+        let window_ms_min = behind_ms.saturating_mul(WINDOW_TO_LAG_MIN);
+        if window_ms >= window_ms_min {
             return Ok(());
         }
-        Err(Meaningless {
+        Err(InvalidMode {
             merge_ms,
             behind_ms,
             window_ms,
-            least_ms,
+            window_ms_min,
         })
     }
 
-    /// Returns how many requests too many a window may let through while all edges reach the owner.
+    /// Returns the maximum overshoot of a window while all edges can reach the owner.
     #[must_use]
     pub fn overshoot(self, limit: u64, traffic: &Traffic) -> u64 {
         match self {
@@ -112,20 +115,21 @@ impl Mode {
         }
     }
 
-    /// Returns how many tokens of a window others may have in hand, and not need, when a client is refused.
+    /// Returns how many surplus tokens other edges may hold when a client is denied.
     #[must_use]
     pub fn unused(self, window_ms: u64, traffic: &Traffic) -> u64 {
         let time_ms = match self {
             Self::Local | Self::Async { .. } => 0,
-            // An edge has tokens for the time until its next look, and notices at that after it that nobody came.
-            Self::Lease => look_ms(window_ms).saturating_mul(2),
+            // An edge leases tokens for one poll interval, and notices at the following poll that
+            // they were not used.
+            Self::Lease => poll_interval_ms(window_ms).saturating_mul(2),
             Self::Exact => traffic.delay_ms.saturating_mul(2),
         };
         let unused = traffic.elsewhere_per_s.saturating_mul(time_ms);
         unused.div_ceil(1000)
     }
 
-    /// Returns how many tokens of a window a change of owner may cost.
+    /// Returns how many tokens of a window an owner change may cost.
     #[must_use]
     pub fn lost_with_owner(self, limit: u64, window_ms: u64) -> u64 {
         match self {
@@ -136,19 +140,19 @@ impl Mode {
     }
 }
 
-/// The traffic of a counter, for bounds.
+/// Traffic of a counter, for computing bounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Traffic {
-    /// Edges that get requests.
+    /// Number of edges that receive requests.
     pub edges: u64,
-    /// Requests per second that the other edges get, seen from one.
+    /// Requests per second at all edges but one.
     pub elsewhere_per_s: u64,
-    /// The time a message takes between edge and owner, in milliseconds.
+    /// Message delay between edge and owner, in milliseconds.
     pub delay_ms: u64,
 }
 
-/// What one edge did just after it reported, another learns after its own next report: two intervals and two
-/// ways later.
+/// Returns the lag of `Async`. Usage just after one edge's report reaches another after its own
+/// next report: two intervals and two message delays later.
 fn behind_ms(merge_ms: u64, delay_ms: u64) -> u64 {
     merge_ms.saturating_add(delay_ms).saturating_mul(2)
 }

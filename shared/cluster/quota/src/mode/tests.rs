@@ -1,4 +1,4 @@
-//! The worked examples of the documentation, and what is refused.
+//! Tests of the documented examples and of invalid modes.
 
 use super::bounds::{Mode, Traffic};
 
@@ -31,7 +31,7 @@ fn bounds_are_as_documented() {
 }
 
 #[test]
-fn an_interval_is_chosen_that_means_something() {
+fn chooses_valid_merge_interval() {
     for (window_ms, expected) in [
         (1000, Mode::Lease),
         (10_000, Mode::Async { merge_ms: 200 }),
@@ -45,9 +45,9 @@ fn an_interval_is_chosen_that_means_something() {
 }
 
 #[test]
-fn an_interval_too_long_for_the_window_is_refused() {
+fn rejects_interval_too_long_for_window() {
     let error = Mode::Async { merge_ms: 5000 }.check(60_000).unwrap_err();
-    assert_eq!(error.least_ms, 202_000);
+    assert_eq!(error.window_ms_min, 202_000);
     assert!(
         Mode::Async { merge_ms: u64::MAX }
             .check(u64::MAX - 1)
@@ -59,7 +59,7 @@ fn an_interval_too_long_for_the_window_is_refused() {
 }
 
 #[test]
-fn a_change_of_owner_costs_a_block() {
+fn owner_change_cost_is_bounded() {
     assert_eq!(Mode::Lease.lost_with_owner(100, 60_000), 13);
     assert_eq!(Mode::Lease.lost_with_owner(100, 1000), 100);
     assert_eq!(Mode::Local.lost_with_owner(100, 60_000), 0);

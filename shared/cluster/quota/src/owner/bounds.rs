@@ -1,4 +1,4 @@
-//! How many counters the books keep.
+//! Limits on the number of counters of a shard.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -7,25 +7,25 @@ use ahash::RandomState;
 
 use crate::{GroupId, TenantId};
 
-/// Most counters in the books of one shard. Edges keep the limits of those beyond, each for itself.
+/// Maximum numbers of counters in one shard. Edges enforce the limits of further counters locally.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// Of all tenants together.
+    /// Maximum over all tenants.
     pub counters_max: usize,
-    /// Of one tenant.
+    /// Maximum per tenant.
     pub tenant_counters_max: usize,
-    /// Of one group of a tenant.
+    /// Maximum per group of a tenant.
     pub group_counters_max: usize,
 }
 
 impl Bounds {
-    /// How long an edge leaves a counter alone for which there was no room.
+    /// How long an edge waits before retrying a counter for which there was no capacity.
     pub(super) const FULL_RETRY_MS: u64 = 1000;
 }
 
 impl Default for Bounds {
-    /// 2,048 of each shard, 8 million of all, half of them for one tenant, half of these for one group. A counter takes about
-    /// half a kilobyte and 90 bytes for each edge that uses it.
+    /// 2,048 per shard, or 8 million in total, half of them for one tenant, and half of those for
+    /// one group. A counter takes about half a kilobyte, plus 90 bytes per edge that uses it.
     fn default() -> Self {
         Self {
             counters_max: 2048,
@@ -35,7 +35,7 @@ impl Default for Bounds {
     }
 }
 
-/// Fewest counters at which the books look for windows that have ended.
+/// Minimum number of counters before expired windows are swept.
 const SWEEP_MIN: usize = 64;
 
 /// A group of counters within a tenant.
@@ -45,9 +45,9 @@ pub(super) struct GroupKey {
     pub(super) group: GroupId,
 }
 
-/// Counts the counters.
+/// Number of counters in total, per tenant and per group.
 #[derive(Debug)]
-pub(super) struct Census {
+pub(super) struct CounterCount {
     bounds: Bounds,
     all: usize,
     tenants: HashMap<TenantId, usize, RandomState>,
@@ -56,7 +56,7 @@ pub(super) struct Census {
     sweep_at_ms: u64,
 }
 
-impl Census {
+impl CounterCount {
     pub(super) fn new(bounds: Bounds) -> Self {
         Self {
             bounds,
@@ -68,7 +68,7 @@ impl Census {
         }
     }
 
-    pub(super) fn has_room(&self, key: GroupKey) -> bool {
+    pub(super) fn has_capacity(&self, key: GroupKey) -> bool {
         let of_tenant = self.tenants.get(&key.tenant).copied().unwrap_or(0);
         let of_group = self.groups.get(&key).copied().unwrap_or(0);
         self.all < self.bounds.counters_max
@@ -88,10 +88,10 @@ impl Census {
         remove_one(&mut self.groups, &key);
     }
 
-    /// Whether to look for windows that have ended before a counter is added: each time the books have doubled, and if
-    /// there is no room, but then not for every counter of a flood.
-    pub(super) fn is_sweep_due(&self, user: GroupKey, now_ms: u64) -> bool {
-        self.all >= self.sweep_at || !self.has_room(user) && now_ms >= self.sweep_at_ms
+    /// Returns whether to sweep expired windows before adding a counter: whenever the count has
+    /// doubled, and when there is no capacity, but then not for every counter of a flood.
+    pub(super) fn is_sweep_due(&self, scope: GroupKey, now_ms: u64) -> bool {
+        self.all >= self.sweep_at || !self.has_capacity(scope) && now_ms >= self.sweep_at_ms
     }
 
     pub(super) fn swept(&mut self, now_ms: u64) {

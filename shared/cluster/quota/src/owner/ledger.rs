@@ -3,26 +3,26 @@
 use std::collections::VecDeque;
 
 use super::bounds::GroupKey;
-use super::window::{Deal, Window};
-use super::{Effect, Mark};
+use super::window::{GrantParams, Window};
+use super::{Effect, HighWaterMark};
 use crate::time::{SOFT_MS, lead_ms};
 use crate::{CounterId, EdgeId, GroupId, Report, TenantId};
 
-/// Longest window: 34 years. Longer ones are cut, so that times never overflow.
+/// Maximum window length: 34 years. Longer ones are capped, so that times never overflow.
 const LENGTH_MS_MAX: u64 = 1 << 40;
 
-/// What a node must have to open windows.
+/// A node's right to open windows.
 #[derive(Debug)]
-pub(super) struct Office {
+pub(super) struct OwnerLease {
     pub(super) last_window: u64,
-    /// Before then, an earlier owner's windows without a mark may still be in use.
+    /// Until then, an earlier owner's windows without a mark may still be in use.
     pub(super) quiet_until_ms: u64,
-    /// After then, another node may own the shard.
+    /// After this, another node may own the shard.
     pub(super) confirmed_until_ms: u64,
 }
 
-impl Office {
-    pub(super) fn number_window(&mut self) -> u64 {
+impl OwnerLease {
+    pub(super) fn next_window_number(&mut self) -> u64 {
         self.last_window += 1;
         self.last_window
     }
@@ -33,11 +33,11 @@ impl Office {
 pub(super) struct Ledger {
     pub(super) tenant: TenantId,
     group: GroupId,
-    /// As the newest report says it.
+    /// From the latest report.
     pub(super) limit: u64,
-    /// The running window and those that follow: one, or for a moment two after a change of owner.
+    /// The running window and its successors: one, or briefly two after an owner change.
     pub(super) windows: VecDeque<Window>,
-    /// Edges that had an account in the last window.
+    /// Number of edges with an account in the last window.
     edges: usize,
 }
 
@@ -47,29 +47,29 @@ impl Ledger {
             tenant: key.tenant,
             group: key.group,
             limit: 0,
-            // Most counters have one: a deque would begin with room for four.
+            // Most counters have one window, and a deque would otherwise allocate four.
             windows: VecDeque::with_capacity(1),
             edges: 0,
         }
     }
 
-    /// Who was charged for its room.
-    pub(super) fn user(&self) -> GroupKey {
+    /// Returns the tenant and group whose capacity the counter uses.
+    pub(super) fn scope(&self) -> GroupKey {
         GroupKey {
             tenant: self.tenant,
             group: self.group,
         }
     }
 
-    /// Takes over a window of an earlier owner. Marks come in the order of their windows.
+    /// Inherits a window from an earlier owner. Marks must be passed in window order.
     pub(super) fn inherit(
         &mut self,
-        mark: &Mark,
+        mark: &HighWaterMark,
         margin_ms: u64,
-        office: &mut Office,
+        owner_lease: &mut OwnerLease,
         now_ms: u64,
     ) {
-        let mut window = Window::inherit(office.number_window(), mark, margin_ms, now_ms);
+        let mut window = Window::inherit(owner_lease.next_window_number(), mark, margin_ms, now_ms);
         if let Some(before) = self.windows.back() {
             window.opens_ms = window.opens_ms.max(before.over_ms);
         }
@@ -78,7 +78,7 @@ impl Ledger {
         }
     }
 
-    /// The window of an instant.
+    /// Returns the window at an instant.
     pub(super) fn at(&self, now_ms: u64) -> Option<&Window> {
         self.windows.iter().find(|window| now_ms < window.over_ms)
     }
@@ -88,19 +88,19 @@ impl Ledger {
         &self,
         counter: CounterId,
         now_ms: u64,
-    ) -> impl Iterator<Item = (Mark, &Window)> {
-        let deal = self.deal(counter, now_ms);
+    ) -> impl Iterator<Item = (HighWaterMark, &Window)> {
+        let params = self.grant_params(counter, now_ms);
         let windows = self.windows.iter();
         windows
             .filter(move |window| window.has_marks() && now_ms < window.over_ms)
-            .map(move |window| (window.mark(&deal, window.held), window))
+            .map(move |window| (window.mark(&params, window.held), window))
     }
 
     pub(super) fn report(
         &mut self,
         edge: EdgeId,
         report: &Report,
-        office: &mut Office,
+        owner_lease: &mut OwnerLease,
         now_ms: u64,
     ) -> Vec<Effect> {
         self.roll(now_ms);
@@ -108,33 +108,35 @@ impl Ledger {
             if report.is_settled() {
                 return Vec::new();
             }
-            if report.length_ms <= SOFT_MS && now_ms < office.quiet_until_ms {
-                let retry_ms = office.quiet_until_ms - now_ms;
+            if report.length_ms <= SOFT_MS && now_ms < owner_lease.quiet_until_ms {
+                let retry_ms = owner_lease.quiet_until_ms - now_ms;
                 return vec![Effect::Grant(edge, report.undecided(retry_ms))];
             }
-            self.windows.extend(open(report, now_ms, office, now_ms));
+            self.windows
+                .extend(open(report, now_ms, owner_lease, now_ms));
         }
         let mut effects = Vec::new();
         let Some(running) = self.windows.front_mut() else {
             return effects;
         };
-        let counts = report.window == running.number || report.window == 0;
-        let Some(index) = running.merge(edge, report, counts, now_ms) else {
+        let merge_totals = report.window == running.number || report.window == 0;
+        let Some(index) = running.merge(edge, report, merge_totals, now_ms) else {
             return effects;
         };
         self.limit = report.limit;
         let over_ms = running.over_ms;
-        let deal = self.deal(report.counter, now_ms);
+        let params = self.grant_params(report.counter, now_ms);
         if let Some(running) = self.windows.front_mut() {
-            running.serve(index, &deal, &mut effects);
+            running.serve(index, &params, &mut effects);
         }
         if report.wanted == 0 || over_ms - now_ms > lead_ms(report.length_ms) {
             return effects;
         }
         if self.windows.len() == 1 {
-            self.windows.extend(open(report, over_ms, office, now_ms));
+            self.windows
+                .extend(open(report, over_ms, owner_lease, now_ms));
         }
-        // Who waits now does not wait for the next window.
+        // The requests waiting now are not waiting for the next window.
         let ahead = Report {
             needed: 0,
             ..*report
@@ -142,27 +144,27 @@ impl Ledger {
         if let Some(next) = self.windows.get_mut(1)
             && let Some(index) = next.merge(edge, &ahead, report.window == next.number, now_ms)
         {
-            next.serve(index, &deal, &mut effects);
+            next.serve(index, &params, &mut effects);
         }
         effects
     }
 
-    /// A mark was written.
-    pub(super) fn reserved(&mut self, mark: &Mark, now_ms: u64) -> Vec<Effect> {
+    /// Handles a mark that was written.
+    pub(super) fn reserved(&mut self, mark: &HighWaterMark, now_ms: u64) -> Vec<Effect> {
         self.roll(now_ms);
         let mut effects = Vec::new();
-        let deal = self.deal(mark.counter, now_ms);
+        let params = self.grant_params(mark.counter, now_ms);
         let mut windows = self.windows.iter_mut();
         if let Some(window) = windows.find(|window| window.row == mark.window) {
-            window.reserved(mark.up_to, &deal, &mut effects);
+            window.reserved(mark.up_to, &params, &mut effects);
         }
         effects
     }
 
-    fn deal(&self, counter: CounterId, now_ms: u64) -> Deal {
-        Deal {
+    fn grant_params(&self, counter: CounterId, now_ms: u64) -> GrantParams {
+        GrantParams {
             counter,
-            user: self.user(),
+            scope: self.scope(),
             limit: self.limit,
             edges: self
                 .edges
@@ -171,7 +173,7 @@ impl Ledger {
         }
     }
 
-    /// Follows the clock to the window that is open now, if there is one.
+    /// Advances to the window that is open now, if any.
     fn roll(&mut self, now_ms: u64) {
         while let Some(window) = self.windows.front()
             && window.over_ms <= now_ms
@@ -182,20 +184,30 @@ impl Ledger {
     }
 }
 
-/// Opens a window at `opens_ms` if the node may.
+/// Opens a window at `opens_ms`, if the node may.
 ///
-/// A long window starts with nothing reserved: tokens flow only after the replicated state, which knows the
-/// owner, has taken a mark. A short one needs an owner that was confirmed just now, and that no earlier owner's is open.
-fn open(report: &Report, opens_ms: u64, office: &mut Office, now_ms: u64) -> Option<Window> {
+/// A long window starts with nothing reserved: tokens are granted only after the replicated state,
+/// which knows the owner, has accepted a mark. A short one requires freshly confirmed ownership,
+/// and that no earlier owner's window is open.
+fn open(
+    report: &Report,
+    opens_ms: u64,
+    owner_lease: &mut OwnerLease,
+    now_ms: u64,
+) -> Option<Window> {
     if !report.may_open() {
         return None;
     }
     let length_ms = report.length_ms.clamp(1, LENGTH_MS_MAX);
     let reserved = match length_ms <= SOFT_MS {
-        true if now_ms < office.confirmed_until_ms && opens_ms >= office.quiet_until_ms => u64::MAX,
+        true if now_ms < owner_lease.confirmed_until_ms
+            && opens_ms >= owner_lease.quiet_until_ms =>
+        {
+            u64::MAX
+        }
         true => return None,
         false => 0,
     };
-    let number = office.number_window();
+    let number = owner_lease.next_window_number();
     Some(Window::new(number, opens_ms, length_ms, reserved))
 }

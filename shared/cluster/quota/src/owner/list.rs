@@ -1,86 +1,88 @@
-//! What operators see of the books.
+//! Counter summaries and details for operators.
 
-use super::Books;
+use super::ShardState;
 use super::ledger::Ledger;
 use crate::{CounterId, EdgeId, TenantId};
 
-/// Where a counter stands.
+/// Summary of a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct CounterSummary {
     /// The counter.
     pub counter: CounterId,
-    /// Who shares the bound on the number of counters with it.
+    /// Tenant whose capacity the counter uses.
     pub tenant: TenantId,
-    /// Most tokens in a window, as the newest report says it; 0 if none came since the owner changed.
+    /// Maximum tokens per window, from the latest report; 0 if none has arrived since the owner
+    /// changed.
     pub limit: u64,
-    /// The running window's number, the same with all its owners.
+    /// Number of the running window, which is stable across owners.
     pub window: u64,
-    /// Time until the window opens: above 0 for a moment after a change of owner.
+    /// Time until the window opens, which is briefly above 0 after an owner change.
     pub opens_ms: u64,
-    /// Time until the window ends.
+    /// Time until the window expires.
     pub remaining_ms: u64,
-    /// Tokens that edges used or hold, and those an earlier owner may have given.
+    /// Tokens that edges used or hold, and those that an earlier owner may have granted.
     pub spent: u64,
     /// Number of edges with an account in this window.
     pub edges: usize,
 }
 
-/// What one edge holds of the running window.
+/// One edge's tokens in the running window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Holding {
+pub struct EdgeAllocation {
     /// The edge.
     pub edge: EdgeId,
-    /// Tokens it was given.
+    /// Tokens granted to it.
     pub granted: u64,
     /// Tokens it used, as far as it has reported.
     pub used: u64,
-    /// Tokens it gave back.
+    /// Tokens it returned.
     pub returned: u64,
 }
 
-/// A counter with all who hold tokens of it.
+/// A counter with its allocations to edges.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Statement {
-    /// Where the counter stands.
-    pub line: Line,
-    /// Tokens that no account stands for: given by an earlier owner, or forgotten by their edge.
+pub struct CounterDetail {
+    /// Summary of the counter.
+    pub summary: CounterSummary,
+    /// Spent tokens that are in no account: granted by an earlier owner, or forgotten by their
+    /// edge.
     pub gone: u64,
-    /// The accounts, by edge.
-    pub holdings: Vec<Holding>,
+    /// The allocations, by edge.
+    pub allocations: Vec<EdgeAllocation>,
 }
 
-impl Books {
+impl ShardState {
     /// Lists the counters with a running window, in no order.
-    pub fn lines(&self, now_ms: u64) -> impl Iterator<Item = Line> {
+    pub fn summaries(&self, now_ms: u64) -> impl Iterator<Item = CounterSummary> {
         self.ledgers
             .iter()
-            .filter_map(move |(counter, ledger)| ledger.line(*counter, now_ms))
+            .filter_map(move |(counter, ledger)| ledger.summary(*counter, now_ms))
     }
 
-    /// Describes one counter, or nothing if it has no running window.
+    /// Describes one counter; returns `None` if it has no running window.
     #[must_use]
-    pub fn statement(&self, counter: CounterId, now_ms: u64) -> Option<Statement> {
+    pub fn detail(&self, counter: CounterId, now_ms: u64) -> Option<CounterDetail> {
         let ledger = self.ledgers.get(&counter)?;
-        let line = ledger.line(counter, now_ms)?;
+        let summary = ledger.summary(counter, now_ms)?;
         let window = ledger.at(now_ms)?;
-        let holdings = window.accounts.iter().map(|account| Holding {
+        let allocations = window.accounts.iter().map(|account| EdgeAllocation {
             edge: account.edge,
             granted: account.granted,
             used: account.used,
             returned: account.returned,
         });
-        Some(Statement {
-            line,
+        Some(CounterDetail {
+            summary,
             gone: window.gone,
-            holdings: holdings.collect(),
+            allocations: allocations.collect(),
         })
     }
 }
 
 impl Ledger {
-    fn line(&self, counter: CounterId, now_ms: u64) -> Option<Line> {
+    fn summary(&self, counter: CounterId, now_ms: u64) -> Option<CounterSummary> {
         let window = self.at(now_ms)?;
-        Some(Line {
+        Some(CounterSummary {
             counter,
             tenant: self.tenant,
             limit: self.limit,

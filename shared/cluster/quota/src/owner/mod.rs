@@ -1,8 +1,8 @@
-//! The owner's half: the books of who holds how many tokens of which window.
+//! The owner side: tracks which edge holds how many tokens of which window.
 //!
-//! One [`Books`] is one node's tenure of one [`Shard`](crate::shard::Shard). It begins with the [`Mark`]s that earlier
-//! owners left in the replicated state, and ends when the node drops it. A node that gets a shard back
-//! begins new books.
+//! A [`ShardState`] covers one node's ownership of one [`Shard`](crate::shard::Shard). It starts
+//! from the [`HighWaterMark`]s that earlier owners left in the replicated state, and lasts until
+//! the node drops it. A node that regains a shard starts a new state.
 
 mod account;
 mod bounds;
@@ -15,6 +15,6 @@ mod window;
 
 pub use bounds::Bounds;
 pub use handover::{AccountTotals, Handover};
-pub use list::{Holding, Line, Statement};
-pub use protocol::{Effect, Input, Mark, Tenure};
-pub use state::Books;
+pub use list::{CounterDetail, CounterSummary, EdgeAllocation};
+pub use protocol::{Effect, HighWaterMark, Input, OwnerEpoch};
+pub use state::ShardState;

@@ -1,65 +1,69 @@
 //! The inputs and effects of the owner's state machine.
 
 #[cfg(doc)]
-use super::state::Books;
+use super::state::ShardState;
 use crate::{CounterId, EdgeId, Grant, GroupId, Report, TenantId};
 
-/// How a node came to own a shard.
+/// The epoch in which a node acquired a shard.
 #[derive(Clone, Copy, Debug)]
-pub struct Tenure {
-    /// Number of the change of owners that gave the shard to this node; below 2²⁴. Windows are
-    /// numbered after it, so a node that restarts needs a new one.
+pub struct OwnerEpoch {
+    /// Number of the owner change that gave the shard to this node; below 2²⁴. Window numbers are
+    /// derived from it, so a restarted node needs a new one.
     pub epoch: u64,
     /// Whether another node may have owned the shard before, however briefly.
     pub is_inherited: bool,
-    /// The most by which the times of the marks may be wrong, because the clocks of two nodes are compared.
+    /// Maximum error of the marks' times, caused by clock skew between nodes.
     pub margin_ms: u64,
 }
 
-/// What the replicated state knows of a window longer than [`SOFT_MS`](crate::time::SOFT_MS): how many tokens its
-/// owner may have given away. A row for each counter and window; for the same one, the highest `up_to` counts,
-/// unless it comes from [`Books::hand_over`] or [`Books::zero_marks`].
+/// Replicated upper bound on the tokens that an owner may have granted in a window longer than
+/// [`SOFT_MS`](crate::time::SOFT_MS). There is one row per counter and window, in which the highest
+/// `up_to` wins, unless it comes from [`ShardState::hand_over`] or [`ShardState::zero_marks`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mark {
+pub struct HighWaterMark {
     /// The counter.
     pub counter: CounterId,
-    /// Who shares the bound on the number of counters with it.
+    /// Tenant whose capacity the counter uses.
     pub tenant: TenantId,
-    /// The part of the tenant that uses it.
+    /// Group within the tenant.
     pub group: GroupId,
-    /// The window. Keeps its number when the owner changes.
+    /// The window number, which is stable across owner changes.
     pub window: u64,
     /// Tokens below this may be in use.
     pub up_to: u64,
-    /// Time until the window opens, from the instant of the effect or of [`Books::new`]; 0 if it is open.
+    /// Time until the window opens, counted from the effect or from [`ShardState::new`]; 0 if it is
+    /// open.
     pub opens_ms: u64,
-    /// Time until the window ends, likewise; 0 if it has ended. The row is needed until [`Tenure::margin_ms`] later.
+    /// Time until the window expires, likewise; 0 if it has. The row is needed for another
+    /// [`OwnerEpoch::margin_ms`].
     pub remaining_ms: u64,
 }
 
-/// What happens to the books.
+/// An input to a shard's state machine.
 #[derive(Clone, Copy, Debug)]
 pub enum Input {
-    /// An edge reported. The caller has proven that it is this edge.
+    /// A report from an edge, which the caller has authenticated.
     Report(EdgeId, Report),
-    /// The replicated state holds this mark now.
-    Reserved(Mark),
-    /// The replicated state has no room for this mark. The window lives in these books alone: the next owner begins it anew.
-    Unreserved(Mark),
-    /// The node owned the shard at this instant of its own clock: when it asked the replicated state, not when that
-    /// answered.
+    /// This mark is now in the replicated state.
+    Reserved(HighWaterMark),
+    /// The replicated state has no capacity for this mark. The window exists only in this owner's
+    /// memory, and the next owner restarts it.
+    Unreserved(HighWaterMark),
+    /// The node owned the shard at this instant on its own clock: when it queried the replicated
+    /// state, not when the response arrived.
     Confirmed {
         /// The instant.
         at_ms: u64,
     },
 }
 
-/// What the books ask for.
+/// An action that the caller must perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Tell an edge. May get lost: the edge asks again.
+    /// Send a grant to an edge. It may be lost; the edge reports again.
     Grant(EdgeId, Grant),
-    /// Write the mark to the replicated state, unless another node owns the shard by then, and answer with
-    /// [`Input::Reserved`] or [`Input::Unreserved`]. May get lost: the next report brings it again.
-    Reserve(Mark),
+    /// Write the mark to the replicated state, unless another node owns the shard by then, and
+    /// respond with [`Input::Reserved`] or [`Input::Unreserved`]. It may be lost; a later report
+    /// repeats it.
+    Reserve(HighWaterMark),
 }

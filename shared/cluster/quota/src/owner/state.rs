@@ -4,70 +4,81 @@ use std::collections::HashMap;
 
 use ahash::RandomState;
 
-use super::bounds::{Bounds, Census, GroupKey};
-use super::ledger::{Ledger, Office};
-use super::protocol::{Effect, Input, Mark, Tenure};
+use super::bounds::{Bounds, CounterCount, GroupKey};
+use super::ledger::{Ledger, OwnerLease};
+use super::protocol::{Effect, HighWaterMark, Input, OwnerEpoch};
 use crate::time::{CONFIRMED_MS, QUIET_MS};
 use crate::{CounterId, EdgeId, Report};
 
-/// Who holds how many tokens of the counters of one shard.
+/// Token accounts of all counters of one shard.
 #[derive(Debug)]
-pub struct Books {
+pub struct ShardState {
     pub(super) ledgers: HashMap<CounterId, Ledger, RandomState>,
-    census: Census,
-    pub(super) office: Office,
+    counter_count: CounterCount,
+    pub(super) owner_lease: OwnerLease,
 }
 
-impl Books {
-    /// Opens the books of a new tenure with all marks of the shard, except those that ended before the margin.
+impl ShardState {
+    /// Creates the state of a newly acquired shard from all its marks, except those that expired
+    /// before the margin.
     ///
     /// Short windows wait for the first [`Input::Confirmed`].
     #[must_use]
     pub fn new(
-        tenure: Tenure,
+        owner_epoch: OwnerEpoch,
         bounds: Bounds,
-        marks: impl IntoIterator<Item = Mark>,
+        marks: impl IntoIterator<Item = HighWaterMark>,
         now_ms: u64,
     ) -> Self {
-        let quiet_ms = if tenure.is_inherited { QUIET_MS } else { 0 };
-        let mut books = Self {
+        let quiet_ms = if owner_epoch.is_inherited {
+            QUIET_MS
+        } else {
+            0
+        };
+        let mut shard_state = Self {
             ledgers: HashMap::default(),
-            census: Census::new(bounds),
-            office: Office {
-                last_window: tenure.epoch << 40,
+            counter_count: CounterCount::new(bounds),
+            owner_lease: OwnerLease {
+                last_window: owner_epoch.epoch << 40,
                 quiet_until_ms: now_ms + quiet_ms,
-                // The node may have learned late that it owned the shard.
+                // The node may have learned of its ownership late, so it starts unconfirmed.
                 confirmed_until_ms: 0,
             },
         };
         let mut marks: Vec<_> = marks.into_iter().collect();
         marks.sort_unstable_by_key(|mark| mark.window);
         for mark in marks {
-            let ledger = books.ledgers.entry(mark.counter).or_insert_with(|| {
-                let user = GroupKey {
+            let ledger = shard_state.ledgers.entry(mark.counter).or_insert_with(|| {
+                let scope = GroupKey {
                     tenant: mark.tenant,
                     group: mark.group,
                 };
-                books.census.add(user);
-                Ledger::new(user)
+                shard_state.counter_count.add(scope);
+                Ledger::new(scope)
             });
-            ledger.inherit(&mark, tenure.margin_ms, &mut books.office, now_ms);
+            ledger.inherit(
+                &mark,
+                owner_epoch.margin_ms,
+                &mut shard_state.owner_lease,
+                now_ms,
+            );
         }
-        books
+        shard_state
     }
 
-    /// Books what happened. `now_ms` is the node's own monotonic clock.
+    /// Handles an input. `now_ms` is the node's monotonic clock.
     pub fn handle(&mut self, input: Input, now_ms: u64) -> Vec<Effect> {
         match input {
             Input::Report(edge, report) => self.report(edge, &report, now_ms),
             Input::Reserved(mark) => self.reserved(&mark, now_ms),
             Input::Unreserved(mark) => {
                 let up_to = u64::MAX;
-                self.reserved(&Mark { up_to, ..mark }, now_ms)
+                self.reserved(&HighWaterMark { up_to, ..mark }, now_ms)
             }
             Input::Confirmed { at_ms } => {
                 let until_ms = at_ms.saturating_add(CONFIRMED_MS);
-                self.office.confirmed_until_ms = self.office.confirmed_until_ms.max(until_ms);
+                self.owner_lease.confirmed_until_ms =
+                    self.owner_lease.confirmed_until_ms.max(until_ms);
                 Vec::new()
             }
         }
@@ -78,43 +89,46 @@ impl Books {
             if report.is_settled() {
                 return Vec::new();
             }
-            let user = GroupKey {
+            let scope = GroupKey {
                 tenant: report.tenant,
                 group: report.group,
             };
-            self.make_room(user, now_ms);
-            if !self.census.has_room(user) {
-                return vec![Effect::Grant(edge, report.crowded(Bounds::FULL_RETRY_MS))];
+            self.sweep(scope, now_ms);
+            if !self.counter_count.has_capacity(scope) {
+                return vec![Effect::Grant(
+                    edge,
+                    report.over_capacity(Bounds::FULL_RETRY_MS),
+                )];
             }
-            self.census.add(user);
-            self.ledgers.insert(report.counter, Ledger::new(user));
+            self.counter_count.add(scope);
+            self.ledgers.insert(report.counter, Ledger::new(scope));
         }
         match self.ledgers.get_mut(&report.counter) {
-            Some(ledger) => ledger.report(edge, report, &mut self.office, now_ms),
+            Some(ledger) => ledger.report(edge, report, &mut self.owner_lease, now_ms),
             None => Vec::new(),
         }
     }
 
-    fn reserved(&mut self, mark: &Mark, now_ms: u64) -> Vec<Effect> {
+    fn reserved(&mut self, mark: &HighWaterMark, now_ms: u64) -> Vec<Effect> {
         match self.ledgers.get_mut(&mark.counter) {
             Some(ledger) => ledger.reserved(mark, now_ms),
             None => Vec::new(),
         }
     }
 
-    /// Drops counters whose windows have ended.
-    fn make_room(&mut self, user: GroupKey, now_ms: u64) {
-        let census = &mut self.census;
-        if !census.is_sweep_due(user, now_ms) {
+    /// Drops counters whose windows have expired, if a sweep is due.
+    fn sweep(&mut self, scope: GroupKey, now_ms: u64) {
+        let counter_count = &mut self.counter_count;
+        if !counter_count.is_sweep_due(scope, now_ms) {
             return;
         }
         self.ledgers.retain(|_, ledger| {
             let is_alive = ledger.at(now_ms).is_some();
             if !is_alive {
-                census.remove(ledger.user());
+                counter_count.remove(ledger.scope());
             }
             is_alive
         });
-        census.swept(now_ms);
+        counter_count.swept(now_ms);
     }
 }

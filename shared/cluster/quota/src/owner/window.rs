@@ -1,57 +1,59 @@
-//! One window of a counter: how long, and who holds its tokens.
+//! One window of a counter: its times and token accounts.
 
 use super::account::Account;
 use super::bounds::GroupKey;
-use super::{Effect, Mark};
-use crate::time::SILENT_MS;
+use super::{Effect, HighWaterMark};
+use crate::time::ACCOUNT_TIMEOUT_MS;
 use crate::{CounterId, EdgeId, Grant, Report};
 
-/// How long a mark may take to be written before it is asked for again.
-const RESERVE_AGAIN_MS: u64 = 1000;
+/// Time after which an unwritten mark is requested again.
+const RESERVE_RETRY_MS: u64 = 1000;
 
-/// For how many seconds of its traffic a counter has a mark ahead: so much a change of owner may cost.
+/// Seconds of traffic that a mark reserves ahead, and so the most that an owner change can cost.
 const AHEAD_S: u64 = 30;
 
-/// Time between two searches for accounts that nobody uses.
-const FOLD_EVERY_MS: u64 = SILENT_MS / 10;
+/// Interval between sweeps of idle accounts.
+const EXPIRY_INTERVAL_MS: u64 = ACCOUNT_TIMEOUT_MS / 10;
 
-/// How soon an edge may ask again if others hold tokens that they may give back.
+/// How soon an edge may retry if other edges hold tokens that they may return.
 const RECHECK_MS: u64 = 100;
 
-/// A window and its tokens. Always: the sum of what the accounts hold, and what is gone, is at most the limit, unless
-/// edges used more than they were given or the limit fell.
+/// A window and its tokens. Invariant: the tokens held by accounts plus `gone` do not exceed the
+/// limit, unless edges overdrew or the limit was lowered.
 #[derive(Debug)]
 pub(super) struct Window {
-    /// The number under which edges know it: new with each owner, so that accounts with different owners never mix.
+    /// The number under which edges know it. It changes with each owner, so that accounts with
+    /// different owners never mix.
     pub(super) number: u64,
-    /// The number in the replicated state, which all its owners use.
+    /// The number in the replicated state, shared by all its owners.
     pub(super) row: u64,
     pub(super) opens_ms: u64,
-    /// Until when its tokens are good.
+    /// When its tokens expire.
     pub(super) ends_ms: u64,
-    /// When the next window may open: later than `ends_ms` only if the end is not known exactly.
+    /// When the next window may open. It is later than `ends_ms` only if the end is uncertain.
     pub(super) over_ms: u64,
-    /// Tokens that are spent and in no account: given by an earlier owner, or held by an edge that forgot them.
+    /// Spent tokens that are in no account: granted by an earlier owner, or held by an edge that
+    /// forgot them.
     pub(super) gone: u64,
-    /// Tokens that may be held without asking the replicated state.
+    /// Tokens that may be held without writing a new mark.
     reserved: u64,
-    /// The mark that is being written, and since when.
-    asked: Option<(u64, u64)>,
+    /// The mark being written, and when it was requested.
+    pending_mark: Option<(u64, u64)>,
     pub(super) accounts: Vec<Account>,
-    fold_at_ms: u64,
-    /// What the accounts hold and what is gone.
+    expire_at_ms: u64,
+    /// Tokens held by the accounts, plus `gone`.
     pub(super) held: u64,
-    /// What the accounts have left.
+    /// Unused tokens in the accounts.
     idle: u64,
 }
 
-/// What a window must know of its counter to deal out tokens.
+/// The counter's parameters that a window needs to grant tokens.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Deal {
+pub(super) struct GrantParams {
     pub(super) counter: CounterId,
-    pub(super) user: GroupKey,
+    pub(super) scope: GroupKey,
     pub(super) limit: u64,
-    /// Edges that had an account in the window before.
+    /// Number of edges with an account in the previous window.
     pub(super) edges: usize,
     pub(super) now_ms: u64,
 }
@@ -67,16 +69,16 @@ impl Window {
             over_ms: ends_ms,
             gone: 0,
             reserved,
-            asked: None,
+            pending_mark: None,
             accounts: Vec::with_capacity(1),
-            fold_at_ms: opens_ms.saturating_add(SILENT_MS),
+            expire_at_ms: opens_ms.saturating_add(ACCOUNT_TIMEOUT_MS),
             held: 0,
             idle: 0,
         }
     }
 
-    /// Goes on with the window of an earlier owner: what it may have given is gone.
-    pub(super) fn inherit(number: u64, mark: &Mark, margin_ms: u64, now_ms: u64) -> Self {
+    /// Continues an earlier owner's window. Everything that it may have granted counts as spent.
+    pub(super) fn inherit(number: u64, mark: &HighWaterMark, margin_ms: u64, now_ms: u64) -> Self {
         let opens_ms = match mark.opens_ms {
             0 => now_ms,
             opens_ms => now_ms.saturating_add(opens_ms).saturating_add(margin_ms),
@@ -92,17 +94,18 @@ impl Window {
         }
     }
 
-    /// Takes over the number and the accounts of an inherited window: what they hold is no longer gone.
+    /// Adopts the number and accounts of an inherited window. Their tokens no longer count as
+    /// `gone`.
     pub(super) fn resume(&mut self, number: u64, accounts: Vec<Account>) {
         let sum = |of: fn(&Account) -> u64| accounts.iter().map(of).fold(0, u64::saturating_add);
         let held = sum(Account::held);
         self.gone = self.gone.saturating_sub(held);
         self.held = self.gone.saturating_add(held);
-        self.idle = sum(Account::in_hand);
+        self.idle = sum(Account::unused);
         (self.number, self.accounts) = (number, accounts);
     }
 
-    /// Forgets all that was given, and goes on under a new number.
+    /// Discards all grants and continues under a new number.
     pub(super) fn reset(&mut self, number: u64) {
         let reserved = if self.has_marks() { 0 } else { u64::MAX };
         *self = Self {
@@ -113,15 +116,15 @@ impl Window {
         };
     }
 
-    /// Whether tokens are given only below a mark in the replicated state.
+    /// Returns whether tokens are granted only below a mark in the replicated state.
     pub(super) fn has_marks(&self) -> bool {
         self.reserved != u64::MAX
     }
 
-    /// Changes one account and keeps the sums.
-    fn amend(&mut self, index: usize, change: impl FnOnce(&mut Account)) {
+    /// Changes one account and updates the sums.
+    fn update_account(&mut self, index: usize, change: impl FnOnce(&mut Account)) {
         let account = &mut self.accounts[index];
-        let (held, idle) = (account.held(), account.in_hand());
+        let (held, idle) = (account.held(), account.unused());
         change(account);
         self.held = self
             .held
@@ -130,36 +133,37 @@ impl Window {
         self.idle = self
             .idle
             .saturating_sub(idle)
-            .saturating_add(account.in_hand());
+            .saturating_add(account.unused());
     }
 
-    /// Closes the accounts of edges that have ended or are lost: a month sees many lives of one edge. What they held is spent.
-    /// One that comes back begins a new account.
-    fn fold(&mut self, now_ms: u64) {
-        if now_ms < self.fold_at_ms {
+    /// Expires the accounts of edges that have stopped reporting, since a month sees many restarts
+    /// of one edge. Their tokens count as spent. An edge that returns starts a new account.
+    fn expire_accounts(&mut self, now_ms: u64) {
+        if now_ms < self.expire_at_ms {
             return;
         }
-        self.fold_at_ms = now_ms.saturating_add(FOLD_EVERY_MS);
+        self.expire_at_ms = now_ms.saturating_add(EXPIRY_INTERVAL_MS);
         let (gone, idle) = (&mut self.gone, &mut self.idle);
         self.accounts.retain(|account| {
-            let is_heard = now_ms < account.heard_ms.saturating_add(SILENT_MS);
-            if !is_heard {
+            let is_active = now_ms < account.received_ms.saturating_add(ACCOUNT_TIMEOUT_MS);
+            if !is_active {
                 *gone = gone.saturating_add(account.held());
-                *idle = idle.saturating_sub(account.in_hand());
+                *idle = idle.saturating_sub(account.unused());
             }
-            is_heard
+            is_active
         });
     }
 
-    /// Finds the account of a report, or opens it. `None` if a newer report was here already.
+    /// Merges a report into its account, creating that if needed. Returns `None` if a newer report
+    /// was already merged.
     pub(super) fn merge(
         &mut self,
         edge: EdgeId,
         report: &Report,
-        counts: bool,
+        merge_totals: bool,
         now_ms: u64,
     ) -> Option<usize> {
-        self.fold(now_ms);
+        self.expire_accounts(now_ms);
         let found = self.accounts.binary_search_by_key(&edge, |it| it.edge);
         let index = match found {
             Ok(index) => index,
@@ -174,93 +178,97 @@ impl Window {
             return None;
         }
         if account.number < report.account {
-            // The edge forgot what it held: nobody can use or return that.
-            self.amend(index, |it| *it = Account::new(edge, report.account));
+            // The edge forgot its tokens, so they can be neither used nor returned.
+            self.update_account(index, |it| *it = Account::new(edge, report.account));
             self.gone = self.gone.saturating_add(account.held());
             self.held = self.held.saturating_add(account.held());
         }
-        self.amend(index, |it| it.merge(report, counts, now_ms));
+        self.update_account(index, |it| it.merge(report, merge_totals, now_ms));
         Some(index)
     }
 
-    /// Gives an account what it may have, and says so.
-    pub(super) fn serve(&mut self, index: usize, deal: &Deal, effects: &mut Vec<Effect>) {
-        let is_open = deal.now_ms < self.ends_ms;
-        if is_open && let Some(up_to) = self.give(index, deal) {
-            effects.push(Effect::Reserve(self.mark(deal, up_to)));
+    /// Allocates tokens to an account and emits the effects.
+    pub(super) fn serve(&mut self, index: usize, params: &GrantParams, effects: &mut Vec<Effect>) {
+        let is_open = params.now_ms < self.ends_ms;
+        if is_open && let Some(up_to) = self.allocate(index, params) {
+            effects.push(Effect::Reserve(self.mark(params, up_to)));
         }
         let account = &self.accounts[index];
-        if !is_open && self.held < deal.limit {
-            // Nobody can tell whether there are tokens of this window or of the next: that is no reason to refuse.
+        if !is_open && self.held < params.limit {
+            // It is unknown whether this window or the next is open, which is no reason to deny
+            // requests.
             let undecided = Grant {
                 window: 0,
                 granted: 0,
-                retry_ms: self.over_ms.saturating_sub(deal.now_ms),
-                ..self.grant(account, deal)
+                retry_ms: self.over_ms.saturating_sub(params.now_ms),
+                ..self.grant(account, params)
             };
             effects.push(Effect::Grant(account.edge, undecided));
             return;
         }
-        let has_opened = self.opens_ms <= deal.now_ms;
+        let has_opened = self.opens_ms <= params.now_ms;
         let waits_for_mark = account.is_due && account.needed > 0;
-        if account.in_hand() > 0 || has_opened && !waits_for_mark {
-            effects.push(Effect::Grant(account.edge, self.grant(account, deal)));
+        if account.unused() > 0 || has_opened && !waits_for_mark {
+            effects.push(Effect::Grant(account.edge, self.grant(account, params)));
         }
     }
 
-    /// Gives an account what requests wait for, as far as there is any, and of the rest what the edge wants, at most
-    /// half of an equal share: those who come later find something too.
+    /// Allocates what waiting requests need, as far as available. Of the rest it allocates what the
+    /// edge wants, up to half an equal share, so that tokens remain for later edges.
     ///
-    /// Returns the mark that must be written if the one there is too low.
-    fn give(&mut self, index: usize, deal: &Deal) -> Option<u64> {
+    /// Returns the mark to write if the current one is too low.
+    fn allocate(&mut self, index: usize, params: &GrantParams) -> Option<u64> {
         let account = self.accounts[index];
-        let edges = deal.edges.max(self.accounts.len()) as u64;
-        let free = deal.limit.saturating_sub(self.held);
-        let must = account.needed.saturating_sub(account.in_hand()).min(free);
-        let more = account.wanted.saturating_sub(account.in_hand() + must);
-        let due = must + more.min((free - must) / (2 * edges));
+        let edges = params.edges.max(self.accounts.len()) as u64;
+        let free = params.limit.saturating_sub(self.held);
+        let required = account.needed.saturating_sub(account.unused()).min(free);
+        let more = account.wanted.saturating_sub(account.unused() + required);
+        let due = required + more.min((free - required) / (2 * edges));
 
         let reserved = self.reserved.saturating_sub(self.held).min(due);
-        self.amend(index, |it| {
+        self.update_account(index, |it| {
             it.granted += reserved;
             it.is_due = reserved < due;
         });
         let is_low = reserved < due || self.held > self.reserved;
-        is_low.then(|| self.ask(deal, due - reserved)).flatten()
+        is_low
+            .then(|| self.request_mark(params, due - reserved))
+            .flatten()
     }
 
-    fn grant(&self, account: &Account, deal: &Deal) -> Grant {
+    fn grant(&self, account: &Account, params: &GrantParams) -> Grant {
         Grant {
-            counter: deal.counter,
+            counter: params.counter,
             account: account.number,
             window: self.number,
             sent_ms: account.sent_ms,
             granted: account.granted,
-            opens_ms: self.opens_ms.saturating_sub(deal.now_ms),
-            remaining_ms: self.ends_ms.saturating_sub(deal.now_ms),
+            opens_ms: self.opens_ms.saturating_sub(params.now_ms),
+            remaining_ms: self.ends_ms.saturating_sub(params.now_ms),
             others: self.held.saturating_sub(account.held()),
-            retry_ms: self.retry_ms(account, deal),
-            is_crowded: false,
+            retry_ms: self.retry_ms(account, params),
+            is_over_capacity: false,
         }
     }
 
-    /// Asks for a mark that leaves room for more than what is due, unless one is on its way.
-    fn ask(&mut self, deal: &Deal, due: u64) -> Option<u64> {
-        let Deal { limit, now_ms, .. } = *deal;
-        let least = self.held.saturating_add(due);
+    /// Returns a new mark with headroom beyond `due`, unless a sufficient one is being written.
+    fn request_mark(&mut self, params: &GrantParams, due: u64) -> Option<u64> {
+        let GrantParams { limit, now_ms, .. } = *params;
+        let min = self.held.saturating_add(due);
         let ahead = self.ahead(now_ms).min(limit / 8);
-        let up_to = least.saturating_add(ahead).min(limit.max(least));
-        if let Some((asked, since_ms)) = self.asked
-            && asked >= least
-            && now_ms < since_ms.saturating_add(RESERVE_AGAIN_MS)
+        let up_to = min.saturating_add(ahead).min(limit.max(min));
+        if let Some((pending, since_ms)) = self.pending_mark
+            && pending >= min
+            && now_ms < since_ms.saturating_add(RESERVE_RETRY_MS)
         {
             return None;
         }
-        self.asked = Some((up_to, now_ms));
+        self.pending_mark = Some((up_to, now_ms));
         Some(up_to)
     }
 
-    /// The tokens that the next [`AHEAD_S`] may take: as many as edges want now, or as they took so far, if that is more.
+    /// Estimates the tokens needed for the next [`AHEAD_S`] seconds, from current demand or, if
+    /// higher, the average so far.
     fn ahead(&self, now_ms: u64) -> u64 {
         let wanted = self.accounts.iter().map(|account| account.wanted);
         let wanted = wanted.fold(0, u64::saturating_add).saturating_mul(AHEAD_S);
@@ -270,37 +278,38 @@ impl Window {
         wanted.max(u64::try_from(average).unwrap_or(u64::MAX))
     }
 
-    /// A mark was written: who waited for it is served.
-    pub(super) fn reserved(&mut self, up_to: u64, deal: &Deal, effects: &mut Vec<Effect>) {
+    /// Handles a written mark and serves the accounts that waited for it.
+    pub(super) fn reserved(&mut self, up_to: u64, params: &GrantParams, effects: &mut Vec<Effect>) {
         self.reserved = self.reserved.max(up_to);
-        self.asked = self.asked.filter(|(asked, _)| *asked > up_to);
+        self.pending_mark = self.pending_mark.filter(|(pending, _)| *pending > up_to);
         for index in 0..self.accounts.len() {
             if self.accounts[index].is_due {
-                self.serve(index, deal, effects);
+                self.serve(index, params, effects);
             }
         }
     }
 
-    pub(super) fn mark(&self, deal: &Deal, up_to: u64) -> Mark {
-        let GroupKey { tenant, group } = deal.user;
-        Mark {
-            counter: deal.counter,
+    pub(super) fn mark(&self, params: &GrantParams, up_to: u64) -> HighWaterMark {
+        let GroupKey { tenant, group } = params.scope;
+        HighWaterMark {
+            counter: params.counter,
             tenant,
             group,
             window: self.row,
             up_to,
-            opens_ms: self.opens_ms.saturating_sub(deal.now_ms),
-            remaining_ms: self.ends_ms.saturating_sub(deal.now_ms),
+            opens_ms: self.opens_ms.saturating_sub(params.now_ms),
+            remaining_ms: self.ends_ms.saturating_sub(params.now_ms),
         }
     }
 
-    /// How long an edge need not ask again: until the end if all is used, a moment if others may give some back.
-    fn retry_ms(&self, account: &Account, deal: &Deal) -> u64 {
-        if self.held < deal.limit || account.in_hand() >= account.needed.max(1) {
+    /// Returns how long an edge need not retry: until the window ends if all tokens are used, or
+    /// briefly if other edges may return some.
+    fn retry_ms(&self, account: &Account, params: &GrantParams) -> u64 {
+        if self.held < params.limit || account.unused() >= account.needed.max(1) {
             return 0;
         }
-        let rest_ms = self.over_ms.saturating_sub(deal.now_ms);
-        match self.idle.saturating_sub(account.in_hand()) {
+        let rest_ms = self.over_ms.saturating_sub(params.now_ms);
+        match self.idle.saturating_sub(account.unused()) {
             0 => rest_ms,
             _ => rest_ms.min(RECHECK_MS),
         }

@@ -2,10 +2,10 @@
 
 use crate::CounterId;
 
-/// Number of shards: many more than nodes, so that each owns about as many, and few enough to list.
+/// Number of shards: many more than nodes, for an even spread, and few enough to list.
 pub const SHARDS: u16 = 4096;
 
-/// A part of all counters that has one owner at a time.
+/// A partition of the counters, with one owner at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Shard(pub(super) u16);
 
@@ -34,7 +34,7 @@ impl Shard {
         let mut nodes = nodes.iter().copied();
         let first = nodes.next()?;
         Some(nodes.fold(first, |best, node| {
-            if (self.draw(node), node) > (self.draw(best), best) {
+            if (self.score(node), node) > (self.score(best), best) {
                 node
             } else {
                 best
@@ -42,8 +42,8 @@ impl Shard {
         }))
     }
 
-    /// The number a node draws. All versions must draw the same.
-    fn draw(self, node: u64) -> u64 {
+    /// Returns a node's score for this shard. It must be the same in all versions.
+    fn score(self, node: u64) -> u64 {
         mix(mix(node) ^ u64::from(self.0))
     }
 }

@@ -1,7 +1,7 @@
-//! Which node owns which counters.
+//! Maps counters to owner nodes.
 //!
-//! Counters spread over 4,096 shards by their name, shards over nodes by rendezvous hashing: each node draws a number
-//! for a shard, the highest owns it. When a node joins or leaves, only the shards move that it gains or had.
+//! Counters are spread over 4,096 shards by ID, and shards over nodes by rendezvous hashing: the
+//! node with the highest score owns a shard. When a node joins or leaves, only its own shards move.
 
 mod assignment;
 #[cfg(test)]

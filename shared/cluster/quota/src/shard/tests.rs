@@ -1,20 +1,20 @@
-//! Shards spread evenly, and only those move that must.
+//! Shards spread evenly and move only when they must.
 
 use super::assignment::{SHARDS, Shard};
-use crate::Names;
+use crate::CounterHasher;
 
 #[test]
 fn counters_spread_over_all_shards() {
-    let names = Names::default();
+    let names = CounterHasher::default();
     let mut counts = vec![0_u32; usize::from(SHARDS)];
     for number in 0..400_000 {
-        counts[Shard::of(names.of(&format!("key-{number}"))).index()] += 1;
+        counts[Shard::of(names.counter_id(&format!("key-{number}"))).index()] += 1;
     }
     assert!(counts.iter().all(|count| (40..200).contains(count)));
 }
 
 #[test]
-fn nodes_own_equal_parts_and_a_lost_one_moves_only_its_own() {
+fn losing_a_node_moves_only_its_shards() {
     let nodes = [1, 2, 3, 4, 5];
     for shard in Shard::all() {
         let owner = shard.owner(&nodes).unwrap();
@@ -33,8 +33,8 @@ fn nodes_own_equal_parts_and_a_lost_one_moves_only_its_own() {
 
 /// Edges and nodes of all versions must agree on both.
 #[test]
-fn names_and_owners_never_change() {
-    let counter = Names::new(b"secret").of("plan:subscription:rl");
+fn ids_and_owners_are_stable() {
+    let counter = CounterHasher::new(b"secret").counter_id("plan:subscription:rl");
     assert_eq!(counter.to_string(), "1db9fa3ac573325cb82d242a597aea77");
     let owners: Vec<_> = Shard::all()
         .take(12)

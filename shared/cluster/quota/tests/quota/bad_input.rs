@@ -1,23 +1,25 @@
-//! What nobody should send.
+//! Invalid and extreme input.
 
-use tidegate_quota::edge::{self, Answer, Standing, Take, Terms, Tokens, Turn};
+use tidegate_quota::edge::{
+    self, AcquireAttempt, FastPathResult, LeasedTokens, LimitSpec, QuotaDecision, RateLimitStatus,
+};
 use tidegate_quota::mode::{Mode, Unreachable};
-use tidegate_quota::owner::{Books, Bounds, Effect, Input, Tenure};
+use tidegate_quota::owner::{Bounds, Effect, Input, OwnerEpoch, ShardState};
 use tidegate_quota::shard::Shard;
-use tidegate_quota::{CounterId, EdgeId, Grant, GroupId, Names, Report, TenantId};
+use tidegate_quota::{CounterHasher, CounterId, EdgeId, Grant, GroupId, Report, TenantId};
 
 const COUNTER: CounterId = CounterId(1);
 const EDGE: EdgeId = EdgeId(1);
 
-fn books() -> Books {
-    let tenure = Tenure {
+fn shard_state() -> ShardState {
+    let owner_epoch = OwnerEpoch {
         epoch: 1,
         is_inherited: false,
         margin_ms: 0,
     };
-    let mut books = Books::new(tenure, Bounds::default(), [], 0);
-    books.handle(Input::Confirmed { at_ms: 0 }, 0);
-    books
+    let mut shard_state = ShardState::new(owner_epoch, Bounds::default(), [], 0);
+    shard_state.handle(Input::Confirmed { at_ms: 0 }, 0);
+    shard_state
 }
 
 /// The first report of an edge that needs one token.
@@ -38,9 +40,14 @@ fn first() -> Report {
     }
 }
 
-/// The answer of books that need no mark.
-fn answer(books: &mut Books, edge: EdgeId, report: Report, now_ms: u64) -> Option<Grant> {
-    let effects = books.handle(Input::Report(edge, report), now_ms);
+/// Sends a report that needs no mark and returns the grant.
+fn send_report(
+    shard_state: &mut ShardState,
+    edge: EdgeId,
+    report: Report,
+    now_ms: u64,
+) -> Option<Grant> {
+    let effects = shard_state.handle(Input::Report(edge, report), now_ms);
     effects.into_iter().find_map(|effect| match effect {
         Effect::Grant(to, grant) if grant.opens_ms == 0 => {
             assert_eq!(to, edge);
@@ -51,73 +58,80 @@ fn answer(books: &mut Books, edge: EdgeId, report: Report, now_ms: u64) -> Optio
 }
 
 /// Tokens that another edge can still get.
-fn left(books: &mut Books, limit: u64, now_ms: u64) -> u64 {
+fn left(shard_state: &mut ShardState, limit: u64, now_ms: u64) -> u64 {
     let report = Report {
         limit,
         needed: u64::MAX,
         ..first()
     };
-    answer(books, EdgeId(99), report, now_ms).map_or(0, |grant| grant.granted)
+    send_report(shard_state, EdgeId(99), report, now_ms).map_or(0, |grant| grant.granted)
 }
 
 #[test]
-fn a_limit_of_zero_gives_nothing_until_the_window_ends() {
-    let mut books = books();
+fn zero_limit_grants_nothing() {
+    let mut shard_state = shard_state();
     let report = Report {
         limit: 0,
         ..first()
     };
-    let grant = answer(&mut books, EDGE, report, 0).unwrap();
+    let grant = send_report(&mut shard_state, EDGE, report, 0).unwrap();
     assert_eq!((grant.granted, grant.retry_ms), (0, 1000));
 }
 
 #[test]
-fn the_highest_limit_and_need_are_only_numbers() {
-    let mut books = books();
+fn maximum_values_do_not_overflow() {
+    let mut shard_state = shard_state();
     let report = Report {
         limit: u64::MAX,
         needed: u64::MAX,
         wanted: u64::MAX,
         ..first()
     };
-    let grant = answer(&mut books, EDGE, report, 0).unwrap();
+    let grant = send_report(&mut shard_state, EDGE, report, 0).unwrap();
     assert_eq!(grant.granted, u64::MAX);
-    assert_eq!(left(&mut books, u64::MAX, 1), 0);
+    assert_eq!(left(&mut shard_state, u64::MAX, 1), 0);
 }
 
 #[test]
-fn a_window_has_a_length_and_an_end() {
+fn window_length_is_clamped() {
     for length_ms in [0, 1, u64::MAX] {
-        let mut books = books();
+        let mut shard_state = shard_state();
         let report = Report {
             length_ms,
             ..first()
         };
-        let effects = books.handle(Input::Report(EDGE, report), 5);
-        let line = books.statement(COUNTER, 5).unwrap().line;
+        let effects = shard_state.handle(Input::Report(EDGE, report), 5);
+        let line = shard_state.detail(COUNTER, 5).unwrap().summary;
         assert!((1..=1 << 40).contains(&line.remaining_ms), "{line:?}");
         assert!(!effects.is_empty());
     }
 }
 
 #[test]
-fn a_new_limit_holds_in_the_running_window() {
-    let mut books = books();
+fn new_limit_applies_to_running_window() {
+    let mut shard_state = shard_state();
     let all = Report {
         needed: 10,
         ..first()
     };
-    assert_eq!(answer(&mut books, EDGE, all, 0).unwrap().granted, 10);
-    assert_eq!(left(&mut books, 10, 1), 0);
-    assert_eq!(left(&mut books, 15, 2), 5);
-    assert_eq!(left(&mut books, 3, 3), 5, "what was given stays given");
+    assert_eq!(
+        send_report(&mut shard_state, EDGE, all, 0).unwrap().granted,
+        10
+    );
+    assert_eq!(left(&mut shard_state, 10, 1), 0);
+    assert_eq!(left(&mut shard_state, 15, 2), 5);
+    assert_eq!(
+        left(&mut shard_state, 3, 3),
+        5,
+        "what was given stays given"
+    );
 }
 
 #[test]
-fn nobody_gives_back_what_he_does_not_have() {
-    let mut books = books();
-    let grant = answer(
-        &mut books,
+fn excess_returns_free_nothing() {
+    let mut shard_state = shard_state();
+    let grant = send_report(
+        &mut shard_state,
         EDGE,
         Report {
             needed: 4,
@@ -135,14 +149,16 @@ fn nobody_gives_back_what_he_does_not_have() {
         wanted: 0,
         ..first()
     };
-    answer(&mut books, EDGE, forged, 1);
-    assert_eq!(left(&mut books, 10, 2), 7);
+    send_report(&mut shard_state, EDGE, forged, 1);
+    assert_eq!(left(&mut shard_state, 10, 2), 7);
 }
 
 #[test]
-fn who_says_he_used_more_than_he_had_takes_it_from_others_but_adds_nothing() {
-    let mut books = books();
-    let window = answer(&mut books, EDGE, first(), 0).unwrap().window;
+fn overdraft_reduces_tokens_of_others() {
+    let mut shard_state = shard_state();
+    let window = send_report(&mut shard_state, EDGE, first(), 0)
+        .unwrap()
+        .window;
     let report = |sent_ms, used| Report {
         window,
         sent_ms,
@@ -151,19 +167,21 @@ fn who_says_he_used_more_than_he_had_takes_it_from_others_but_adds_nothing() {
         wanted: 0,
         ..first()
     };
-    answer(&mut books, EDGE, report(2, 6), 1);
-    assert_eq!(books.statement(COUNTER, 1).unwrap().line.spent, 6);
-    answer(&mut books, EDGE, report(3, u64::MAX), 2);
-    assert_eq!(left(&mut books, 10, 3), 0);
+    send_report(&mut shard_state, EDGE, report(2, 6), 1);
+    assert_eq!(shard_state.detail(COUNTER, 1).unwrap().summary.spent, 6);
+    send_report(&mut shard_state, EDGE, report(3, u64::MAX), 2);
+    assert_eq!(left(&mut shard_state, 10, 3), 0);
     // Totals never shrink.
-    answer(&mut books, EDGE, report(4, 0), 4);
-    assert_eq!(left(&mut books, 10, 5), 0);
+    send_report(&mut shard_state, EDGE, report(4, 0), 4);
+    assert_eq!(left(&mut shard_state, 10, 5), 0);
 }
 
 #[test]
-fn tokens_given_to_who_used_more_than_he_had_are_nobody_elses() {
-    let mut books = books();
-    let window = answer(&mut books, EDGE, first(), 0).unwrap().window;
+fn grants_to_overdrawn_edge_stay_held() {
+    let mut shard_state = shard_state();
+    let window = send_report(&mut shard_state, EDGE, first(), 0)
+        .unwrap()
+        .window;
     let more = Report {
         window,
         sent_ms: 2,
@@ -172,18 +190,23 @@ fn tokens_given_to_who_used_more_than_he_had_are_nobody_elses() {
         wanted: 3,
         ..first()
     };
-    assert_eq!(answer(&mut books, EDGE, more, 1).unwrap().granted, 4);
-    assert_eq!(left(&mut books, 10, 2), 2);
+    assert_eq!(
+        send_report(&mut shard_state, EDGE, more, 1)
+            .unwrap()
+            .granted,
+        4
+    );
+    assert_eq!(left(&mut shard_state, 10, 2), 2);
 }
 
 #[test]
-fn later_tokens_do_not_make_up_for_what_was_given_back_too_much() {
-    let mut books = books();
+fn later_grants_do_not_offset_excess_returns() {
+    let mut shard_state = shard_state();
     let all = Report {
         needed: 8,
         ..first()
     };
-    let window = answer(&mut books, EDGE, all, 0).unwrap().window;
+    let window = send_report(&mut shard_state, EDGE, all, 0).unwrap().window;
     let report = |sent_ms, needed| Report {
         window,
         sent_ms,
@@ -194,18 +217,20 @@ fn later_tokens_do_not_make_up_for_what_was_given_back_too_much() {
         ..first()
     };
     assert_eq!(
-        answer(&mut books, EDGE, report(2, 3), 1).unwrap().granted,
+        send_report(&mut shard_state, EDGE, report(2, 3), 1)
+            .unwrap()
+            .granted,
         11
     );
-    answer(&mut books, EDGE, report(3, 0), 2);
-    assert_eq!(left(&mut books, 10, 3), 2);
+    send_report(&mut shard_state, EDGE, report(3, 0), 2);
+    assert_eq!(left(&mut shard_state, 10, 3), 2);
 }
 
 #[test]
 fn replayed_reports_change_nothing() {
-    let mut books = books();
-    let grant = answer(
-        &mut books,
+    let mut shard_state = shard_state();
+    let grant = send_report(
+        &mut shard_state,
         EDGE,
         Report {
             needed: 5,
@@ -222,12 +247,12 @@ fn replayed_reports_change_nothing() {
         wanted: 0,
         ..first()
     };
-    answer(&mut books, EDGE, news, 1);
-    let before = books.statement(COUNTER, 1);
+    send_report(&mut shard_state, EDGE, news, 1);
+    let before = shard_state.detail(COUNTER, 1);
     for _ in 0..10 {
         assert_eq!(
-            answer(
-                &mut books,
+            send_report(
+                &mut shard_state,
                 EDGE,
                 Report {
                     needed: 5,
@@ -238,22 +263,22 @@ fn replayed_reports_change_nothing() {
             None
         );
     }
-    assert_eq!(books.statement(COUNTER, 1), before);
+    assert_eq!(shard_state.detail(COUNTER, 1), before);
 }
 
 #[test]
-fn the_same_question_twice_is_answered_with_the_same_tokens() {
-    let mut books = books();
-    let one = answer(&mut books, EDGE, first(), 0);
-    assert_eq!(answer(&mut books, EDGE, first(), 0), one);
+fn duplicate_report_gets_same_tokens() {
+    let mut shard_state = shard_state();
+    let one = send_report(&mut shard_state, EDGE, first(), 0);
+    assert_eq!(send_report(&mut shard_state, EDGE, first(), 0), one);
     assert_eq!(one.unwrap().granted, 1);
 }
 
 #[test]
-fn an_edge_that_forgot_its_tokens_cannot_have_them_again() {
-    let mut books = books();
-    answer(
-        &mut books,
+fn forgotten_tokens_are_not_regranted() {
+    let mut shard_state = shard_state();
+    send_report(
+        &mut shard_state,
         EDGE,
         Report {
             needed: 6,
@@ -267,11 +292,16 @@ fn an_edge_that_forgot_its_tokens_cannot_have_them_again() {
         needed: 10,
         ..first()
     };
-    assert_eq!(answer(&mut books, EDGE, again, 1).unwrap().granted, 4);
-    // A late report of the former account is no news.
     assert_eq!(
-        answer(
-            &mut books,
+        send_report(&mut shard_state, EDGE, again, 1)
+            .unwrap()
+            .granted,
+        4
+    );
+    // A late report of the former account is ignored.
+    assert_eq!(
+        send_report(
+            &mut shard_state,
             EDGE,
             Report {
                 sent_ms: 9,
@@ -283,8 +313,8 @@ fn an_edge_that_forgot_its_tokens_cannot_have_them_again() {
     );
 }
 
-fn terms(limit: u64) -> Terms {
-    Terms {
+fn spec(limit: u64) -> LimitSpec {
+    LimitSpec {
         tenant: TenantId(1),
         limit,
         length_ms: 60_000,
@@ -294,10 +324,10 @@ fn terms(limit: u64) -> Terms {
 }
 
 #[test]
-fn grants_for_others_and_old_ones_give_an_edge_nothing() {
-    let tokens = Tokens::new(edge::Bounds::default());
-    let terms = terms(10);
-    tokens.ask(COUNTER, &terms, 1, Turn::First, 0);
+fn ignores_foreign_and_stale_grants() {
+    let tokens = LeasedTokens::new(edge::Bounds::default());
+    let spec = spec(10);
+    tokens.acquire(COUNTER, &spec, 1, AcquireAttempt::First, 0);
     let report = tokens.reports(0)[0];
     let grant = Grant {
         counter: COUNTER,
@@ -309,7 +339,7 @@ fn grants_for_others_and_old_ones_give_an_edge_nothing() {
         remaining_ms: 60_000,
         others: 0,
         retry_ms: 0,
-        is_crowded: false,
+        is_over_capacity: false,
     };
     let wrong = [
         Grant {
@@ -322,9 +352,9 @@ fn grants_for_others_and_old_ones_give_an_edge_nothing() {
         },
     ];
     for grant in wrong {
-        assert!(!tokens.granted(&grant, 1), "{grant:?}");
+        assert!(!tokens.apply_grant(&grant, 1), "{grant:?}");
     }
-    assert!(tokens.granted(&grant, 1));
+    assert!(tokens.apply_grant(&grant, 1));
     for late in [
         grant,
         Grant {
@@ -337,49 +367,58 @@ fn grants_for_others_and_old_ones_give_an_edge_nothing() {
             ..grant
         },
     ] {
-        tokens.granted(&late, 2);
+        tokens.apply_grant(&late, 2);
     }
-    let taken = (0..10).filter(|_| matches!(tokens.take(COUNTER, 10, 1, 3), Take::Yes(_)));
+    let taken = (0..10).filter(|_| {
+        matches!(
+            tokens.try_acquire(COUNTER, 10, 1, 3),
+            FastPathResult::Allowed(_)
+        )
+    });
     assert_eq!(taken.count(), 2);
 }
 
 #[test]
 fn requests_that_can_never_pass_do_not_wait() {
-    let tokens = Tokens::new(edge::Bounds::default());
-    let ask = |limit, weight| tokens.ask(COUNTER, &terms(limit), weight, Turn::First, 0);
-    // Nothing is used, and a window that opened now would end in a minute.
-    let standing = Standing {
+    let tokens = LeasedTokens::new(edge::Bounds::default());
+    let ask =
+        |limit, weight| tokens.acquire(COUNTER, &spec(limit), weight, AcquireAttempt::First, 0);
+    // Nothing is used, and a window that opened now would expire in a minute.
+    let status = RateLimitStatus {
         count: 0,
         reset_ms: 60_000,
     };
-    assert_eq!(ask(0, 1), Answer::No(standing));
-    assert_eq!(ask(10, 11), Answer::No(standing));
-    assert_eq!(ask(0, 0), Answer::Yes(standing));
+    assert_eq!(ask(0, 1), QuotaDecision::Denied(status));
+    assert_eq!(ask(10, 11), QuotaDecision::Denied(status));
+    assert_eq!(ask(0, 0), QuotaDecision::Allowed(status));
 }
 
 #[test]
-fn keys_that_crowd_one_place_are_apart_under_a_secret() {
-    let guessed = Names::new(b"guessed");
-    // As owners divide the counters, and the places that an edge looks through for one.
-    let (shard, place) = (0xfff << 116, 0x7_ffc0);
-    let victim = guessed.of("victim").0;
+fn secret_separates_colliding_keys() {
+    let guessed = CounterHasher::new(b"guessed");
+    // The same bits select the shard on an owner and the slots on an edge.
+    let (shard, location) = (0xfff << 116, 0x7_ffc0);
+    let victim = guessed.counter_id("victim").0;
     let collide = |mask: u128| {
         let keys = (0..).map(|number| format!("key-{number}"));
-        keys.filter(move |key| (guessed.of(key).0 ^ victim) & mask == 0)
+        keys.filter(move |key| (guessed.counter_id(key).0 ^ victim) & mask == 0)
     };
-    let names = Names::new(b"secret");
+    let names = CounterHasher::new(b"secret");
     let shards = collide(shard)
         .take(600)
-        .map(|key| Shard::of(names.of(&key)));
+        .map(|key| Shard::of(names.counter_id(&key)));
     let mut shards: Vec<_> = shards.collect();
     shards.sort_unstable();
     shards.dedup();
     assert!(shards.len() > 500, "{} shards", shards.len());
 
-    let tokens = Tokens::new(edge::Bounds::default());
-    let ask = |counter| tokens.ask(counter, &terms(10), 1, Turn::First, 0);
-    for key in collide(place).take(200) {
-        let answer = ask(names.of(&key));
-        assert!(matches!(answer, Answer::Wait { .. }), "{key}: {answer:?}");
+    let tokens = LeasedTokens::new(edge::Bounds::default());
+    let ask = |counter| tokens.acquire(counter, &spec(10), 1, AcquireAttempt::First, 0);
+    for key in collide(location).take(200) {
+        let send_report = ask(names.counter_id(&key));
+        assert!(
+            matches!(send_report, QuotaDecision::Wait { .. }),
+            "{key}: {send_report:?}"
+        );
     }
 }

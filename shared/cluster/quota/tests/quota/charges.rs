@@ -1,19 +1,20 @@
-//! What is used first and counted afterwards, such as bytes: clients pause as they are told, and keep the limit in the long run.
+//! Usage that is charged afterwards, such as bytes. Clients pause as instructed and keep the limit
+//! in the long run.
 
 use std::collections::VecDeque;
 
-use tidegate_quota::edge::{ALONE_PAUSE_MS, Bounds, Terms, Tokens, WAIT_MS_MAX};
+use tidegate_quota::edge::{Bounds, DEGRADED_PAUSE_MS, LeasedTokens, LimitSpec, WAIT_MS_MAX};
 use tidegate_quota::mode::{Mode, Unreachable};
-use tidegate_quota::owner::{self, Books, Effect, Input, Tenure};
+use tidegate_quota::owner::{self, Effect, Input, OwnerEpoch, ShardState};
 use tidegate_quota::{CounterId, EdgeId, Grant, Report, TenantId};
 
 const COUNTER: CounterId = CounterId(1);
 const LIMIT: u64 = 1_000_000;
-/// The time a message takes.
+/// Message delay.
 const DELAY_MS: u64 = 5;
 
-fn terms(mode: Mode, unreachable: Unreachable) -> Terms {
-    Terms {
+fn spec(mode: Mode, unreachable: Unreachable) -> LimitSpec {
+    LimitSpec {
         tenant: TenantId(1),
         limit: LIMIT,
         length_ms: 1000,
@@ -24,29 +25,29 @@ fn terms(mode: Mode, unreachable: Unreachable) -> Terms {
 
 /// Clients of some edges, which send as much as they may.
 struct Clients {
-    terms: Terms,
-    edges: Vec<Tokens>,
+    spec: LimitSpec,
+    edges: Vec<LeasedTokens>,
     /// The edge of each client and the size of its messages.
     clients: Vec<(usize, u64)>,
 }
 
 impl Clients {
-    /// Returns what each client sent in a time.
+    /// Runs for `time_ms` and returns what each client sent.
     fn run(&self, time_ms: u64) -> Vec<u64> {
-        let tenure = Tenure {
+        let owner_epoch = OwnerEpoch {
             epoch: 1,
             is_inherited: false,
             margin_ms: 0,
         };
-        let mut books = Books::new(tenure, owner::Bounds::default(), [], 0);
+        let mut shard_state = ShardState::new(owner_epoch, owner::Bounds::default(), [], 0);
         let mut reports: VecDeque<(u64, EdgeId, Report)> = VecDeque::new();
         let mut grants: VecDeque<(u64, EdgeId, Grant)> = VecDeque::new();
         let mut sent = vec![0; self.clients.len()];
         let mut ready_ms = vec![0; self.clients.len()];
         for now_ms in 0..time_ms {
-            books.handle(Input::Confirmed { at_ms: now_ms }, now_ms);
+            shard_state.handle(Input::Confirmed { at_ms: now_ms }, now_ms);
             while let Some((_, edge, report)) = reports.pop_front_if(|it| it.0 <= now_ms) {
-                for effect in books.handle(Input::Report(edge, report), now_ms) {
+                for effect in shard_state.handle(Input::Report(edge, report), now_ms) {
                     if let Effect::Grant(edge, grant) = effect {
                         grants.push_back((now_ms + DELAY_MS, edge, grant));
                     }
@@ -55,32 +56,34 @@ impl Clients {
             while let Some((_, edge, grant)) = grants.pop_front_if(|it| it.0 <= now_ms) {
                 let edges = (0..).map(EdgeId).zip(&self.edges);
                 for (_, tokens) in edges.filter(|(id, _)| *id == edge) {
-                    tokens.granted(&grant, now_ms);
+                    tokens.apply_grant(&grant, now_ms);
                 }
             }
             for (client, (edge, size)) in self.clients.iter().enumerate() {
                 if ready_ms[client] <= now_ms {
                     let tokens = &self.edges[*edge];
-                    let pause_ms = tokens.charge(COUNTER, &self.terms, *size, false, now_ms);
+                    let pause_ms = tokens.charge(COUNTER, &self.spec, *size, false, now_ms);
                     sent[client] += size;
                     ready_ms[client] = now_ms + pause_ms.unwrap_or(time_ms).max(1);
                 }
             }
             for (edge, tokens) in self.edges.iter().enumerate() {
-                let said = tokens.reports(now_ms).into_iter();
-                reports.extend(said.map(|it| (now_ms + DELAY_MS, EdgeId(edge as u64), it)));
+                let due = tokens.reports(now_ms).into_iter();
+                reports.extend(due.map(|it| (now_ms + DELAY_MS, EdgeId(edge as u64), it)));
             }
         }
         sent
     }
 }
 
-fn edges(count: usize) -> Vec<Tokens> {
-    (0..count).map(|_| Tokens::new(Bounds::default())).collect()
+fn edges(count: usize) -> Vec<LeasedTokens> {
+    (0..count)
+        .map(|_| LeasedTokens::new(Bounds::default()))
+        .collect()
 }
 
 #[test]
-fn clients_that_pause_as_told_send_what_the_limit_allows() {
+fn pausing_clients_send_the_limit() {
     for mode in [Mode::Lease, Mode::Exact] {
         for (edge_count, sizes) in [
             (1, &[10_000][..]),
@@ -90,14 +93,14 @@ fn clients_that_pause_as_told_send_what_the_limit_allows() {
         ] {
             let clients = sizes.iter().enumerate();
             let clients = Clients {
-                terms: terms(mode, Unreachable::Open),
+                spec: spec(mode, Unreachable::Open),
                 edges: edges(edge_count),
                 clients: clients.map(|(at, size)| (at % edge_count, *size)).collect(),
             };
             let sent = clients.run(60_000).iter().sum::<u64>();
             let case = format!("{mode:?} {edge_count} {sizes:?}: {sent}");
             let largest = sizes.iter().max().unwrap();
-            // Sixty windows and what may be owed.
+            // Sixty windows, plus the allowed debt.
             let debts = edge_count as u64 * (LIMIT + largest);
             assert!(sent <= 61 * LIMIT + debts, "{case}");
             assert!(sent >= 57 * LIMIT, "{case}");
@@ -106,9 +109,9 @@ fn clients_that_pause_as_told_send_what_the_limit_allows() {
 }
 
 #[test]
-fn whoever_keeps_the_limit_never_pauses() {
+fn client_within_limit_never_pauses() {
     let clients = Clients {
-        terms: terms(Mode::Lease, Unreachable::Closed),
+        spec: spec(Mode::Lease, Unreachable::Closed),
         edges: edges(1),
         clients: vec![(0, 900)],
     };
@@ -117,37 +120,37 @@ fn whoever_keeps_the_limit_never_pauses() {
 }
 
 #[test]
-fn without_an_owner_the_policy_decides_and_nobody_waits() {
+fn policy_decides_without_owner() {
     for (unreachable, pause_ms) in [
         (Unreachable::Open, 0),
-        (Unreachable::Closed, ALONE_PAUSE_MS),
-        (Unreachable::LastLease { for_ms: 10_000 }, ALONE_PAUSE_MS),
+        (Unreachable::Closed, DEGRADED_PAUSE_MS),
+        (Unreachable::LastLease { for_ms: 10_000 }, DEGRADED_PAUSE_MS),
     ] {
-        let terms = terms(Mode::Lease, unreachable);
+        let spec = spec(Mode::Lease, unreachable);
         let lost = &edges(1)[0];
-        let paused_ms = lost.charge(COUNTER, &terms, 10, true, 0);
+        let paused_ms = lost.charge(COUNTER, &spec, 10, true, 0);
         assert_eq!(paused_ms, Some(pause_ms), "{unreachable:?}");
         let silent = &edges(1)[0];
-        assert_eq!(silent.charge(COUNTER, &terms, 10, false, 0), Some(0));
-        let paused_ms = silent.charge(COUNTER, &terms, 10, false, WAIT_MS_MAX);
+        assert_eq!(silent.charge(COUNTER, &spec, 10, false, 0), Some(0));
+        let paused_ms = silent.charge(COUNTER, &spec, 10, false, WAIT_MS_MAX);
         assert_eq!(paused_ms, Some(pause_ms), "{unreachable:?}");
     }
 }
 
 #[test]
 fn an_async_limit_is_charged_without_an_owner() {
-    let terms = terms(Mode::Async { merge_ms: 100 }, Unreachable::Closed);
+    let spec = spec(Mode::Async { merge_ms: 100 }, Unreachable::Closed);
     let tokens = &edges(1)[0];
     for (now_ms, weight, pause_ms) in [
         (0, LIMIT, 0),
         (100, LIMIT / 2, 900),
-        // The new window pays what was owed.
+        // The new window repays the debt.
         (1000, LIMIT / 2, 0),
         (1100, 3 * LIMIT, 3000),
         // The rest is forgiven.
         (1200, 1000 * LIMIT, 10_000),
     ] {
-        let paused_ms = tokens.charge(COUNTER, &terms, weight, true, now_ms);
+        let paused_ms = tokens.charge(COUNTER, &spec, weight, true, now_ms);
         assert_eq!(paused_ms, Some(pause_ms), "at {now_ms}");
     }
 }

@@ -1,4 +1,4 @@
-//! Days and months, in which edges come and go and limits change.
+//! Windows of days and months, with edge restarts and limit changes.
 
 #![allow(
     clippy::unwrap_used,
@@ -8,17 +8,19 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use tidegate_quota::edge::{Answer, Bounds, Take, Terms, Tokens, Turn, WAIT_MS_MAX};
+use tidegate_quota::edge::{
+    AcquireAttempt, Bounds, FastPathResult, LeasedTokens, LimitSpec, QuotaDecision, WAIT_MS_MAX,
+};
 use tidegate_quota::mode::{Mode, Traffic, Unreachable};
-use tidegate_quota::owner::{self, Books, Effect, Input, Mark, Tenure};
+use tidegate_quota::owner::{self, Effect, HighWaterMark, Input, OwnerEpoch, ShardState};
 use tidegate_quota::{CounterId, EdgeId, Grant, GroupId, TenantId};
 
 const COUNTER: CounterId = CounterId(1);
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 1440 * MINUTE_MS;
 
-fn terms(limit: u64, days: u64) -> Terms {
-    Terms {
+fn spec(limit: u64, days: u64) -> LimitSpec {
+    LimitSpec {
         tenant: TenantId(1),
         limit,
         length_ms: days * DAY_MS,
@@ -27,8 +29,8 @@ fn terms(limit: u64, days: u64) -> Terms {
     }
 }
 
-fn tokens() -> Tokens {
-    Tokens::new(Bounds {
+fn tokens() -> LeasedTokens {
+    LeasedTokens::new(Bounds {
         counters_max: 32,
         tenant_counters_max: 32,
     })
@@ -36,8 +38,8 @@ fn tokens() -> Tokens {
 
 /// Edges and the owner of one counter.
 struct World {
-    books: Books,
-    edges: Vec<Tokens>,
+    shard_state: ShardState,
+    edges: Vec<LeasedTokens>,
     now_ms: u64,
     /// How long a grant takes to reach its edge; reports take no time.
     delay_ms: u64,
@@ -45,138 +47,147 @@ struct World {
 
 impl World {
     fn new(edges: usize) -> Self {
-        let tenure = Tenure {
+        let owner_epoch = OwnerEpoch {
             epoch: 1,
             is_inherited: false,
             margin_ms: 0,
         };
         Self {
-            books: Books::new(tenure, owner::Bounds::default(), [], 0),
+            shard_state: ShardState::new(owner_epoch, owner::Bounds::default(), [], 0),
             edges: (0..edges).map(|_| tokens()).collect(),
             now_ms: 0,
             delay_ms: 0,
         }
     }
 
-    /// Says all that is to be said now.
-    fn speak(&mut self) {
+    /// Exchanges all due messages.
+    fn exchange(&mut self) {
         let mut inputs = VecDeque::new();
         for (number, edge) in (0..).zip(&self.edges) {
             let reports = edge.reports(self.now_ms).into_iter();
             inputs.extend(reports.map(|report| Input::Report(EdgeId(number), report)));
         }
         while let Some(input) = inputs.pop_front() {
-            for effect in self.books.handle(input, self.now_ms) {
+            for effect in self.shard_state.handle(input, self.now_ms) {
                 match effect {
                     Effect::Reserve(mark) => inputs.push_back(Input::Reserved(mark)),
                     Effect::Grant(EdgeId(number), grant) => {
                         let edge = &self.edges[usize::try_from(number).unwrap()];
                         self.now_ms += self.delay_ms;
-                        edge.granted(&grant, self.now_ms);
+                        edge.apply_grant(&grant, self.now_ms);
                     }
                 }
             }
         }
     }
 
-    /// Hands the counter over to the owner of the next epoch.
+    /// Transfers the counter to the owner of the next epoch.
     fn hand_over(&mut self, epoch: u64) {
-        let old = std::mem::replace(&mut self.books, Self::new(0).books);
+        let old = std::mem::replace(&mut self.shard_state, Self::new(0).shard_state);
         let closed = old.hand_over(self.now_ms);
-        let tenure = Tenure {
+        let owner_epoch = OwnerEpoch {
             epoch,
             is_inherited: true,
             margin_ms: 1000,
         };
         let marks = closed.iter().map(|(mark, _)| *mark);
-        self.books = Books::new(tenure, owner::Bounds::default(), marks, self.now_ms);
+        self.shard_state =
+            ShardState::new(owner_epoch, owner::Bounds::default(), marks, self.now_ms);
         for (mark, handover) in &closed {
-            self.books
+            self.shard_state
                 .resume(COUNTER, mark.window, handover, self.now_ms);
         }
     }
 
-    /// Lets time pass.
-    fn pass(&mut self, time_ms: u64) {
+    /// Advances the clock.
+    fn advance(&mut self, time_ms: u64) {
         let until_ms = self.now_ms + time_ms;
-        while let Some(due_ms) = self.edges.iter().filter_map(Tokens::due_ms).min()
+        while let Some(due_ms) = self.edges.iter().filter_map(LeasedTokens::due_ms).min()
             && due_ms <= until_ms
         {
             self.now_ms = self.now_ms.max(due_ms);
-            self.speak();
+            self.exchange();
         }
         self.now_ms = self.now_ms.max(until_ms);
     }
 
-    /// Sends one request, and tells whether it passes.
-    fn request(&mut self, edge: usize, terms: &Terms) -> bool {
-        match self.edges[edge].take(COUNTER, terms.limit, 1, self.now_ms) {
-            Take::Yes(_) => return true,
-            Take::No(_) => return false,
-            Take::Ask => {}
+    /// Sends one request and returns whether it is allowed.
+    fn request(&mut self, edge: usize, spec: &LimitSpec) -> bool {
+        match self.edges[edge].try_acquire(COUNTER, spec.limit, 1, self.now_ms) {
+            FastPathResult::Allowed(_) => return true,
+            FastPathResult::Denied(_) => return false,
+            FastPathResult::Undecided => {}
         }
         let since_ms = self.now_ms;
-        let mut turn = Turn::First;
+        let mut attempt = AcquireAttempt::First;
         loop {
-            match self.edges[edge].ask(COUNTER, terms, 1, turn, self.now_ms) {
-                Answer::Yes(_) => return true,
-                Answer::No(_) => return false,
-                Answer::Alone { .. } | Answer::Crowded => {
-                    panic!("nobody decided at {}", self.now_ms)
+            match self.edges[edge].acquire(COUNTER, spec, 1, attempt, self.now_ms) {
+                QuotaDecision::Allowed(_) => return true,
+                QuotaDecision::Denied(_) => return false,
+                QuotaDecision::Degraded { .. } | QuotaDecision::OverCapacity => {
+                    panic!("no decision at {}", self.now_ms)
                 }
-                Answer::Wait { .. } => self.pass(10),
+                QuotaDecision::Wait { .. } => self.advance(10),
             }
-            turn = match self.now_ms < since_ms + WAIT_MS_MAX {
-                true => Turn::Again { since_ms },
-                false => Turn::Last { since_ms },
+            attempt = match self.now_ms < since_ms + WAIT_MS_MAX {
+                true => AcquireAttempt::Retry { since_ms },
+                false => AcquireAttempt::Last { since_ms },
             };
         }
     }
 
-    fn requests(&mut self, edge: usize, terms: &Terms, count: usize) -> usize {
-        (0..count).filter(|_| self.request(edge, terms)).count()
+    fn requests(&mut self, edge: usize, spec: &LimitSpec, count: usize) -> usize {
+        (0..count).filter(|_| self.request(edge, spec)).count()
     }
 }
 
 #[test]
-fn a_used_up_limit_refuses_at_once_however_long_it_lasts() {
+fn exhausted_limit_denies_without_waiting() {
     let mut world = World::new(1);
-    let year = terms(10, 365);
+    let year = spec(10, 365);
     assert_eq!(world.requests(0, &year, 20), 10);
-    world.pass(DAY_MS);
-    let taken = world.edges[0].take(COUNTER, year.limit, 1, world.now_ms);
-    assert!(matches!(taken, Take::No(_)), "{taken:?}");
+    world.advance(DAY_MS);
+    let taken = world.edges[0].try_acquire(COUNTER, year.limit, 1, world.now_ms);
+    assert!(matches!(taken, FastPathResult::Denied(_)), "{taken:?}");
 }
 
 #[test]
-fn tokens_come_back_after_a_used_up_limit_was_raised() {
+fn raising_exhausted_limit_restores_tokens() {
     let mut world = World::new(1);
-    assert_eq!(world.requests(0, &terms(10, 30), 20), 10);
-    world.pass(DAY_MS);
-    let raised = terms(100_000, 30);
+    assert_eq!(world.requests(0, &spec(10, 30), 20), 10);
+    world.advance(DAY_MS);
+    let raised = spec(100_000, 30);
     for _ in 0..500 {
         assert!(world.request(0, &raised));
-        world.pass(10);
+        world.advance(10);
     }
-    world.pass(MINUTE_MS);
-    let line = world.books.statement(COUNTER, world.now_ms).unwrap().line;
+    world.advance(MINUTE_MS);
+    let line = world
+        .shard_state
+        .detail(COUNTER, world.now_ms)
+        .unwrap()
+        .summary;
     assert_eq!(line.spent, 510, "what was not used is back");
 }
 
 #[test]
-fn a_thousand_lives_of_edges_leave_no_trace_but_what_they_used() {
+fn accounts_of_restarted_edges_expire() {
     let mut world = World::new(1);
-    let month = terms(1_000_000, 30);
+    let month = spec(1_000_000, 30);
     for life in 0..1000 {
         world.edges.push(tokens());
         assert_eq!(world.requests(life + 1, &month, 3), 3);
-        // Killed, with what it had in hand.
+        // Killed while holding leased tokens.
         world.edges[life + 1] = tokens();
-        world.pass(40 * MINUTE_MS);
+        world.advance(40 * MINUTE_MS);
     }
     assert_eq!(world.requests(0, &month, 1), 1);
-    let statement = world.books.statement(COUNTER, world.now_ms).unwrap();
-    assert!(statement.holdings.len() < 3, "{}", statement.holdings.len());
+    let statement = world.shard_state.detail(COUNTER, world.now_ms).unwrap();
+    assert!(
+        statement.allocations.len() < 3,
+        "{}",
+        statement.allocations.len()
+    );
     assert!(
         (3000..10_000).contains(&statement.gone),
         "{}",
@@ -185,26 +196,26 @@ fn a_thousand_lives_of_edges_leave_no_trace_but_what_they_used() {
 }
 
 #[test]
-fn an_edge_that_was_quiet_for_long_goes_on_where_it_was() {
-    // With `Async`, what comes before the next merge is too much.
+fn idle_edge_resumes_its_count() {
+    // With `Async`, requests before the next merge overshoot.
     for (mode, most) in [
         (Mode::Lease, 100),
         (Mode::Exact, 100),
         (Mode::Async { merge_ms: 1000 }, 106),
     ] {
         let mut world = World::new(2);
-        let month = Terms {
+        let month = LimitSpec {
             mode,
-            ..terms(100, 30)
+            ..spec(100, 30)
         };
         let mut passed = 0;
         for _ in 0..30 {
             for edge in [0, 1] {
                 passed += world.requests(edge, &month, 3);
-                // The other one sees to it that the books are looked through.
-                world.pass(5 * MINUTE_MS);
+                // The other edge's reports trigger the sweep of idle accounts.
+                world.advance(5 * MINUTE_MS);
                 passed += world.requests(1 - edge, &month, 1);
-                world.pass(20 * MINUTE_MS);
+                world.advance(20 * MINUTE_MS);
             }
         }
         assert!((95..=most).contains(&passed), "{mode:?}: {passed}");
@@ -212,35 +223,43 @@ fn an_edge_that_was_quiet_for_long_goes_on_where_it_was() {
 }
 
 #[test]
-fn the_next_month_is_as_long_as_its_first_request_says() {
+fn first_request_sets_length_of_next_month() {
     let mut world = World::new(1);
-    let (january, february) = (terms(1_000_000, 31), terms(1_000_000, 28));
+    let (january, february) = (spec(1_000_000, 31), spec(1_000_000, 28));
     assert!(world.request(0, &january));
-    world.pass(january.length_ms - 10_000);
-    // A steady client, whose tokens come in time.
+    world.advance(january.length_ms - 10_000);
+    // A steady client, whose tokens arrive in time.
     while world.now_ms < january.length_ms + 10_000 {
-        let terms = match world.now_ms + 3000 < january.length_ms {
+        let spec = match world.now_ms + 3000 < january.length_ms {
             true => &january,
             false => &february,
         };
-        assert!(world.request(0, terms));
-        world.pass(50);
+        assert!(world.request(0, spec));
+        world.advance(50);
     }
-    let line = world.books.statement(COUNTER, world.now_ms).unwrap().line;
+    let line = world
+        .shard_state
+        .detail(COUNTER, world.now_ms)
+        .unwrap()
+        .summary;
     let begun_ms = february.length_ms - line.remaining_ms;
     assert!((5_000..=20_000).contains(&begun_ms), "{line:?}");
 }
 
 #[test]
-fn nobody_waits_while_a_new_owner_cannot_tell_whether_a_window_is_over() {
+fn no_wait_during_uncertain_window_end() {
     let mut world = World::new(1);
-    let minute = Terms {
+    let minute = LimitSpec {
         length_ms: MINUTE_MS,
-        ..terms(100, 1)
+        ..spec(100, 1)
     };
     assert!(world.request(0, &minute));
-    let line = world.books.statement(COUNTER, world.now_ms).unwrap().line;
-    let mark = Mark {
+    let line = world
+        .shard_state
+        .detail(COUNTER, world.now_ms)
+        .unwrap()
+        .summary;
+    let mark = HighWaterMark {
         counter: COUNTER,
         tenant: TenantId(1),
         group: GroupId(1),
@@ -249,77 +268,81 @@ fn nobody_waits_while_a_new_owner_cannot_tell_whether_a_window_is_over() {
         opens_ms: 0,
         remaining_ms: line.remaining_ms,
     };
-    let tenure = Tenure {
+    let owner_epoch = OwnerEpoch {
         epoch: 2,
         is_inherited: true,
         margin_ms: 1000,
     };
-    world.books = Books::new(tenure, owner::Bounds::default(), [mark], world.now_ms);
-    world.pass(line.remaining_ms + 500);
+    world.shard_state =
+        ShardState::new(owner_epoch, owner::Bounds::default(), [mark], world.now_ms);
+    world.advance(line.remaining_ms + 500);
 
     let since_ms = world.now_ms;
-    let ask = |world: &World, turn| world.edges[0].ask(COUNTER, &minute, 1, turn, since_ms);
-    let first = ask(&world, Turn::First);
-    assert!(matches!(first, Answer::Wait { .. }), "{first:?}");
-    world.speak();
-    let again = ask(&world, Turn::Again { since_ms });
-    assert_eq!(again, Answer::Alone { is_allowed: false });
-    world.pass(600);
+    let ask =
+        |world: &World, attempt| world.edges[0].acquire(COUNTER, &minute, 1, attempt, since_ms);
+    let first = ask(&world, AcquireAttempt::First);
+    assert!(matches!(first, QuotaDecision::Wait { .. }), "{first:?}");
+    world.exchange();
+    let again = ask(&world, AcquireAttempt::Retry { since_ms });
+    assert_eq!(again, QuotaDecision::Degraded { is_allowed: false });
+    world.advance(600);
     assert!(world.request(0, &minute), "the next window is open");
 }
 
 #[test]
-fn clients_are_told_when_their_window_ends_and_not_when_tokens_expire() {
+fn reset_time_is_window_end_not_token_expiry() {
     let mut world = World::new(1);
-    let month = terms(10, 30);
+    let month = spec(10, 30);
     for time_ms in [0, 5 * MINUTE_MS, 10 * DAY_MS] {
-        world.pass(time_ms);
+        world.advance(time_ms);
         assert!(world.request(0, &month));
-        let Take::Yes(standing) = world.edges[0].take(COUNTER, month.limit, 0, world.now_ms) else {
+        let FastPathResult::Allowed(status) =
+            world.edges[0].try_acquire(COUNTER, month.limit, 0, world.now_ms)
+        else {
             panic!("weighs nothing");
         };
         // The first request waited a moment for the owner.
-        let late_ms = standing.reset_ms - month.length_ms;
+        let late_ms = status.reset_ms - month.length_ms;
         assert!(late_ms <= 20, "{late_ms} ms late after {time_ms} ms");
     }
 }
 
 #[test]
-fn all_requests_of_a_window_are_told_the_same_end_however_long_grants_take() {
+fn reset_time_is_stable_despite_grant_delay() {
     let modes = [Mode::Exact, Mode::Lease, Mode::Async { merge_ms: 100 }];
     for mode in modes {
         let mut world = World::new(1);
-        let minute = Terms {
+        let minute = LimitSpec {
             mode,
             length_ms: MINUTE_MS,
-            ..terms(8, 1)
+            ..spec(8, 1)
         };
         let mut ends = BTreeSet::new();
         for delay_ms in [9, 7, 8, 3, 5, 1, 6, 0, 2, 4] {
             world.delay_ms = delay_ms;
             world.request(0, &minute);
-            let seen = world.edges[0].take(COUNTER, minute.limit, 0, world.now_ms);
-            if let Take::Yes(standing) | Take::No(standing) = seen {
-                ends.insert(standing.reset_ms);
+            let seen = world.edges[0].try_acquire(COUNTER, minute.limit, 0, world.now_ms);
+            if let FastPathResult::Allowed(status) | FastPathResult::Denied(status) = seen {
+                ends.insert(status.reset_ms);
             }
-            world.pass(200);
+            world.advance(200);
         }
         assert_eq!(ends.len(), 1, "{mode:?}: {ends:?}");
     }
 }
 
 #[test]
-fn what_edges_do_not_use_is_little_and_comes_back() {
+fn surplus_tokens_are_few_and_returned() {
     const LIMIT: u64 = 10_000;
     let mut world = World::new(5);
-    let day = terms(LIMIT, 1);
+    let day = spec(LIMIT, 1);
     let mut passed = 0;
     // Four edges get a hundred requests a second each.
     for _ in 0..300 {
         for edge in 1..5 {
             passed += world.requests(edge, &day, 1);
         }
-        world.pass(10);
+        world.advance(10);
     }
     let traffic = Traffic {
         edges: 5,
@@ -327,21 +350,21 @@ fn what_edges_do_not_use_is_little_and_comes_back() {
         delay_ms: 0,
     };
     let unused = usize::try_from(Mode::Lease.unused(day.length_ms, &traffic)).unwrap();
-    // All of a sudden everybody comes to the fifth.
+    // All traffic suddenly moves to the fifth edge.
     passed += world.requests(0, &day, 10_000);
     assert!((10_000 - unused..=10_000).contains(&passed), "{passed}");
-    world.pass(3000);
+    world.advance(3000);
     passed += world.requests(0, &day, 10_000);
     assert_eq!(passed, 10_000);
 }
 
 #[test]
-fn a_handover_loses_no_token_not_even_those_that_edges_hold() {
+fn handover_loses_no_tokens() {
     for mode in [Mode::Lease, Mode::Exact] {
         let mut world = World::new(2);
-        let day = Terms {
+        let day = LimitSpec {
             mode,
-            ..terms(200, 1)
+            ..spec(200, 1)
         };
         let mut passed = 0;
         for epoch in 2..8 {
@@ -349,25 +372,31 @@ fn a_handover_loses_no_token_not_even_those_that_edges_hold() {
             world.hand_over(epoch);
         }
         assert_eq!(passed, 72, "{mode:?}");
-        world.pass(MINUTE_MS);
+        world.advance(MINUTE_MS);
         assert_eq!(passed + world.requests(0, &day, 200), 200, "{mode:?}");
     }
 }
 
 #[test]
-fn a_reset_gives_the_whole_limit_again_until_the_same_end() {
+fn reset_restores_limit_and_keeps_window_end() {
     for mode in [Mode::Lease, Mode::Exact, Mode::Async { merge_ms: 1000 }] {
         let mut world = World::new(1);
-        let month = Terms {
+        let month = LimitSpec {
             mode,
-            ..terms(10, 30)
+            ..spec(10, 30)
         };
         assert_eq!(world.requests(0, &month, 20), 10);
-        world.pass(DAY_MS);
-        let line = |world: &World| world.books.statement(COUNTER, world.now_ms).unwrap().line;
+        world.advance(DAY_MS);
+        let line = |world: &World| {
+            world
+                .shard_state
+                .detail(COUNTER, world.now_ms)
+                .unwrap()
+                .summary
+        };
         let before = line(&world);
-        world.books.reset(COUNTER);
-        world.edges[0].granted(&Grant::reset(COUNTER), world.now_ms);
+        world.shard_state.reset(COUNTER);
+        world.edges[0].apply_grant(&Grant::reset(COUNTER), world.now_ms);
         let after = line(&world);
         assert_eq!((after.spent, after.remaining_ms), (0, before.remaining_ms));
         assert_eq!(world.requests(0, &month, 20), 10, "{mode:?}");

@@ -1,8 +1,8 @@
-//! The named alarms of an edge: what an operator is told when something untrue was offered.
+//! Edge alarms, which report invalid or untrusted data to operators.
 
 use tidegate_view::{KeysetError, VerifyError};
 
-/// What kind of lie, damage or defect was seen. The code is stable.
+/// The kind of an alarm. The code is stable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AlarmCode {
     /// A manifest without a valid signature of a trusted, unrevoked key, or of another view.
@@ -19,13 +19,13 @@ pub enum AlarmCode {
     Cache,
     /// A keyset that does not follow from the trusted one.
     Keyset,
-    /// The floor file is missing or damaged although a cache exists.
+    /// The anti-rollback (`floor`) file is missing or corrupt although a cache exists.
     Floor,
     /// A message out of bounds or out of order.
     Malformed,
-    /// A version that ended the edge again and again; what it changed is not used.
+    /// A version crashed the edge repeatedly; its changes are not used.
     CrashLoop,
-    /// The control plane gives this edge no certificate any more.
+    /// The control plane no longer issues certificates to this edge.
     Identity,
 }
 
@@ -67,9 +67,9 @@ impl AlarmCode {
 /// One raised alarm.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// What kind.
+    /// The kind of alarm.
     pub code: AlarmCode,
-    /// Text for people.
+    /// Human-readable detail.
     pub detail: String,
 }
 

@@ -1,19 +1,19 @@
-//! What goes into an edge session and what comes out of it.
+//! Inputs and effects of an edge session.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1::{Ask, EdgeMessage, NodeMessage, Source};
 use tidegate_view::{
-    Hash, RootPin, SignedKeyset, SignedManifest, TrustedKeyset, VerifiedOrder, VerifiedView,
+    Hash, RootPin, SignedKeyset, SignedManifest, TrustedKeyset, VerifiedDebugRequest, VerifiedView,
 };
 
-use super::{Alarm, Floors, Position};
+use super::{Alarm, MinRevisions, Position};
 use crate::node::ObjectChange;
 
-/// What an edge says about itself.
+/// Metadata that an edge reports about itself.
 #[derive(Debug, Clone, Default)]
-pub struct EdgeFacts {
+pub struct EdgeInfo {
     /// Stable name.
     pub edge_id: String,
     /// New at every start.
@@ -32,11 +32,11 @@ pub struct EdgeFacts {
     pub trusts_all_clients: bool,
 }
 
-/// What an edge knows when it starts.
+/// An edge's state at startup.
 #[derive(Debug)]
 pub struct Boot {
     /// The edge itself.
-    pub facts: EdgeFacts,
+    pub info: EdgeInfo,
     /// The only root of trust.
     pub pin: RootPin,
     /// Keysets from the cache, oldest first, already accepted by [`TrustedKeyset`].
@@ -46,19 +46,20 @@ pub struct Boot {
     /// True if `held` is already active.
     pub is_active: bool,
     /// Objects of `held` that could not be compiled.
-    pub refusals: Vec<PreparedObjectRefusal>,
-    /// Positions that were active before.
-    pub floors: Floors,
-    /// Spreads the beats of many edges.
+    pub rejections: Vec<ObjectRejection>,
+    /// Anti-rollback state: the positions that were active before.
+    pub min_revisions: MinRevisions,
+    /// Seed for heartbeat jitter.
     pub seed: u64,
 }
 
-/// What happens to the session.
+/// An event for the session.
 #[derive(Debug)]
 pub enum Input {
-    /// A stream is open; the edge speaks first.
+    /// A stream to a node is open. The edge sends first.
     Connected,
-    /// The same to a relay. It hands on the view that a node would give this edge, and no other that it has from one.
+    /// A stream to a relay is open. The edge accepts only the exact view that a node would grant
+    /// it.
     Relayed {
         /// Tags the edge may claim, by its certificate; empty for any.
         allowed: Vec<String>,
@@ -67,25 +68,28 @@ pub enum Input {
     Disconnected,
     /// A message of the node.
     Node(NodeMessage),
-    /// Answer to [`Effect::Prepare`]: the view is stored and compiled, with these exceptions.
+    /// Result of [`Effect::Prepare`]: the view is stored and compiled, except for the rejected
+    /// objects.
     Prepared {
         /// Objects that could not be used.
-        refusals: Vec<PreparedObjectRefusal>,
+        rejections: Vec<ObjectRejection>,
         /// Time from receipt to readiness.
         apply_ms: u32,
     },
-    /// Answer to [`Effect::Prepare`]: the view cannot be compiled as a whole, and what there was before stays in use.
+    /// Result of [`Effect::Prepare`]: the view as a whole cannot be compiled, and the previous one
+    /// stays active.
     Unusable {
-        /// Why, for people.
+        /// Human-readable reason.
         detail: String,
     },
-    /// Answer to [`Effect::Activate`]: requests see the view, and the floor is on disk.
+    /// Result of [`Effect::Activate`]: the view serves requests, and the minimum revision is on
+    /// disk.
     Activated,
-    /// Answer to [`Effect::Challenge`].
+    /// Result of [`Effect::Challenge`].
     Challenge {
-        /// The id it gave.
+        /// The ID from the effect.
         id: u64,
-        /// Bytes that nobody can foretell.
+        /// Unpredictable random bytes.
         random: Hash,
     },
     /// Time passed; due at [`EdgeSession::deadline_ms`](super::EdgeSession::deadline_ms) at the latest.
@@ -94,7 +98,7 @@ pub enum Input {
 
 /// An object that could not be compiled.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PreparedObjectRefusal {
+pub struct ObjectRejection {
     /// Object kind.
     pub kind: String,
     /// Object id.
@@ -103,7 +107,7 @@ pub struct PreparedObjectRefusal {
     pub code: String,
     /// Field inside the object.
     pub path: String,
-    /// Text for people.
+    /// Human-readable message.
     pub message: String,
     /// Number of the deployment that is served instead.
     pub kept_deployment: Option<u64>,
@@ -118,78 +122,78 @@ pub struct Preparation {
     pub signed: SignedManifest,
     /// Root the changes start from.
     pub from: Hash,
-    /// How the view differs from `from`; nothing if it began with nothing.
+    /// How the view differs from `from`; empty if the base was empty.
     pub changes: Vec<ObjectChange>,
 }
 
-/// What the driver must do, in order.
+/// Actions for the driver, in order.
 ///
-/// What concerns the edge itself comes before what needs the stream: a driver that finds the stream broken may drop the
-/// rest.
+/// Local effects come before those that need the stream, so a driver that finds the stream broken
+/// may drop the rest.
 #[derive(Debug)]
 pub enum Effect {
     /// Send to the node.
     Send(EdgeMessage),
-    /// Send a beat with this position; the driver adds its counters.
-    Beat(Option<Position>),
-    /// Store, compile, then answer with [`Input::Prepared`] or [`Input::Unusable`].
+    /// Send a heartbeat with this position; the driver adds its counters.
+    Heartbeat(Option<Position>),
+    /// Store and compile, then respond with [`Input::Prepared`] or [`Input::Unusable`].
     Prepare(Preparation),
-    /// Swap, raise the floor, then answer with [`Input::Activated`].
+    /// Swap views, raise the minimum revision, then respond with [`Input::Activated`].
     Activate(Arc<VerifiedView>),
-    /// Keep this chain for the next start.
-    KeepKeysets(Vec<SignedKeyset>),
-    /// Keep and use this key of the environment's API-key hashes.
-    KeepPepper(Bytes),
-    /// Answer a question while this stream lasts.
-    Ask(Ask),
-    /// Answer with [`Input::Challenge`].
+    /// Persist this chain for the next start.
+    StoreKeysets(Vec<SignedKeyset>),
+    /// Persist and use this key for the environment's API-key hashes.
+    StorePepper(Bytes),
+    /// Respond to a query while this stream is open.
+    Query(Ask),
+    /// Respond with [`Input::Challenge`].
     Challenge(u64),
-    /// Run an order, and answer the question of that id while this stream lasts.
-    Run(u64, VerifiedOrder),
-    /// Keep and use this key of the environment's encrypted properties.
-    KeepPropertyKey(Bytes),
+    /// Run a debug request and respond to the query with that ID while this stream is open.
+    RunDebug(u64, VerifiedDebugRequest),
+    /// Persist and use this key for the environment's encrypted properties.
+    StorePropertyKey(Bytes),
     /// Raise an alarm.
     Alarm(Alarm),
     /// These nodes serve edges now.
     Sources(Vec<Source>),
     /// The node will stop; its peers may be used instead.
     Move(Vec<String>),
-    /// End the stream after what was sent.
+    /// Close the stream after the pending sends.
     Close(CloseReason),
 }
 
 impl Effect {
-    /// True if there is no point in it once the stream is gone.
+    /// Returns true if the effect is pointless once the stream is closed.
     pub(crate) fn needs_stream(&self) -> bool {
         match self {
             Self::Send(_)
-            | Self::Beat(_)
-            | Self::Ask(_)
+            | Self::Heartbeat(_)
+            | Self::Query(_)
             | Self::Challenge(_)
-            | Self::Run(..)
+            | Self::RunDebug(..)
             | Self::Sources(_)
             | Self::Close(_) => true,
             Self::Prepare(_)
             | Self::Activate(_)
-            | Self::KeepKeysets(_)
-            | Self::KeepPepper(_)
-            | Self::KeepPropertyKey(_)
+            | Self::StoreKeysets(_)
+            | Self::StorePepper(_)
+            | Self::StorePropertyKey(_)
             | Self::Alarm(_)
             | Self::Move(_) => false,
         }
     }
 }
 
-/// Why a stream ends.
+/// Why a stream is closed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CloseReason {
-    /// The node was silent for two and a half beats.
-    #[error("the node fell silent")]
+    /// The node sent nothing for 2.5 heartbeat intervals.
+    #[error("heartbeat timeout: the node is not responding")]
     Dead,
     /// The node announced newer versions without sending them, or stopped amid a transfer.
     #[error("the node makes no progress")]
     Stalled,
-    /// The node does not take this edge.
+    /// The node rejected this edge.
     #[error("rejected with {code}: {detail}")]
     Rejected {
         /// Code of the node.
@@ -197,10 +201,10 @@ pub enum CloseReason {
         /// Text of the node.
         detail: String,
     },
-    /// The node asked the edge to move.
-    #[error("the node drains")]
+    /// The node requested that the edge reconnect elsewhere.
+    #[error("the node is draining")]
     Drained,
-    /// The node offered something untrue: it is not asked again for a while.
+    /// The node sent invalid data and is avoided for a while.
     #[error("untrusted source: {0}")]
     Untrusted(&'static str),
 }

@@ -1,4 +1,4 @@
-//! The edge's half: what an edge believes, stores and runs.
+//! The edge side: what an edge trusts, stores and runs.
 //!
 //! ```text
 //!  Down ──Connected──▶ Greeting ──Accept──▶ Up: Idle ──Update──▶ Receiving ──▶ Preparing
@@ -6,15 +6,15 @@
 //!   │                                        │                                      ▼
 //!   └── Disconnected, Close                  └────── Ack{ACTIVE} ◀────────── Activating
 //! ```
-//! Architecture invariant: a view becomes active only as a `VerifiedView`, and only one that is
-//! not below the floor. Every other byte of a stream is untrusted.
+//! Architecture invariant: a view becomes active only as a `VerifiedView`, and never below its
+//! minimum revision. Every other byte of a stream is untrusted.
 
 mod alarm;
 mod exchange;
-mod floor;
 mod link;
+mod min_revisions;
 mod outbox;
-mod questions;
+mod queries;
 mod receive;
 mod reply;
 mod session;
@@ -24,8 +24,6 @@ mod walk;
 pub use tidegate_view::Position;
 
 pub use alarm::{Alarm, AlarmCode};
-pub use exchange::{
-    Boot, CloseReason, EdgeFacts, Effect, Input, Preparation, PreparedObjectRefusal,
-};
-pub use floor::Floors;
+pub use exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, ObjectRejection, Preparation};
+pub use min_revisions::MinRevisions;
 pub use session::EdgeSession;

@@ -1,26 +1,26 @@
-//! Acknowledgements on their way: at most five per second, a later one replaces an earlier one.
+//! Pending acks: at most five per second, and a later one replaces an earlier one.
 
 use tidegate_proto::sync::v1::{Ack, ack::Phase, edge_message};
 
 use super::{Position, exchange::Effect, reply::send};
-use crate::{pace::AckPace, wire::position_to_wire};
+use crate::{timers::AckLimiter, wire::position_to_wire};
 
-/// The acknowledgement that waits for its turn.
+/// Holds the ack that waits for the rate limiter.
 #[derive(Debug)]
 pub(super) struct Outbox {
-    pace: AckPace,
+    limiter: AckLimiter,
     waiting: Option<Ack>,
 }
 
 impl Outbox {
     pub(super) fn new(now_ms: u64) -> Self {
         Self {
-            pace: AckPace::new(now_ms),
+            limiter: AckLimiter::new(now_ms),
             waiting: None,
         }
     }
 
-    /// Says that a position is active, and how long it took to prepare.
+    /// Queues an ack that `position` is active, with its apply time.
     pub(super) fn put(&mut self, position: Position, apply_ms: u32) {
         self.waiting = Some(Ack {
             position: Some(position_to_wire(&position)),
@@ -33,13 +33,13 @@ impl Outbox {
         self.waiting = None;
     }
 
-    /// When the next one may go; `None` when none waits.
+    /// Returns when the pending ack may be sent, or `None` if there is none.
     pub(super) fn ready_ms(&self) -> Option<u64> {
-        self.waiting.is_some().then(|| self.pace.ready_ms())
+        self.waiting.is_some().then(|| self.limiter.ready_ms())
     }
 
     pub(super) fn flush(&mut self, now_ms: u64, effects: &mut Vec<Effect>) {
-        if let Some(ack) = self.waiting.take_if(|_| self.pace.take(now_ms)) {
+        if let Some(ack) = self.waiting.take_if(|_| self.limiter.take(now_ms)) {
             effects.push(send(edge_message::Kind::Ack(ack)));
         }
     }

@@ -1,4 +1,4 @@
-//! Takes a delta chunk by chunk into a staged view.
+//! Applies a delta to a staged view, chunk by chunk.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -10,7 +10,7 @@ use tidegate_view::{
 use super::{Alarm, AlarmCode};
 use crate::{limits::OBJECT_BYTES_MAX, node::ObjectChange};
 
-/// A delta on its way.
+/// A delta being received.
 #[derive(Debug)]
 pub(super) struct Receiving {
     pub(super) target: Target,
@@ -27,7 +27,7 @@ pub(super) struct Target {
     pub(super) manifest: VerifiedManifest,
 }
 
-/// A complete view and how it came to be.
+/// A complete view with its changes.
 #[derive(Debug)]
 pub(super) struct Complete {
     pub(super) view: VerifiedView,
@@ -37,7 +37,8 @@ pub(super) struct Complete {
 }
 
 impl Complete {
-    /// A view that began as `base`. If that is empty all of it is new, and is not said a second time.
+    /// Builds the result for a view based on `base`. If that is empty, everything is new and no
+    /// changes are listed.
     pub(super) fn new(view: VerifiedView, signed: SignedManifest, base: &ViewTree) -> Self {
         let changes = match base.is_empty() {
             true => Vec::new(),
@@ -64,15 +65,15 @@ impl Complete {
     }
 }
 
-/// What a chunk led to.
+/// Result of applying a chunk.
 pub(super) enum Received {
-    /// The delta goes on.
+    /// More chunks follow.
     More(Box<Receiving>),
     /// The root matches.
     Complete(Box<Complete>),
 }
 
-/// What a transfer may still carry, by its signed manifest: an endless stream ends here.
+/// What a transfer may still carry according to its signed manifest. Bounds an endless stream.
 #[derive(Debug)]
 pub(super) struct Budget {
     bytes: u64,
@@ -106,8 +107,12 @@ impl Budget {
                 .checked_sub(1)
                 .map(|removals| self.removals = removals),
         };
-        within
-            .ok_or_else(|| Alarm::new(AlarmCode::Malformed, "more than the signed manifest names"))
+        within.ok_or_else(|| {
+            Alarm::new(
+                AlarmCode::Malformed,
+                "the transfer exceeds the size in the signed manifest",
+            )
+        })
     }
 }
 
@@ -123,8 +128,8 @@ impl Receiving {
         }
     }
 
-    /// Takes one encoded `Changes`.
-    pub(super) fn take(mut self: Box<Self>, chunk: &Bytes) -> Result<Received, Alarm> {
+    /// Applies one encoded `Changes` message.
+    pub(super) fn apply_chunk(mut self: Box<Self>, chunk: &Bytes) -> Result<Received, Alarm> {
         let changes = Changes::decode(chunk.clone())
             .map_err(|error| Alarm::new(AlarmCode::Malformed, error.to_string()))?;
         for change in changes.changes {

@@ -1,4 +1,4 @@
-//! Messages of an edge, made from what it found out.
+//! Constructors of an edge's messages.
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1::{
@@ -9,7 +9,7 @@ use tidegate_view::{VerifiedView, VerifyError};
 
 use super::{
     Alarm, Position,
-    exchange::{EdgeFacts, Effect, PreparedObjectRefusal},
+    exchange::{EdgeInfo, Effect, ObjectRejection},
     receive::Received,
 };
 use crate::{
@@ -20,44 +20,42 @@ use crate::{
 /// Largest last chunk of a delta that is not credited by a message of its own.
 const UNCREDITED_BYTES_MAX: usize = 16 * 1024;
 
-/// Who the edge is and what it holds.
-pub(super) fn hello(facts: &EdgeFacts, held: Option<&VerifiedView>, keyset_version: u64) -> Hello {
+/// Builds the `Hello`: the edge's identity and what it holds.
+pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version: u64) -> Hello {
     let held = held.map(VerifiedView::manifest);
     Hello {
-        edge_id: facts.edge_id.clone(),
-        boot_id: facts.boot_id.clone(),
-        version: facts.version.clone(),
-        region: facts.region.clone(),
-        environment: facts.environment.clone(),
-        tags: facts.tags.clone(),
+        edge_id: info.edge_id.clone(),
+        boot_id: info.boot_id.clone(),
+        version: info.version.clone(),
+        region: info.region.clone(),
+        environment: info.environment.clone(),
+        tags: info.tags.clone(),
         feature_level: FEATURE_LEVEL,
         held: held.map(|manifest| position_to_wire(&manifest.position())),
         held_view_id: held
             .map(|manifest| manifest.view_id.clone())
             .unwrap_or_default(),
         keyset_version,
-        addresses: facts.addresses.iter().cloned().collect(),
+        addresses: info.addresses.iter().cloned().collect(),
         answers: true,
-        trusts_all_clients: facts.trusts_all_clients,
+        trusts_all_clients: info.trusts_all_clients,
     }
 }
 
-pub(super) fn nack_items(
-    view: &VerifiedView,
-    refusals: Vec<PreparedObjectRefusal>,
-) -> Vec<NackItem> {
-    let items = refusals
+pub(super) fn nack_items(view: &VerifiedView, rejections: Vec<ObjectRejection>) -> Vec<NackItem> {
+    let items = rejections
         .into_iter()
-        .filter_map(|refusal| nack_item(view, refusal));
-    let told = items.take(NACK_ITEMS_MAX).enumerate();
-    told.map(|(place, item)| match place < NACK_NAMED_MAX {
-        true => item,
-        false => NackItem {
-            object_hash: item.object_hash,
-            ..NackItem::default()
-        },
-    })
-    .collect()
+        .filter_map(|nack_message| nack_item(view, nack_message));
+    let reported = items.take(NACK_ITEMS_MAX).enumerate();
+    reported
+        .map(|(index, item)| match index < NACK_NAMED_MAX {
+            true => item,
+            false => NackItem {
+                object_hash: item.object_hash,
+                ..NackItem::default()
+            },
+        })
+        .collect()
 }
 
 pub(super) fn nack(position: &Position, items: Vec<NackItem>) -> Effect {
@@ -67,21 +65,21 @@ pub(super) fn nack(position: &Position, items: Vec<NackItem>) -> Effect {
     }))
 }
 
-/// An object that is not in the view cannot be refused.
-fn nack_item(view: &VerifiedView, refusal: PreparedObjectRefusal) -> Option<NackItem> {
-    let leaf = view.tree().get(&refusal.kind, &refusal.id)?;
+/// Returns `None` for an object that is not in the view.
+fn nack_item(view: &VerifiedView, rejection: ObjectRejection) -> Option<NackItem> {
+    let leaf = view.tree().get(&rejection.kind, &rejection.id)?;
     Some(NackItem {
         object_hash: Bytes::copy_from_slice(&leaf.object_hash),
-        kind: refusal.kind,
-        id: refusal.id,
-        code: shorten(&refusal.code),
-        path: shorten(&refusal.path),
-        message: shorten(&refusal.message),
-        kept_deployment: refusal.kept_deployment.unwrap_or_default(),
+        kind: rejection.kind,
+        id: rejection.id,
+        code: shorten(&rejection.code),
+        path: shorten(&rejection.path),
+        message: shorten(&rejection.message),
+        kept_deployment: rejection.kept_deployment.unwrap_or_default(),
     })
 }
 
-pub(super) fn refusal(alarm: &Alarm, position: Option<&Position>) -> Effect {
+pub(super) fn nack_message(alarm: &Alarm, position: Option<&Position>) -> Effect {
     send(edge_message::Kind::Refuse(Refuse {
         position: position.map(position_to_wire),
         code: alarm.code.as_str().to_owned(),
@@ -89,15 +87,15 @@ pub(super) fn refusal(alarm: &Alarm, position: Option<&Position>) -> Effect {
     }))
 }
 
-/// Returns credit for a chunk of a delta. For a small last one the answer to the version implies it, which saves thousands of
-/// edges a message for every change.
-pub(super) fn consumed(
+/// Returns credit for a delta chunk. For a small last chunk the response to the version implies it,
+/// which saves thousands of edges one message per change.
+pub(super) fn credit_chunk(
     chunk: &Bytes,
     received: &Result<Received, Alarm>,
     effects: &mut Vec<Effect>,
 ) {
-    let is_answered = matches!(received, Ok(Received::Complete(_)));
-    if !is_answered || chunk.len() > UNCREDITED_BYTES_MAX {
+    let is_complete = matches!(received, Ok(Received::Complete(_)));
+    if !is_complete || chunk.len() > UNCREDITED_BYTES_MAX {
         credit(chunk.len(), effects);
     }
 }
@@ -111,20 +109,20 @@ pub(super) fn send(kind: edge_message::Kind) -> Effect {
     Effect::Send(EdgeMessage { kind: Some(kind) })
 }
 
-pub(super) fn answered(id: u64, kind: answer::Kind) -> Effect {
+pub(super) fn query_response(id: u64, kind: answer::Kind) -> Effect {
     send(edge_message::Kind::Answer(Answer {
         id,
         kind: Some(kind),
     }))
 }
 
-/// The answer to an order that came too late.
-pub(super) fn stale(id: u64, error: &VerifyError) -> Effect {
-    let refusal = DebugRefusal {
+/// Builds the response to a stale debug request.
+pub(super) fn stale_response(id: u64, error: &VerifyError) -> Effect {
+    let rejection = DebugRefusal {
         code: error.code().to_owned(),
         path: String::new(),
         message: error.to_string(),
     };
-    let kind = Some(debug_result::Kind::Refused(refusal));
-    answered(id, answer::Kind::Debug(DebugResult { kind }))
+    let kind = Some(debug_result::Kind::Refused(rejection));
+    query_response(id, answer::Kind::Debug(DebugResult { kind }))
 }

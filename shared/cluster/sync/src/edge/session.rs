@@ -1,4 +1,4 @@
-//! The state machine of an edge towards the control plane, across any number of streams.
+//! The edge's sync state machine, which spans any number of streams.
 
 use std::sync::Arc;
 
@@ -10,45 +10,45 @@ use tidegate_proto::sync::v1::{
 use tidegate_view::{EMPTY_ROOT, Hash, VerifiedView};
 
 use super::{
-    Alarm, AlarmCode, Floors, Position,
-    exchange::{Boot, CloseReason, EdgeFacts, Effect, Input, Preparation, PreparedObjectRefusal},
-    link::{Link, Stage, Transfer, Up},
+    Alarm, AlarmCode, MinRevisions, Position,
+    exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, ObjectRejection, Preparation},
+    link::{Link, Stage, StreamState, Transfer},
     outbox::Outbox,
-    questions::Questions,
+    queries::Queries,
     receive::{Complete, Received, Receiving, Target},
-    reply::{consumed, credit, hello, nack, nack_items, refusal, send},
+    reply::{credit, credit_chunk, hello, nack, nack_items, nack_message, send},
     trust::Trust,
     walk::{Walked, Walking},
 };
 use crate::{
     entitlement::{granted, grants_view, view_id},
     limits::{FEATURE_LEVEL, SOURCES_MAX, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, shorten},
-    pace::BeatPace,
+    timers::HeartbeatTimer,
     wire::{keyset_from_wire, manifest_from_wire, position_from_wire},
 };
 
-/// Longest beat interval a node may impose; beyond it a dead node would go unnoticed.
-const BEAT_MS_MAX: u32 = 60_000;
+/// Longest heartbeat interval that a node may impose. Beyond it a dead node would go unnoticed.
+const HEARTBEAT_MS_MAX: u32 = 60_000;
 
 /// The edge's half of the protocol.
 #[derive(Debug)]
 pub struct EdgeSession {
-    facts: EdgeFacts,
+    info: EdgeInfo,
     trust: Trust,
-    floors: Floors,
+    min_revisions: MinRevisions,
     /// Newest stored view, the base of deltas.
     held: Option<Arc<VerifiedView>>,
     /// A newer one that could not be compiled.
     unusable: Option<Position>,
-    /// Objects of `held` that could not be compiled; every node that serves this edge is told.
-    refusals: Vec<NackItem>,
+    /// Objects of `held` that could not be compiled. Reported to every node that serves this edge.
+    rejections: Vec<NackItem>,
     active: Option<Position>,
     stage: Stage,
-    /// A view that arrived while the one before it becomes active: the driver works on one at a time.
-    arrived: Option<Preparation>,
+    /// A view that arrived while the previous one was activating. The driver handles one at a time.
+    queued: Option<Preparation>,
     link: Link,
     outbox: Outbox,
-    questions: Questions,
+    queries: Queries,
     seed: u64,
 }
 
@@ -57,20 +57,20 @@ impl EdgeSession {
     #[must_use]
     pub fn new(boot: Boot, now_ms: u64) -> Self {
         let held = boot.held.as_deref();
-        let refusals = held.map_or_else(Vec::new, |held| nack_items(held, boot.refusals));
+        let rejections = held.map_or_else(Vec::new, |held| nack_items(held, boot.rejections));
         let held = held.map(|held| held.manifest().position());
         let active = held.filter(|_| boot.is_active);
         Self {
-            questions: Questions::new(&boot.facts.edge_id),
-            facts: boot.facts,
+            queries: Queries::new(&boot.info.edge_id),
+            info: boot.info,
             trust: Trust::new(boot.pin, boot.trust),
-            floors: boot.floors,
+            min_revisions: boot.min_revisions,
             held: boot.held,
             unusable: None,
-            refusals,
+            rejections,
             active,
-            stage: Stage::resting(active, held),
-            arrived: None,
+            stage: Stage::idle(active, held),
+            queued: None,
             link: Link::Down,
             outbox: Outbox::new(now_ms),
             seed: boot.seed,
@@ -89,14 +89,14 @@ impl EdgeSession {
         self.held.as_deref().map(|held| held.manifest().position())
     }
 
-    /// Floors as they are now.
+    /// Returns the current anti-rollback state.
     #[must_use]
-    pub fn floors(&self) -> &Floors {
-        &self.floors
+    pub fn min_revisions(&self) -> &MinRevisions {
+        &self.min_revisions
     }
 
-    /// True while an [`Effect::Prepare`] or [`Effect::Activate`] is unanswered. The driver must
-    /// not give [`Input::Connected`] meanwhile: the answer changes what the edge holds.
+    /// Returns true while an [`Effect::Prepare`] or [`Effect::Activate`] is pending. The driver
+    /// must not send [`Input::Connected`] meanwhile, since the result changes what the edge holds.
     #[must_use]
     pub fn is_busy(&self) -> bool {
         matches!(self.stage, Stage::Preparing(_) | Stage::Activating(_))
@@ -110,29 +110,32 @@ impl EdgeSession {
         Some(ready.map_or(deadline, |ready| ready.min(deadline)))
     }
 
-    /// Takes one input and says what to do, in order.
+    /// Handles one input and returns the effects, in order.
     pub fn handle(&mut self, input: Input, now_ms: u64) -> Vec<Effect> {
         let mut effects = Vec::new();
         let outcome = match input {
             Input::Connected => {
-                self.greet(None, now_ms, &mut effects);
+                self.send_hello(None, now_ms, &mut effects);
                 Ok(())
             }
             Input::Relayed { allowed } => {
-                let tags = granted(&self.facts.tags, &allowed);
-                let view_id = tags.map(|tags| view_id(&self.facts.environment, &tags));
-                // No view has an empty name, and a node would not take the edge either.
-                self.greet(Some(view_id.unwrap_or_default()), now_ms, &mut effects);
+                let tags = granted(&self.info.tags, &allowed);
+                let view_id = tags.map(|tags| view_id(&self.info.environment, &tags));
+                // An empty view ID matches nothing; a node would reject this edge too.
+                self.send_hello(Some(view_id.unwrap_or_default()), now_ms, &mut effects);
                 Ok(())
             }
             Input::Disconnected => {
                 self.link = Link::Down;
                 Ok(())
             }
-            Input::Node(message) => self.node_says(message, now_ms, &mut effects),
-            Input::Prepared { refusals, apply_ms } => {
-                let prepared = self.prepared(refusals, apply_ms, &mut effects);
-                prepared.or_else(|alarm| self.refuse(alarm, &mut effects))
+            Input::Node(message) => self.on_node_message(message, now_ms, &mut effects),
+            Input::Prepared {
+                rejections,
+                apply_ms,
+            } => {
+                let prepared = self.prepared(rejections, apply_ms, &mut effects);
+                prepared.or_else(|alarm| self.reject_source(alarm, &mut effects))
             }
             Input::Unusable { detail } => {
                 self.unusable(detail, &mut effects);
@@ -143,11 +146,11 @@ impl EdgeSession {
                 Ok(())
             }
             Input::Challenge { id, random } => {
-                effects.push(self.questions.challenge(id, random, now_ms));
+                effects.push(self.queries.challenge(id, random, now_ms));
                 Ok(())
             }
-            Input::Tick => self.link.tick(now_ms).map(|is_beat_due| {
-                effects.extend(is_beat_due.then_some(Effect::Beat(self.active)));
+            Input::Tick => self.link.tick(now_ms).map(|is_heartbeat_due| {
+                effects.extend(is_heartbeat_due.then_some(Effect::Heartbeat(self.active)));
             }),
         };
         if let Err(reason) = outcome {
@@ -157,27 +160,27 @@ impl EdgeSession {
         if matches!(self.link, Link::Up(_)) {
             self.outbox.flush(now_ms, &mut effects);
         } else {
-            // A new stream begins with Hello, which says what is held.
+            // A new stream starts with Hello, which reports what is held.
             self.outbox.clear();
         }
-        // The order among each kind stays.
+        // The sort is stable.
         effects.sort_by_key(Effect::needs_stream);
         effects
     }
 
-    fn greet(&mut self, view_id: Option<String>, now_ms: u64, effects: &mut Vec<Effect>) {
+    fn send_hello(&mut self, view_id: Option<String>, now_ms: u64, effects: &mut Vec<Effect>) {
         self.link = Link::Greeting {
             since_ms: now_ms,
             view_id,
         };
         effects.push(send(edge_message::Kind::Hello(hello(
-            &self.facts,
+            &self.info,
             self.held.as_deref(),
             self.trust.version(),
         ))));
     }
 
-    fn node_says(
+    fn on_node_message(
         &mut self,
         message: NodeMessage,
         now_ms: u64,
@@ -188,12 +191,14 @@ impl EdgeSession {
             // An unknown kind comes from a newer node and is not for this edge.
             return Ok(());
         };
-        if let Link::Up(up) = &mut self.link {
-            up.beats.heard(now_ms);
+        if let Link::Up(stream) = &mut self.link {
+            stream.heartbeat.on_message(now_ms);
         }
         let outcome = match (kind, &mut self.link) {
             (_, Link::Down) => Ok(()),
-            (Kind::Accept(accept), Link::Greeting { .. }) => self.accepted(accept, now_ms, effects),
+            (Kind::Accept(accept), Link::Greeting { .. }) => {
+                self.on_accept(accept, now_ms, effects)
+            }
             (Kind::Reject(reject), Link::Greeting { .. }) => {
                 if !reject.addresses.is_empty() {
                     effects.push(Effect::Move(
@@ -205,7 +210,7 @@ impl EdgeSession {
             }
             (Kind::Update(update), Link::Up(_)) => self.update(update, now_ms),
             (Kind::Changes(chunk), Link::Up(_)) => self.changes(&chunk, now_ms, effects),
-            (Kind::Offer(offer), Link::Up(_)) => self.offered(offer.target, now_ms, effects),
+            (Kind::Offer(offer), Link::Up(_)) => self.on_offer(offer.target, now_ms, effects),
             (Kind::Nodes(nodes), Link::Up(_)) => {
                 credit(nodes.encoded_len(), effects);
                 self.walk(now_ms, effects, |walking| walking.nodes(nodes))
@@ -217,7 +222,7 @@ impl EdgeSession {
             (Kind::Activate(activate), Link::Up(_)) => self.activate(&activate, effects),
             (Kind::Beat(beat), Link::Up(_)) => {
                 let published = beat.published.as_ref().and_then(position_from_wire);
-                return self.beaten(published);
+                return self.on_heartbeat(published);
             }
             (Kind::Drain(drain), Link::Up(_)) => {
                 let others = drain.addresses.into_iter().take(SOURCES_MAX);
@@ -228,51 +233,53 @@ impl EdgeSession {
                     Err(CloseReason::Drained)
                 };
             }
-            (Kind::Ask(ask), Link::Up(_)) => self.questions.take(ask, &self.trust, now_ms, effects),
+            (Kind::Ask(ask), Link::Up(_)) => {
+                self.queries.dispatch(ask, &self.trust, now_ms, effects)
+            }
             (Kind::Keyset(update), Link::Up(_)) => {
                 let keysets = update.keysets.into_iter().map(keyset_from_wire).collect();
-                self.trust.follow(keysets, &mut self.floors, effects);
+                self.trust.follow(keysets, &mut self.min_revisions, effects);
                 Ok(())
             }
-            _ => Err(Alarm::new(AlarmCode::Malformed, "a message out of order")),
+            _ => Err(Alarm::new(AlarmCode::Malformed, "unexpected message")),
         };
-        outcome.or_else(|alarm| self.refuse(alarm, effects))
+        outcome.or_else(|alarm| self.reject_source(alarm, effects))
     }
 
-    fn accepted(
+    fn on_accept(
         &mut self,
         accept: Accept,
         now_ms: u64,
         effects: &mut Vec<Effect>,
     ) -> Result<(), Alarm> {
-        let facts = &self.facts;
-        let is_mine = match &self.link {
+        let info = &self.info;
+        let is_requested = match &self.link {
             Link::Greeting {
                 view_id: Some(view_id),
                 ..
             } => accept.view_id == *view_id,
-            _ => grants_view(&facts.environment, &facts.tags, &accept.view_id),
+            _ => grants_view(&info.environment, &info.tags, &accept.view_id),
         };
-        if !is_mine {
+        if !is_requested {
             let detail = format!(
-                "the view {:?} is not one this edge asked for",
+                "the view {:?} is not one that this edge requested",
                 accept.view_id
             );
             return Err(Alarm::new(AlarmCode::Malformed, shorten(&detail)));
         }
-        let beat_ms = accept.beat_ms.clamp(1, BEAT_MS_MAX);
+        let beat_ms = accept.beat_ms.clamp(1, HEARTBEAT_MS_MAX);
         let seed = self.seed;
         self.seed = self.seed.wrapping_add(1);
-        self.link = Link::Up(Box::new(Up {
+        self.link = Link::Up(Box::new(StreamState {
             view_id: accept.view_id,
-            beats: BeatPace::new(beat_ms, seed, now_ms),
+            heartbeat: HeartbeatTimer::new(beat_ms, seed, now_ms),
             transfer: Transfer::Idle,
             progress_ms: now_ms,
-            behind_beats: 0,
+            behind_heartbeats: 0,
             has_diverged: false,
         }));
         let keysets = accept.keysets.into_iter().map(keyset_from_wire).collect();
-        self.trust.follow(keysets, &mut self.floors, effects);
+        self.trust.follow(keysets, &mut self.min_revisions, effects);
         if self.trust.keyset().is_none() {
             return Err(Alarm::new(
                 AlarmCode::Keyset,
@@ -280,16 +287,16 @@ impl EdgeSession {
             ));
         }
         if !accept.api_key_pepper.is_empty() {
-            effects.push(Effect::KeepPepper(accept.api_key_pepper));
+            effects.push(Effect::StorePepper(accept.api_key_pepper));
         }
         if !accept.property_key.is_empty() {
-            effects.push(Effect::KeepPropertyKey(accept.property_key));
+            effects.push(Effect::StorePropertyKey(accept.property_key));
         }
         if !accept.sources.is_empty() {
             let sources = accept.sources.into_iter().take(SOURCES_MAX);
             effects.push(Effect::Sources(sources.collect()));
         }
-        // Also none: this node may know of some that the edge had on another stream.
+        // Send it even if empty: this node may know of rejections from an earlier stream.
         self.nack(effects);
         Ok(())
     }
@@ -298,33 +305,38 @@ impl EdgeSession {
         &self,
         target: Option<tidegate_proto::sync::v1::SignedManifest>,
     ) -> Result<Target, Alarm> {
-        let (Link::Up(up), Some(keyset)) = (&self.link, self.trust.keyset()) else {
-            return Err(Alarm::new(AlarmCode::Malformed, "a manifest out of order"));
+        let (Link::Up(stream), Some(keyset)) = (&self.link, self.trust.keyset()) else {
+            return Err(Alarm::new(AlarmCode::Malformed, "unexpected manifest"));
         };
         let signed = target
             .map(manifest_from_wire)
             .ok_or_else(|| Alarm::new(AlarmCode::Malformed, "a transfer without a manifest"))?;
-        let floor = self.floor(&up.view_id);
-        let manifest = keyset.verify(&signed, &up.view_id, floor.as_ref(), FEATURE_LEVEL)?;
+        let min_position = self.min_position(&stream.view_id);
+        let manifest = keyset.verify(
+            &signed,
+            &stream.view_id,
+            min_position.as_ref(),
+            FEATURE_LEVEL,
+        )?;
         if manifest.objects > VIEW_OBJECTS_MAX || manifest.bytes > VIEW_BYTES_MAX {
             return Err(Alarm::new(
                 AlarmCode::Incompatible,
-                "the view is larger than an edge takes",
+                "the view exceeds the edge's size limit",
             ));
         }
         Ok(Target { signed, manifest })
     }
 
-    /// The higher of what was active and what is stored of this view.
-    fn floor(&self, view_id: &str) -> Option<Position> {
+    /// Returns the higher of this view's last active and stored positions.
+    fn min_position(&self, view_id: &str) -> Option<Position> {
         let held = self
             .held
             .as_deref()
             .filter(|held| held.manifest().view_id == view_id);
         let held = held.map(|held| held.manifest().position());
-        match (self.floors.of(view_id), held) {
-            (Some(floor), Some(held)) if floor.is_before(&held) => Some(held),
-            (Some(floor), _) => Some(floor),
+        match (self.min_revisions.get(view_id), held) {
+            (Some(min_position), Some(held)) if min_position.is_before(&held) => Some(held),
+            (Some(min_position), _) => Some(min_position),
             (None, held) => held,
         }
     }
@@ -350,16 +362,16 @@ impl EdgeSession {
 
     /// One transfer at a time: the node sends the next one only after an acknowledgement.
     fn begin(&mut self, transfer: Transfer, now_ms: u64) -> Result<(), Alarm> {
-        if matches!(self.stage, Stage::Preparing(_)) || self.arrived.is_some() {
+        if matches!(self.stage, Stage::Preparing(_)) || self.queued.is_some() {
             return Err(Alarm::new(
                 AlarmCode::Malformed,
                 "a transfer before the last was prepared",
             ));
         }
-        if let Link::Up(up) = &mut self.link {
-            up.transfer = transfer;
-            up.progress_ms = now_ms;
-            up.behind_beats = 0;
+        if let Link::Up(stream) = &mut self.link {
+            stream.transfer = transfer;
+            stream.progress_ms = now_ms;
+            stream.behind_heartbeats = 0;
         }
         Ok(())
     }
@@ -370,27 +382,27 @@ impl EdgeSession {
         now_ms: u64,
         effects: &mut Vec<Effect>,
     ) -> Result<(), Alarm> {
-        let Link::Up(up) = &mut self.link else {
+        let Link::Up(stream) = &mut self.link else {
             return Ok(());
         };
-        let receiving = match std::mem::replace(&mut up.transfer, Transfer::Idle) {
+        let receiving = match std::mem::replace(&mut stream.transfer, Transfer::Idle) {
             Transfer::Receiving(receiving) => receiving,
             other => {
-                up.transfer = other;
+                stream.transfer = other;
                 credit(chunk.len(), effects);
                 return Ok(());
             }
         };
-        up.progress_ms = now_ms;
+        stream.progress_ms = now_ms;
         let target = receiving.target.manifest.position();
-        let received = receiving.take(chunk);
-        consumed(chunk, &received, effects);
+        let received = receiving.apply_chunk(chunk);
+        credit_chunk(chunk, &received, effects);
         match received {
-            Ok(Received::More(receiving)) => up.transfer = Transfer::Receiving(receiving),
+            Ok(Received::More(receiving)) => stream.transfer = Transfer::Receiving(receiving),
             Ok(Received::Complete(complete)) => self.prepare(*complete, effects),
-            Err(alarm) if alarm.code == AlarmCode::Diverged && !up.has_diverged => {
-                up.has_diverged = true;
-                effects.push(refusal(&alarm, Some(&target)));
+            Err(alarm) if alarm.code == AlarmCode::Diverged && !stream.has_diverged => {
+                stream.has_diverged = true;
+                effects.push(nack_message(&alarm, Some(&target)));
                 effects.push(Effect::Alarm(alarm));
             }
             Err(alarm) => return Err(alarm),
@@ -398,7 +410,7 @@ impl EdgeSession {
         Ok(())
     }
 
-    fn offered(
+    fn on_offer(
         &mut self,
         target: Option<tidegate_proto::sync::v1::SignedManifest>,
         now_ms: u64,
@@ -408,7 +420,7 @@ impl EdgeSession {
         let running = self.link.take_transfer();
         self.begin(Transfer::Idle, now_ms)?;
         let walked = match running {
-            Transfer::Walking(walking) => walking.redirect(target),
+            Transfer::Walking(walking) => walking.retarget(target),
             Transfer::Idle | Transfer::Receiving(_) => Walking::start(target, self.held.as_deref()),
         };
         self.walked(walked?, effects);
@@ -421,17 +433,17 @@ impl EdgeSession {
         effects: &mut Vec<Effect>,
         step: impl FnOnce(Box<Walking>) -> Result<Walked, Alarm>,
     ) -> Result<(), Alarm> {
-        let Link::Up(up) = &mut self.link else {
+        let Link::Up(stream) = &mut self.link else {
             return Ok(());
         };
-        let walking = match std::mem::replace(&mut up.transfer, Transfer::Idle) {
+        let walking = match std::mem::replace(&mut stream.transfer, Transfer::Idle) {
             Transfer::Walking(walking) => walking,
             other => {
-                up.transfer = other;
+                stream.transfer = other;
                 return Ok(());
             }
         };
-        up.progress_ms = now_ms;
+        stream.progress_ms = now_ms;
         let walked = step(walking)?;
         self.walked(walked, effects);
         Ok(())
@@ -440,7 +452,7 @@ impl EdgeSession {
     fn walked(&mut self, walked: Walked, effects: &mut Vec<Effect>) {
         let walking = match walked {
             Walked::Waiting(walking) => walking,
-            Walked::Ask(walking, want) => {
+            Walked::Request(walking, want) => {
                 effects.push(send(edge_message::Kind::Want(want)));
                 walking
             }
@@ -450,8 +462,8 @@ impl EdgeSession {
                 return;
             }
         };
-        if let Link::Up(up) = &mut self.link {
-            up.transfer = Transfer::Walking(walking);
+        if let Link::Up(stream) = &mut self.link {
+            stream.transfer = Transfer::Walking(walking);
         }
     }
 
@@ -463,7 +475,7 @@ impl EdgeSession {
             changes: complete.changes,
         };
         if matches!(self.stage, Stage::Activating(_)) {
-            self.arrived = Some(preparation);
+            self.queued = Some(preparation);
         } else {
             self.start_preparing(preparation, effects);
         }
@@ -474,10 +486,11 @@ impl EdgeSession {
         effects.push(Effect::Prepare(preparation));
     }
 
-    /// What is ready runs at once: to ask the node first would cost every change a way there and back.
+    /// Activates a prepared view immediately, since asking the node first would add a round trip to
+    /// every change.
     fn prepared(
         &mut self,
-        refusals: Vec<PreparedObjectRefusal>,
+        rejections: Vec<ObjectRejection>,
         apply_ms: u32,
         effects: &mut Vec<Effect>,
     ) -> Result<(), Alarm> {
@@ -485,33 +498,33 @@ impl EdgeSession {
         else {
             return Ok(());
         };
-        // An edge that starts anew may have refused something in another life.
-        let may_be_known = !self.refusals.is_empty() || self.held.is_none();
-        self.refusals = nack_items(&preparation.view, refusals);
+        // An edge that starts without a cache may have reported rejections before its restart.
+        let may_have_reported = !self.rejections.is_empty() || self.held.is_none();
+        self.rejections = nack_items(&preparation.view, rejections);
         self.held = Some(preparation.view);
         self.unusable = None;
-        // An empty one takes back what was said about an older version.
-        if may_be_known || !self.refusals.is_empty() {
+        // An empty Nack clears the rejections of an older version.
+        if may_have_reported || !self.rejections.is_empty() {
             self.nack(effects);
         }
-        self.run_held(apply_ms, effects)
+        self.activate_held(apply_ms, effects)
     }
 
-    /// The edge goes on with what it has, and the stream does too: the next version may do.
+    /// Keeps the current view and the stream, since the next version may compile.
     fn unusable(&mut self, detail: String, effects: &mut Vec<Effect>) {
-        let resting = Stage::resting(self.active, self.held());
-        if let Stage::Preparing(preparation) = std::mem::replace(&mut self.stage, resting) {
+        let idle = Stage::idle(self.active, self.held());
+        if let Stage::Preparing(preparation) = std::mem::replace(&mut self.stage, idle) {
             let position = preparation.view.manifest().position();
             self.unusable = Some(position);
             let alarm = Alarm::new(AlarmCode::Incompatible, detail);
-            effects.push(refusal(&alarm, Some(&position)));
+            effects.push(nack_message(&alarm, Some(&position)));
             effects.push(Effect::Alarm(alarm));
         }
     }
 
     fn nack(&self, effects: &mut Vec<Effect>) {
         if let (Link::Up(_), Some(position)) = (&self.link, self.held()) {
-            effects.push(nack(&position, self.refusals.clone()));
+            effects.push(nack(&position, self.rejections.clone()));
         }
     }
 
@@ -531,22 +544,22 @@ impl EdgeSession {
                 self.outbox.put(position, 0);
                 Ok(())
             }
-            Stage::Settled | Stage::Prepared => self.run_held(0, effects),
+            Stage::Settled | Stage::Prepared => self.activate_held(0, effects),
             Stage::Preparing(_) | Stage::Activating(_) => Ok(()),
         }
     }
 
-    fn run_held(&mut self, apply_ms: u32, effects: &mut Vec<Effect>) -> Result<(), Alarm> {
+    fn activate_held(&mut self, apply_ms: u32, effects: &mut Vec<Effect>) -> Result<(), Alarm> {
         let Some(held) = &self.held else {
             return Ok(());
         };
         let (view_id, position) = (&held.manifest().view_id, held.manifest().position());
-        if !self.floors.admits(view_id, &position) {
-            let detail = "the stored view is below the floor";
+        if !self.min_revisions.admits(view_id, &position) {
+            let detail = "the stored view is older than the minimum revision";
             return Err(Alarm::new(AlarmCode::Rollback, detail));
         }
         effects.push(Effect::Activate(Arc::clone(held)));
-        self.floors.raise(view_id, position);
+        self.min_revisions.raise(view_id, position);
         self.stage = Stage::Activating(apply_ms);
         Ok(())
     }
@@ -557,24 +570,25 @@ impl EdgeSession {
             self.active = Some(position);
             self.outbox.put(position, apply_ms);
         }
-        if let Some(preparation) = self.arrived.take() {
+        if let Some(preparation) = self.queued.take() {
             self.start_preparing(preparation, effects);
         }
     }
 
-    fn beaten(&mut self, published: Option<Position>) -> Result<(), CloseReason> {
-        let known = self.unusable.or(self.held());
-        let is_newer = |published| known.is_none_or(|known| known.is_before(&published));
+    fn on_heartbeat(&mut self, published: Option<Position>) -> Result<(), CloseReason> {
+        let newest = self.unusable.or(self.held());
+        let is_newer = |published| newest.is_none_or(|newest| newest.is_before(&published));
         let is_behind = published.is_some_and(is_newer) && !self.is_busy();
         match &mut self.link {
-            Link::Up(up) => up.beaten(is_behind),
+            Link::Up(stream) => stream.on_heartbeat(is_behind),
             Link::Down | Link::Greeting { .. } => Ok(()),
         }
     }
 
-    /// Tells the node, raises the alarm and leaves: this source is not to be believed for a while.
-    fn refuse(&self, alarm: Alarm, effects: &mut Vec<Effect>) -> Result<(), CloseReason> {
-        effects.push(refusal(&alarm, None));
+    /// Notifies the node, raises the alarm and closes the stream. This source is distrusted for a
+    /// while.
+    fn reject_source(&self, alarm: Alarm, effects: &mut Vec<Effect>) -> Result<(), CloseReason> {
+        effects.push(nack_message(&alarm, None));
         let code = alarm.code.as_str();
         effects.push(Effect::Alarm(alarm));
         Err(CloseReason::Untrusted(code))

@@ -2,10 +2,10 @@
 
 use tidegate_view::{Keyset, KeysetPosition, RootPin, SignedKeyset, TrustedKeyset};
 
-use super::{Alarm, AlarmCode, Floors, exchange::Effect};
+use super::{Alarm, AlarmCode, MinRevisions, exchange::Effect};
 use crate::limits::KEYSET_CHAIN_MAX;
 
-/// The chain of keysets and the trust it gives.
+/// The keyset chain and the trust derived from it.
 #[derive(Debug)]
 pub(super) struct Trust {
     pin: RootPin,
@@ -24,22 +24,22 @@ impl Trust {
         self.keyset.as_ref()
     }
 
-    /// 0 for none.
+    /// Returns the trusted version, or 0 if there is none.
     pub(super) fn version(&self) -> u64 {
         self.position().version
     }
 
-    /// Before the first one of all for none.
+    /// Returns the trusted position, or the lowest possible one if there is none.
     fn position(&self) -> KeysetPosition {
         let keyset = self.keyset.as_ref().map(TrustedKeyset::keyset);
         keyset.map(Keyset::position).unwrap_or_default()
     }
 
-    /// Follows a chain of keysets; one that does not follow changes nothing but raises an alarm.
+    /// Advances along a chain of keysets. An invalid chain changes nothing and raises an alarm.
     pub(super) fn follow(
         &mut self,
         keysets: Vec<SignedKeyset>,
-        floors: &mut Floors,
+        min_revisions: &mut MinRevisions,
         effects: &mut Vec<Effect>,
     ) {
         if keysets.is_empty() {
@@ -54,7 +54,7 @@ impl Trust {
             None => TrustedKeyset::establish(&self.pin, &keysets),
         };
         match followed {
-            Ok(keyset) if keyset.keyset().position() < floors.keyset() => {
+            Ok(keyset) if keyset.keyset().position() < min_revisions.keyset() => {
                 let alarm = Alarm::new(AlarmCode::Keyset, "older than a keyset trusted before");
                 effects.push(Effect::Alarm(alarm));
             }
@@ -62,21 +62,22 @@ impl Trust {
             Ok(keyset) if keyset.keyset().position() == self.position() => {}
             Ok(keyset) => {
                 let chain = self.chain_with(keysets);
-                let needed = self.pin.needed(&chain);
+                let needed = self.pin.required_suffix(&chain);
                 if needed.len() > KEYSET_CHAIN_MAX {
                     too_long(effects);
                     return;
                 }
-                floors.raise_keyset(keyset.keyset().position());
+                min_revisions.raise_keyset(keyset.keyset().position());
                 self.keyset = Some(keyset);
                 self.chain = needed.to_vec();
-                effects.push(Effect::KeepKeysets(self.chain.clone()));
+                effects.push(Effect::StoreKeysets(self.chain.clone()));
             }
             Err(error) => effects.push(Effect::Alarm(error.into())),
         }
     }
 
-    /// The chain with what has just been followed. What was skipped nobody has checked: it must not become a beginning.
+    /// Returns the chain extended by the keysets just verified. Skipped keysets are unverified and
+    /// must not become the start of the chain.
     fn chain_with(&self, keysets: Vec<SignedKeyset>) -> Vec<SignedKeyset> {
         let (mut chain, mut newest) = (self.chain.clone(), self.position());
         for signed in keysets {
@@ -84,7 +85,7 @@ impl Trust {
                 continue;
             };
             newest = position;
-            // A new epoch may go on from an older version than the last one: what came after that is void.
+            // A new epoch may continue from an older version, which voids the versions after that.
             let is_before = |known: KeysetPosition| known.version < position.version;
             chain.retain(|known| position_of(known).is_some_and(is_before));
             chain.push(signed);

@@ -1,4 +1,4 @@
-//! Walks an offered tree: asks for the nodes that differ, then for the objects, and stages them.
+//! Merkle diff of an offered tree: requests the differing nodes, then the objects, and stages them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::limits::WANT_ITEMS_MAX;
 
-/// A Merkle diff on its way.
+/// A Merkle diff in progress.
 #[derive(Debug)]
 pub(super) struct Walking {
     pub(super) target: Target,
@@ -21,18 +21,18 @@ pub(super) struct Walking {
     walk: DiffWalk,
     staged: StagedView,
     budget: Budget,
-    asked_paths: BTreeSet<Vec<u8>>,
-    asked_objects: BTreeMap<(String, String), Hash>,
-    /// Objects still to ask for; `None` while the tree is being walked.
+    requested_paths: BTreeSet<Vec<u8>>,
+    requested_objects: BTreeMap<(String, String), Hash>,
+    /// Objects still to request; `None` while the tree is being walked.
     needed: Option<Vec<LeafRef>>,
 }
 
-/// What an answer led to.
+/// Result of handling a response.
 pub(super) enum Walked {
-    /// More of the answer is to come.
+    /// More of the response is to come.
     Waiting(Box<Walking>),
     /// The next request.
-    Ask(Box<Walking>, Want),
+    Request(Box<Walking>, Want),
     /// The root matches.
     Complete(Box<Complete>, Want),
 }
@@ -44,8 +44,9 @@ impl Walking {
         Self::towards(target, base, staged)
     }
 
-    /// Goes on towards a newer version with all that has arrived. The signed root decides in the end whether it fits.
-    pub(super) fn redirect(self: Box<Self>, target: Target) -> Result<Walked, Alarm> {
+    /// Retargets to a newer version, keeping what has arrived. The signed root validates the
+    /// result.
+    pub(super) fn retarget(self: Box<Self>, target: Target) -> Result<Walked, Alarm> {
         Self::towards(target, self.base, self.staged)
     }
 
@@ -57,21 +58,18 @@ impl Walking {
             target,
             staged,
             budget,
-            asked_paths: BTreeSet::new(),
-            asked_objects: BTreeMap::new(),
+            requested_paths: BTreeSet::new(),
+            requested_objects: BTreeMap::new(),
             needed: None,
         };
         Box::new(walking).next()
     }
 
-    /// Takes tree nodes; each must hash to what its parent said.
+    /// Handles tree nodes. Each must match the hash in its parent.
     pub(super) fn nodes(mut self: Box<Self>, nodes: Nodes) -> Result<Walked, Alarm> {
         for node in nodes.nodes {
-            if !self.asked_paths.remove(node.path.as_ref()) {
-                return Err(Alarm::new(
-                    AlarmCode::Malformed,
-                    "a tree node nobody asked for",
-                ));
+            if !self.requested_paths.remove(node.path.as_ref()) {
+                return Err(Alarm::new(AlarmCode::Malformed, "unrequested tree node"));
             }
             let children = children_from_wire(node.children)?;
             self.walk
@@ -81,22 +79,19 @@ impl Walking {
         self.next()
     }
 
-    /// Takes objects; each must hash to what its leaf said.
+    /// Handles objects. Each must match the hash in its leaf.
     pub(super) fn objects(mut self: Box<Self>, objects: Objects) -> Result<Walked, Alarm> {
         for change in objects.objects {
             let key = (change.kind, change.id);
-            let Some(hash) = self.asked_objects.remove(&key) else {
-                return Err(Alarm::new(
-                    AlarmCode::Malformed,
-                    "an object nobody asked for",
-                ));
+            let Some(hash) = self.requested_objects.remove(&key) else {
+                return Err(Alarm::new(AlarmCode::Malformed, "unrequested object"));
             };
             let (kind, id) = key;
             let Some(object) = change.object else {
                 return Err(Alarm::new(AlarmCode::Malformed, "an object without bytes"));
             };
             if *blake3::hash(&object).as_bytes() != hash {
-                let detail = format!("the bytes of {kind} {id} are not those of the tree");
+                let detail = format!("{kind} {id} does not match its hash in the tree");
                 return Err(Alarm::new(AlarmCode::Diverged, detail));
             }
             self.apply(&kind, &id, Some(object))?;
@@ -110,7 +105,7 @@ impl Walking {
     }
 
     fn next(mut self: Box<Self>) -> Result<Walked, Alarm> {
-        if !self.asked_paths.is_empty() || !self.asked_objects.is_empty() {
+        if !self.requested_paths.is_empty() || !self.requested_objects.is_empty() {
             return Ok(Walked::Waiting(self));
         }
         if self.needed.is_none() {
@@ -121,10 +116,10 @@ impl Walking {
                     .iter()
                     .map(|path| Bytes::copy_from_slice(path))
                     .collect();
-                self.asked_paths = paths.into_iter().collect();
-                return Ok(Walked::Ask(self, want));
+                self.requested_paths = paths.into_iter().collect();
+                return Ok(Walked::Request(self, want));
             }
-            self.tree_is_known()?;
+            self.finish_tree_walk()?;
         }
         let needed = self.needed.get_or_insert_default();
         let batch = needed.split_off(needed.len().saturating_sub(WANT_ITEMS_MAX));
@@ -136,9 +131,9 @@ impl Walking {
                     kind: kind.clone(),
                     id: id.clone(),
                 });
-                self.asked_objects.insert((kind, id), leaf.object_hash);
+                self.requested_objects.insert((kind, id), leaf.object_hash);
             }
-            return Ok(Walked::Ask(self, want));
+            return Ok(Walked::Request(self, want));
         }
         let mut want = self.want();
         want.complete = true;
@@ -147,7 +142,7 @@ impl Walking {
         Ok(Walked::Complete(Box::new(complete), want))
     }
 
-    fn tree_is_known(&mut self) -> Result<(), Alarm> {
+    fn finish_tree_walk(&mut self) -> Result<(), Alarm> {
         let difference = self.walk.difference();
         for (kind, id) in difference.removals {
             self.apply(&kind, &id, None)?;
@@ -165,7 +160,7 @@ impl Walking {
 }
 
 fn children_from_wire(children: Vec<TreeChild>) -> Result<[Child; 16], Alarm> {
-    let malformed = || Alarm::new(AlarmCode::Malformed, "a tree node that is none");
+    let malformed = || Alarm::new(AlarmCode::Malformed, "malformed tree node");
     let hash = |bytes: &Bytes| Hash::try_from(bytes.as_ref()).map_err(|_wrong_length| malformed());
     let children = children
         .into_iter()

@@ -32,14 +32,14 @@ pub struct Delta {
     pub change_count: u64,
     /// Object bytes in all chunks.
     pub byte_count: u64,
-    /// Encoded `Changes` messages of about [`CHUNK_BYTES`]; never empty, the last says so.
+    /// Encoded `Changes` messages of about [`CHUNK_BYTES`]. Never empty; the last has `last` set.
     pub chunks: Vec<Bytes>,
 }
 
-/// What leads from one tree to another; `None` if it is more than one delta may hold.
+/// Returns the changes between two trees, or `None` if they exceed the delta size limit.
 #[must_use]
 pub fn delta_changes(from: &ViewTree, to: &ViewTree) -> Option<Vec<TreeChange>> {
-    // The growth alone may tell, without a list of everything.
+    // The size difference alone may rule it out, without a diff.
     if to.bytes().saturating_sub(from.bytes()) > DELTA_BYTES_MAX {
         return None;
     }
@@ -52,7 +52,7 @@ pub fn delta_changes(from: &ViewTree, to: &ViewTree) -> Option<Vec<TreeChange>> 
 }
 
 impl Delta {
-    /// Encodes `changes` in chunks; one larger object travels alone.
+    /// Encodes `changes` in chunks. A larger object gets its own.
     pub fn encode(
         from_root: Hash,
         target: Arc<PublishedView>,
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_too_much_for_memory_is_no_delta() {
+    fn oversized_change_is_not_a_delta() {
         let tree = |objects: &[(&str, u64)]| {
             let mut tree = ViewTree::new();
             for (id, len) in objects {
@@ -127,7 +127,7 @@ mod tests {
             &[("a", half), ("b", half + 1)],
             Some(1),
         );
-        // As much goes as comes.
+        // As many bytes are removed as added.
         let (before, after) = (
             [("a", half), ("b", half + 2)],
             [("c", half), ("d", half + 2)],

@@ -1,4 +1,4 @@
-//! What a `Hello` must look like before a node looks at it any further.
+//! Validation of an edge's `Hello`.
 
 use tidegate_proto::sync::v1::Hello;
 use tidegate_view::Hash;
@@ -26,7 +26,7 @@ pub struct ValidHello {
     pub region: String,
     /// Environment id.
     pub environment: String,
-    /// Sharding tags the edge asks for.
+    /// Sharding tags that the edge requests.
     pub tags: Vec<String>,
     /// What the edge holds.
     pub held: Option<Position>,
@@ -36,17 +36,18 @@ pub struct ValidHello {
     pub keyset_version: u64,
     /// Addresses for display.
     pub addresses: Vec<(String, String)>,
-    /// Whether the edge answers questions.
-    pub answers: bool,
+    /// Whether the edge responds to queries.
+    pub supports_queries: bool,
     /// Whether the edge accepts `X-Forwarded-For` from any client.
     pub trusts_all_clients: bool,
 }
 
 impl ValidHello {
-    /// Version after which the edge needs the keysets of a cluster in `epoch`; 0 for all.
+    /// Returns the version after which the edge needs the keysets of a cluster in `epoch`; 0 for
+    /// all.
     ///
-    /// A cluster that was made of a backup counts on from the versions of that time: what an edge knows from before says
-    /// nothing about it.
+    /// A cluster restored from a backup continues from the backup's versions, so the edge's version
+    /// from an earlier epoch does not apply.
     #[must_use]
     pub fn keysets_known_in(&self, epoch: u64) -> u64 {
         match self.held {
@@ -72,9 +73,9 @@ impl ValidHello {
     }
 }
 
-/// Why a `Hello` is refused; `code` goes into `Reject`.
+/// Why a `Hello` is rejected; `code` goes into `Reject`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum HelloRefused {
+pub enum HelloError {
     /// A field is empty, too long, or of the wrong shape.
     #[error("the field {0} of Hello is missing or malformed")]
     Malformed(&'static str),
@@ -88,7 +89,7 @@ pub enum HelloRefused {
     },
 }
 
-impl HelloRefused {
+impl HelloError {
     /// Stable code for `Reject`.
     #[must_use]
     pub fn code(&self) -> &'static str {
@@ -103,8 +104,8 @@ impl HelloRefused {
 ///
 /// # Errors
 /// Names the first field that is out of bounds, or the level when it is too old.
-pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloRefused> {
-    let malformed = HelloRefused::Malformed;
+pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
+    let malformed = HelloError::Malformed;
     if !is_name(&hello.edge_id, EDGE_ID_CHARS_MAX) {
         return Err(malformed("edge_id"));
     }
@@ -130,7 +131,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloRefused> {
         return Err(malformed("addresses"));
     }
     if hello.feature_level < FEATURE_LEVEL_WRITTEN {
-        return Err(HelloRefused::LevelTooOld {
+        return Err(HelloError::LevelTooOld {
             edge: hello.feature_level,
         });
     }
@@ -167,7 +168,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloRefused> {
         held_view_id: shorten(&hello.held_view_id),
         keyset_version: hello.keyset_version,
         addresses,
-        answers: hello.answers,
+        supports_queries: hello.answers,
         trusts_all_clients: hello.trusts_all_clients,
     })
 }
@@ -192,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn keysets_of_an_older_epoch_say_nothing_about_a_newer_one() {
+    fn ignores_keyset_version_of_older_epoch() {
         let edge = |held: Option<u64>| {
             let position = |epoch| tidegate_proto::sync::v1::Position {
                 epoch,
@@ -285,18 +286,18 @@ mod tests {
             ),
         ];
         for (field, hello) in cases {
-            assert_eq!(check_hello(hello), Err(HelloRefused::Malformed(field)));
+            assert_eq!(check_hello(hello), Err(HelloError::Malformed(field)));
         }
     }
 
     #[test]
-    fn only_an_edge_that_cannot_read_what_is_written_is_refused() {
+    fn rejects_only_edges_below_written_level() {
         let check = |feature_level| {
             let checked = check_hello(Hello {
                 feature_level,
                 ..hello()
             });
-            checked.map(drop).map_err(|refused| refused.code())
+            checked.map(drop).map_err(|rejected| rejected.code())
         };
         assert_eq!(check(FEATURE_LEVEL_WRITTEN), Ok(()));
         assert_eq!(check(FEATURE_LEVEL_WRITTEN + 1), Ok(()), "a newer one");

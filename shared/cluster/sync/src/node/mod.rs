@@ -8,10 +8,10 @@
 //!    │                    Offering ◀──────────────────┘                        │
 //!    │                     ↻ an object is gone: the next version               │
 //!    │                       └──────────── Want{complete} ────────────────────▶│
-//!    └───────── Ack{ACTIVE}, or Ack{PREPARED}, answered by Activate ◀──────────┘
+//!    └───────── Ack{ACTIVE}, or Ack{PREPARED}, followed by Activate ◀──────────┘
 //! ```
-//! Newer versions that appear during a transfer only replace `newest`: a slow edge skips what is
-//! between, and nothing queues.
+//! Newer versions that appear during a transfer only replace `newest`: a slow edge skips
+//! intermediate versions, and nothing queues.
 
 mod delta;
 mod hello;
@@ -21,16 +21,16 @@ mod report;
 mod session;
 
 pub use delta::{Delta, ObjectChange, delta_changes};
-pub use hello::{HelloRefused, ValidHello, check_hello};
-pub use offer::Wanted;
-pub use report::{RefusedObject, Report};
-pub use session::{CloseReason, Effect, Input, NodeSession, Opening};
+pub use hello::{HelloError, ValidHello, check_hello};
+pub use offer::WantedObject;
+pub use report::{RejectedObject, Report};
+pub use session::{CloseReason, Effect, Input, NodeSession, SessionParams};
 
 use tidegate_view::{SignedManifest, ViewTree};
 
 use crate::edge::Position;
 
-/// One published version of a view: the signed manifest and the tree it vouches for.
+/// One published version of a view: the signed manifest and its tree.
 #[derive(Debug, Clone)]
 pub struct PublishedView {
     /// Epoch, revision and root of the manifest.

@@ -1,4 +1,4 @@
-//! Answers an edge's walk through the offered tree: nodes and objects, within the credit.
+//! Serves an edge's Merkle diff of the offered tree: nodes and objects, within the credit.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -15,9 +15,9 @@ use super::{
 };
 use crate::limits::{CHUNK_BYTES, NODES_PER_MESSAGE, PATH_NIBBLES_MAX, WANT_ITEMS_MAX};
 
-/// One object an edge asked for, as the offered tree knows it.
+/// An object that an edge requested, as listed in the offered tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct WantedObject {
     /// Object kind.
     pub kind: String,
     /// Object id.
@@ -33,10 +33,11 @@ pub struct Wanted {
 pub(super) struct Offering {
     target: Arc<PublishedView>,
     paths: VecDeque<bytes::Bytes>,
-    objects: VecDeque<Wanted>,
+    objects: VecDeque<WantedObject>,
     /// Objects are being loaded; one load at a time.
     loading: bool,
-    /// An object is gone, since a newer version replaced it: there is one, or will be in a moment.
+    /// An object is gone because a newer version replaced it. That version is published or about to
+    /// be.
     is_outdated: bool,
 }
 
@@ -55,8 +56,8 @@ impl Offering {
         &self.target
     }
 
-    /// Notes that this version cannot be given any more.
-    pub(super) fn outdate(&mut self) {
+    /// Marks this version as no longer servable.
+    pub(super) fn mark_outdated(&mut self) {
         self.is_outdated = true;
     }
 
@@ -68,7 +69,7 @@ impl Offering {
     pub(super) fn want(&mut self, want: Want) -> Result<(), CloseReason> {
         if !self.paths.is_empty() || !self.objects.is_empty() || self.loading {
             return Err(CloseReason::Protocol(
-                "Want before the last one was answered",
+                "Want received while the previous one is pending",
             ));
         }
         let fits = want.paths.len() <= WANT_ITEMS_MAX
@@ -82,7 +83,7 @@ impl Offering {
         for key in want.objects {
             let leaf = self.target.tree.get(&key.kind, &key.id);
             let leaf = leaf.ok_or(CloseReason::Protocol("Want of an unknown object"))?;
-            self.objects.push_back(Wanted {
+            self.objects.push_back(WantedObject {
                 kind: key.kind,
                 id: key.id,
                 object_hash: leaf.object_hash,

@@ -1,9 +1,9 @@
-//! Messages of a node, and reports made of what an edge said.
+//! Constructors of a node's messages, and of reports from an edge's messages.
 
 use tidegate_proto::sync::v1::{Activate, NodeMessage, node_message};
 use tidegate_view::Hash;
 
-use super::{CloseReason, Effect, RefusedObject, Report};
+use super::{CloseReason, Effect, RejectedObject, Report};
 use crate::{
     edge::Position,
     limits::{NACK_ITEMS_MAX, shorten},
@@ -24,7 +24,7 @@ pub(super) fn nacked(
         .items
         .into_iter()
         .filter_map(|item| {
-            Some(RefusedObject {
+            Some(RejectedObject {
                 object_hash: Hash::try_from(item.object_hash.as_ref()).ok()?,
                 kind: shorten(&item.kind),
                 id: shorten(&item.id),
@@ -60,12 +60,12 @@ mod tests {
 
     use super::*;
     use crate::{
-        node::{Delta, Input, NodeSession, Opening, PublishedView},
+        node::{Delta, Input, NodeSession, PublishedView, SessionParams},
         wire::position_to_wire,
     };
 
-    /// Gives an edge its first version, and what the node says once that is acknowledged.
-    fn answer_to(phase: Phase) -> Vec<Effect> {
+    /// Sends an edge its first version and returns the node's effects on the ack.
+    fn effects_of_ack(phase: Phase) -> Vec<Effect> {
         let position = Position {
             epoch: 1,
             revision: 1,
@@ -81,7 +81,7 @@ mod tests {
             manifest,
             tree: ViewTree::new(),
         });
-        let opening = Opening {
+        let params = SessionParams {
             stream_id: "s".to_owned(),
             view_id: "DEFAULT/".to_owned(),
             held: None,
@@ -93,7 +93,7 @@ mod tests {
             beat_ms: 10_000,
             seed: 1,
         };
-        let (mut session, _) = NodeSession::open(opening, 0);
+        let (mut session, _) = NodeSession::open(params, 0);
         let delta = Some(Arc::new(Delta::encode(EMPTY_ROOT, newest, [])));
         let from = EMPTY_ROOT;
         session.handle(Input::Delta { from, delta }, 0);
@@ -103,20 +103,20 @@ mod tests {
             apply_ms: 0,
         };
         let kind = Some(edge_message::Kind::Ack(ack));
-        let answer = session.handle(Input::Edge(EdgeMessage { kind }), 0);
+        let response = session.handle(Input::Edge(EdgeMessage { kind }), 0);
         assert!(session.is_idle());
-        answer
+        response
     }
 
     #[test]
-    fn an_edge_that_waits_for_the_word_to_run_a_version_gets_it() {
-        let is_word = |effect: &Effect| {
+    fn prepared_ack_triggers_activate() {
+        let is_activate = |effect: &Effect| {
             let Effect::Send(NodeMessage { kind }) = effect else {
                 return false;
             };
             matches!(kind, Some(node_message::Kind::Activate(_)))
         };
-        assert!(answer_to(Phase::Prepared).iter().any(is_word));
-        assert!(!answer_to(Phase::Active).iter().any(is_word));
+        assert!(effects_of_ack(Phase::Prepared).iter().any(is_activate));
+        assert!(!effects_of_ack(Phase::Active).iter().any(is_activate));
     }
 }

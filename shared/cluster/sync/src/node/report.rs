@@ -4,7 +4,7 @@ use tidegate_view::Hash;
 
 use crate::edge::Position;
 
-/// What an edge told about itself.
+/// A status report from an edge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Report {
     /// The edge is alive; its active position and alarms.
@@ -18,38 +18,38 @@ pub enum Report {
     },
     /// A position is active.
     Active(Position),
-    /// The edge refused a whole update.
-    Refused {
-        /// What it refused.
+    /// The edge rejected a whole update.
+    Rejected {
+        /// The rejected position.
         position: Option<Position>,
         /// Stable code.
         code: String,
-        /// Text for people.
+        /// Human-readable detail.
         detail: String,
     },
-    /// The edge could not use single objects of a version; replaces what it said before.
+    /// The edge rejected individual objects of a version. Replaces its previous report.
     Nacked {
         /// The version.
         position: Position,
         /// The objects.
-        objects: Vec<RefusedObject>,
+        objects: Vec<RejectedObject>,
     },
 }
 
 /// One object an edge could not use.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RefusedObject {
+pub struct RejectedObject {
     /// Object kind.
     pub kind: String,
     /// Object id.
     pub id: String,
-    /// Hash of the refused bytes.
+    /// Hash of the rejected bytes.
     pub object_hash: Hash,
     /// Stable code, upper snake case.
     pub code: String,
     /// Field inside the object.
     pub path: String,
-    /// Text for people.
+    /// Human-readable message.
     pub message: String,
     /// Number of the deployment that the edge serves instead.
     pub kept_deployment: Option<u64>,

@@ -10,24 +10,24 @@ use tidegate_view::{EMPTY_ROOT, Hash};
 
 use super::{
     Delta, ObjectChange, PublishedView, Report,
-    offer::{Offering, Wanted},
+    offer::{Offering, WantedObject},
     reply::{activate, nacked, send},
 };
 use crate::{
     edge::Position,
     limits::{CREDIT_BYTES, MAP_ENTRIES_MAX, TRANSFER_STALL_MS, shorten},
-    pace::BeatPace,
+    timers::HeartbeatTimer,
     wire::{manifest_to_wire, position_from_wire, position_to_wire},
 };
 
-/// Everything known when a stream is accepted.
+/// Parameters of an accepted stream.
 #[derive(Debug)]
-pub struct Opening {
+pub struct SessionParams {
     /// Names the stream in logs of both sides.
     pub stream_id: String,
     /// The view the edge is entitled to.
     pub view_id: String,
-    /// What the edge said it holds.
+    /// The position that the edge reported holding.
     pub held: Option<Position>,
     /// Newest published version, absent until the first one.
     pub newest: Option<Arc<PublishedView>>,
@@ -39,28 +39,28 @@ pub struct Opening {
     pub property_key: bytes::Bytes,
     /// All nodes that serve edges.
     pub sources: Vec<Source>,
-    /// Interval of beats.
+    /// Heartbeat interval.
     pub beat_ms: u32,
-    /// Spreads the beats of many streams.
+    /// Seed for heartbeat jitter.
     pub seed: u64,
 }
 
-/// What happens to a session.
+/// An event for the session.
 #[derive(Debug)]
 pub enum Input {
     /// A message of the edge.
     Edge(EdgeMessage),
     /// A newer version of the view is published.
     Published(Arc<PublishedView>),
-    /// Answer to [`Effect::LoadDelta`]; `None` when the start root is not kept here any more.
+    /// Result of [`Effect::LoadDelta`]; `None` when the start root is no longer retained here.
     Delta {
-        /// Root the delta was asked for.
+        /// The requested start root.
         from: Hash,
-        /// The delta.
+        /// Result of [`Effect::LoadDelta`]; `None` if the start root is no longer retained.
         delta: Option<Arc<Delta>>,
     },
-    /// Answer to [`Effect::LoadObjects`]; `None` when an object is gone because the offered
-    /// version was replaced.
+    /// Result of [`Effect::LoadObjects`]; `None` if an object is gone because the offered version
+    /// was replaced.
     Objects(Option<Vec<ObjectChange>>),
     /// A newer keyset.
     Keysets(Vec<SignedKeyset>),
@@ -71,8 +71,8 @@ pub enum Input {
         /// Time the edge has.
         deadline_ms: u32,
     },
-    /// A question to pass on to the edge.
-    Ask(Ask),
+    /// A query to forward to the edge.
+    Query(Ask),
     /// Time passed; due at [`NodeSession::deadline_ms`] at the latest.
     Tick,
 }
@@ -82,33 +82,33 @@ pub enum Input {
 pub enum Effect {
     /// Send to the edge.
     Send(NodeMessage),
-    /// Answer with [`Input::Delta`].
+    /// Respond with [`Input::Delta`].
     LoadDelta {
         /// Start root; the empty root for a new edge.
         from: Hash,
         /// The version to reach.
         to: Arc<PublishedView>,
     },
-    /// Answer with [`Input::Objects`], in the same order.
+    /// Respond with [`Input::Objects`], in the same order.
     LoadObjects {
         /// The version they belong to.
         of: Arc<PublishedView>,
         /// Leaves as (kind, id, object hash).
-        wanted: Vec<Wanted>,
+        wanted: Vec<WantedObject>,
     },
-    /// Tell the edge directory.
+    /// Report to the edge directory.
     Report(Report),
-    /// Hand this to whoever asked.
-    Answer(Answer),
-    /// End the stream after what was sent.
+    /// Forward this query response to its caller.
+    QueryResponse(Answer),
+    /// Close the stream after the pending sends.
     Close(CloseReason),
 }
 
-/// Why a stream ends.
+/// Why a stream is closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CloseReason {
-    /// The edge was silent for two and a half beats.
-    #[error("the edge fell silent")]
+    /// The edge sent nothing for 2.5 heartbeat intervals.
+    #[error("heartbeat timeout: the edge is not responding")]
     Dead,
     /// A transfer made no progress.
     #[error("the transfer stalled")]
@@ -139,11 +139,11 @@ enum Transfer {
 /// The node's half of one stream.
 #[derive(Debug)]
 pub struct NodeSession {
-    beats: BeatPace,
+    heartbeat: HeartbeatTimer,
     held: Option<Position>,
     newest: Option<Arc<PublishedView>>,
-    /// A version the edge refused as a whole: not sent again.
-    refused: Option<Position>,
+    /// A version that the edge rejected as a whole. It is not sent again.
+    rejected: Option<Position>,
     /// A version whose delta did not lead to its root at the edge: sent by Merkle diff, once.
     diverged: Option<Position>,
     transfer: Transfer,
@@ -158,7 +158,7 @@ pub(super) struct Credit {
 }
 
 impl Credit {
-    /// One message larger than the whole credit may travel alone.
+    /// A message larger than the whole credit may be sent when nothing is in flight.
     pub(super) fn allows(&self, bytes: usize) -> bool {
         self.in_flight == 0 || self.in_flight + bytes <= CREDIT_BYTES as usize
     }
@@ -171,22 +171,22 @@ impl Credit {
 impl NodeSession {
     /// Accepts an edge; the effects begin with `Accept`.
     #[must_use]
-    pub fn open(opening: Opening, now_ms: u64) -> (Self, Vec<Effect>) {
+    pub fn open(params: SessionParams, now_ms: u64) -> (Self, Vec<Effect>) {
         let accept = Accept {
-            stream_id: opening.stream_id,
-            beat_ms: opening.beat_ms,
-            view_id: opening.view_id,
-            keysets: opening.keysets,
-            api_key_pepper: opening.api_key_pepper,
-            property_key: opening.property_key,
+            stream_id: params.stream_id,
+            beat_ms: params.beat_ms,
+            view_id: params.view_id,
+            keysets: params.keysets,
+            api_key_pepper: params.api_key_pepper,
+            property_key: params.property_key,
             credit_bytes: CREDIT_BYTES,
-            sources: opening.sources,
+            sources: params.sources,
         };
         let mut session = Self {
-            beats: BeatPace::new(opening.beat_ms, opening.seed, now_ms),
-            held: opening.held,
-            newest: opening.newest,
-            refused: None,
+            heartbeat: HeartbeatTimer::new(params.beat_ms, params.seed, now_ms),
+            held: params.held,
+            newest: params.newest,
+            rejected: None,
             diverged: None,
             transfer: Transfer::Idle,
             credit: Credit::default(),
@@ -204,10 +204,10 @@ impl NodeSession {
         (session, effects)
     }
 
-    /// Takes one input and says what to do, in order.
+    /// Handles one input and returns the effects, in order.
     pub fn handle(&mut self, input: Input, now_ms: u64) -> Vec<Effect> {
         let mut effects = Vec::new();
-        let outcome = self.take(input, now_ms, &mut effects);
+        let outcome = self.dispatch(input, now_ms, &mut effects);
         match outcome {
             Ok(()) => self.advance(now_ms, &mut effects),
             Err(reason) => effects.push(Effect::Close(reason)),
@@ -219,21 +219,21 @@ impl NodeSession {
     #[must_use]
     pub fn deadline_ms(&self) -> u64 {
         match self.transfer {
-            Transfer::Idle => self.beats.deadline_ms(),
+            Transfer::Idle => self.heartbeat.deadline_ms(),
             _ => self
-                .beats
+                .heartbeat
                 .deadline_ms()
                 .min(self.progress_ms + TRANSFER_STALL_MS + 1),
         }
     }
 
-    /// True while nothing is on its way to the edge, and nothing is to be sent.
+    /// Returns true if no transfer is in progress or pending.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(self.transfer, Transfer::Idle)
     }
 
-    fn take(
+    fn dispatch(
         &mut self,
         input: Input,
         now_ms: u64,
@@ -241,11 +241,11 @@ impl NodeSession {
     ) -> Result<(), CloseReason> {
         match input {
             Input::Edge(message) => {
-                self.beats.heard(now_ms);
-                self.edge_says(message, now_ms, effects)
+                self.heartbeat.on_message(now_ms);
+                self.on_edge_message(message, now_ms, effects)
             }
             Input::Published(version) => {
-                // The edge may have it from a node that was ahead, and wait for the word to run it.
+                // The edge may have it from a node that was ahead, and be waiting for Activate.
                 if self.is_idle() && self.held == Some(version.position) {
                     effects.push(activate(&version.position));
                 }
@@ -276,7 +276,7 @@ impl NodeSession {
                 effects.push(send(node_message::Kind::Drain(drain)));
                 Ok(())
             }
-            Input::Ask(ask) => {
+            Input::Query(ask) => {
                 effects.push(send(node_message::Kind::Ask(ask)));
                 Ok(())
             }
@@ -285,14 +285,14 @@ impl NodeSession {
     }
 
     fn tick(&mut self, now_ms: u64, effects: &mut Vec<Effect>) -> Result<(), CloseReason> {
-        if self.beats.peer_is_dead(now_ms) {
+        if self.heartbeat.peer_is_dead(now_ms) {
             return Err(CloseReason::Dead);
         }
         let busy = !matches!(self.transfer, Transfer::Idle);
         if busy && now_ms.saturating_sub(self.progress_ms) > TRANSFER_STALL_MS {
             return Err(CloseReason::Stalled);
         }
-        if self.beats.due(now_ms) {
+        if self.heartbeat.due(now_ms) {
             let published = self
                 .newest
                 .as_ref()
@@ -307,7 +307,7 @@ impl NodeSession {
         Ok(())
     }
 
-    fn edge_says(
+    fn on_edge_message(
         &mut self,
         message: EdgeMessage,
         now_ms: u64,
@@ -315,8 +315,8 @@ impl NodeSession {
     ) -> Result<(), CloseReason> {
         use edge_message::Kind;
         match message.kind {
-            // An unknown kind comes from a newer edge and is not for this node. What a relay says of its edges is the
-            // driver's business.
+            // An unknown kind comes from a newer edge and is ignored. The driver handles a relay's
+            // reports about its edges.
             None | Some(Kind::Relayed(_)) => Ok(()),
             Some(Kind::Hello(_)) => Err(CloseReason::Protocol("second Hello")),
             Some(Kind::Credit(credit)) => {
@@ -324,11 +324,11 @@ impl NodeSession {
                 self.progress_ms = now_ms;
                 Ok(())
             }
-            Some(Kind::Want(want)) => self.wanted(want, now_ms),
-            Some(Kind::Ack(ack)) => self.acknowledged(&ack, now_ms, effects),
+            Some(Kind::Want(want)) => self.on_want(want, now_ms),
+            Some(Kind::Ack(ack)) => self.on_ack(&ack, now_ms, effects),
             Some(Kind::Nack(nack)) => nacked(nack, effects),
-            Some(Kind::Refuse(refuse)) => {
-                self.update_refused(&refuse, now_ms, effects);
+            Some(Kind::Refuse(rejection)) => {
+                self.on_update_rejected(&rejection, now_ms, effects);
                 Ok(())
             }
             Some(Kind::Beat(beat)) => {
@@ -347,16 +347,16 @@ impl NodeSession {
                 }));
                 Ok(())
             }
-            Some(Kind::Answer(answer)) => {
-                effects.push(Effect::Answer(answer));
+            Some(Kind::Answer(query_response)) => {
+                effects.push(Effect::QueryResponse(query_response));
                 Ok(())
             }
         }
     }
 
-    fn wanted(&mut self, want: Want, now_ms: u64) -> Result<(), CloseReason> {
+    fn on_want(&mut self, want: Want, now_ms: u64) -> Result<(), CloseReason> {
         let Transfer::Offering(offering) = &mut self.transfer else {
-            // A request that crossed a newer offer or a refusal.
+            // A request that crossed a newer offer or a rejection.
             return Ok(());
         };
         if want.root.as_ref() != offering.target().position.root {
@@ -371,7 +371,7 @@ impl NodeSession {
         offering.want(want)
     }
 
-    fn acknowledged(
+    fn on_ack(
         &mut self,
         ack: &tidegate_proto::sync::v1::Ack,
         now_ms: u64,
@@ -391,7 +391,7 @@ impl NodeSession {
             self.progress_ms = now_ms;
             // Everything sent before is consumed, whatever the edge counted.
             self.credit.in_flight = 0;
-            // Whoever says PREPARED waits for the word; others run a version as soon as they can.
+            // An edge that acks PREPARED waits for Activate. Others activate as soon as they can.
             if ack.phase() == Phase::Prepared {
                 effects.push(activate(&position));
             }
@@ -402,14 +402,14 @@ impl NodeSession {
         Ok(())
     }
 
-    fn update_refused(
+    fn on_update_rejected(
         &mut self,
-        refuse: &tidegate_proto::sync::v1::Refuse,
+        rejection: &tidegate_proto::sync::v1::Refuse,
         now_ms: u64,
         effects: &mut Vec<Effect>,
     ) {
-        let position = refuse.position.as_ref().and_then(position_from_wire);
-        let code = shorten(&refuse.code);
+        let position = rejection.position.as_ref().and_then(position_from_wire);
+        let code = shorten(&rejection.code);
         let from_delta = matches!(
             self.transfer,
             Transfer::Sending { .. } | Transfer::Awaiting { .. }
@@ -421,17 +421,17 @@ impl NodeSession {
         if let Some(target) = self.target()
             && position.is_none_or(|position| position == target.position)
         {
-            let again = code == "DIVERGED" && from_delta && self.diverged != Some(target.position);
-            if again {
+            let retry = code == "DIVERGED" && from_delta && self.diverged != Some(target.position);
+            if retry {
                 self.diverged = Some(target.position);
                 self.offer(target, now_ms, effects);
             } else {
-                self.refused = Some(target.position);
+                self.rejected = Some(target.position);
                 self.transfer = Transfer::Idle;
             }
         }
-        let detail = shorten(&refuse.detail);
-        effects.push(Effect::Report(Report::Refused {
+        let detail = shorten(&rejection.detail);
+        effects.push(Effect::Report(Report::Rejected {
             position,
             code,
             detail,
@@ -499,7 +499,7 @@ impl NodeSession {
         self.progress_ms = now_ms;
         match objects {
             Some(objects) => effects.push(offering.loaded(objects, &mut self.credit)),
-            None => offering.outdate(),
+            None => offering.mark_outdated(),
         }
     }
 
@@ -539,7 +539,7 @@ impl NodeSession {
         let behind = self
             .held
             .is_none_or(|held| held.is_before(&newest.position));
-        if !behind || self.refused == Some(newest.position) {
+        if !behind || self.rejected == Some(newest.position) {
             return;
         }
         let from = self.held.map_or(EMPTY_ROOT, |held| held.root);

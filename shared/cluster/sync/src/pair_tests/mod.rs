@@ -1,9 +1,9 @@
-//! Both halves against each other, in memory: loss of the stream at every step, restarts of
-//! either side, any history.
+//! In-memory tests of both sides together: stream loss at every step, restarts of either side, and
+//! random histories.
 
-mod lies;
+mod byzantine;
 mod random;
 mod recovery;
-mod refusals;
+mod rejections;
 mod transfer;
 mod world;

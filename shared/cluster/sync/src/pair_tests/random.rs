@@ -78,7 +78,7 @@ proptest! {
             pair.settle();
             let before = pair.edge.active();
             let effects = pair.edge.handle(edge::Input::Node(message), pair.now_ms);
-            pair.edge_does(effects);
+            pair.perform_edge_effects(effects);
             prop_assert_eq!(pair.edge.active(), before);
         }
     }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use tidegate_proto::sync::v1::{Changes, NodeMessage, node_message};
 
-use super::world::{BEAT_MS, Pair, Plane, plane_with};
+use super::world::{ControlPlane, HEARTBEAT_MS, Pair, plane_with};
 use crate::{
     edge::{self, AlarmCode},
     node,
@@ -11,7 +11,7 @@ use crate::{
 
 /// The backup is from before the newest keys and revisions that the edge knows.
 #[test]
-fn an_edge_follows_a_cluster_that_is_made_of_an_old_backup() {
+fn edge_follows_restored_cluster() {
     let mut pair = Pair::new(plane_with(3, 10));
     pair.plane.publish();
     let (revision, keysets) = (pair.plane.revision, pair.plane.keysets.len());
@@ -38,9 +38,10 @@ fn an_edge_follows_a_cluster_that_is_made_of_an_old_backup() {
     assert_eq!(pair.alarms, []);
 }
 
-/// It was stopped before it ran its newest version, and the node it comes back to has not got that yet.
+/// The edge stopped before activating its newest version, and reconnects to a node that does not
+/// have it yet.
 #[test]
-fn what_an_edge_holds_is_activated_by_a_node_that_was_behind() {
+fn lagging_node_activates_held_view() {
     let mut pair = Pair::new(plane_with(3, 10));
     pair.plane.publish();
     pair.connect();
@@ -58,7 +59,7 @@ fn what_an_edge_holds_is_activated_by_a_node_that_was_behind() {
     assert_ne!(pair.edge.active(), Some(newest.position));
     pair.plane.versions.push(newest);
     let caught_up = pair.plane.newest().unwrap();
-    pair.node_takes(node::Input::Published(caught_up));
+    pair.feed_node(node::Input::Published(caught_up));
     pair.settle();
     pair.assert_converged();
     assert_eq!(pair.alarms, []);
@@ -146,7 +147,7 @@ fn a_diverged_delta_is_repaired_by_a_merkle_diff_from_the_same_node() {
     pair.settle();
     pair.plane.put("api-5", b"new".to_vec());
     pair.publish();
-    // The chunk on its way is damaged.
+    // The chunk in flight is corrupted.
     for message in &mut pair.to_edge {
         if let Some(node_message::Kind::Changes(chunk)) = &mut message.kind {
             use prost::Message as _;
@@ -161,12 +162,12 @@ fn a_diverged_delta_is_repaired_by_a_merkle_diff_from_the_same_node() {
 }
 
 #[test]
-fn silence_is_noticed_by_both_sides() {
+fn both_sides_detect_heartbeat_timeout() {
     let mut pair = Pair::new(plane_with(1, 1));
     pair.plane.publish();
     pair.connect();
     pair.settle();
-    let later = pair.now_ms + 3 * u64::from(BEAT_MS);
+    let later = pair.now_ms + 3 * u64::from(HEARTBEAT_MS);
     let node = pair.node.as_mut().unwrap().handle(node::Input::Tick, later);
     assert!(matches!(
         node[..],
@@ -180,7 +181,7 @@ fn silence_is_noticed_by_both_sides() {
 }
 
 #[test]
-fn a_node_that_announces_but_never_sends_is_left() {
+fn leaves_stalled_node() {
     let mut pair = Pair::new(plane_with(1, 1));
     pair.plane.publish();
     pair.connect();
@@ -210,10 +211,10 @@ fn a_node_that_announces_but_never_sends_is_left() {
 }
 
 #[test]
-fn a_node_of_another_trust_is_left_with_an_alarm() {
+fn leaves_untrusted_node_with_alarm() {
     let mut pair = Pair::new(plane_with(1, 1));
     pair.plane.publish();
-    pair.plane.keysets = Plane::new().keysets;
+    pair.plane.keysets = ControlPlane::new().keysets;
     pair.connect();
     pair.settle();
     assert_eq!(pair.edge.active(), None);

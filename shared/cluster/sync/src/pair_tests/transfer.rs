@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1::{Ask, ChallengeAsk, DebugResult, answer, ask, debug_result};
-use tidegate_view::{FileSigner, Order, SignedOrder};
+use tidegate_view::{DebugRequest, FileSigner, SignedDebugRequest};
 
 use super::world::{Pair, Schedule, plane_with};
 use crate::{
@@ -33,10 +33,10 @@ fn an_edge_that_connects_before_the_first_manifest_waits_for_it() {
     pair.assert_converged();
 }
 
-/// An edge that has started again is told to run what it has, and a deployment may follow at once, while it still does
-/// that. The edge once took that for a lie and left its only node alone.
+/// A restarted edge is told to activate its stored view, and a deployment may arrive meanwhile.
+/// Regression test: the edge treated that as a protocol violation and left its only node.
 #[test]
-fn a_view_that_arrives_while_the_one_before_becomes_active_is_next() {
+fn queues_view_during_activation() {
     for seed in 1..200 {
         let mut pair = Pair::new(plane_with(0, 0));
         pair.schedule = Schedule(seed);
@@ -57,7 +57,7 @@ fn a_view_that_arrives_while_the_one_before_becomes_active_is_next() {
 }
 
 #[test]
-fn a_question_is_answered_amid_a_transfer() {
+fn serves_query_during_transfer() {
     let mut pair = Pair::new(plane_with(100, 100_000));
     pair.plane.publish();
     pair.connect();
@@ -65,11 +65,11 @@ fn a_question_is_answered_amid_a_transfer() {
         pair.step();
     }
     let ask = Ask { id: 7, kind: None };
-    pair.node_takes(node::Input::Ask(ask));
+    pair.feed_node(node::Input::Query(ask));
     pair.settle();
     pair.assert_converged();
     assert_eq!(
-        pair.answers
+        pair.responses
             .iter()
             .map(|answer| answer.id)
             .collect::<Vec<_>>(),
@@ -78,27 +78,28 @@ fn a_question_is_answered_amid_a_transfer() {
     assert_eq!(pair.alarms, []);
 }
 
-/// Asks for a challenge, which the world makes of `id`, and sends an order that names one.
+/// Requests a challenge, which the harness derives from `id`, then sends a debug request that names
+/// `challenge`.
 fn order(pair: &mut Pair, id: u64, challenge: u8, signer: &FileSigner) {
-    let question = ask::Kind::Challenge(ChallengeAsk {});
-    let kind = Some(question);
-    pair.node_takes(node::Input::Ask(Ask { id, kind }));
+    let query = ask::Kind::Challenge(ChallengeAsk {});
+    let kind = Some(query);
+    pair.feed_node(node::Input::Query(Ask { id, kind }));
     pair.settle();
-    let order = Order {
+    let order = DebugRequest {
         trust_domain: "test".to_owned(),
         edge_id: "edge-1".to_owned(),
         challenge: [challenge; 32],
         issued_ms: 0,
         content: Bytes::from(vec![challenge]),
     };
-    let signed = crate::order_to_wire(SignedOrder::sign(&order, signer).unwrap());
+    let signed = crate::debug_request_to_wire(SignedDebugRequest::sign(&order, signer).unwrap());
     let kind = Some(ask::Kind::Debug(signed));
-    pair.node_takes(node::Input::Ask(Ask { id: id + 100, kind }));
+    pair.feed_node(node::Input::Query(Ask { id: id + 100, kind }));
     pair.settle();
 }
 
 #[test]
-fn an_order_runs_once_and_a_forged_one_ends_the_stream() {
+fn debug_request_runs_once_and_forgery_closes_stream() {
     let mut pair = Pair::new(plane_with(1, 1));
     pair.plane.publish();
     pair.connect();
@@ -109,14 +110,14 @@ fn an_order_runs_once_and_a_forged_one_ends_the_stream() {
     // The first challenge again.
     order(&mut pair, 2, 1, &key);
     assert_eq!(pair.ran, [Bytes::from_static(&[1])]);
-    let last = pair.answers.pop().unwrap().kind;
+    let last = pair.responses.pop().unwrap().kind;
     let Some(answer::Kind::Debug(DebugResult {
-        kind: Some(debug_result::Kind::Refused(refusal)),
+        kind: Some(debug_result::Kind::Refused(rejection)),
     })) = last
     else {
         panic!("{last:?}");
     };
-    assert_eq!(refusal.code, "STALE");
+    assert_eq!(rejection.code, "STALE");
     assert_eq!(pair.alarms, []);
     let forger = std::mem::replace(&mut pair.plane.signer, key);
     order(&mut pair, 3, 3, &forger);
@@ -126,7 +127,7 @@ fn an_order_runs_once_and_a_forged_one_ends_the_stream() {
 }
 
 #[test]
-fn a_change_costs_what_changed() {
+fn transfers_only_the_change() {
     let mut pair = Pair::new(plane_with(2_000, 1_000));
     pair.plane.publish();
     pair.connect();
@@ -144,9 +145,9 @@ fn a_change_costs_what_changed() {
     );
 }
 
-/// Another question and answer would delay each change by a way there and back, and cost its node as much again.
+/// An extra exchange would add a round trip to each change and double the node's cost.
 #[test]
-fn a_change_is_active_without_another_word_of_the_node() {
+fn activates_without_extra_round_trip() {
     let mut pair = Pair::new(plane_with(3, 10));
     pair.plane.publish();
     pair.connect();
@@ -206,9 +207,10 @@ fn objects_larger_than_a_chunk_pass_one_by_one() {
     pair.assert_converged();
 }
 
-/// Each new version takes an object away that the edge has not got yet. It once began anew each time.
+/// Each new version removes an object that the edge has not fetched yet. Regression test: the
+/// transfer restarted every time.
 #[test]
-fn a_new_edge_gets_its_first_view_while_that_changes_all_the_time() {
+fn first_sync_completes_under_churn() {
     let mut pair = Pair::new(plane_with(200, 50_000));
     pair.plane.publish();
     pair.plane.kept = 0;
@@ -240,7 +242,7 @@ fn edges_old_and_new_follow_after_any_number_of_signing_keys() {
         pair.plane.rotate();
         let newest = pair.plane.keysets.last().unwrap();
         let keysets = vec![crate::keyset_to_wire(newest)];
-        pair.node_takes(node::Input::Keysets(keysets));
+        pair.feed_node(node::Input::Keysets(keysets));
         pair.plane.put("api-0", vec![round]);
         pair.publish();
         pair.settle();
@@ -251,11 +253,11 @@ fn edges_old_and_new_follow_after_any_number_of_signing_keys() {
     pair.settle();
     pair.assert_converged();
     assert_eq!(pair.alarms, []);
-    let mut newcomer = Pair::new(pair.plane);
-    newcomer.connect();
-    newcomer.settle();
-    newcomer.assert_converged();
-    assert_eq!(newcomer.alarms, []);
+    let mut new_edge = Pair::new(pair.plane);
+    new_edge.connect();
+    new_edge.settle();
+    new_edge.assert_converged();
+    assert_eq!(new_edge.alarms, []);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! The world of the pair tests: a control plane that signs, a wire in memory, an edge with a disk.
+//! Harness of the pair tests: a signing control plane, an in-memory connection, and an edge with a
+//! disk.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -13,18 +14,18 @@ use tidegate_view::{
 };
 
 use crate::{
-    edge::{
-        self, AlarmCode, Boot, EdgeFacts, EdgeSession, Floors, Position, PreparedObjectRefusal,
-    },
+    edge::{self, AlarmCode, Boot, EdgeInfo, EdgeSession, MinRevisions, ObjectRejection, Position},
     keyset_to_wire,
-    node::{self, Delta, NodeSession, ObjectChange, Opening, PublishedView, Report, check_hello},
+    node::{
+        self, Delta, NodeSession, ObjectChange, PublishedView, Report, SessionParams, check_hello,
+    },
 };
 
 pub(super) const VIEW: &str = "DEFAULT/";
-pub(super) const BEAT_MS: u32 = 10_000;
+pub(super) const HEARTBEAT_MS: u32 = 10_000;
 
 /// What the control plane knows.
-pub(super) struct Plane {
+pub(super) struct ControlPlane {
     root: FileSigner,
     pub(super) signer: FileSigner,
     pub(super) keysets: Vec<SignedKeyset>,
@@ -32,7 +33,7 @@ pub(super) struct Plane {
     pub(super) content: BTreeMap<String, Bytes>,
     pub(super) objects: BTreeMap<Hash, Bytes>,
     pub(super) versions: Vec<Arc<PublishedView>>,
-    /// Versions this node keeps trees of; without any it gives no delta at all.
+    /// Number of versions whose trees this node retains. With 0 it serves no deltas.
     pub(super) kept: usize,
     pub(super) epoch: u64,
     pub(super) revision: u64,
@@ -42,7 +43,7 @@ pub(super) fn signer() -> FileSigner {
     FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap()
 }
 
-impl Plane {
+impl ControlPlane {
     pub(super) fn new() -> Self {
         let (root, signer) = (signer(), signer());
         let keyset = Keyset {
@@ -91,7 +92,7 @@ impl Plane {
         self.keysets.push(signed);
     }
 
-    /// Everything is lost but what there was at a revision and a keyset; the roots vouch for a new epoch.
+    /// Restores to a revision and a keyset count, with a new epoch signed by the roots.
     pub(super) fn restore(&mut self, revision: u64, keysets: usize) {
         self.keysets.truncate(keysets);
         let newest = self.keysets.last().unwrap();
@@ -114,7 +115,7 @@ impl Plane {
     /// Keysets for an edge that trusts `version`.
     fn keysets_after(&self, version: u64) -> &[SignedKeyset] {
         match usize::try_from(version).unwrap() {
-            0 => self.pin.needed(&self.keysets),
+            0 => self.pin.required_suffix(&self.keysets),
             version => &self.keysets[version..],
         }
     }
@@ -202,8 +203,8 @@ impl Plane {
     }
 
     /// `None` if an object is gone.
-    pub(super) fn load(&self, wanted: &[node::Wanted]) -> Option<Vec<ObjectChange>> {
-        let load = |wanted: &node::Wanted| {
+    pub(super) fn load(&self, wanted: &[node::WantedObject]) -> Option<Vec<ObjectChange>> {
+        let load = |wanted: &node::WantedObject| {
             Some(ObjectChange {
                 kind: wanted.kind.clone(),
                 id: wanted.id.clone(),
@@ -226,11 +227,11 @@ impl Plane {
 pub(super) struct EdgeDisk {
     pub(super) held: Option<Arc<VerifiedView>>,
     pub(super) keysets: Vec<SignedKeyset>,
-    pub(super) floors: Floors,
+    pub(super) min_revisions: MinRevisions,
 }
 
 pub(super) struct Pair {
-    pub(super) plane: Plane,
+    pub(super) plane: ControlPlane,
     pub(super) node: Option<NodeSession>,
     pub(super) edge: EdgeSession,
     pub(super) disk: EdgeDisk,
@@ -241,16 +242,16 @@ pub(super) struct Pair {
     pub(super) active: Vec<Position>,
     pub(super) alarms: Vec<AlarmCode>,
     pub(super) reports: Vec<Report>,
-    pub(super) answers: Vec<Answer>,
-    /// Contents of orders that were run.
+    pub(super) responses: Vec<Answer>,
+    /// Contents of the debug requests that were run.
     pub(super) ran: Vec<Bytes>,
     /// Largest payload in flight, and all payload, in bytes.
     pub(super) in_flight_max: usize,
     pub(super) payload: usize,
-    pub(super) refuse: Vec<PreparedObjectRefusal>,
+    pub(super) rejections: Vec<ObjectRejection>,
     /// Whether the edge can compile views.
     pub(super) compiles: bool,
-    /// What the edge's driver is still at: storing, compiling and activating take time.
+    /// The driver's pending work: storing, compiling and activating take time.
     work: VecDeque<edge::Effect>,
     /// Decides what happens next wherever several things may.
     pub(super) schedule: Schedule,
@@ -279,7 +280,7 @@ enum Next {
 }
 
 impl Pair {
-    pub(super) fn new(plane: Plane) -> Self {
+    pub(super) fn new(plane: ControlPlane) -> Self {
         let disk = EdgeDisk::default();
         let edge = boot(&plane.pin, &disk, 0);
         Self {
@@ -293,11 +294,11 @@ impl Pair {
             active: Vec::new(),
             alarms: Vec::new(),
             reports: Vec::new(),
-            answers: Vec::new(),
+            responses: Vec::new(),
             ran: Vec::new(),
             in_flight_max: 0,
             payload: 0,
-            refuse: Vec::new(),
+            rejections: Vec::new(),
             compiles: true,
             work: VecDeque::new(),
             schedule: Schedule(1),
@@ -310,7 +311,7 @@ impl Pair {
         // As the driver does: what a lost stream left half-done changes what the edge holds.
         while self.finish_work() {}
         let effects = self.edge.handle(edge::Input::Connected, self.now_ms);
-        self.edge_does(effects);
+        self.perform_edge_effects(effects);
     }
 
     pub(super) fn cut(&mut self) {
@@ -318,7 +319,7 @@ impl Pair {
         self.to_edge.clear();
         self.to_node.clear();
         let effects = self.edge.handle(edge::Input::Disconnected, self.now_ms);
-        self.edge_does(effects);
+        self.perform_edge_effects(effects);
     }
 
     pub(super) fn restart_edge(&mut self) {
@@ -329,7 +330,7 @@ impl Pair {
 
     pub(super) fn publish(&mut self) {
         let published = self.plane.publish();
-        self.node_takes(node::Input::Published(published));
+        self.feed_node(node::Input::Published(published));
     }
 
     /// Delivers one message or finishes one piece of work; false when nothing is on its way.
@@ -352,7 +353,7 @@ impl Pair {
             Next::ToEdge => {
                 if let Some(message) = self.to_edge.pop_front() {
                     let effects = self.edge.handle(edge::Input::Node(message), self.now_ms);
-                    self.edge_does(effects);
+                    self.perform_edge_effects(effects);
                 }
             }
             Next::Work => {
@@ -367,7 +368,7 @@ impl Pair {
             match (message.kind, &self.node) {
                 (Some(edge_message::Kind::Hello(hello)), None) => {
                     let hello = check_hello(hello).unwrap();
-                    let opening = Opening {
+                    let params = SessionParams {
                         stream_id: "s".to_owned(),
                         view_id: VIEW.to_owned(),
                         held: hello.held_of(VIEW),
@@ -381,14 +382,14 @@ impl Pair {
                         api_key_pepper: Bytes::from_static(b"pepper"),
                         property_key: Bytes::from_static(b"key"),
                         sources: Vec::new(),
-                        beat_ms: BEAT_MS,
+                        beat_ms: HEARTBEAT_MS,
                         seed: 1,
                     };
-                    let (session, effects) = NodeSession::open(opening, self.now_ms);
+                    let (session, effects) = NodeSession::open(params, self.now_ms);
                     self.node = Some(session);
-                    self.node_does(effects);
+                    self.perform_node_effects(effects);
                 }
-                (kind, Some(_)) => self.node_takes(node::Input::Edge(EdgeMessage { kind })),
+                (kind, Some(_)) => self.feed_node(node::Input::Edge(EdgeMessage { kind })),
                 (_, None) => {}
             }
         }
@@ -403,7 +404,7 @@ impl Pair {
         if let Some(due) = due {
             self.now_ms = self.now_ms.max(due);
             let effects = self.edge.handle(edge::Input::Tick, self.now_ms);
-            self.edge_does(effects);
+            self.perform_edge_effects(effects);
             return !self.to_node.is_empty();
         }
         false
@@ -418,14 +419,14 @@ impl Pair {
         steps
     }
 
-    pub(super) fn node_takes(&mut self, input: node::Input) {
+    pub(super) fn feed_node(&mut self, input: node::Input) {
         if let Some(node) = &mut self.node {
             let effects = node.handle(input, self.now_ms);
-            self.node_does(effects);
+            self.perform_node_effects(effects);
         }
     }
 
-    pub(super) fn node_does(&mut self, effects: Vec<node::Effect>) {
+    pub(super) fn perform_node_effects(&mut self, effects: Vec<node::Effect>) {
         for effect in effects {
             match effect {
                 node::Effect::Send(message) => {
@@ -436,21 +437,21 @@ impl Pair {
                 }
                 node::Effect::LoadDelta { from, to } => {
                     let delta = self.plane.delta(from, to);
-                    self.node_takes(node::Input::Delta { from, delta });
+                    self.feed_node(node::Input::Delta { from, delta });
                 }
                 node::Effect::LoadObjects { wanted, .. } => {
                     let objects = self.plane.load(&wanted);
-                    self.node_takes(node::Input::Objects(objects));
+                    self.feed_node(node::Input::Objects(objects));
                 }
                 node::Effect::Report(report) => self.reports.push(report),
-                node::Effect::Answer(answer) => self.answers.push(answer),
+                node::Effect::QueryResponse(query_response) => self.responses.push(query_response),
                 node::Effect::Close(reason) => panic!("the node closes: {reason}"),
             }
         }
     }
 
     /// A stream that breaks under a message takes the effects behind that message with it.
-    pub(super) fn edge_does(&mut self, effects: Vec<edge::Effect>) {
+    pub(super) fn perform_edge_effects(&mut self, effects: Vec<edge::Effect>) {
         for effect in effects {
             match effect {
                 edge::Effect::Send(_) if self.sends_left == Some(0) => {
@@ -470,41 +471,41 @@ impl Pair {
                     );
                     self.work.push_back(effect);
                 }
-                edge::Effect::KeepKeysets(keysets) => self.disk.keysets = keysets,
+                edge::Effect::StoreKeysets(keysets) => self.disk.keysets = keysets,
                 edge::Effect::Alarm(alarm) => self.alarms.push(alarm.code),
                 edge::Effect::Close(_) => self.node = None,
                 edge::Effect::Challenge(id) => {
                     let random = [u8::try_from(id).unwrap(); 32];
                     let input = edge::Input::Challenge { id, random };
                     let effects = self.edge.handle(input, self.now_ms);
-                    self.edge_does(effects);
+                    self.perform_edge_effects(effects);
                 }
-                edge::Effect::Run(_, order) => self.ran.push(order.content.clone()),
-                edge::Effect::Ask(ask) => {
-                    let answer = Answer {
+                edge::Effect::RunDebug(_, order) => self.ran.push(order.content.clone()),
+                edge::Effect::Query(ask) => {
+                    let query_response = Answer {
                         id: ask.id,
                         kind: None,
                     };
-                    let kind = Some(edge_message::Kind::Answer(answer));
+                    let kind = Some(edge_message::Kind::Answer(query_response));
                     self.to_node.push_back(EdgeMessage { kind });
                 }
-                edge::Effect::Beat(_)
-                | edge::Effect::KeepPepper(_)
-                | edge::Effect::KeepPropertyKey(_)
+                edge::Effect::Heartbeat(_)
+                | edge::Effect::StorePepper(_)
+                | edge::Effect::StorePropertyKey(_)
                 | edge::Effect::Sources(_)
                 | edge::Effect::Move(_) => {}
             }
         }
     }
 
-    /// Ends what the driver is at; false when it is idle.
+    /// Completes the driver's pending work. Returns false if it is idle.
     fn finish_work(&mut self) -> bool {
         let input = match self.work.pop_front() {
             Some(edge::Effect::Prepare(preparation)) => {
                 self.disk.held = Some(preparation.view);
                 match self.compiles {
                     true => edge::Input::Prepared {
-                        refusals: self.refuse.clone(),
+                        rejections: self.rejections.clone(),
                         apply_ms: 1,
                     },
                     false => edge::Input::Unusable {
@@ -518,13 +519,13 @@ impl Pair {
                     assert!(!position.is_before(last), "an older view became active");
                 }
                 self.active.push(position);
-                self.disk.floors = self.edge.floors().clone();
+                self.disk.min_revisions = self.edge.min_revisions().clone();
                 edge::Input::Activated
             }
             _ => return false,
         };
         let effects = self.edge.handle(input, self.now_ms);
-        self.edge_does(effects);
+        self.perform_edge_effects(effects);
         true
     }
 
@@ -541,17 +542,17 @@ impl Pair {
 pub(super) fn boot(pin: &RootPin, disk: &EdgeDisk, now_ms: u64) -> EdgeSession {
     let trust = tidegate_view::TrustedKeyset::establish(pin, &disk.keysets).ok();
     let boot = Boot {
-        facts: EdgeFacts {
+        info: EdgeInfo {
             edge_id: "edge-1".to_owned(),
             environment: "DEFAULT".to_owned(),
-            ..EdgeFacts::default()
+            ..EdgeInfo::default()
         },
         pin: *pin,
         trust: trust.map(|trust| (trust, disk.keysets.clone())),
         held: disk.held.clone(),
         is_active: false,
-        refusals: Vec::new(),
-        floors: disk.floors.clone(),
+        rejections: Vec::new(),
+        min_revisions: disk.min_revisions.clone(),
         seed: 7,
     };
     EdgeSession::new(boot, now_ms)
@@ -567,8 +568,8 @@ pub(super) fn payload(message: &NodeMessage) -> usize {
     }
 }
 
-pub(super) fn plane_with(objects: usize, size: usize) -> Plane {
-    let mut plane = Plane::new();
+pub(super) fn plane_with(objects: usize, size: usize) -> ControlPlane {
+    let mut plane = ControlPlane::new();
     for index in 0..objects {
         let mut object = vec![b'x'; size];
         object.extend_from_slice(index.to_string().as_bytes());

@@ -2,12 +2,12 @@
 
 use std::cell::Cell;
 
-use super::path::{Step, at, picked};
+use super::path::{Step, element_at, select_one};
 use crate::error::EvalErrorKind;
 use crate::limits::{ITEMS_MAX, READS_MAX};
 use crate::value::Value;
 
-/// A document, and how many of its values may still be read.
+/// A document with its remaining read budget.
 pub(super) struct Document<'v> {
     pub(super) root: &'v Value,
     reads_left: Cell<usize>,
@@ -21,8 +21,8 @@ impl<'v> Document<'v> {
         }
     }
 
-    /// Counts values that are read.
-    pub(super) fn count(&self, values: usize) -> Result<(), EvalErrorKind> {
+    /// Charges `values` reads to the budget.
+    pub(super) fn charge(&self, values: usize) -> Result<(), EvalErrorKind> {
         let left = self.reads_left.get().checked_sub(values);
         self.reads_left
             .set(left.ok_or(EvalErrorKind::Limit("work for a JSON path"))?);
@@ -40,38 +40,39 @@ pub(super) fn walk(
     let mut has_descended = false;
     for step in steps {
         if has_descended && matches!(step, Step::Filter(_)) {
-            // A descent finds a list and its elements, which a filter would test twice.
+            // A descent yields both a list and its elements, so a filter would test the elements
+            // twice.
             found.retain(|value| !is_list_of_objects(value));
         }
         has_descended = matches!(step, Step::Descend);
         let mut next = Vec::new();
         for value in &found {
-            take(step, value, document, &mut next)?;
+            apply_step(step, value, document, &mut next)?;
             if next.len() > ITEMS_MAX {
                 return Err(EvalErrorKind::Limit("values found by JSON path"));
             }
         }
-        document.count(found.len() + next.len())?;
+        document.charge(found.len() + next.len())?;
         found = next;
     }
     Ok(found)
 }
 
-fn take(
+fn apply_step(
     step: &Step,
     value: &Value,
     document: &Document<'_>,
     out: &mut Vec<Value>,
 ) -> Result<(), EvalErrorKind> {
     match (step, value) {
-        (Step::Members(names), Value::Map(map)) => {
+        (Step::Fields(names), Value::Map(map)) => {
             out.extend(names.iter().filter_map(|name| map.get(name).cloned()));
         }
         (Step::Indexes(indexes), Value::List(items)) => {
             out.extend(
                 indexes
                     .iter()
-                    .filter_map(|index| at(items, *index).cloned()),
+                    .filter_map(|index| element_at(items, *index).cloned()),
             );
         }
         (Step::Slice { start, end, step }, Value::List(items)) => {
@@ -81,15 +82,15 @@ fn take(
         (Step::Descend, _) => descend(value, out)?,
         (Step::Filter(filter), Value::List(items)) => {
             for item in items.iter() {
-                if filter.holds(item, document)? {
+                if filter.matches(item, document)? {
                     out.push(item.clone());
                 }
             }
         }
-        (Step::Filter(filter), Value::Map(_)) if filter.holds(value, document)? => {
+        (Step::Filter(filter), Value::Map(_)) if filter.matches(value, document)? => {
             out.push(value.clone());
         }
-        (step, value) => out.extend(picked(step, value)),
+        (step, value) => out.extend(select_one(step, value)),
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use crate::error::EvalErrorKind;
 use crate::program::compare;
 use crate::value::Value;
 
-/// How many values may be read in the time that a regular expression may take if it backtracks.
+/// Cost of one backtracking regex match, in value reads.
 const BACKTRACKING_READS: usize = 1000;
 
 #[derive(Clone, Debug)]
@@ -35,7 +35,7 @@ pub(super) enum Operand {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Comparison {
-    /// A number equals the text that spells it.
+    /// A number equals its string representation.
     Equal,
     NotEqual,
     Identical,
@@ -55,7 +55,7 @@ pub(super) enum Comparison {
 }
 
 impl Filter {
-    /// Whether it reads nothing but the element, in linear time.
+    /// Returns `true` if the filter reads only the element, in linear time.
     pub(super) fn is_linear(&self) -> bool {
         match self {
             Self::Any(filters) | Self::All(filters) => filters.iter().all(Self::is_linear),
@@ -66,8 +66,8 @@ impl Filter {
         }
     }
 
-    /// Tells whether an element passes.
-    pub(super) fn holds(
+    /// Returns `true` if the element matches.
+    pub(super) fn matches(
         &self,
         element: &Value,
         document: &Document<'_>,
@@ -75,7 +75,7 @@ impl Filter {
         Ok(match self {
             Self::Any(filters) => {
                 for filter in filters {
-                    if filter.holds(element, document)? {
+                    if filter.matches(element, document)? {
                         return Ok(true);
                     }
                 }
@@ -83,24 +83,24 @@ impl Filter {
             }
             Self::All(filters) => {
                 for filter in filters {
-                    if !filter.holds(element, document)? {
+                    if !filter.matches(element, document)? {
                         return Ok(false);
                     }
                 }
                 true
             }
-            Self::Not(filter) => !filter.holds(element, document)?,
+            Self::Not(filter) => !filter.matches(element, document)?,
             Self::Exists(operand) => operand.value(element, document)?.is_some(),
             Self::Compare(left, comparison, right) => {
                 let left = left.value(element, document)?.unwrap_or_default();
                 let right = right.value(element, document)?.unwrap_or_default();
-                document.count(size(&left).max(1).saturating_mul(size(&right)))?;
-                passes(&left, *comparison, &right)
+                document.charge(size(&left).max(1).saturating_mul(size(&right)))?;
+                eval_comparison(&left, *comparison, &right)
             }
             Self::Matches(operand, pattern) => {
                 let value = operand.value(element, document)?;
                 if !pattern.is_linear() {
-                    document.count(BACKTRACKING_READS)?;
+                    document.charge(BACKTRACKING_READS)?;
                 }
                 match value.and_then(|value| value.to_text()) {
                     Some(text) => pattern.is_match(&text)?,
@@ -120,7 +120,7 @@ impl Operand {
         }
     }
 
-    /// Returns the first value the operand stands for.
+    /// Returns the operand's first value.
     fn value(
         &self,
         element: &Value,
@@ -135,7 +135,7 @@ impl Operand {
     }
 }
 
-/// How many values a comparison may read.
+/// Returns the number of values that a comparison may read.
 fn size(value: &Value) -> usize {
     match value {
         Value::List(items) => items.len(),
@@ -144,13 +144,13 @@ fn size(value: &Value) -> usize {
     }
 }
 
-/// Compares; what is missing is null, and values of different types have no order.
-fn passes(left: &Value, comparison: Comparison, right: &Value) -> bool {
+/// Evaluates a comparison. Missing values are null, and values of different types are unordered.
+fn eval_comparison(left: &Value, comparison: Comparison, right: &Value) -> bool {
     let is_in = |value: &Value, list: &Value| matches!(list, Value::List(items) if items.iter().any(|item| are_equal(item, value)));
     let is_ordered = |accepts: fn(Ordering) -> bool| {
         !left.is_null() && !right.is_null() && compare(left, right).is_ok_and(accepts)
     };
-    let length = || Function::Length.of(left);
+    let length = || Function::Length.apply(left);
     match (comparison, left) {
         (Comparison::Equal, _) => are_equal(left, right),
         (Comparison::NotEqual, _) => !are_equal(left, right),
@@ -181,11 +181,11 @@ fn are_equal(one: &Value, other: &Value) -> bool {
     match (one, other) {
         (Value::Text(text), number @ (Value::Integer(_) | Value::Float(_)))
         | (number @ (Value::Integer(_) | Value::Float(_)), Value::Text(text)) => {
-            let spelled = text
+            let parsed = text
                 .parse()
                 .map(Value::Integer)
                 .or_else(|_fraction| text.parse().map(Value::Float));
-            spelled.is_ok_and(|spelled| spelled == *number)
+            parsed.is_ok_and(|parsed| parsed == *number)
         }
         _ => one == other,
     }

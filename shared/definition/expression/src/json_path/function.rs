@@ -19,7 +19,7 @@ pub(super) enum Function {
 
 impl Function {
     /// Finds a function without arguments.
-    pub(super) fn named(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         Some(match name {
             "length" | "size" => Self::Length,
             "keys" => Self::Keys,
@@ -34,8 +34,8 @@ impl Function {
         })
     }
 
-    /// Applies the function to one value; `None` if it does not take that.
-    pub(super) fn of(self, value: &Value) -> Option<Value> {
+    /// Applies the function to one value; `None` if the type is not supported.
+    pub(super) fn apply(self, value: &Value) -> Option<Value> {
         match (self, value) {
             (Self::Length, Value::List(items)) => Some(items.len().into()),
             (Self::Length, Value::Map(map)) => Some(map.len().into()),
@@ -43,14 +43,16 @@ impl Function {
             (Self::Keys, Value::Map(map)) => {
                 Some(Value::list(map.iter().map(|(key, _)| key.clone().into())))
             }
-            (Self::Index(index), Value::List(items)) => super::path::at(items, index).cloned(),
-            (_, Value::List(items)) => self.of_numbers(items).map(Value::from),
+            (Self::Index(index), Value::List(items)) => {
+                super::path::element_at(items, index).cloned()
+            }
+            (_, Value::List(items)) => self.aggregate(items).map(Value::from),
             _ => None,
         }
     }
 
-    /// Applies the function to all that a path has found; lists among that count by their elements.
-    pub(super) fn of_all(self, found: Vec<Value>) -> Result<Value, EvalErrorKind> {
+    /// Applies the function to all matches of a path, flattening lists.
+    pub(super) fn apply_to_all(self, found: Vec<Value>) -> Result<Value, EvalErrorKind> {
         let mut all = Vec::with_capacity(found.len());
         for value in found {
             match value {
@@ -61,14 +63,14 @@ impl Function {
                 return Err(EvalErrorKind::Limit("values found by JSON path"));
             }
         }
-        self.of(&all.into())
+        self.apply(&all.into())
             .ok_or_else(|| EvalErrorKind::NullTarget {
                 what: "function of a JSON path".to_owned(),
             })
     }
 
     /// Aggregates the numbers among the values; `None` if there is none.
-    fn of_numbers(self, values: &[Value]) -> Option<f64> {
+    fn aggregate(self, values: &[Value]) -> Option<f64> {
         let numbers = || {
             let numbers = values
                 .iter()

@@ -1,8 +1,8 @@
 //! JSONPath in the dialect of the reference engine (Jayway).
 //!
-//! A definite path gives the value, null if only its last member is missing; an indefinite one
-//! (wildcard, slice, union, descent, filter) gives a list of all values it finds. A function at the end
-//! applies to each of them, but after a descent to all together.
+//! A definite path returns the value, or null if only its last field is missing. An indefinite one
+//! (wildcard, slice, union, descent, filter) returns a list of all matches. A trailing function
+//! applies to each match, or to all matches together after a descent.
 
 mod evaluate;
 mod filter;

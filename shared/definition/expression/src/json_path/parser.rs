@@ -1,23 +1,23 @@
-//! Path text to steps.
+//! JSONPath parser.
 
 use tidegate_pattern::Pattern;
 
 use super::filter::{Comparison, Filter, Operand};
 use super::function::Function;
 use super::path::Step;
-use crate::error::{EvalErrorKind, shorten};
-use crate::methods::matches_whole;
+use crate::error::{EvalErrorKind, truncate};
+use crate::methods::compile_anchored;
 use crate::value::{Text, Value};
 
-/// Deepest nesting of a filter.
+/// Maximum nesting depth of a filter.
 const FILTER_DEPTH_MAX: usize = 32;
 
-/// Most steps of a path.
+/// Maximum number of steps in a path.
 const STEPS_MAX: usize = 64;
 
 type Parsed<T> = Result<T, EvalErrorKind>;
 
-/// Comparisons by their symbols; where one begins another, the longer comes first.
+/// Comparison operators by symbol. A symbol comes before any symbol that is its prefix.
 const COMPARISONS: &[(&str, Comparison)] = &[
     ("===", Comparison::Identical),
     ("!==", Comparison::NotIdentical),
@@ -37,7 +37,7 @@ const COMPARISONS: &[(&str, Comparison)] = &[
     ("empty ", Comparison::Empty),
 ];
 
-/// Parses a whole path into its steps, and the function that applies to all they find. `$.` may be left out.
+/// Parses a path into its steps and its aggregate function. The leading `$.` is optional.
 pub(super) fn parse(source: &str) -> Parsed<(Vec<Step>, Option<Function>)> {
     let (path, outer) = split_call(source.trim());
     let mut parser = Parser {
@@ -46,12 +46,12 @@ pub(super) fn parse(source: &str) -> Parsed<(Vec<Step>, Option<Function>)> {
         depth: 0,
     };
     let mut steps = Vec::new();
-    if !parser.takes("$") && !parser.takes("@") && !path.starts_with('[') {
+    if !parser.eat("$") && !parser.eat("@") && !path.starts_with('[') {
         steps.push(parser.dotted()?);
     }
     steps.append(&mut parser.steps()?);
     if !parser.rest.is_empty() {
-        return Err(parser.wrong("a JSON path ('.' or '[' expected)"));
+        return Err(parser.error("a JSON path ('.' or '[' expected)"));
     }
     let descends = steps.iter().any(|step| matches!(step, Step::Descend));
     match steps.last() {
@@ -68,7 +68,7 @@ fn split_call(source: &str) -> (&str, Option<Function>) {
     let call = source.strip_prefix("$.").and_then(|call| {
         let (name, argument) = call.strip_suffix(')')?.split_once('(')?;
         let path = Some(argument.trim()).filter(|path| path.starts_with('$'))?;
-        Some((path, Some(Function::named(name)?)))
+        Some((path, Some(Function::from_name(name)?)))
     });
     call.unwrap_or((source, None))
 }
@@ -83,18 +83,18 @@ impl<'a> Parser<'a> {
     fn steps(&mut self) -> Parsed<Vec<Step>> {
         let mut steps = Vec::new();
         loop {
-            if self.takes("..") {
+            if self.eat("..") {
                 steps.push(Step::Descend);
                 if !self.rest.starts_with('[') {
                     steps.push(self.dotted()?);
                 }
-            } else if self.takes("[") || self.takes(".[") {
+            } else if self.eat("[") || self.eat(".[") {
                 steps.push(self.bracketed()?);
-                self.blanks();
-                if !self.takes("]") {
-                    return Err(self.wrong("a JSON path (']' expected)"));
+                self.skip_whitespace();
+                if !self.eat("]") {
+                    return Err(self.error("a JSON path (']' expected)"));
                 }
-            } else if self.takes(".") {
+            } else if self.eat(".") {
                 steps.push(self.dotted()?);
             } else {
                 return Ok(steps);
@@ -105,57 +105,57 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// What follows a dot: `*`, a function or a name.
+    /// Parses the step after a dot: `*`, a function or a name.
     fn dotted(&mut self) -> Parsed<Step> {
-        if self.takes("*") {
+        if self.eat("*") {
             return Ok(Step::Wildcard);
         }
-        let name = self.while_accepts(|c| !c.is_whitespace() && !".[]()<>=!&|,'\"*".contains(c));
+        let name = self.take_while(|c| !c.is_whitespace() && !".[]()<>=!&|,'\"*".contains(c));
         if name.is_empty() {
-            return Err(self.wrong("a JSON path (a name expected)"));
+            return Err(self.error("a JSON path (a name expected)"));
         }
-        if !self.takes("(") {
-            return Ok(Step::Member(name.into()));
+        if !self.eat("(") {
+            return Ok(Step::Field(name.into()));
         }
         let function = match (name, self.integer()?) {
             ("index", Some(index)) => Some(Function::Index(index)),
             (_, Some(_)) => None,
-            (_, None) => Function::named(name),
+            (_, None) => Function::from_name(name),
         };
-        let function = function.filter(|_| self.takes_after_blanks(")"));
+        let function = function.filter(|_| self.eat_after_whitespace(")"));
         function.map(Step::Function).ok_or_else(|| {
-            self.wrong("a JSON path (length, keys, first, last, index, min, max, sum, avg or stddev expected)")
+            self.error("a JSON path (length, keys, first, last, index, min, max, sum, avg or stddev expected)")
         })
     }
 
-    /// What stands between brackets.
+    /// Parses the step between brackets.
     fn bracketed(&mut self) -> Parsed<Step> {
-        self.blanks();
-        if self.takes("*") {
+        self.skip_whitespace();
+        if self.eat("*") {
             return Ok(Step::Wildcard);
         }
-        if self.takes("?") {
-            self.blanks();
-            if !self.takes("(") {
-                return Err(self.wrong("a JSON path ('(' expected)"));
+        if self.eat("?") {
+            self.skip_whitespace();
+            if !self.eat("(") {
+                return Err(self.error("a JSON path ('(' expected)"));
             }
             let filter = self.filter()?;
-            self.blanks();
-            if !self.takes(")") {
-                return Err(self.wrong("a JSON path (')' expected)"));
+            self.skip_whitespace();
+            if !self.eat(")") {
+                return Err(self.error("a JSON path (')' expected)"));
             }
             return Ok(Step::Filter(filter));
         }
         if self.rest.starts_with(['\'', '"']) {
             let mut names = vec![self.quoted()?];
-            while self.takes_after_blanks(",") {
-                self.blanks();
+            while self.eat_after_whitespace(",") {
+                self.skip_whitespace();
                 names.push(self.quoted()?);
             }
             return Ok(if names.len() == 1 {
-                Step::Member(names.remove(0))
+                Step::Field(names.remove(0))
             } else {
-                Step::Members(names)
+                Step::Fields(names)
             });
         }
         self.positions()
@@ -164,27 +164,27 @@ impl<'a> Parser<'a> {
     /// `n`, `a,b`, `start:end:step`
     fn positions(&mut self) -> Parsed<Step> {
         let start = self.integer()?;
-        if self.takes_after_blanks(":") {
+        if self.eat_after_whitespace(":") {
             let end = self.integer()?;
-            let step = if self.takes_after_blanks(":") {
+            let step = if self.eat_after_whitespace(":") {
                 self.integer()?
             } else {
                 None
             };
             let step = step.unwrap_or(1);
             if step < 1 {
-                return Err(self.wrong("a JSON path (a step above zero expected)"));
+                return Err(self.error("a JSON path (a step above zero expected)"));
             }
             return Ok(Step::Slice { start, end, step });
         }
         let Some(first) = start else {
-            return Err(self.wrong("a JSON path (a name or position expected)"));
+            return Err(self.error("a JSON path (a name or position expected)"));
         };
         let mut indexes = vec![first];
-        while self.takes_after_blanks(",") {
+        while self.eat_after_whitespace(",") {
             match self.integer()? {
                 Some(index) => indexes.push(index),
-                None => return Err(self.wrong("a JSON path (a position expected)")),
+                None => return Err(self.error("a JSON path (a position expected)")),
             }
         }
         Ok(if indexes.len() == 1 {
@@ -201,7 +201,7 @@ impl<'a> Parser<'a> {
             return Err(EvalErrorKind::Limit("nesting of JSON path filter"));
         }
         let mut any = vec![self.all_of()?];
-        while self.takes_after_blanks("||") {
+        while self.eat_after_whitespace("||") {
             any.push(self.all_of()?);
         }
         self.depth -= 1;
@@ -215,7 +215,7 @@ impl<'a> Parser<'a> {
     /// `term && …`
     fn all_of(&mut self) -> Parsed<Filter> {
         let mut all = vec![self.term()?];
-        while self.takes_after_blanks("&&") {
+        while self.eat_after_whitespace("&&") {
             all.push(self.term()?);
         }
         Ok(if all.len() == 1 {
@@ -226,8 +226,8 @@ impl<'a> Parser<'a> {
     }
 
     fn term(&mut self) -> Parsed<Filter> {
-        self.blanks();
-        if self.takes("!") {
+        self.skip_whitespace();
+        if self.eat("!") {
             self.depth += 1;
             if self.depth > FILTER_DEPTH_MAX {
                 return Err(EvalErrorKind::Limit("nesting of JSON path filter"));
@@ -236,17 +236,17 @@ impl<'a> Parser<'a> {
             self.depth -= 1;
             return Ok(Filter::Not(Box::new(term)));
         }
-        if self.takes("(") {
+        if self.eat("(") {
             let filter = self.filter()?;
-            if !self.takes_after_blanks(")") {
-                return Err(self.wrong("a JSON path (')' expected)"));
+            if !self.eat_after_whitespace(")") {
+                return Err(self.error("a JSON path (')' expected)"));
             }
             return Ok(filter);
         }
         let left = self.operand()?;
-        self.blanks();
-        if self.takes("=~") {
-            self.blanks();
+        self.skip_whitespace();
+        if self.eat("=~") {
+            self.skip_whitespace();
             return Ok(Filter::Matches(left, self.regex()?));
         }
         for (symbol, comparison) in COMPARISONS {
@@ -261,36 +261,36 @@ impl<'a> Parser<'a> {
     }
 
     fn operand(&mut self) -> Parsed<Operand> {
-        self.blanks();
-        if self.takes("@") {
+        self.skip_whitespace();
+        if self.eat("@") {
             return Ok(Operand::Element(self.steps()?));
         }
-        if self.takes("$") {
+        if self.eat("$") {
             return Ok(Operand::Root(self.steps()?));
         }
         self.literal().map(Operand::Literal)
     }
 
     fn literal(&mut self) -> Parsed<Value> {
-        self.blanks();
+        self.skip_whitespace();
         if self.rest.starts_with(['\'', '"']) {
             return self.quoted().map(Value::from);
         }
-        if self.takes("[") {
+        if self.eat("[") {
             let mut items = Vec::new();
-            while !self.takes_after_blanks("]") {
-                if !items.is_empty() && !self.takes_after_blanks(",") {
-                    return Err(self.wrong("a JSON path (',' or ']' expected)"));
+            while !self.eat_after_whitespace("]") {
+                if !items.is_empty() && !self.eat_after_whitespace(",") {
+                    return Err(self.error("a JSON path (',' or ']' expected)"));
                 }
-                self.blanks();
+                self.skip_whitespace();
                 if self.rest.starts_with('[') {
-                    return Err(self.wrong("a JSON path (a plain value expected)"));
+                    return Err(self.error("a JSON path (a plain value expected)"));
                 }
                 items.push(self.literal()?);
             }
             return Ok(items.into());
         }
-        let word = self.while_accepts(|c| c.is_alphanumeric() || matches!(c, '.' | '-' | '+'));
+        let word = self.take_while(|c| c.is_alphanumeric() || matches!(c, '.' | '-' | '+'));
         let value = match word {
             "true" => Some(Value::Bool(true)),
             "false" => Some(Value::Bool(false)),
@@ -302,13 +302,13 @@ impl<'a> Parser<'a> {
                 .ok(),
             _ => None,
         };
-        value.ok_or_else(|| self.wrong("a JSON path (a value expected)"))
+        value.ok_or_else(|| self.error("a JSON path (a value expected)"))
     }
 
     /// `/pattern/` with the flag `i`
     fn regex(&mut self) -> Parsed<Pattern> {
-        if !self.takes("/") {
-            return Err(self.wrong("a JSON path ('/' expected)"));
+        if !self.eat("/") {
+            return Err(self.error("a JSON path ('/' expected)"));
         }
         let mut pattern = String::new();
         let mut characters = self.rest.char_indices();
@@ -316,8 +316,8 @@ impl<'a> Parser<'a> {
             match c {
                 '/' => {
                     self.rest = &self.rest[offset + 1..];
-                    let flags = if self.takes("i") { "(?i)" } else { "" };
-                    return matches_whole(&format!("{flags}{pattern}"));
+                    let flags = if self.eat("i") { "(?i)" } else { "" };
+                    return compile_anchored(&format!("{flags}{pattern}"));
                 }
                 '\\' => match characters.next() {
                     Some((_, '/')) => pattern.push('/'),
@@ -327,13 +327,13 @@ impl<'a> Parser<'a> {
                 c => pattern.push(c),
             }
         }
-        Err(self.wrong("a JSON path ('/' at the end of the pattern expected)"))
+        Err(self.error("a JSON path ('/' at the end of the pattern expected)"))
     }
 
     fn quoted(&mut self) -> Parsed<Text> {
         let quote = self.rest.chars().next().filter(|c| matches!(c, '\'' | '"'));
         let Some(quote) = quote else {
-            return Err(self.wrong("a JSON path (a quoted name expected)"));
+            return Err(self.error("a JSON path (a quoted name expected)"));
         };
         let mut content = String::new();
         let mut characters = self.rest[1..].char_indices();
@@ -347,46 +347,46 @@ impl<'a> Parser<'a> {
                 c => content.push(c),
             }
         }
-        Err(self.wrong("a JSON path (a closing quote expected)"))
+        Err(self.error("a JSON path (a closing quote expected)"))
     }
 
     fn integer(&mut self) -> Parsed<Option<i64>> {
-        self.blanks();
-        let digits = self.while_accepts(|c| c.is_ascii_digit() || c == '-');
+        self.skip_whitespace();
+        let digits = self.take_while(|c| c.is_ascii_digit() || c == '-');
         if digits.is_empty() {
             return Ok(None);
         }
         match digits.parse() {
             Ok(value) => Ok(Some(value)),
-            Err(_) => Err(self.wrong("a JSON path (a position expected)")),
+            Err(_) => Err(self.error("a JSON path (a position expected)")),
         }
     }
 
-    fn while_accepts(&mut self, accepts: impl Fn(char) -> bool) -> &'a str {
+    fn take_while(&mut self, accepts: impl Fn(char) -> bool) -> &'a str {
         let end = self.rest.find(|c| !accepts(c)).unwrap_or(self.rest.len());
         let (taken, rest) = self.rest.split_at(end);
         self.rest = rest;
         taken
     }
 
-    fn takes(&mut self, symbol: &str) -> bool {
+    fn eat(&mut self, symbol: &str) -> bool {
         let rest = self.rest.strip_prefix(symbol);
         self.rest = rest.unwrap_or(self.rest);
         rest.is_some()
     }
 
-    fn takes_after_blanks(&mut self, symbol: &str) -> bool {
-        self.blanks();
-        self.takes(symbol)
+    fn eat_after_whitespace(&mut self, symbol: &str) -> bool {
+        self.skip_whitespace();
+        self.eat(symbol)
     }
 
-    fn blanks(&mut self) {
+    fn skip_whitespace(&mut self) {
         self.rest = self.rest.trim_start();
     }
 
-    fn wrong(&self, expected: &str) -> EvalErrorKind {
+    fn error(&self, expected: &str) -> EvalErrorKind {
         EvalErrorKind::Unparsable {
-            text: shorten(self.source.to_owned()),
+            text: truncate(self.source.to_owned()),
             expected: expected.to_owned(),
         }
     }

@@ -4,10 +4,10 @@ use super::evaluate::{Document, walk};
 use super::filter::Filter;
 use super::function::Function;
 use super::parser;
-use crate::error::{EvalErrorKind, shorten};
+use crate::error::{EvalErrorKind, truncate};
 use crate::value::{Text, Value, ValueMap, parse_json};
 
-/// Longest path text in bytes.
+/// Maximum path length in bytes.
 const SOURCE_BYTES_MAX: usize = 4096;
 
 /// A compiled path.
@@ -16,15 +16,15 @@ pub(crate) struct JsonPath {
     source: Text,
     steps: Box<[Step]>,
     is_definite: bool,
-    /// Applies to all that the steps find.
+    /// Function applied to all matches together.
     aggregate: Option<Function>,
 }
 
 #[derive(Clone, Debug)]
 pub(super) enum Step {
-    Member(Text),
+    Field(Text),
     Index(i64),
-    Members(Vec<Text>),
+    Fields(Vec<Text>),
     Indexes(Vec<i64>),
     Slice {
         start: Option<i64>,
@@ -32,7 +32,7 @@ pub(super) enum Step {
         step: i64,
     },
     Wildcard,
-    /// All values below, themselves included; the next step picks among them.
+    /// Recursive descent: the value and all its descendants, which the next step selects from.
     Descend,
     Filter(Filter),
     Function(Function),
@@ -46,9 +46,9 @@ impl JsonPath {
         }
         let (steps, aggregate) = parser::parse(source)?;
         let is_single =
-            |step: &Step| matches!(step, Step::Member(_) | Step::Index(_) | Step::Function(_));
+            |step: &Step| matches!(step, Step::Field(_) | Step::Index(_) | Step::Function(_));
         let is_definite = match steps.split_last() {
-            Some((Step::Members(_), before)) => before.iter().all(is_single),
+            Some((Step::Fields(_), before)) => before.iter().all(is_single),
             _ => steps.iter().all(is_single),
         };
         Ok(Self {
@@ -59,13 +59,13 @@ impl JsonPath {
         })
     }
 
-    /// Whether reading takes linear time in the length of the document. A filter that reads from the root does so for each
-    /// element, which is quadratic, and one with a regular expression may backtrack.
+    /// Returns `true` if evaluation is linear in the document size. A filter that refers to the
+    /// root is quadratic, and one with a regular expression may backtrack.
     pub(crate) fn is_linear(&self) -> bool {
         are_linear(&self.steps)
     }
 
-    /// Whether the result is a part of the document, not a list of what was found in it.
+    /// Returns `true` if the result is a single node rather than a list of matches.
     pub(crate) fn is_definite(&self) -> bool {
         self.is_definite
     }
@@ -83,7 +83,7 @@ impl JsonPath {
                     Err(_) if self.steps.is_empty() && is_plain(text) => text.trim().into(),
                     Err(error) => {
                         return Err(EvalErrorKind::Unparsable {
-                            text: shorten(text.as_str().to_owned()),
+                            text: truncate(text.as_str().to_owned()),
                             expected: format!("JSON ({error})"),
                         });
                     }
@@ -93,7 +93,7 @@ impl JsonPath {
             other => other,
         };
         match self.aggregate {
-            Some(function) => function.of_all(walk(&self.steps, root, &Document::new(root))?),
+            Some(function) => function.apply_to_all(walk(&self.steps, root, &Document::new(root))?),
             None if self.is_definite => self.definite(root),
             None => self.indefinite(root).map(Value::list),
         }
@@ -103,14 +103,15 @@ impl JsonPath {
         let document = Document::new(root);
         let descends = self.steps.iter().any(|step| matches!(step, Step::Descend));
         match self.steps.split_last() {
-            // An object without the last field gives null, so that the positions of two results correspond.
-            Some((last @ (Step::Member(_) | Step::Members(_)), before)) if !descends => {
+            // An object without the last field yields null, so that the positions of two results
+            // correspond.
+            Some((last @ (Step::Field(_) | Step::Fields(_)), before)) if !descends => {
                 let parents = walk(before, root, &document)?;
                 let objects = parents
                     .iter()
                     .filter(|parent| matches!(parent, Value::Map(_)));
                 Ok(objects
-                    .map(|object| picked(last, object).unwrap_or_default())
+                    .map(|object| select_one(last, object).unwrap_or_default())
                     .collect())
             }
             _ => walk(&self.steps, root, &document),
@@ -120,7 +121,7 @@ impl JsonPath {
     fn definite(&self, root: &Value) -> Result<Value, EvalErrorKind> {
         let mut value = root.clone();
         for (index, step) in self.steps.iter().enumerate() {
-            match picked(step, &value) {
+            match select_one(step, &value) {
                 Some(next) => value = next,
                 None if index + 1 == self.steps.len() && matches!(value, Value::Map(_)) => {
                     return Ok(Value::Null);
@@ -143,30 +144,30 @@ fn no_document() -> EvalErrorKind {
     }
 }
 
-/// Whether text is not meant as a JSON object, array or string.
+/// Returns `true` unless the text starts like a JSON object, array or string.
 fn is_plain(text: &str) -> bool {
     let text = text.trim_start_matches('\u{feff}').trim_start();
     !text.starts_with(['{', '[', '"'])
 }
 
-/// Takes a step that leads to at most one value.
-pub(super) fn picked(step: &Step, value: &Value) -> Option<Value> {
+/// Applies a step that yields at most one value.
+pub(super) fn select_one(step: &Step, value: &Value) -> Option<Value> {
     match (step, value) {
-        (Step::Member(name), Value::Map(map)) => map.get(name).cloned(),
-        (Step::Index(index), Value::List(items)) => at(items, *index).cloned(),
-        (Step::Members(names), Value::Map(map)) => {
+        (Step::Field(name), Value::Map(map)) => map.get(name).cloned(),
+        (Step::Index(index), Value::List(items)) => element_at(items, *index).cloned(),
+        (Step::Fields(names), Value::Map(map)) => {
             let fields = names
                 .iter()
                 .map(|name| (name.clone(), map.get(name).cloned()));
             Some(fields.collect::<ValueMap>().into())
         }
-        (Step::Function(function), value) => function.of(value),
+        (Step::Function(function), value) => function.apply(value),
         _ => None,
     }
 }
 
 /// Returns an element by position; a negative one counts from the end.
-pub(super) fn at(items: &[Value], index: i64) -> Option<&Value> {
+pub(super) fn element_at(items: &[Value], index: i64) -> Option<&Value> {
     let length = i64::try_from(items.len()).ok()?;
     let position = if index < 0 { index + length } else { index };
     items.get(usize::try_from(position).ok()?)

@@ -102,7 +102,7 @@ fn filters_have_the_operators_of_jayway() {
 }
 
 #[test]
-fn a_function_after_a_descent_takes_all_that_was_found() {
+fn function_after_descent_aggregates_all_matches() {
     check("$..price.sum()", "40.5");
     check("$..price.avg()", "13.5");
     check("$..price.max()", "20");
@@ -136,7 +136,7 @@ fn only_the_root_of_plain_text_can_be_read() {
 }
 
 #[test]
-fn a_filter_that_asks_for_others_is_known_and_bounded() {
+fn nonlinear_filter_is_detected_and_bounded() {
     for (path, is_linear) in [
         ("$.store.book[?(@.price < 10 && @.tags[?(@ == 'x')])]", true),
         ("$.store.book[?(@.price > $.max)]", false),
@@ -161,7 +161,7 @@ fn a_filter_that_asks_for_others_is_known_and_bounded() {
 }
 
 #[test]
-fn wrong_paths_and_documents_are_refused() {
+fn rejects_invalid_paths_and_documents() {
     for path in [
         "",
         "$.a.nothing()",

@@ -1,37 +1,37 @@
-//! Reading arguments of methods, with errors that say what was given.
+//! Conversion of method arguments, with errors that name the actual type.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use tidegate_pattern::{Pattern, PatternError};
 
-use super::entry::Outcome;
-use crate::error::{EvalErrorKind, shorten};
+use super::entry::ValueResult;
+use crate::error::{EvalErrorKind, truncate};
 use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use crate::value::{Object, Text, Value};
 
-/// Returns the argument as text; null is refused.
+/// Returns the argument as text; null is rejected.
 pub(super) fn text(arguments: &[Value], index: usize) -> Result<Text, EvalErrorKind> {
     arguments
         .get(index)
         .and_then(Value::to_text)
-        .ok_or_else(|| wrong(arguments.get(index), "argument that takes text"))
+        .ok_or_else(|| type_error(arguments.get(index), "argument that takes text"))
 }
 
-/// Returns the argument as a whole number.
+/// Returns the argument as an integer.
 pub(super) fn integer(arguments: &[Value], index: usize) -> Result<i64, EvalErrorKind> {
     arguments
         .get(index)
         .and_then(|argument| argument.scalar().to_i64())
-        .ok_or_else(|| wrong(arguments.get(index), "argument that takes a whole number"))
+        .ok_or_else(|| type_error(arguments.get(index), "argument that takes a whole number"))
 }
 
-/// Returns the argument as a number with a fraction.
+/// Returns the argument as a float.
 pub(super) fn float(arguments: &[Value], index: usize) -> Result<f64, EvalErrorKind> {
     arguments
         .get(index)
         .and_then(|argument| argument.scalar().to_f64())
-        .ok_or_else(|| wrong(arguments.get(index), "argument that takes a number"))
+        .ok_or_else(|| type_error(arguments.get(index), "argument that takes a number"))
 }
 
 /// Returns the argument as a list; text is split at its commas, as Spring converts it.
@@ -46,7 +46,7 @@ pub(super) fn list(arguments: &[Value], index: usize) -> Result<Arc<[Value]>, Ev
                 false => Ok(items),
             }
         }
-        other => Err(wrong(other, "argument that takes a list")),
+        other => Err(type_error(other, "argument that takes a list")),
     }
 }
 
@@ -55,23 +55,23 @@ pub(super) fn any(arguments: &[Value], index: usize) -> Value {
     arguments.get(index).cloned().unwrap_or_default()
 }
 
-fn wrong(argument: Option<&Value>, operation: &str) -> EvalErrorKind {
+fn type_error(argument: Option<&Value>, operation: &str) -> EvalErrorKind {
     EvalErrorKind::WrongType {
         operation: operation.to_owned(),
         found: argument.map_or("nothing", Value::type_name).to_owned(),
     }
 }
 
-/// Makes a text value, unless it is longer than allowed.
-pub(super) fn bounded(text: String) -> Outcome {
+/// Creates a text value, enforcing the size limit.
+pub(super) fn bounded(text: String) -> ValueResult {
     if text.len() > TEXT_BYTES_MAX {
         return Err(EvalErrorKind::Limit("length of text"));
     }
     Ok(text.into())
 }
 
-/// Makes a list value, unless it is longer than allowed.
-pub(super) fn bounded_list(items: Vec<Value>) -> Outcome {
+/// Creates a list value, enforcing the length limit.
+pub(super) fn bounded_list(items: Vec<Value>) -> ValueResult {
     if items.len() > ITEMS_MAX {
         return Err(EvalErrorKind::Limit("length of list"));
     }
@@ -86,21 +86,21 @@ pub(super) fn position(index: i64, length: usize) -> Result<usize, EvalErrorKind
         .ok_or(EvalErrorKind::OutOfRange { index, length })
 }
 
-/// Compiles a regular expression that is searched for.
+/// Compiles an unanchored regular expression.
 pub(crate) fn compile_regex(source: &str) -> Result<Pattern, EvalErrorKind> {
-    Pattern::compile(source).map_err(|error| refused(source, &error))
+    Pattern::compile(source).map_err(|error| pattern_error(source, &error))
 }
 
 /// Compiles a regular expression that must match the whole text.
-pub(crate) fn matches_whole(source: &str) -> Result<Pattern, EvalErrorKind> {
-    Pattern::whole(source).map_err(|error| refused(source, &error))
+pub(crate) fn compile_anchored(source: &str) -> Result<Pattern, EvalErrorKind> {
+    Pattern::compile_whole(source).map_err(|error| pattern_error(source, &error))
 }
 
-fn refused(source: &str, error: &PatternError) -> EvalErrorKind {
+fn pattern_error(source: &str, error: &PatternError) -> EvalErrorKind {
     match error {
         PatternError::TooLong => EvalErrorKind::Limit("length of regular expression"),
         PatternError::Invalid(reason) => EvalErrorKind::Unparsable {
-            text: shorten(source.to_owned()),
+            text: truncate(source.to_owned()),
             expected: format!("a regular expression ({reason})"),
         },
     }

@@ -9,13 +9,13 @@ pub(super) enum Charset {
     Utf8,
     Latin1,
     Ascii,
-    /// Written big-endian with a byte order mark, read as its mark says.
+    /// Encoded big-endian with a byte order mark; decoded according to the mark.
     Utf16,
     Utf16Be,
     Utf16Le,
 }
 
-/// The constants of `StandardCharsets` with the names they stand for.
+/// The constants of `StandardCharsets` and their charset names.
 pub(super) const STANDARD: &[(&str, &str)] = &[
     ("UTF_8", "UTF-8"),
     ("ISO_8859_1", "ISO-8859-1"),

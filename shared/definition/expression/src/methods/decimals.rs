@@ -8,16 +8,16 @@ use std::str::FromStr as _;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive as _, Zero as _};
 
 use super::arguments::{any, integer, text};
-use super::entry::Outcome;
+use super::entry::ValueResult;
 use super::method::object;
 use super::statics::{Static, constant, pure};
-use crate::error::{EvalErrorKind, shorten};
+use crate::error::{EvalErrorKind, truncate};
 use crate::syntax::BinaryOp;
 use crate::value::{Object, Text, Value};
 
-/// Most digits, before and behind the point together.
+/// Maximum number of digits, before and after the point together.
 const DIGITS_MAX: u64 = 1_000;
-/// Digits of a quotient that does not end; Java refuses such a division.
+/// Precision of a non-terminating quotient. Java throws on such a division.
 const QUOTIENT_DIGITS: NonZeroU64 = NonZeroU64::MIN.saturating_add(33);
 
 /// Methods of decimal numbers, with the numbers of arguments they take.
@@ -45,31 +45,31 @@ pub(super) const METHODS: &[(&str, usize)] = &[
 ];
 
 pub(super) const STATICS: &[Static] = &[
-    pure("BigDecimal", "new", 1..=1, made),
-    pure("BigDecimal", "valueOf", 1..=1, made),
+    pure("BigDecimal", "new", 1..=1, construct),
+    pure("BigDecimal", "valueOf", 1..=1, construct),
     pure("BigDecimal", "valueOf", 2..=2, |args| {
-        wrapped(BigDecimal::new(integer(args, 0)?.into(), integer(args, 1)?))
+        to_value(BigDecimal::new(integer(args, 0)?.into(), integer(args, 1)?))
     }),
-    constant("BigDecimal", "ZERO", |_args| wrapped(BigDecimal::from(0))),
-    constant("BigDecimal", "ONE", |_args| wrapped(BigDecimal::from(1))),
-    constant("BigDecimal", "TEN", |_args| wrapped(BigDecimal::from(10))),
+    constant("BigDecimal", "ZERO", |_args| to_value(BigDecimal::from(0))),
+    constant("BigDecimal", "ONE", |_args| to_value(BigDecimal::from(1))),
+    constant("BigDecimal", "TEN", |_args| to_value(BigDecimal::from(10))),
 ];
 
 /// A decimal number.
 #[derive(Debug)]
 struct Decimal(BigDecimal);
 
-fn made(args: &[Value]) -> Outcome {
+fn construct(args: &[Value]) -> ValueResult {
     let value = any(args, 0);
     let number = number(&value).ok_or_else(|| EvalErrorKind::Unparsable {
-        text: shorten(text(args, 0).unwrap_or_default().as_str().to_owned()),
+        text: truncate(text(args, 0).unwrap_or_default().as_str().to_owned()),
         expected: "a decimal number".to_owned(),
     })?;
-    wrapped(number)
+    to_value(number)
 }
 
-/// Bounds a number before anybody writes or multiplies it.
-fn wrapped(number: BigDecimal) -> Outcome {
+/// Wraps a number, enforcing the digit limit before it can be formatted or multiplied.
+fn to_value(number: BigDecimal) -> ValueResult {
     let (_, scale) = number.as_bigint_and_exponent();
     if number.digits().saturating_add(scale.unsigned_abs()) > DIGITS_MAX {
         return Err(EvalErrorKind::Limit("digits of a decimal number"));
@@ -80,7 +80,7 @@ fn wrapped(number: BigDecimal) -> Outcome {
 fn number(value: &Value) -> Option<BigDecimal> {
     match value {
         Value::Integer(value) => Some(BigDecimal::from(*value)),
-        // The shortest text that stands for the number, as `valueOf` takes it.
+        // Use the shortest round-trip representation, as `valueOf` does.
         Value::Float(value) => BigDecimal::from_str(&format!("{value:?}")).ok(),
         Value::Text(text) if text.len() <= 1_100 => BigDecimal::from_str(text).ok(),
         Value::Object(object) => decimal(&**object).cloned(),
@@ -118,7 +118,7 @@ fn rounding(value: Option<&Value>) -> Option<RoundingMode> {
 }
 
 /// Applies an operator if one side is a decimal number and the other one is any number.
-pub(crate) fn arithmetic(op: BinaryOp, left: &Value, right: &Value) -> Option<Outcome> {
+pub(crate) fn arithmetic(op: BinaryOp, left: &Value, right: &Value) -> Option<ValueResult> {
     let is_decimal =
         |value: &Value| matches!(value, Value::Object(object) if decimal(&**object).is_some());
     if !is_decimal(left) && !is_decimal(right)
@@ -127,11 +127,11 @@ pub(crate) fn arithmetic(op: BinaryOp, left: &Value, right: &Value) -> Option<Ou
     {
         return None;
     }
-    Some(computed(op, &number(left)?, &number(right)?))
+    Some(compute(op, &number(left)?, &number(right)?))
 }
 
-fn computed(op: BinaryOp, left: &BigDecimal, right: &BigDecimal) -> Outcome {
-    wrapped(match op {
+fn compute(op: BinaryOp, left: &BigDecimal, right: &BigDecimal) -> ValueResult {
+    to_value(match op {
         BinaryOp::Add => left + right,
         BinaryOp::Subtract => left - right,
         BinaryOp::Multiply => left * right,
@@ -168,16 +168,16 @@ impl Decimal {
         };
         let mode = mode.ok_or("a rounding mode is missing")?;
         let quotient = &self.0 / other;
-        bounded(&quotient, scale, mode)
+        rescale(&quotient, scale, mode)
     }
 
     /// Divides without a rounding mode: the scale is at least the difference of the two scales.
-    fn quotient(&self, other: &BigDecimal) -> Outcome {
+    fn quotient(&self, other: &BigDecimal) -> ValueResult {
         let quotient = (&self.0 / other)
             .with_precision_round(QUOTIENT_DIGITS, RoundingMode::HalfEven)
             .normalized();
         let preferred = self.scale() - other.fractional_digit_count();
-        wrapped(quotient.with_scale(quotient.fractional_digit_count().max(preferred)))
+        to_value(quotient.with_scale(quotient.fractional_digit_count().max(preferred)))
     }
 
     /// Moves the point to the left, or to the right if `places` is negative.
@@ -185,7 +185,7 @@ impl Decimal {
         let (digits, scale) = self.0.as_bigint_and_exponent();
         let scale = places.and_then(|places| scale.checked_add(places));
         let scale = scale.ok_or("the point is moved by a whole number")?;
-        wrapped(BigDecimal::new(digits, scale)).map_err(|error| error.to_string())
+        to_value(BigDecimal::new(digits, scale)).map_err(|error| error.to_string())
     }
 
     fn scale(&self) -> i64 {
@@ -193,11 +193,11 @@ impl Decimal {
     }
 }
 
-fn bounded(number: &BigDecimal, scale: i64, mode: RoundingMode) -> Result<Value, String> {
+fn rescale(number: &BigDecimal, scale: i64, mode: RoundingMode) -> Result<Value, String> {
     if scale.unsigned_abs() > DIGITS_MAX {
         return Err("limit reached: digits of a decimal number".to_owned());
     }
-    wrapped(number.with_scale_round(scale, mode)).map_err(|error| error.to_string())
+    to_value(number.with_scale_round(scale, mode)).map_err(|error| error.to_string())
 }
 
 impl Object for Decimal {
@@ -211,17 +211,17 @@ impl Object for Decimal {
 
     fn call(&self, method: &str, arguments: &[Value]) -> Option<Result<Value, String>> {
         let first = arguments.first().and_then(number);
-        let whole = arguments.first().and_then(Value::to_i64);
-        let of_two = |op: BinaryOp| match &first {
-            Some(other) => computed(op, &self.0, other).map_err(|error| error.to_string()),
+        let int_argument = arguments.first().and_then(Value::to_i64);
+        let binary = |op: BinaryOp| match &first {
+            Some(other) => compute(op, &self.0, other).map_err(|error| error.to_string()),
             None => Err(format!("{method} takes a number")),
         };
-        let alone = |number: BigDecimal| wrapped(number).map_err(|error| error.to_string());
+        let wrap = |number: BigDecimal| to_value(number).map_err(|error| error.to_string());
         Some(match method {
-            "add" => of_two(BinaryOp::Add),
-            "subtract" => of_two(BinaryOp::Subtract),
-            "multiply" => of_two(BinaryOp::Multiply),
-            "remainder" => of_two(BinaryOp::Remainder),
+            "add" => binary(BinaryOp::Add),
+            "subtract" => binary(BinaryOp::Subtract),
+            "multiply" => binary(BinaryOp::Multiply),
+            "remainder" => binary(BinaryOp::Remainder),
             "divide" => match &first {
                 Some(other) => self.divide(other, arguments),
                 None => Err("divide takes a number".to_owned()),
@@ -229,7 +229,7 @@ impl Object for Decimal {
             "max" | "min" => match first {
                 Some(other) => {
                     let is_first = (self.0 >= other) == (method == "max");
-                    alone(if is_first { self.0.clone() } else { other })
+                    wrap(if is_first { self.0.clone() } else { other })
                 }
                 None => Err(format!("{method} takes a number")),
             },
@@ -242,16 +242,16 @@ impl Object for Decimal {
                     other.as_bigint_and_exponent() == self.0.as_bigint_and_exponent()
                 })
                 .into()),
-            "movePointLeft" => self.move_point(whole),
-            "movePointRight" => self.move_point(whole.and_then(i64::checked_neg)),
+            "movePointLeft" => self.move_point(int_argument),
+            "movePointRight" => self.move_point(int_argument.and_then(i64::checked_neg)),
             "precision" => Ok(self.0.digits().into()),
-            "setScale" => match (whole, rounding(arguments.get(1))) {
-                (Some(scale), Some(mode)) => bounded(&self.0, scale, mode),
+            "setScale" => match (int_argument, rounding(arguments.get(1))) {
+                (Some(scale), Some(mode)) => rescale(&self.0, scale, mode),
                 _ => Err("setScale takes a number of digits and a rounding mode".to_owned()),
             },
-            "negate" => alone(-self.0.clone()),
-            "abs" => alone(self.0.abs()),
-            "stripTrailingZeros" => alone(self.0.normalized()),
+            "negate" => wrap(-self.0.clone()),
+            "abs" => wrap(self.0.abs()),
+            "stripTrailingZeros" => wrap(self.0.normalized()),
             "scale" => Ok(self.scale().into()),
             "signum" => Ok(Value::Integer(self.0.cmp(&BigDecimal::zero()) as i64)),
             "toString" | "toPlainString" => Ok(self.to_text().into()),
@@ -273,7 +273,7 @@ impl Object for Decimal {
     }
 }
 
-/// The order of two numbers of which one is decimal.
+/// Compares two numbers of which at least one is decimal.
 pub(crate) fn compare(left: &Value, right: &Value) -> Option<Ordering> {
     match (left, right) {
         (Value::Object(_), Value::Integer(_) | Value::Float(_) | Value::Object(_))

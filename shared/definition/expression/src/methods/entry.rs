@@ -3,21 +3,21 @@
 use crate::error::EvalErrorKind;
 use crate::value::Value;
 
-/// What a method or operator gives; the evaluator adds the place to a failure.
-pub(crate) type Outcome = Result<Value, EvalErrorKind>;
+/// Result of a method or operator. The evaluator adds the position to an error.
+pub(crate) type ValueResult = Result<Value, EvalErrorKind>;
 
 /// A method of one receiver type.
 #[derive(Debug)]
 pub(crate) struct Entry<R: ?Sized> {
     pub(super) name: &'static str,
     pub(super) arguments: std::ops::RangeInclusive<usize>,
-    pub(super) run: fn(&R, &[Value]) -> Outcome,
+    pub(super) run: fn(&R, &[Value]) -> ValueResult,
 }
 
 pub(super) const fn entry<R: ?Sized>(
     name: &'static str,
     arguments: std::ops::RangeInclusive<usize>,
-    run: fn(&R, &[Value]) -> Outcome,
+    run: fn(&R, &[Value]) -> ValueResult,
 ) -> Entry<R> {
     Entry {
         name,

@@ -1,7 +1,7 @@
 //! Methods of lists: the read-only ones of `java.util.List`.
 
 use super::arguments::{any, bounded, integer, list, position};
-use super::entry::{Entry, Outcome, entry};
+use super::entry::{Entry, ValueResult, entry};
 use crate::error::EvalErrorKind;
 use crate::limits::COMPARISONS_MAX;
 use crate::value::{ListStyle, Value};
@@ -48,7 +48,7 @@ pub(super) const METHODS: &[Entry<[Value]>] = &[
 ];
 
 /// Returns the element at a position.
-pub(crate) fn item(this: &[Value], index: i64) -> Outcome {
+pub(crate) fn item(this: &[Value], index: i64) -> ValueResult {
     usize::try_from(index)
         .ok()
         .and_then(|position| this.get(position))
@@ -59,7 +59,7 @@ pub(crate) fn item(this: &[Value], index: i64) -> Outcome {
         })
 }
 
-/// Fails if comparing every element of one list with every element of another is too much work.
+/// Fails if comparing the two lists pairwise would exceed the comparison limit.
 pub(super) fn check_pairs(one: &[Value], other: &[Value]) -> Result<(), EvalErrorKind> {
     match one.len().saturating_mul(other.len()) > COMPARISONS_MAX {
         true => Err(EvalErrorKind::Limit("comparisons of two lists")),

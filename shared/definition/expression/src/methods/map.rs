@@ -1,7 +1,7 @@
 //! Methods of maps: the read-only ones of `java.util.Map`, of map entries and of header maps.
 
 use super::arguments::{any, bounded, text};
-use super::entry::{Entry, Outcome, entry};
+use super::entry::{Entry, ValueResult, entry};
 use crate::error::EvalErrorKind;
 use crate::value::{Value, ValueMap};
 
@@ -27,7 +27,7 @@ pub(super) const METHODS: &[Entry<ValueMap>] = &[
     entry("equals", 1..=1, |this, args| {
         Ok(matches!(any(args, 0), Value::Map(other) if *other == *this).into())
     }),
-    // Of headers it gives the first value, unlike `headers['X']`.
+    // On headers this returns the first value, unlike `headers['X']`.
     entry("get", 1..=1, |this, args| match this.is_headers() {
         true => get_first(this, args),
         false => get(this, args),
@@ -81,11 +81,11 @@ pub(crate) fn entries(this: &ValueMap) -> Value {
     }))
 }
 
-fn get(this: &ValueMap, args: &[Value]) -> Outcome {
+fn get(this: &ValueMap, args: &[Value]) -> ValueResult {
     Ok(this.get(&text(args, 0)?).cloned().into())
 }
 
-fn get_first(this: &ValueMap, args: &[Value]) -> Outcome {
+fn get_first(this: &ValueMap, args: &[Value]) -> ValueResult {
     Ok(get(this, args)?.scalar().clone())
 }
 

@@ -1,12 +1,12 @@
 //! Resolves a method by name and calls it.
 
-use super::arguments::{compile_regex, matches_whole};
-use super::entry::{Entry, Outcome};
+use super::arguments::{compile_anchored, compile_regex};
+use super::entry::{Entry, ValueResult};
 use super::{arguments, dates, decimals, list, map, scalar, text};
 use crate::error::EvalErrorKind;
 use crate::value::{Object, Text, Value, ValueMap};
 
-/// The entries that a method name and argument count stand for.
+/// The table entries that match a method name and argument count.
 #[derive(Clone, Debug)]
 pub(crate) struct Method {
     name: Box<str>,
@@ -18,25 +18,25 @@ pub(crate) struct Method {
 
 /// Why a method name cannot be resolved.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Unresolved {
+pub(crate) enum ResolveError {
     /// No type has a method of this name.
     Name,
-    /// No method of this name takes so many arguments.
+    /// No method of this name takes this number of arguments.
     ArgumentCount,
 }
 
-/// Methods that only objects have: encoders and decoders, and stores of secrets with a path and a key.
+/// Methods that exist only on objects: encoders, decoders, and secret stores (by path and key).
 const OBJECT_METHODS: &[(&str, usize)] = &[
     ("get", 2),
     ("encodeToString", 1),
     ("encode", 1),
     ("decode", 1),
     ("withoutPadding", 0),
-    // Formats of numbers and messages.
+    // Number and message formats.
     ("format", 1),
 ];
 
-/// Every method that only objects have.
+/// Returns all object-only methods.
 fn object_methods() -> impl Iterator<Item = &'static (&'static str, usize)> {
     [OBJECT_METHODS, dates::METHODS, decimals::METHODS]
         .into_iter()
@@ -45,13 +45,13 @@ fn object_methods() -> impl Iterator<Item = &'static (&'static str, usize)> {
 
 impl Method {
     /// Resolves a name for a number of arguments.
-    pub(crate) fn resolve(name: &str, arguments: usize) -> Result<Self, Unresolved> {
+    pub(crate) fn resolve(name: &str, arguments: usize) -> Result<Self, ResolveError> {
         let method = Self {
             name: name.into(),
-            text: pick(text::METHODS, name, arguments),
-            list: pick(list::METHODS, name, arguments),
-            map: pick(map::METHODS, name, arguments),
-            scalar: pick(scalar::METHODS, name, arguments),
+            text: find_entry(text::METHODS, name, arguments),
+            list: find_entry(list::METHODS, name, arguments),
+            map: find_entry(map::METHODS, name, arguments),
+            scalar: find_entry(scalar::METHODS, name, arguments),
         };
         let is_resolved = method.text.is_some()
             || method.list.is_some()
@@ -67,21 +67,21 @@ impl Method {
             || map::METHODS.iter().any(|entry| entry.name == name)
             || scalar::METHODS.iter().any(|entry| entry.name == name);
         Err(if is_known {
-            Unresolved::ArgumentCount
+            ResolveError::ArgumentCount
         } else {
-            Unresolved::Name
+            ResolveError::Name
         })
     }
 
-    /// Tells whether the first argument is a regular expression, unless it was compiled before.
+    /// Returns `true` if the call must compile its first argument as a regular expression.
     pub(crate) fn compiles_pattern(&self, arguments: &[Value]) -> bool {
         self.takes_pattern() && matches!(arguments.first(), Some(Value::Text(_)))
     }
 
     /// Compiles a pattern argument that is known before evaluation.
-    pub(crate) fn compile_pattern(&self, source: &str) -> Option<Outcome> {
+    pub(crate) fn compile_pattern(&self, source: &str) -> Option<ValueResult> {
         let compile = if *self.name == *"matches" {
-            matches_whole
+            compile_anchored
         } else {
             compile_regex
         };
@@ -89,9 +89,9 @@ impl Method {
             .then(|| Ok(object(arguments::CompiledPattern(compile(source)?))))
     }
 
-    /// Whether a call may take more than linear time, because its regular expression may backtrack or is only known when it
-    /// is evaluated. `pattern` is the first argument if it is constant.
-    pub(crate) fn searches(&self, pattern: Option<&Value>) -> bool {
+    /// Returns `true` if a call may take more than linear time, because its regular expression may
+    /// backtrack or is not constant. `pattern` is the first argument if it is constant.
+    pub(crate) fn is_superlinear(&self, pattern: Option<&Value>) -> bool {
         self.takes_pattern() && !pattern.is_some_and(arguments::is_linear)
     }
 
@@ -103,7 +103,7 @@ impl Method {
     }
 
     /// Calls the method on a value that is not null.
-    pub(crate) fn call(&self, target: &Value, arguments: &[Value]) -> Outcome {
+    pub(crate) fn call(&self, target: &Value, arguments: &[Value]) -> ValueResult {
         let result = match target {
             Value::Text(text) => self.text.map(|entry| (entry.run)(text, arguments)),
             Value::List(list) => self.list.map(|entry| (entry.run)(list, arguments)),
@@ -149,7 +149,7 @@ pub(crate) fn getter(target: &Value, property: &str) -> Option<Value> {
         .find_map(|name| Method::resolve(name, 0).ok()?.call(target, &[]).ok())
 }
 
-fn pick<R: ?Sized>(
+fn find_entry<R: ?Sized>(
     table: &'static [Entry<R>],
     name: &str,
     arguments: usize,

@@ -1,6 +1,7 @@
-//! The Java methods that expressions may call: everything else is refused when compiling.
+//! The allowlist of Java methods that expressions may call. Any other method is a compile error.
 //!
-//! One table per receiver type. A name is resolved once; which entry runs is decided by the value met.
+//! There is one table per receiver type. A name is resolved once; the receiver's runtime type
+//! selects the entry.
 
 mod arguments;
 mod charset;
@@ -14,11 +15,11 @@ mod scalar;
 mod statics;
 mod text;
 
-pub(crate) use arguments::matches_whole;
+pub(crate) use arguments::compile_anchored;
 pub use dates::DatePattern;
-pub(crate) use entry::Outcome;
+pub(crate) use entry::ValueResult;
 pub(crate) use list::item;
 pub(crate) use map::entries;
-pub(crate) use method::{Method, Unresolved, getter};
+pub(crate) use method::{Method, ResolveError, getter};
 pub(crate) use statics::{Function, find_constant, find_static, json_to_string, known_class};
 pub(crate) use text::{char_at, repeat};

@@ -1,9 +1,9 @@
-//! Methods of numbers and booleans: those of `java.lang.Number`, its kinds, and `Boolean`.
+//! Methods of numbers and booleans: those of `java.lang.Number`, its subclasses, and `Boolean`.
 
 use std::cmp::Ordering;
 
 use super::arguments::any;
-use super::entry::{Entry, Outcome, entry};
+use super::entry::{Entry, ValueResult, entry};
 use crate::error::EvalErrorKind;
 use crate::program::compare;
 use crate::value::Value;
@@ -11,7 +11,7 @@ use crate::value::Value;
 pub(super) const METHODS: &[Entry<Value>] = &[
     entry("booleanValue", 0..=0, |this, _args| match this {
         Value::Bool(value) => Ok((*value).into()),
-        other => Err(wrong("booleanValue", other)),
+        other => Err(type_error("booleanValue", other)),
     }),
     entry("compareTo", 1..=1, |this, args| {
         Ok(match compare(this, &any(args, 0))? {
@@ -29,21 +29,21 @@ pub(super) const METHODS: &[Entry<Value>] = &[
     entry("hashCode", 0..=0, |this, _args| match this {
         Value::Bool(value) => Ok(if *value { 1231 } else { 1237 }.into()),
         Value::Integer(value) => Ok((value ^ (value >> 32)).into()),
-        other => Err(wrong("hashCode", other)),
+        other => Err(type_error("hashCode", other)),
     }),
-    entry("intValue", 0..=0, |this, _args| whole(this)),
+    entry("intValue", 0..=0, |this, _args| to_integer(this)),
     entry("isInfinite", 0..=0, |this, _args| {
         Ok(this.to_f64().is_some_and(f64::is_infinite).into())
     }),
     entry("isNaN", 0..=0, |this, _args| {
         Ok(this.to_f64().is_some_and(f64::is_nan).into())
     }),
-    entry("longValue", 0..=0, |this, _args| whole(this)),
+    entry("longValue", 0..=0, |this, _args| to_integer(this)),
     entry("toString", 0..=0, |this, _args| Ok(this.to_text().into())),
 ];
 
-/// Cuts the fraction off, as a Java cast does; values outside of 64 bits saturate.
-fn whole(this: &Value) -> Outcome {
+/// Truncates like a Java cast; values outside of 64 bits saturate.
+fn to_integer(this: &Value) -> ValueResult {
     match this {
         Value::Integer(value) => Ok((*value).into()),
         #[expect(
@@ -51,18 +51,18 @@ fn whole(this: &Value) -> Outcome {
             reason = "a Java narrowing conversion"
         )]
         Value::Float(value) => Ok((*value as i64).into()),
-        other => Err(wrong("longValue", other)),
+        other => Err(type_error("longValue", other)),
     }
 }
 
-fn float(this: &Value) -> Outcome {
+fn float(this: &Value) -> ValueResult {
     match this {
         Value::Integer(_) | Value::Float(_) => Ok(this.to_f64().into()),
-        other => Err(wrong("doubleValue", other)),
+        other => Err(type_error("doubleValue", other)),
     }
 }
 
-fn wrong(method: &str, found: &Value) -> EvalErrorKind {
+fn type_error(method: &str, found: &Value) -> EvalErrorKind {
     EvalErrorKind::WrongType {
         operation: format!("method '{method}'"),
         found: found.type_name().to_owned(),

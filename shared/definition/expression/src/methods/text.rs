@@ -1,12 +1,12 @@
 //! Methods of text: those of `java.lang.String`. Positions count Unicode characters.
 
-use tidegate_pattern::{Found, Pattern};
+use tidegate_pattern::{Pattern, PatternMatch};
 
 use super::arguments::{
-    any, bounded, bounded_list, compile_regex, integer, matches_whole, pattern, position, text,
+    any, bounded, bounded_list, compile_anchored, compile_regex, integer, pattern, position, text,
 };
 use super::charset::Charset;
-use super::entry::{Entry, Outcome, entry};
+use super::entry::{Entry, ValueResult, entry};
 use super::method::object;
 use super::statics::format;
 use crate::error::EvalErrorKind;
@@ -60,7 +60,7 @@ pub(super) const METHODS: &[Entry<Text>] = &[
     entry("indexOf", 1..=2, |this, args| {
         let from = if args.len() > 1 { integer(args, 1)? } else { 0 };
         let skipped = byte_offset(this, usize::try_from(from).unwrap_or(0)).unwrap_or(this.len());
-        let found = this[skipped..].find(searched(args)?.as_str());
+        let found = this[skipped..].find(search_argument(args)?.as_str());
         Ok(character_index(this, found.map(|offset| skipped + offset)))
     }),
     entry("isBlank", 0..=0, |this, _args| {
@@ -68,7 +68,7 @@ pub(super) const METHODS: &[Entry<Text>] = &[
     }),
     entry("isEmpty", 0..=0, |this, _args| Ok(this.is_empty().into())),
     entry("lastIndexOf", 1..=2, |this, args| {
-        let wanted = searched(args)?;
+        let wanted = search_argument(args)?;
         let from = if args.len() > 1 {
             integer(args, 1)?
         } else {
@@ -85,7 +85,7 @@ pub(super) const METHODS: &[Entry<Text>] = &[
         bounded_list(this.lines().map(Value::from).collect())
     }),
     entry("matches", 1..=1, |this, args| {
-        Ok(pattern(args, 0, matches_whole)?.is_match(this)?.into())
+        Ok(pattern(args, 0, compile_anchored)?.is_match(this)?.into())
     }),
     entry("regionMatches", 4..=5, |this, args| {
         region_matches(this, args)
@@ -166,13 +166,13 @@ pub(super) const METHODS: &[Entry<Text>] = &[
         bounded(this.to_uppercase())
     }),
     entry("trim", 0..=0, |this, _args| {
-        // Java's trim takes away everything up to and including the blank.
+        // Java's `trim` strips every character up to and including U+0020.
         Ok(this.trim_matches(|c: char| c <= ' ').into())
     }),
 ];
 
 /// Returns the character at a position as text.
-pub(crate) fn char_at(this: &str, index: i64) -> Outcome {
+pub(crate) fn char_at(this: &str, index: i64) -> ValueResult {
     let found = usize::try_from(index)
         .ok()
         .and_then(|position| this.chars().nth(position));
@@ -192,7 +192,7 @@ fn length(this: &str) -> usize {
     }
 }
 
-/// Returns the byte offset of a character position; the end is a position too.
+/// Returns the byte offset of a character position, which may be the end of the string.
 fn byte_offset(this: &str, position: usize) -> Option<usize> {
     if this.is_ascii() {
         return (position <= this.len()).then_some(position);
@@ -208,7 +208,7 @@ fn character_index(this: &str, offset: Option<usize>) -> Value {
     offset.map_or(Value::Integer(-1), |offset| length(&this[..offset]).into())
 }
 
-fn substring(this: &str, from: i64, to: Option<i64>) -> Outcome {
+fn substring(this: &str, from: i64, to: Option<i64>) -> ValueResult {
     let length = length(this);
     let start = position(from, length)?;
     let end = to.map_or(Ok(length), |to| position(to, length))?;
@@ -223,7 +223,7 @@ fn substring(this: &str, from: i64, to: Option<i64>) -> Outcome {
     Ok(this[start..end].into())
 }
 
-pub(crate) fn repeat(this: &str, count: i64) -> Outcome {
+pub(crate) fn repeat(this: &str, count: i64) -> ValueResult {
     let count = position(count, TEXT_BYTES_MAX)?;
     if this.len().saturating_mul(count) > TEXT_BYTES_MAX {
         return Err(EvalErrorKind::Limit("length of text"));
@@ -231,8 +231,8 @@ pub(crate) fn repeat(this: &str, count: i64) -> Outcome {
     Ok(this.repeat(count).into())
 }
 
-/// Returns what `indexOf` looks for: text, or a character by its number.
-fn searched(args: &[Value]) -> Result<Text, EvalErrorKind> {
+/// Returns the search argument of `indexOf`: a string, or a code point.
+fn search_argument(args: &[Value]) -> Result<Text, EvalErrorKind> {
     match any(args, 0) {
         Value::Integer(code) if let Some(c) = u32::try_from(code).ok().and_then(char::from_u32) => {
             Ok(c.to_string().into())
@@ -242,7 +242,7 @@ fn searched(args: &[Value]) -> Result<Text, EvalErrorKind> {
 }
 
 /// `regionMatches([ignoreCase,] offset, other, otherOffset, length)`
-fn region_matches(this: &str, args: &[Value]) -> Outcome {
+fn region_matches(this: &str, args: &[Value]) -> ValueResult {
     let (flag, args) = args.split_at(args.len().saturating_sub(4));
     let ignores_case = flag.first().and_then(Value::to_bool).unwrap_or(false);
     let count = integer(args, 3)?.max(0);
@@ -271,17 +271,17 @@ fn difference(one: &str, other: &str) -> Value {
     })
 }
 
-/// The hash of `String.hashCode`, which people use to spread keys.
+/// Computes `String.hashCode`, which is often used to distribute keys.
 fn hash_code(this: &str) -> i32 {
     this.encode_utf16().fold(0_i32, |hash, unit| {
         hash.wrapping_mul(31).wrapping_add(i32::from(unit))
     })
 }
 
-/// Splits as Java does: a limit of zero drops empty texts at the end.
-fn split(this: &str, pattern: &Pattern, limit: i64) -> Outcome {
-    let most = usize::try_from(limit).ok().filter(|limit| *limit > 0);
-    let mut parts = pattern.split(this, most.unwrap_or(usize::MAX))?;
+/// Splits as Java does: a limit of zero drops trailing empty strings.
+fn split(this: &str, pattern: &Pattern, limit: i64) -> ValueResult {
+    let max_parts = usize::try_from(limit).ok().filter(|limit| *limit > 0);
+    let mut parts = pattern.split(this, max_parts.unwrap_or(usize::MAX))?;
     let begins_empty = pattern
         .find(this)?
         .is_some_and(|found| found.range().end == 0);
@@ -297,7 +297,7 @@ fn split(this: &str, pattern: &Pattern, limit: i64) -> Outcome {
 }
 
 /// Replaces matches; `$n` or `${name}` in the replacement is a group and `\` makes the next character literal.
-fn replace(this: &str, pattern: &Pattern, replacement: &str, count: usize) -> Outcome {
+fn replace(this: &str, pattern: &Pattern, replacement: &str, count: usize) -> ValueResult {
     let mut out = String::new();
     let mut rest_from = 0;
     for found in pattern.find_all(this).take(count) {
@@ -317,7 +317,7 @@ fn replace(this: &str, pattern: &Pattern, replacement: &str, count: usize) -> Ou
 fn expand(
     replacement: &str,
     pattern: &Pattern,
-    found: &Found<'_>,
+    found: &PatternMatch<'_>,
     out: &mut String,
 ) -> Result<(), EvalErrorKind> {
     let mut characters = replacement.chars();
@@ -339,9 +339,13 @@ fn expand(
     Ok(())
 }
 
-/// Reads the group that the text after a `$` names, and returns it with the rest. A number has a second digit only if there is
-/// such a group.
-fn group<'t>(text: &'t str, pattern: &Pattern, found: &Found<'_>) -> Option<(usize, &'t str)> {
+/// Parses the group reference after a `$` and returns it with the remaining text. A second digit is
+/// consumed only if that group exists.
+fn group<'t>(
+    text: &'t str,
+    pattern: &Pattern,
+    found: &PatternMatch<'_>,
+) -> Option<(usize, &'t str)> {
     if let Some(named) = text.strip_prefix('{') {
         let (name, rest) = named.split_once('}')?;
         let (group, _) = pattern.names().find(|(_, known)| *known == name)?;

@@ -1,16 +1,16 @@
 //! Reads properties and elements of values.
 
-use super::evaluate::{of_null, wrong_type};
+use super::evaluate::{null_error, wrong_type};
 use crate::error::EvalErrorKind;
-use crate::methods::{Outcome, char_at, getter, item};
+use crate::methods::{ValueResult, char_at, getter, item};
 use crate::scope::Key;
 use crate::value::Value;
 
-/// Reads a property: an entry of a map, or what a getter of any other value gives.
-pub(super) fn property(target: &Value, key: &Key) -> Outcome {
+/// Reads a property: a map entry, or the result of a getter on any other value.
+pub(super) fn property(target: &Value, key: &Key) -> ValueResult {
     let name = key.as_str();
     let own = match target {
-        Value::Null => return Err(of_null(format!("property '{name}'"))),
+        Value::Null => return Err(null_error(format!("property '{name}'"))),
         Value::Map(map) => return Ok(map.get(name).cloned().into()),
         Value::List(items) => match name.parse() {
             Ok(index) => return item(items, index),
@@ -27,9 +27,9 @@ pub(super) fn property(target: &Value, key: &Key) -> Outcome {
 }
 
 /// Reads an element by position or key.
-pub(super) fn element(target: &Value, index: &Value) -> Outcome {
+pub(super) fn element(target: &Value, index: &Value) -> ValueResult {
     match (target, index) {
-        (Value::Null, _) => Err(of_null("an element".to_owned())),
+        (Value::Null, _) => Err(null_error("an element".to_owned())),
         (Value::List(items), Value::Integer(index)) => item(items, *index),
         (Value::Text(text), Value::Integer(index)) => char_at(text, *index),
         (Value::Object(object), Value::Integer(index)) if let Some(bytes) = object.as_bytes() => {
@@ -43,10 +43,10 @@ pub(super) fn element(target: &Value, index: &Value) -> Outcome {
     }
 }
 
-fn byte_at(bytes: &[u8], index: i64) -> Outcome {
+fn byte_at(bytes: &[u8], index: i64) -> ValueResult {
     let byte = usize::try_from(index).ok().and_then(|at| bytes.get(at));
     let length = bytes.len();
     let byte = byte.ok_or(EvalErrorKind::OutOfRange { index, length })?;
-    // Java's bytes have a sign.
+    // Java bytes are signed.
     Ok(i64::from(byte.cast_signed()).into())
 }

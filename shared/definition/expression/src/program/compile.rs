@@ -6,14 +6,14 @@ use std::sync::Arc;
 use super::compiled::{Folding, Program};
 use super::evaluate::compile_xpath;
 use super::fold::folded;
-use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, Wanted, XPathSource};
+use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
 use crate::error::{CompileError, EvalErrorKind};
 use crate::json_path::JsonPath;
 use crate::methods::{
-    Function, Method, Unresolved, find_constant, find_static, json_to_string, known_class,
-    matches_whole,
+    Function, Method, ResolveError, compile_anchored, find_constant, find_static, json_to_string,
+    known_class,
 };
-use crate::needs::{Evaluation, Needs};
+use crate::needs::{EvalCost, Needs};
 use crate::scope::{Key, Segment};
 use crate::syntax::{BinaryOp, Expr, ExprKind, UnaryOp};
 use crate::value::{Text, Value};
@@ -96,7 +96,7 @@ impl Compiler {
         Ok(self.fold(Node { at: expr.at, kind }))
     }
 
-    /// Conditionals, loops, literals of lists and maps, and indexes of what may be null.
+    /// Compiles conditionals, loops, list and map literals, and null-safe indexes.
     fn composite(&mut self, expr: &Expr) -> Result<Kind, CompileError> {
         Ok(match &expr.kind {
             ExprKind::Index { target, index, .. } => Kind::Index {
@@ -119,11 +119,11 @@ impl Compiler {
             },
             ExprKind::Select {
                 target,
-                which,
+                mode,
                 predicate,
             } => Kind::Select {
                 target: self.boxed(target)?,
-                which: *which,
+                which: *mode,
                 predicate: self.boxed(predicate)?,
             },
             ExprKind::Project { target, body } => Kind::Project {
@@ -158,7 +158,7 @@ impl Compiler {
     ) -> Result<Kind, CompileError> {
         let method = method(at, name, arguments.len())?;
         let target = self.boxed(target)?;
-        if name == "toString" && target.is_found_by_json_path() {
+        if name == "toString" && target.is_json_path_result() {
             return Ok(json_text(*target, is_safe));
         }
         let mut arguments = self.all(arguments)?;
@@ -199,13 +199,13 @@ impl Compiler {
         let left = self.boxed(left)?;
         let pattern = self.node(right)?;
         let pattern = match &pattern.kind {
-            Kind::Constant(Value::Text(text)) => {
-                Pattern::Known(matches_whole(text).map_err(|kind| refused(right.at, kind))?)
-            }
+            Kind::Constant(Value::Text(text)) => Pattern::Known(
+                compile_anchored(text).map_err(|kind| compile_error(right.at, kind))?,
+            ),
             _ => Pattern::Computed(Box::new(pattern)),
         };
         if !matches!(&pattern, Pattern::Known(pattern) if pattern.is_linear()) {
-            self.takes(Evaluation::Searching);
+            self.raise_cost(EvalCost::Superlinear);
         }
         Ok(Kind::Matches { left, pattern })
     }
@@ -224,14 +224,14 @@ impl Compiler {
             _ => None,
         };
         if let Some(compiled) = compiled {
-            first.kind = Kind::Constant(compiled.map_err(|kind| refused(first.at, kind))?);
+            first.kind = Kind::Constant(compiled.map_err(|kind| compile_error(first.at, kind))?);
         }
         let pattern = match &first.kind {
             Kind::Constant(pattern) => Some(pattern),
             _ => None,
         };
-        if method.searches(pattern) {
-            self.takes(Evaluation::Searching);
+        if method.is_superlinear(pattern) {
+            self.raise_cost(EvalCost::Superlinear);
         }
         Ok(())
     }
@@ -248,17 +248,19 @@ impl Compiler {
                 let path_node = self.node(path)?;
                 let path = match &path_node.kind {
                     Kind::Constant(Value::Text(text)) => PathSource::Known(
-                        JsonPath::compile(text).map_err(|kind| refused(path.at, kind))?,
+                        JsonPath::compile(text).map_err(|kind| compile_error(path.at, kind))?,
                     ),
                     _ => PathSource::Computed(Box::new(path_node)),
                 };
                 if !matches!(&path, PathSource::Known(path) if path.is_linear()) {
-                    self.takes(Evaluation::Searching);
+                    self.raise_cost(EvalCost::Superlinear);
                 }
                 Ok(Kind::JsonPath { document, path })
             }
-            ("xpath", [document, path]) => self.xpath(document, path, Wanted::Text),
-            ("xpath", [document, path, wanted]) => self.xpath(document, path, wanted_of(wanted)?),
+            ("xpath", [document, path]) => self.xpath(document, path, XPathResultType::Text),
+            ("xpath", [document, path, result_type]) => {
+                self.xpath(document, path, parse_result_type(result_type)?)
+            }
             ("xmlEscape", [text]) => Ok(Kind::XmlEscape(self.boxed(text)?)),
             ("jsonPath" | "xmlEscape" | "xpath", _) => Err(CompileError::new(
                 at,
@@ -281,21 +283,21 @@ impl Compiler {
         &mut self,
         document: &Expr,
         path: &Expr,
-        wanted: Wanted,
+        result_type: XPathResultType,
     ) -> Result<Kind, CompileError> {
-        self.takes(Evaluation::Searching);
+        self.raise_cost(EvalCost::Superlinear);
         let document = self.boxed(document)?;
         let path_node = self.node(path)?;
         let path = match &path_node.kind {
-            Kind::Constant(Value::Text(text)) => {
-                XPathSource::Known(compile_xpath(text).map_err(|kind| refused(path.at, kind))?)
-            }
+            Kind::Constant(Value::Text(text)) => XPathSource::Known(
+                compile_xpath(text).map_err(|kind| compile_error(path.at, kind))?,
+            ),
             _ => XPathSource::Computed(Box::new(path_node)),
         };
         Ok(Kind::XPath {
             document,
             path,
-            wanted,
+            result_type,
         })
     }
 
@@ -323,7 +325,7 @@ impl Compiler {
             }
         };
         let Some(variable) = variable else {
-            return self.below_value(base, &below);
+            return self.access_chain(base, &below);
         };
         let mut steps = Vec::with_capacity(below.len());
         for step in below.iter().rev() {
@@ -331,22 +333,22 @@ impl Compiler {
                 ExprKind::Property { name, .. } => {
                     Step::Known(Segment::Key(Key::new(Text::from(name.as_str()))))
                 }
-                ExprKind::Index { index, .. } => computed(self.node(index)?),
+                ExprKind::Index { index, .. } => index_step(self.node(index)?),
                 _ => continue,
             });
         }
-        self.note_variable(variable, steps.first());
+        self.record_variable(variable, steps.first());
         Ok(Node {
             at: expr.at,
             kind: Kind::Path {
                 variable: variable.as_str().into(),
-                steps: known(steps),
+                steps: collect_steps(steps),
             },
         })
     }
 
-    /// Compiles properties and indexes below something that is no variable.
-    fn below_value(&mut self, base: &Expr, below: &[&Expr]) -> Compiled {
+    /// Compiles properties and indexes on a base that is not a variable.
+    fn access_chain(&mut self, base: &Expr, below: &[&Expr]) -> Compiled {
         let mut node = match &base.kind {
             ExprKind::Variable(name) => Node {
                 at: base.at,
@@ -378,8 +380,9 @@ impl Compiler {
         Ok(node)
     }
 
-    /// Notes what a path touches; a path that does not say touches everything of its variable.
-    fn note_variable(&mut self, variable: &str, first: Option<&Step>) {
+    /// Records what a path reads. A path without a constant first property may read the whole
+    /// variable.
+    fn record_variable(&mut self, variable: &str, first: Option<&Step>) {
         let property = match first {
             Some(Step::Known(segment)) => segment.as_key(),
             _ => None,
@@ -397,18 +400,18 @@ impl Compiler {
                 self.needs.response_content |= reads_content;
                 reads_content
             }
-            // Policies may put texts as long as a body into attributes.
+            // Policies may store body-sized strings in attributes.
             "context" => true,
             _ => false,
         };
         if reads_texts {
-            self.takes(Evaluation::Linear);
+            self.raise_cost(EvalCost::Linear);
         }
         self.variables.insert(variable.into());
     }
 
-    fn takes(&mut self, time: Evaluation) {
-        self.needs.evaluation = self.needs.evaluation.max(time);
+    fn raise_cost(&mut self, cost: EvalCost) {
+        self.needs.cost = self.needs.cost.max(cost);
     }
 
     fn boxed(&mut self, expr: &Expr) -> Result<Box<Node>, CompileError> {
@@ -427,7 +430,7 @@ impl Compiler {
     }
 }
 
-/// `toString()` of what `#jsonPath` has found, whose lists are written as JSON.
+/// Compiles `toString()` on a `#jsonPath` result, whose lists are formatted as JSON.
 fn json_text(found: Node, is_safe: bool) -> Kind {
     let or_null = |args: &[Value]| match args {
         [Value::Null] => Ok(Value::Null),
@@ -439,18 +442,18 @@ fn json_text(found: Node, is_safe: bool) -> Kind {
     }
 }
 
-/// The type that the third argument of `#xpath` names.
-fn wanted_of(expr: &Expr) -> Result<Wanted, CompileError> {
+/// Parses the result type given as the third argument of `#xpath`.
+fn parse_result_type(expr: &Expr) -> Result<XPathResultType, CompileError> {
     let name = match &expr.kind {
         ExprKind::Text(text) => text.as_str(),
         _ => "",
     };
     Ok(match name {
-        "string" => Wanted::Text,
-        "boolean" => Wanted::Boolean,
-        "number" => Wanted::Number,
-        "node" => Wanted::Node,
-        "node_list" | "document_list" => Wanted::Nodes,
+        "string" => XPathResultType::Text,
+        "boolean" => XPathResultType::Boolean,
+        "number" => XPathResultType::Number,
+        "node" => XPathResultType::Node,
+        "node_list" | "document_list" => XPathResultType::Nodes,
         _ => {
             let expected = "'string', 'boolean', 'number', 'node', 'node_list' or 'document_list'";
             return Err(CompileError::new(expr.at, expr.to_string(), expected));
@@ -458,7 +461,7 @@ fn wanted_of(expr: &Expr) -> Result<Wanted, CompileError> {
     })
 }
 
-fn computed(index: Node) -> Step {
+fn index_step(index: Node) -> Step {
     match &index.kind {
         Kind::Constant(Value::Text(text)) => Step::Known(Segment::Key(Key::new(text.clone()))),
         Kind::Constant(Value::Integer(index)) => Step::Known(Segment::Index(*index)),
@@ -466,7 +469,7 @@ fn computed(index: Node) -> Step {
     }
 }
 
-fn known(steps: Vec<Step>) -> Steps {
+fn collect_steps(steps: Vec<Step>) -> Steps {
     let is_known = steps.iter().all(|step| matches!(step, Step::Known(_)));
     if !is_known {
         return Steps::Computed(steps.into());
@@ -479,13 +482,13 @@ fn known(steps: Vec<Step>) -> Steps {
 }
 
 fn method(at: usize, name: &str, arguments: usize) -> Result<Method, CompileError> {
-    Method::resolve(name, arguments).map_err(|unresolved| match unresolved {
-        Unresolved::Name => CompileError::new(
+    Method::resolve(name, arguments).map_err(|error| match error {
+        ResolveError::Name => CompileError::new(
             at,
             format!("method '{name}'"),
             "a method of text, number, list or map that expressions may call",
         ),
-        Unresolved::ArgumentCount => CompileError::new(
+        ResolveError::ArgumentCount => CompileError::new(
             at,
             format!("method '{name}' with {arguments} arguments"),
             "as many arguments as the method takes",
@@ -519,7 +522,7 @@ fn unknown_class(at: usize, class: &str) -> CompileError {
     )
 }
 
-fn refused(at: usize, kind: EvalErrorKind) -> CompileError {
+fn compile_error(at: usize, kind: EvalErrorKind) -> CompileError {
     match kind {
         EvalErrorKind::Unparsable { text, expected } => CompileError::new(at, text, expected),
         other => CompileError::new(at, other.to_string(), "a shorter or simpler one"),

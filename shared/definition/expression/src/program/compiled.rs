@@ -9,7 +9,7 @@ use crate::error::CompileError;
 use crate::needs::Needs;
 use crate::syntax;
 
-/// A compiled expression. A clone shares it: regular expressions in it would begin anew otherwise, without their caches.
+/// A compiled expression. Clones share it, so that its regular expressions keep their caches.
 #[derive(Clone)]
 pub(crate) struct Program {
     pub(super) root: Arc<Node>,
@@ -17,7 +17,7 @@ pub(crate) struct Program {
     pub(super) variables: Arc<[Box<str>]>,
 }
 
-/// Whether constant parts are computed when compiling; tests compare both.
+/// Whether constant folding is enabled. Tests compare both modes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Folding {
     On,
@@ -39,12 +39,12 @@ impl Program {
         compile::program(&expr, folding)
     }
 
-    /// Tells which bodies the program reads.
+    /// Returns the bodies that the program reads.
     pub(crate) fn needs(&self) -> Needs {
         self.needs
     }
 
-    /// Tells whether the program uses a variable.
+    /// Returns `true` if the program uses the variable.
     pub(crate) fn mentions(&self, variable: &str) -> bool {
         self.variables.iter().any(|known| **known == *variable)
     }

@@ -1,38 +1,38 @@
-//! Runs a program, bounded in steps and sizes.
+//! The evaluator, with step and size limits.
 
 use std::sync::Arc;
 
-use tidegate_xpath::{Selected, TransformError, XPath};
+use tidegate_xpath::{TransformError, XPath, XPathValue};
 
 use super::access::{element, property};
 use super::compiled::Program;
-use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, Wanted, XPathSource};
+use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
 use super::operators::{apply, negate};
-use crate::error::{EvalError, EvalErrorKind, shorten};
+use crate::error::{EvalError, EvalErrorKind, truncate};
 use crate::json_path::JsonPath;
 use crate::limits::{STEPS_MAX, TEXT_BYTES_MAX};
-use crate::methods::{Function, entries, matches_whole};
+use crate::methods::{Function, compile_anchored, entries};
 use crate::scope::{Ambient, Key, Lookup, Scope, Segment};
-use crate::syntax::{BinaryOp, Which};
+use crate::syntax::{BinaryOp, SelectMode};
 use crate::value::{Text, Value, ValueMap};
 
-/// Evaluates programs against one scope, with one budget for all of them.
-pub(crate) struct Machine<'s> {
+/// Evaluates programs against one scope with a shared step budget.
+pub(crate) struct Evaluator<'s> {
     scope: &'s dyn Scope,
     steps_left: u32,
     elements: Vec<Value>,
 }
 
-/// Steps that reading a document costs.
+/// Step cost of parsing an XML document.
 const XPATH_STEPS: u32 = 5000;
-/// Steps that compiling a pattern while evaluating costs.
+/// Step cost of compiling a pattern during evaluation.
 const PATTERN_STEPS: u32 = 1000;
-/// Steps that a pattern costs which may backtrack.
+/// Step cost of a pattern that may backtrack.
 const BACKTRACKING_STEPS: u32 = 20;
 
-type Evaluated = Result<Value, EvalError>;
+type EvalResult = Result<Value, EvalError>;
 
-impl<'s> Machine<'s> {
+impl<'s> Evaluator<'s> {
     pub(crate) fn new(scope: &'s dyn Scope) -> Self {
         Self {
             scope,
@@ -41,13 +41,13 @@ impl<'s> Machine<'s> {
         }
     }
 
-    pub(crate) fn run(&mut self, program: &Program) -> Evaluated {
+    pub(crate) fn run(&mut self, program: &Program) -> EvalResult {
         self.elements.clear();
         self.eval(&program.root)
     }
 
-    pub(super) fn eval(&mut self, node: &Node) -> Evaluated {
-        self.spend(node.at, 1)?;
+    pub(super) fn eval(&mut self, node: &Node) -> EvalResult {
+        self.charge(node.at, 1)?;
         let at = node.at;
         match &node.kind {
             Kind::Constant(value) => Ok(value.clone()),
@@ -59,7 +59,7 @@ impl<'s> Machine<'s> {
                 is_safe,
             } => match self.eval(target)? {
                 Value::Null if *is_safe => Ok(Value::Null),
-                target => property(&target, key).map_err(place(at)),
+                target => property(&target, key).map_err(at_position(at)),
             },
             Kind::Index {
                 target,
@@ -71,7 +71,7 @@ impl<'s> Machine<'s> {
                     return Ok(Value::Null);
                 }
                 let index = self.eval(index)?;
-                element(&target, &index).map_err(place(at))
+                element(&target, &index).map_err(at_position(at))
             }
             Kind::Call {
                 target,
@@ -84,25 +84,28 @@ impl<'s> Machine<'s> {
                     return Ok(Value::Null);
                 }
                 if target.is_null() {
-                    return Err(place(at)(of_null(format!("method '{}'", method.name()))));
+                    return Err(at_position(at)(null_error(format!(
+                        "method '{}'",
+                        method.name()
+                    ))));
                 }
                 let arguments = self.all(arguments)?;
-                self.spend(at, cost(&target))?;
+                self.charge(at, cost(&target))?;
                 if method.compiles_pattern(&arguments) {
-                    self.spend(at, PATTERN_STEPS)?;
-                } else if method.searches(arguments.first()) {
-                    self.spend(at, BACKTRACKING_STEPS)?;
+                    self.charge(at, PATTERN_STEPS)?;
+                } else if method.is_superlinear(arguments.first()) {
+                    self.charge(at, BACKTRACKING_STEPS)?;
                 }
-                method.call(&target, &arguments).map_err(place(at))
+                method.call(&target, &arguments).map_err(at_position(at))
             }
             Kind::Static {
                 function,
                 arguments,
             } => match function {
-                Function::Pure(run) => run(&self.all(arguments)?).map_err(place(at)),
+                Function::Pure(run) => run(&self.all(arguments)?).map_err(at_position(at)),
                 Function::Ambient(run) => Ok(run(self.scope.ambient())),
                 Function::Clock(run) => {
-                    run(self.scope.ambient(), &self.all(arguments)?).map_err(place(at))
+                    run(self.scope.ambient(), &self.all(arguments)?).map_err(at_position(at))
                 }
             },
             Kind::Matches { left, pattern } => self.matches(at, left, pattern),
@@ -117,25 +120,27 @@ impl<'s> Machine<'s> {
         }
     }
 
-    /// The kinds that need little; apart to keep the frames of the recursion small.
-    fn eval_rest(&mut self, node: &Node) -> Evaluated {
+    /// Evaluates the simpler node kinds. Split from `eval` to keep recursive stack frames small.
+    fn eval_rest(&mut self, node: &Node) -> EvalResult {
         let at = node.at;
         match &node.kind {
             Kind::JsonPath { document, path } => self.json_path(at, document, path),
             Kind::XPath {
                 document,
                 path,
-                wanted,
-            } => self.xpath(at, document, path, *wanted),
+                result_type,
+            } => self.xpath(at, document, path, *result_type),
             Kind::XmlEscape(text) => {
                 let text = self.eval(text)?.to_text();
-                text.map_or(Ok(Value::Null), |text| xml_escape(&text).map_err(place(at)))
+                text.map_or(Ok(Value::Null), |text| {
+                    xml_escape(&text).map_err(at_position(at))
+                })
             }
             Kind::Not(operand) => Ok((!self.boolean(operand)?).into()),
-            Kind::Negate(operand) => negate(&self.eval(operand)?).map_err(place(at)),
+            Kind::Negate(operand) => negate(&self.eval(operand)?).map_err(at_position(at)),
             Kind::Plus(operand) => match self.eval(operand)? {
                 value @ (Value::Integer(_) | Value::Float(_)) => Ok(value),
-                other => Err(place(at)(wrong_type("operator '+'", &other))),
+                other => Err(at_position(at)(wrong_type("operator '+'", &other))),
             },
             Kind::InstanceOf { operand, class } => {
                 Ok(is_instance(&self.eval(operand)?, class).into())
@@ -168,20 +173,20 @@ impl<'s> Machine<'s> {
         }
     }
 
-    fn binary(&mut self, at: usize, op: BinaryOp, left: &Node, right: &Node) -> Evaluated {
+    fn binary(&mut self, at: usize, op: BinaryOp, left: &Node, right: &Node) -> EvalResult {
         match op {
             BinaryOp::And => Ok((self.boolean(left)? && self.boolean(right)?).into()),
             BinaryOp::Or => Ok((self.boolean(left)? || self.boolean(right)?).into()),
             _ => {
                 let left = self.eval(left)?;
                 let right = self.eval(right)?;
-                self.spend(at, cost(&left))?;
-                apply(op, &left, &right).map_err(place(at))
+                self.charge(at, cost(&left))?;
+                apply(op, &left, &right).map_err(at_position(at))
             }
         }
     }
 
-    fn path(&mut self, at: usize, variable: &str, steps: &Steps) -> Evaluated {
+    fn path(&mut self, at: usize, variable: &str, steps: &Steps) -> EvalResult {
         let computed;
         let segments: &[Segment] = match steps {
             Steps::Known(segments) => segments,
@@ -200,7 +205,7 @@ impl<'s> Machine<'s> {
                     None => String::new(),
                 };
                 let target = format!("#{variable}");
-                return Err(place(at)(EvalErrorKind::NoProperty { name, target }));
+                return Err(at_position(at)(EvalErrorKind::NoProperty { name, target }));
             }
         };
         for segment in segments.get(used..).unwrap_or_default() {
@@ -208,7 +213,7 @@ impl<'s> Machine<'s> {
                 Segment::Key(key) => property(&value, key),
                 Segment::Index(index) => element(&value, &Value::Integer(*index)),
             }
-            .map_err(place(at))?;
+            .map_err(at_position(at))?;
         }
         Ok(value)
     }
@@ -220,7 +225,7 @@ impl<'s> Machine<'s> {
                 Step::Known(segment) => segment.clone(),
                 Step::Computed(node) => match self.eval(node)? {
                     Value::Integer(index) => Segment::Index(index),
-                    Value::Null => return Err(place(at)(of_null("an index".to_owned()))),
+                    Value::Null => return Err(at_position(at)(null_error("an index".to_owned()))),
                     other => Segment::Key(Key::new(other.to_text().unwrap_or_default())),
                 },
             });
@@ -228,42 +233,42 @@ impl<'s> Machine<'s> {
         Ok(segments)
     }
 
-    fn matches(&mut self, at: usize, left: &Node, pattern: &Pattern) -> Evaluated {
+    fn matches(&mut self, at: usize, left: &Node, pattern: &Pattern) -> EvalResult {
         let value = self.eval(left)?;
         let Some(text) = value.to_text() else {
-            return Err(place(at)(of_null("operator 'matches'".to_owned())));
+            return Err(at_position(at)(null_error("operator 'matches'".to_owned())));
         };
-        self.spend(at, cost(&value))?;
+        self.charge(at, cost(&value))?;
         match pattern {
             Pattern::Known(pattern) => {
                 if !pattern.is_linear() {
-                    self.spend(at, BACKTRACKING_STEPS)?;
+                    self.charge(at, BACKTRACKING_STEPS)?;
                 }
-                matched(pattern, &text).map_err(place(at))
+                matched(pattern, &text).map_err(at_position(at))
             }
             Pattern::Computed(pattern) => {
                 let pattern = self.eval(pattern)?.to_text().unwrap_or_default();
-                self.spend(at, PATTERN_STEPS)?;
-                let pattern = matches_whole(&pattern).map_err(place(at))?;
-                matched(&pattern, &text).map_err(place(at))
+                self.charge(at, PATTERN_STEPS)?;
+                let pattern = compile_anchored(&pattern).map_err(at_position(at))?;
+                matched(&pattern, &text).map_err(at_position(at))
             }
         }
     }
 
-    fn json_path(&mut self, at: usize, document: &Node, path: &PathSource) -> Evaluated {
+    fn json_path(&mut self, at: usize, document: &Node, path: &PathSource) -> EvalResult {
         let document = self.eval(document)?;
-        self.spend(at, cost(&document))?;
+        self.charge(at, cost(&document))?;
         let computed;
         let path = match path {
             PathSource::Known(path) => path,
             PathSource::Computed(node) => {
                 let source = self.eval(node)?.to_text().unwrap_or_default();
-                self.spend(at, PATTERN_STEPS)?;
-                computed = JsonPath::compile(&source).map_err(place(at))?;
+                self.charge(at, PATTERN_STEPS)?;
+                computed = JsonPath::compile(&source).map_err(at_position(at))?;
                 &computed
             }
         };
-        path.read(&document).map_err(place(at))
+        path.read(&document).map_err(at_position(at))
     }
 
     fn xpath(
@@ -271,49 +276,55 @@ impl<'s> Machine<'s> {
         at: usize,
         document: &Node,
         path: &XPathSource,
-        wanted: Wanted,
-    ) -> Evaluated {
+        result_type: XPathResultType,
+    ) -> EvalResult {
         let document = self.eval(document)?.to_text();
         let Some(document) = document.filter(|text| !text.trim().is_empty()) else {
-            return Err(place(at)(of_null("#xpath".to_owned())));
+            return Err(at_position(at)(null_error("#xpath".to_owned())));
         };
-        self.spend(at, XPATH_STEPS)?;
+        self.charge(at, XPATH_STEPS)?;
         let computed;
         let path = match path {
             XPathSource::Known(path) => path,
             XPathSource::Computed(node) => {
                 let source = self.eval(node)?.to_text().unwrap_or_default();
-                computed = compile_xpath(&source).map_err(place(at))?;
+                computed = compile_xpath(&source).map_err(at_position(at))?;
                 &computed
             }
         };
         let selected = path
             .evaluate(&document, &crate::limits::XPATH)
             .map_err(|error| {
-                place(at)(match error {
+                at_position(at)(match error {
                     TransformError::Limit(limit) => EvalErrorKind::Limit(limit),
                     other => EvalErrorKind::Method(format!("#xpath: {other}")),
                 })
             })?;
-        Ok(match (wanted, selected) {
-            (Wanted::Text, selected) => selected.to_text().into(),
-            (Wanted::Boolean, selected) => selected.to_boolean().into(),
-            (Wanted::Number, selected) => selected.to_number().into(),
-            (Wanted::Node, Selected::Nodes(texts)) => texts.into_iter().next().into(),
-            (Wanted::Nodes, Selected::Nodes(texts)) => {
+        Ok(match (result_type, selected) {
+            (XPathResultType::Text, selected) => selected.to_text().into(),
+            (XPathResultType::Boolean, selected) => selected.to_boolean().into(),
+            (XPathResultType::Number, selected) => selected.to_number().into(),
+            (XPathResultType::Node, XPathValue::Nodes(texts)) => texts.into_iter().next().into(),
+            (XPathResultType::Nodes, XPathValue::Nodes(texts)) => {
                 Value::list(texts.into_iter().map(Value::from))
             }
-            (Wanted::Node | Wanted::Nodes, _) => {
+            (XPathResultType::Node | XPathResultType::Nodes, _) => {
                 let reason = "#xpath: the expression selects no nodes";
-                return Err(place(at)(EvalErrorKind::Method(reason.to_owned())));
+                return Err(at_position(at)(EvalErrorKind::Method(reason.to_owned())));
             }
         })
     }
 
-    fn select(&mut self, at: usize, target: &Node, which: Which, predicate: &Node) -> Evaluated {
+    fn select(
+        &mut self,
+        at: usize,
+        target: &Node,
+        which: SelectMode,
+        predicate: &Node,
+    ) -> EvalResult {
         let target = self.eval(target)?;
         let is_map = matches!(target, Value::Map(_));
-        let elements = elements_of(&target, "selection").map_err(place(at))?;
+        let elements = elements_of(&target, "selection").map_err(at_position(at))?;
         let mut selected = Vec::new();
         for element in elements.iter() {
             self.elements.push(element.clone());
@@ -321,26 +332,26 @@ impl<'s> Machine<'s> {
             self.elements.pop();
             if is_selected? {
                 selected.push(element.clone());
-                if which == Which::First {
+                if which == SelectMode::First {
                     break;
                 }
             }
         }
-        if which == Which::Last {
+        if which == SelectMode::Last {
             selected.drain(..selected.len().saturating_sub(1));
         }
         if is_map {
             return Ok(map_of(&selected).into());
         }
         Ok(match which {
-            Which::All => selected.into(),
-            Which::First | Which::Last => selected.pop().unwrap_or_default(),
+            SelectMode::All => selected.into(),
+            SelectMode::First | SelectMode::Last => selected.pop().unwrap_or_default(),
         })
     }
 
-    fn project(&mut self, at: usize, target: &Node, body: &Node) -> Evaluated {
+    fn project(&mut self, at: usize, target: &Node, body: &Node) -> EvalResult {
         let target = self.eval(target)?;
-        let elements = elements_of(&target, "projection").map_err(place(at))?;
+        let elements = elements_of(&target, "projection").map_err(at_position(at))?;
         let mut projected = Vec::with_capacity(elements.len());
         for element in elements.iter() {
             self.elements.push(element.clone());
@@ -351,7 +362,7 @@ impl<'s> Machine<'s> {
         Ok(projected.into())
     }
 
-    /// Evaluates an operand that must be a boolean or text that spells one.
+    /// Evaluates an operand that must be a boolean or a string that parses as one.
     fn boolean(&mut self, node: &Node) -> Result<bool, EvalError> {
         let value = self.eval(node)?;
         match value.scalar() {
@@ -359,20 +370,20 @@ impl<'s> Machine<'s> {
             text @ Value::Text(_) => text.to_bool(),
             _ => None,
         }
-        .ok_or_else(|| place(node.at)(wrong_type("a condition", &value)))
+        .ok_or_else(|| at_position(node.at)(wrong_type("a condition", &value)))
     }
 
     fn all(&mut self, nodes: &[Node]) -> Result<Vec<Value>, EvalError> {
         nodes.iter().map(|node| self.eval(node)).collect()
     }
 
-    fn spend(&mut self, at: usize, steps: u32) -> Result<(), EvalError> {
+    fn charge(&mut self, at: usize, steps: u32) -> Result<(), EvalError> {
         match self.steps_left.checked_sub(steps) {
             Some(left) => {
                 self.steps_left = left;
                 Ok(())
             }
-            None => Err(place(at)(EvalErrorKind::Limit("evaluation steps"))),
+            None => Err(at_position(at)(EvalErrorKind::Limit("evaluation steps"))),
         }
     }
 }
@@ -383,12 +394,12 @@ fn matched(pattern: &tidegate_pattern::Pattern, text: &str) -> Result<Value, Eva
 
 pub(super) fn compile_xpath(source: &str) -> Result<XPath, EvalErrorKind> {
     XPath::compile(source).map_err(|error| EvalErrorKind::Unparsable {
-        text: shorten(source.to_owned()),
+        text: truncate(source.to_owned()),
         expected: format!("an XPath expression ({})", error.reason),
     })
 }
 
-/// Steps that work on a value costs: one per 4 KiB of text or 64 elements.
+/// Returns the step cost of processing a value: one per 4 KiB of text or 64 elements.
 fn cost(value: &Value) -> u32 {
     let units = match value {
         Value::Text(text) => text.len() / 4096,
@@ -399,11 +410,11 @@ fn cost(value: &Value) -> u32 {
     u32::try_from(units).unwrap_or(u32::MAX)
 }
 
-fn place(position: usize) -> impl Fn(EvalErrorKind) -> EvalError {
+fn at_position(position: usize) -> impl Fn(EvalErrorKind) -> EvalError {
     move |kind| EvalError { position, kind }
 }
 
-pub(super) fn of_null(what: String) -> EvalErrorKind {
+pub(super) fn null_error(what: String) -> EvalErrorKind {
     EvalErrorKind::NullTarget { what }
 }
 
@@ -414,7 +425,7 @@ pub(super) fn wrong_type(operation: &str, found: &Value) -> EvalErrorKind {
     }
 }
 
-/// Returns what a selection or projection walks over: elements, or entries of a map.
+/// Returns the items that a selection or projection iterates over: list elements or map entries.
 fn elements_of(target: &Value, operation: &str) -> Result<Arc<[Value]>, EvalErrorKind> {
     match target {
         Value::List(items) => Ok(Arc::clone(items)),
@@ -422,12 +433,12 @@ fn elements_of(target: &Value, operation: &str) -> Result<Arc<[Value]>, EvalErro
             Value::List(items) => Ok(items),
             _ => Ok(Arc::new([])),
         },
-        Value::Null => Err(of_null(operation.to_owned())),
+        Value::Null => Err(null_error(operation.to_owned())),
         other => Err(wrong_type(operation, other)),
     }
 }
 
-/// Makes a map of the selected entries again.
+/// Rebuilds a map from the selected entries.
 fn map_of(selected: &[Value]) -> ValueMap {
     let mut map = ValueMap::new();
     for entry in selected {
@@ -475,7 +486,7 @@ fn xml_escape(text: &str) -> Result<Value, EvalErrorKind> {
     Ok(Value::Text(Text::from(out)))
 }
 
-/// The scope of constant folding: it has nothing, and constants ask for nothing.
+/// The empty scope used for constant folding.
 pub(super) struct NoScope;
 
 #[derive(Debug)]

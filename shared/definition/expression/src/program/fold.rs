@@ -1,17 +1,17 @@
 //! Constant folding.
 
-use super::evaluate::{Machine, NoScope};
+use super::evaluate::{Evaluator, NoScope};
 use super::node::{Kind, Node, Pattern};
 use crate::limits::FOLDED_SIZE_MAX;
 use crate::methods::Function;
 use crate::value::Value;
 
-/// Replaces a node of constants by its value; one that fails stays and fails when evaluated.
+/// Replaces a constant node by its value. A node that fails is kept, and fails at evaluation.
 pub(super) fn folded(node: Node) -> Node {
     if !has_constant_parts(&node.kind) {
         return node;
     }
-    match Machine::new(&NoScope).eval(&node) {
+    match Evaluator::new(&NoScope).eval(&node) {
         Ok(value) if is_small(&value) => Node {
             at: node.at,
             kind: Kind::Constant(value),
@@ -20,7 +20,7 @@ pub(super) fn folded(node: Node) -> Node {
     }
 }
 
-/// Tells whether the value of a node depends on nothing but constants.
+/// Returns `true` if the node depends only on constants.
 fn has_constant_parts(kind: &Kind) -> bool {
     let is_constant = |node: &Node| matches!(node.kind, Kind::Constant(_));
     match kind {

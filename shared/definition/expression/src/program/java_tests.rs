@@ -1,4 +1,4 @@
-//! Methods whose results are easy to get almost right, against those of Java.
+//! Tests of methods with subtle semantics against Java's results.
 
 use super::compiled::Program;
 use super::tests::{check, eval};
@@ -7,7 +7,7 @@ use crate::methods::Method;
 use crate::value::{Value, ValueMap};
 
 #[test]
-fn lists_print_as_json_only_if_a_json_path_has_found_them() {
+fn only_json_path_lists_print_as_json() {
     let found = |path: &str| format!("#jsonPath(#request.content, '{path}')");
     check(&(found("$.items") + ".toString()"), r#"[{"p":1},{"p":5}]"#);
     check(&(found("$..id") + "?.toString()"), r#"["42"]"#);
@@ -38,7 +38,7 @@ fn methods_of_headers_ignore_case_and_get_gives_the_first_value() {
 }
 
 #[test]
-fn a_list_stands_for_its_first_element_where_one_value_is_needed() {
+fn list_coerces_to_first_element() {
     check("{'on', 'off'} && !{'no'}", true);
     check("'abc'.substring(#request.headers['X-A'])", "bc");
 }
@@ -104,7 +104,7 @@ fn text_and_its_getters_follow_java() {
 }
 
 #[test]
-fn formats_round_half_up_and_know_their_flags() {
+fn format_rounds_half_up_and_supports_flags() {
     check("'%.2f %.0f %.1f'.formatted(1.005, 2.5, 0.0)", "1.01 3 0.0");
     check(
         "'%#06x %x %(d %<d'.formatted(255, -1, -7)",

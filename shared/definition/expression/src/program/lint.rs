@@ -1,35 +1,36 @@
-//! Finds the parts of a program that fail for every request, such as a date pattern that is not supported.
+//! Finds parts of a program that fail for every request, such as an unsupported date pattern.
 //!
-//! They are not errors of compilation, so that an edge goes on serving a definition that was stored with one.
+//! These are not compile errors, so that an edge keeps serving a definition that was stored with
+//! one.
 
 use super::compiled::Program;
-use super::evaluate::{Machine, NoScope};
+use super::evaluate::{Evaluator, NoScope};
 use super::node::{Kind, Node};
 use crate::error::{CompileError, EvalErrorKind};
 use crate::methods::Function;
 use crate::value::Value;
 
-/// Stands for a value that only a request knows.
+/// Placeholder for a request-dependent value.
 const SAMPLE: &str = "sample";
 
 impl Program {
-    /// Fails on the first part that cannot be evaluated, whatever the variables are.
+    /// Returns an error for the first part that fails regardless of the variables.
     pub(crate) fn lint(&self) -> Result<(), CompileError> {
-        lint(&self.root, &mut Machine::new(&NoScope))
+        lint(&self.root, &mut Evaluator::new(&NoScope))
     }
 }
 
-fn lint(node: &Node, machine: &mut Machine<'_>) -> Result<(), CompileError> {
+fn lint(node: &Node, evaluator: &mut Evaluator<'_>) -> Result<(), CompileError> {
     if !reads_variables(node) {
-        let error = machine.eval(node).err();
-        let certain = error.and_then(|error| certain(error.position, error.kind));
+        let error = evaluator.eval(node).err();
+        let certain = error.and_then(|error| to_lint_error(error.position, error.kind));
         return certain.map_or(Ok(()), Err);
     }
     if let Some(kind @ EvalErrorKind::Unsupported { .. }) = probe(node) {
-        return certain(node.at, kind).map_or(Ok(()), Err);
+        return to_lint_error(node.at, kind).map_or(Ok(()), Err);
     }
     let mut children = node.children().into_iter();
-    children.try_for_each(|child| lint(child, machine))
+    children.try_for_each(|child| lint(child, evaluator))
 }
 
 fn reads_variables(node: &Node) -> bool {
@@ -37,7 +38,8 @@ fn reads_variables(node: &Node) -> bool {
         || node.children().into_iter().any(reads_variables)
 }
 
-/// Calls a method with its constant arguments, and text in the place of the others, to learn whether it supports them.
+/// Calls a method with its constant arguments and placeholders for the rest, to check that it
+/// supports them.
 fn probe(node: &Node) -> Option<EvalErrorKind> {
     let sample = |node: &Node| match &node.kind {
         Kind::Constant(value) => value.clone(),
@@ -60,8 +62,8 @@ fn probe(node: &Node) -> Option<EvalErrorKind> {
         .filter(|kind| !matches!(kind, EvalErrorKind::Unsupported { text, .. } if text == SAMPLE))
 }
 
-/// Turns a failure into a finding, unless it may depend on the time at which the expression is evaluated.
-fn certain(position: usize, kind: EvalErrorKind) -> Option<CompileError> {
+/// Converts an evaluation error to a lint error, unless it may depend on the time of evaluation.
+fn to_lint_error(position: usize, kind: EvalErrorKind) -> Option<CompileError> {
     Some(match kind {
         EvalErrorKind::Unparsable { text, expected } => CompileError::new(position, text, expected),
         EvalErrorKind::Unsupported { text, expected } => {

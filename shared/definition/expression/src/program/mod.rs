@@ -1,4 +1,5 @@
-//! Compiled expressions: what is known before the request is resolved once, here.
+//! Compiled expressions. Everything that does not depend on the request is resolved at compile
+//! time.
 
 mod access;
 mod compile;
@@ -14,5 +15,5 @@ mod operators;
 pub(crate) mod tests;
 
 pub(crate) use compiled::Program;
-pub(crate) use evaluate::Machine;
+pub(crate) use evaluate::Evaluator;
 pub(crate) use operators::compare;

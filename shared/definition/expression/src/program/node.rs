@@ -5,7 +5,7 @@ use tidegate_xpath::XPath;
 use crate::json_path::JsonPath;
 use crate::methods::{Function, Method};
 use crate::scope::{Key, Segment};
-use crate::syntax::{BinaryOp, Which};
+use crate::syntax::{BinaryOp, SelectMode};
 use crate::value::{Text, Value};
 
 pub(super) struct Node {
@@ -16,7 +16,7 @@ pub(super) struct Node {
 
 pub(super) enum Kind {
     Constant(Value),
-    /// A variable and the steps below it, answered by the scope in one go.
+    /// A variable and its path, resolved by the scope in one lookup.
     Path {
         variable: Box<str>,
         steps: Steps,
@@ -47,11 +47,11 @@ pub(super) enum Kind {
         document: Box<Node>,
         path: PathSource,
     },
-    /// `#xpath(document, path)`, perhaps with the name of a type.
+    /// `#xpath(document, path)`, with an optional result type.
     XPath {
         document: Box<Node>,
         path: XPathSource,
-        wanted: Wanted,
+        result_type: XPathResultType,
     },
     XmlEscape(Box<Node>),
     Not(Box<Node>),
@@ -82,7 +82,7 @@ pub(super) enum Kind {
     },
     Select {
         target: Box<Node>,
-        which: Which,
+        which: SelectMode,
         predicate: Box<Node>,
     },
     Project {
@@ -94,9 +94,9 @@ pub(super) enum Kind {
 }
 
 impl Node {
-    /// Whether the value is the result of `#jsonPath`, or a part of it. A part of `jsonContent` is not: that is only passed
-    /// through.
-    pub(super) fn is_found_by_json_path(&self) -> bool {
+    /// Returns `true` if the value is, or is part of, a `#jsonPath` result. Parts of `jsonContent`
+    /// do not count: they are only passed through.
+    pub(super) fn is_json_path_result(&self) -> bool {
         match &self.kind {
             Kind::JsonPath {
                 document,
@@ -104,10 +104,10 @@ impl Node {
             } => !(path.is_definite() && document.is_json_content()),
             Kind::JsonPath { .. } => true,
             Kind::Property { target, .. } | Kind::Index { target, .. } => {
-                target.is_found_by_json_path()
+                target.is_json_path_result()
             }
             Kind::Call { target, method, .. } => {
-                method.name() == "get" && target.is_found_by_json_path()
+                method.name() == "get" && target.is_json_path_result()
             }
             _ => false,
         }
@@ -117,7 +117,7 @@ impl Node {
         matches!(&self.kind, Kind::Path { steps: Steps::Known(steps), .. } if steps.first().and_then(Segment::as_key) == Some("jsonContent"))
     }
 
-    /// Returns the nodes directly below this one.
+    /// Returns the direct children.
     pub(super) fn children(&self) -> Vec<&Self> {
         match &self.kind {
             Kind::Constant(_) | Kind::This => Vec::new(),
@@ -185,7 +185,7 @@ impl Node {
 }
 
 pub(super) enum Steps {
-    /// Known when compiling: the scope gets them as they are.
+    /// Constant segments, passed to the scope as they are.
     Known(Box<[Segment]>),
     /// Some are computed per evaluation.
     Computed(Box<[Step]>),
@@ -220,9 +220,9 @@ pub(super) enum XPathSource {
     Computed(Box<Node>),
 }
 
-/// What an XPath expression is to give.
+/// Result type of an XPath expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum XPathResultType {
     Text,
     Boolean,
     Number,

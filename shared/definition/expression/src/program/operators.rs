@@ -4,14 +4,14 @@ use std::cmp::Ordering;
 
 use crate::error::EvalErrorKind;
 use crate::limits::TEXT_BYTES_MAX;
-use crate::methods::{Outcome, decimals, repeat};
+use crate::methods::{ValueResult, decimals, repeat};
 use crate::syntax::BinaryOp;
 use crate::value::Value;
 
 /// Applies an operator that evaluates both sides.
-pub(super) fn apply(op: BinaryOp, left: &Value, right: &Value) -> Outcome {
+pub(super) fn apply(op: BinaryOp, left: &Value, right: &Value) -> ValueResult {
     if let (Value::Object(_), _) | (_, Value::Object(_)) = (left, right)
-        && let Some(outcome) = of_decimals(op, left, right)
+        && let Some(outcome) = apply_decimal(op, left, right)
     {
         return outcome;
     }
@@ -31,20 +31,20 @@ pub(super) fn apply(op: BinaryOp, left: &Value, right: &Value) -> Outcome {
             _ => number(op, left, right, i64::checked_mul, |a, b| a * b),
         },
         BinaryOp::Divide => {
-            divisor(left, right)?;
+            check_divisor(left, right)?;
             number(op, left, right, i64::checked_div, |a, b| a / b)
         }
         BinaryOp::Remainder => {
-            divisor(left, right)?;
+            check_divisor(left, right)?;
             number(op, left, right, i64::checked_rem, |a, b| a % b)
         }
         BinaryOp::Power => power(left, right),
-        BinaryOp::Or | BinaryOp::And | BinaryOp::Matches => Err(wrong(op, left, right)),
+        BinaryOp::Or | BinaryOp::And | BinaryOp::Matches => Err(type_error(op, left, right)),
     }
 }
 
 /// Operators of exact decimal numbers.
-fn of_decimals(op: BinaryOp, left: &Value, right: &Value) -> Option<Outcome> {
+fn apply_decimal(op: BinaryOp, left: &Value, right: &Value) -> Option<ValueResult> {
     use BinaryOp::{Add, Divide, Multiply, Remainder, Subtract};
     match op {
         Add | Subtract | Multiply | Divide | Remainder => decimals::arithmetic(op, left, right),
@@ -54,9 +54,9 @@ fn of_decimals(op: BinaryOp, left: &Value, right: &Value) -> Option<Outcome> {
     }
 }
 
-/// Compares two numbers, two texts or two booleans; null is below everything else.
+/// Compares two numbers, two strings or two booleans. Null sorts first.
 pub(crate) fn compare(left: &Value, right: &Value) -> Result<Ordering, EvalErrorKind> {
-    let wrong = || EvalErrorKind::WrongType {
+    let type_error = || EvalErrorKind::WrongType {
         operation: "comparison".to_owned(),
         found: format!("{} and {}", left.type_name(), right.type_name()),
     };
@@ -71,14 +71,14 @@ pub(crate) fn compare(left: &Value, right: &Value) -> Result<Ordering, EvalError
             .to_f64()
             .zip(right.to_f64())
             .map(|(left, right)| left.total_cmp(&right))
-            .ok_or_else(wrong),
-        (Value::Object(one), Value::Object(other)) => one.compare(&**other).ok_or_else(wrong),
-        _ => decimals::compare(left, right).ok_or_else(wrong),
+            .ok_or_else(type_error),
+        (Value::Object(one), Value::Object(other)) => one.compare(&**other).ok_or_else(type_error),
+        _ => decimals::compare(left, right).ok_or_else(type_error),
     }
 }
 
 /// Changes the sign of a number.
-pub(super) fn negate(value: &Value) -> Outcome {
+pub(super) fn negate(value: &Value) -> ValueResult {
     match value {
         Value::Integer(value) => value.checked_neg().map(Value::from).ok_or(OVERFLOW),
         Value::Float(value) => Ok((-value).into()),
@@ -91,8 +91,8 @@ pub(super) fn negate(value: &Value) -> Outcome {
 
 const OVERFLOW: EvalErrorKind = EvalErrorKind::Arithmetic("result outside of 64 bits");
 
-/// Adds numbers; concatenates as soon as one side is text.
-fn add(left: &Value, right: &Value) -> Outcome {
+/// Adds numbers, or concatenates if either side is a string.
+fn add(left: &Value, right: &Value) -> ValueResult {
     if !matches!(left, Value::Text(_)) && !matches!(right, Value::Text(_)) {
         return number(BinaryOp::Add, left, right, i64::checked_add, |a, b| a + b);
     }
@@ -111,7 +111,7 @@ fn number(
     right: &Value,
     integers: fn(i64, i64) -> Option<i64>,
     floats: fn(f64, f64) -> f64,
-) -> Outcome {
+) -> ValueResult {
     match (left, right) {
         (Value::Integer(left), Value::Integer(right)) => {
             integers(*left, *right).map(Value::from).ok_or(OVERFLOW)
@@ -120,13 +120,13 @@ fn number(
             .to_f64()
             .zip(right.to_f64())
             .map(|(left, right)| floats(left, right).into())
-            .ok_or_else(|| wrong(op, left, right)),
-        _ => Err(wrong(op, left, right)),
+            .ok_or_else(|| type_error(op, left, right)),
+        _ => Err(type_error(op, left, right)),
     }
 }
 
-/// Refuses zero as a whole divisor of a whole number; floats follow IEEE 754.
-fn divisor(left: &Value, right: &Value) -> Result<(), EvalErrorKind> {
+/// Rejects integer division by zero. Floats follow IEEE 754.
+fn check_divisor(left: &Value, right: &Value) -> Result<(), EvalErrorKind> {
     match (left, right) {
         (Value::Integer(_), Value::Integer(0)) => {
             Err(EvalErrorKind::Arithmetic("division by zero"))
@@ -135,7 +135,7 @@ fn divisor(left: &Value, right: &Value) -> Result<(), EvalErrorKind> {
     }
 }
 
-fn power(left: &Value, right: &Value) -> Outcome {
+fn power(left: &Value, right: &Value) -> ValueResult {
     if let (Value::Integer(base), Value::Integer(exponent)) = (left, right)
         && let Ok(exponent) = u32::try_from(*exponent)
     {
@@ -153,9 +153,9 @@ fn power(left: &Value, right: &Value) -> Outcome {
 }
 
 /// `value between {low, high}`, both included.
-fn between(value: &Value, range: &Value) -> Outcome {
+fn between(value: &Value, range: &Value) -> ValueResult {
     let Value::List(bounds) = range else {
-        return Err(wrong(BinaryOp::Between, value, range));
+        return Err(type_error(BinaryOp::Between, value, range));
     };
     let [low, high] = &bounds[..] else {
         return Err(EvalErrorKind::Method(
@@ -166,7 +166,7 @@ fn between(value: &Value, range: &Value) -> Outcome {
     Ok(is_inside.into())
 }
 
-fn wrong(op: BinaryOp, left: &Value, right: &Value) -> EvalErrorKind {
+fn type_error(op: BinaryOp, left: &Value, right: &Value) -> EvalErrorKind {
     EvalErrorKind::WrongType {
         operation: format!("operator '{}'", op.symbol()),
         found: format!("{} and {}", left.type_name(), right.type_name()),

@@ -1,18 +1,18 @@
-//! What expressions mean.
+//! Tests of expression semantics.
 
 use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use super::Machine;
+use super::Evaluator;
 use super::compiled::{Folding, Program};
-use crate::Evaluation;
+use crate::EvalCost;
 use crate::error::EvalErrorKind;
 use crate::scope::{Ambient, Lookup, Scope, Segment};
 use crate::syntax::tests::source;
 use crate::value::{Value, ValueMap, parse_json};
 
-/// A scope over a JSON document whose members are the variables.
+/// A scope whose variables are the fields of a JSON document.
 struct Document(Value);
 
 #[derive(Debug)]
@@ -67,7 +67,7 @@ fn document() -> Document {
 
 pub(crate) fn eval(source: &str) -> Result<Value, EvalErrorKind> {
     let program = Program::compile(source, 0).unwrap_or_else(|error| panic!("{source}: {error}"));
-    Machine::new(&document())
+    Evaluator::new(&document())
         .run(&program)
         .map_err(|error| error.kind)
 }
@@ -99,7 +99,7 @@ fn literals_and_operators_follow_the_type_rules() {
 }
 
 #[test]
-fn failures_say_what_is_wrong() {
+fn errors_describe_the_cause() {
     assert!(matches!(
         eval("#nothing.name"),
         Err(EvalErrorKind::NullTarget { .. })
@@ -136,7 +136,7 @@ fn failures_say_what_is_wrong() {
 }
 
 #[test]
-fn expressions_seen_in_the_field_work() {
+fn real_world_expressions_work() {
     check(
         "#request.headers['X-A'] != null ? #request.headers['X-A'][0] : 'default'",
         "1",
@@ -217,12 +217,12 @@ fn xpath_reads_documents() {
     let many = Value::list((0..100).map(Value::from));
     let scope = Document(ValueMap::from_iter([("n", many)]).into());
     let program = Program::compile("#n.![#xpath('<a/>', 'a')]", 0).unwrap();
-    let error = Machine::new(&scope).run(&program).unwrap_err();
+    let error = Evaluator::new(&scope).run(&program).unwrap_err();
     assert_eq!(error.kind, EvalErrorKind::Limit("evaluation steps"));
 }
 
 #[test]
-fn java_patterns_with_lookaround_work_and_end() {
+fn lookaround_patterns_work_and_terminate() {
     check("'Passw0rd' matches '(?=.*[0-9])(?=.*[A-Z]).{8,}'", true);
     check("'a,b, c'.split(',(?! )').size()", 2);
     check("'aab'.replaceAll('(.)\\1', '<$1>')", "<a>b");
@@ -257,7 +257,7 @@ fn decimal_numbers_are_exact() {
 }
 
 #[test]
-fn formats_of_java_write_values() {
+fn java_formats_work() {
     check(
         "T(String).format('%s-%05d-%.2f-%x %5s|%-3s|%%', 'a', 42, 3.14159, 255, 'r', 'l')",
         "a-00042-3.14-ff     r|l  |%",
@@ -290,7 +290,7 @@ fn formats_of_java_write_values() {
 }
 
 #[test]
-fn what_is_not_allowed_is_refused_when_compiling_with_its_place() {
+fn rejects_disallowed_constructs_with_position() {
     for (source, position, found) in [
         ("1 +", 3, "the end of the expression"),
         ("#a.getClass()", 2, "method 'getClass'"),
@@ -304,7 +304,7 @@ fn what_is_not_allowed_is_refused_when_compiling_with_its_place() {
         ("#xpath('a')", 0, "#xpath with 1 arguments"),
         ("#xpath('a', '//[')", 12, "//["),
         ("#xpath('a', 'b', 'c')", 17, "'c'"),
-        ("'open", 0, "text that is never closed"),
+        ("'open", 0, "an unterminated string"),
         ("'a' matches '('", 12, "("),
         ("#a ~ 1", 3, "'~'"),
         ("'a'.substring()", 3, "method 'substring' with 0 arguments"),
@@ -338,7 +338,7 @@ fn nested_loops_run_out_of_steps() {
     let numbers = Value::list((0..400).map(Value::from));
     let scope = Document(ValueMap::from_iter([("n", numbers)]).into());
     let program = Program::compile("#n.![#n.![#n.size()]]", 0).unwrap();
-    let error = Machine::new(&scope).run(&program).unwrap_err();
+    let error = Evaluator::new(&scope).run(&program).unwrap_err();
     assert_eq!(error.kind, EvalErrorKind::Limit("evaluation steps"));
 }
 
@@ -354,13 +354,13 @@ fn patterns_computed_per_element_run_out_of_steps() {
     let items = Value::list((0..200).map(|index| format!("[a-z]{index}").into()));
     let scope = Document(ValueMap::from_iter([("n", items)]).into());
     let program = Program::compile("#n.![#this.replaceAll(#this, '')]", 0).unwrap();
-    let error = Machine::new(&scope).run(&program).unwrap_err();
+    let error = Evaluator::new(&scope).run(&program).unwrap_err();
     assert_eq!(error.kind, EvalErrorKind::Limit("evaluation steps"));
     assert!(Program::compile("#a.split('[')", 0).is_err());
 }
 
 #[test]
-fn patterns_that_backtrack_do_so_for_a_bounded_number_of_elements() {
+fn backtracking_patterns_are_bounded() {
     let items = Value::list((0..10_000_i64).map(|index| index.to_string().into()));
     let scope = Document(ValueMap::from_iter([("n", items)]).into());
     for (source, is_done) in [
@@ -369,7 +369,7 @@ fn patterns_that_backtrack_do_so_for_a_bounded_number_of_elements() {
         ("#n.?[#this.matches('(?!a)[0-9]+')].size()", false),
     ] {
         let program = Program::compile(source, 0).unwrap();
-        let found = Machine::new(&scope).run(&program);
+        let found = Evaluator::new(&scope).run(&program);
         let expected: Result<Value, _> = match is_done {
             true => Ok(10_000.into()),
             false => Err(EvalErrorKind::Limit("evaluation steps")),
@@ -395,26 +395,26 @@ fn needs_and_variables_are_known_when_compiling() {
             .response_content
     );
     for (source, time) in [
-        ("#request.headers['a'][0].split(',')", Evaluation::Instant),
-        ("#request.content", Evaluation::Linear),
-        ("#context.attributes['a']", Evaluation::Linear),
+        ("#request.headers['a'][0].split(',')", EvalCost::Negligible),
+        ("#request.content", EvalCost::Linear),
+        ("#context.attributes['a']", EvalCost::Linear),
         (
             "#jsonPath(#request.content, '$.a[?(@.b)]')",
-            Evaluation::Linear,
+            EvalCost::Linear,
         ),
         (
             "#jsonPath(#request.content, '$.a[?(@.b == $.c)]')",
-            Evaluation::Searching,
+            EvalCost::Superlinear,
         ),
-        ("#xpath(#answer, '//a')", Evaluation::Searching),
-        ("#request.method matches 'G(?=E).*'", Evaluation::Searching),
-        ("#request.method.matches('G(?=E).*')", Evaluation::Searching),
+        ("#xpath(#document, '//a')", EvalCost::Superlinear),
+        ("#request.method matches 'G(?=E).*'", EvalCost::Superlinear),
+        ("#request.method.matches('G(?=E).*')", EvalCost::Superlinear),
         (
             "#request.method.replaceAll(#request.id, '')",
-            Evaluation::Searching,
+            EvalCost::Superlinear,
         ),
     ] {
-        assert_eq!(program(source).needs().evaluation, time, "{source}");
+        assert_eq!(program(source).needs().cost, time, "{source}");
     }
     assert!(program("{1}.![#secrets]").mentions("secrets"));
     assert!(!program("#request.method").mentions("secrets"));
@@ -434,8 +434,8 @@ proptest! {
         prop_assert_eq!(folded.is_ok(), plain.is_ok());
         if let (Ok(folded), Ok(plain)) = (folded, plain) {
             let scope = document();
-            let folded = Machine::new(&scope).run(&folded);
-            let plain = Machine::new(&scope).run(&plain);
+            let folded = Evaluator::new(&scope).run(&folded);
+            let plain = Evaluator::new(&scope).run(&plain);
             prop_assert_eq!(format!("{folded:?}"), format!("{plain:?}"));
         }
     }
@@ -443,7 +443,7 @@ proptest! {
     #[test]
     fn arbitrary_text_never_panics(source in "\\PC{0,60}") {
         if let Ok(program) = Program::compile(&source, 0) {
-            let _ = Machine::new(&document()).run(&program);
+            let _ = Evaluator::new(&document()).run(&program);
         }
     }
 }

@@ -2,10 +2,10 @@
 
 use crate::value::Text;
 
-/// What a constructor is called among the static members of its class.
+/// The static member name used for constructors.
 pub(crate) const CONSTRUCTOR: &str = "new";
 
-/// An expression with its place and its depth.
+/// An expression with its position and depth.
 #[derive(Clone, Debug)]
 pub(crate) struct Expr {
     /// Byte offset in the template.
@@ -15,7 +15,7 @@ pub(crate) struct Expr {
     pub(crate) kind: ExprKind,
 }
 
-/// Places do not count for equality.
+/// Equality ignores positions.
 impl PartialEq for Expr {
     fn eq(&self, other: &Self) -> bool {
         self.kind == other.kind
@@ -86,7 +86,7 @@ pub(crate) enum ExprKind {
     /// `.?[…]`, `.^[…]`, `.$[…]`
     Select {
         target: Box<Expr>,
-        which: Which,
+        mode: SelectMode,
         predicate: Box<Expr>,
     },
     /// `.![…]`
@@ -127,15 +127,15 @@ pub(crate) enum BinaryOp {
     Power,
 }
 
-/// Which of the matching elements a selection gives.
+/// Which matching elements a selection returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Which {
+pub(crate) enum SelectMode {
     All,
     First,
     Last,
 }
 
-impl Which {
+impl SelectMode {
     pub(crate) const fn symbol(self) -> &'static str {
         match self {
             Self::All => "?[",
@@ -146,8 +146,8 @@ impl Which {
 }
 
 impl BinaryOp {
-    /// Binding strength; larger binds tighter.
-    pub(crate) const fn strength(self) -> u8 {
+    /// Operator precedence; higher binds tighter.
+    pub(crate) const fn precedence(self) -> u8 {
         match self {
             Self::Or => 1,
             Self::And => 2,

@@ -1,4 +1,4 @@
-//! Prints a syntax tree with every grouping written out, so that it parses back to itself.
+//! Prints a syntax tree fully parenthesised, so that it parses back to the same tree.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -65,9 +65,9 @@ impl Display for Expr {
             ExprKind::Elvis { value, otherwise } => write!(f, "({value} ?: {otherwise})"),
             ExprKind::Select {
                 target,
-                which,
+                mode,
                 predicate,
-            } => write!(f, "{target}.{}{predicate}]", which.symbol()),
+            } => write!(f, "{target}.{}{predicate}]", mode.symbol()),
             ExprKind::Project { target, body } => write!(f, "{target}.![{body}]"),
             ExprKind::List(items) => list("{", items, "}", f),
             ExprKind::Map(entries) => map(entries, f),

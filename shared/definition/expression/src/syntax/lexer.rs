@@ -20,7 +20,7 @@ pub(super) enum TokenKind {
     End,
 }
 
-/// All symbols, longer ones before their beginnings.
+/// All symbols. A symbol comes before any symbol that is its prefix.
 const SYMBOLS: &[&str] = &[
     "?.", "?:", "?[", "![", "^[", "$[", "==", "!=", "<=", ">=", "&&", "||", "#", ".", "?", ":",
     ",", "(", ")", "[", "]", "{", "}", "<", ">", "!", "+", "-", "*", "/", "%", "^",
@@ -71,7 +71,7 @@ fn is_name_start(c: char) -> bool {
     c.is_alphabetic() || c == '_' || c == '$'
 }
 
-/// Reads quoted text; a doubled quote stands for one.
+/// Reads a string literal. A doubled quote is a literal quote.
 fn text(rest: &str, quote: char, at: usize) -> Result<(TokenKind, usize), CompileError> {
     let mut content = String::new();
     let mut characters = rest.char_indices().skip(1).peekable();
@@ -87,8 +87,8 @@ fn text(rest: &str, quote: char, at: usize) -> Result<(TokenKind, usize), Compil
     }
     Err(CompileError::new(
         at,
-        "text that is never closed",
-        format!("{quote} at its end"),
+        "an unterminated string",
+        format!("a closing {quote}"),
     ))
 }
 

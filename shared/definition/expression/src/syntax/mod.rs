@@ -7,5 +7,5 @@ mod parser;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub(crate) use ast::{BinaryOp, Expr, ExprKind, UnaryOp, Which};
+pub(crate) use ast::{BinaryOp, Expr, ExprKind, SelectMode, UnaryOp};
 pub(crate) use parser::parse;

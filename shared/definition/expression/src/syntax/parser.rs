@@ -1,12 +1,12 @@
 //! Tokens to syntax tree, by precedence climbing.
 
-use super::ast::{BinaryOp, CONSTRUCTOR, Expr, ExprKind, UnaryOp, Which};
+use super::ast::{BinaryOp, CONSTRUCTOR, Expr, ExprKind, SelectMode, UnaryOp};
 use super::lexer::{Token, TokenKind, tokens};
 use crate::error::CompileError;
 use crate::limits::{DEPTH_MAX, NODES_MAX};
 use crate::value::Text;
 
-/// Parses one expression that takes all of `source`; positions are counted from `offset`.
+/// Parses all of `source` as one expression. Positions are counted from `offset`.
 pub(crate) fn parse(source: &str, offset: usize) -> Result<Expr, CompileError> {
     let mut parser = Parser {
         tokens: tokens(source, offset)?,
@@ -39,7 +39,7 @@ impl Parser {
         }
         let at = self.at();
         let first = self.binary(1)?;
-        let expr = if self.takes("?:") {
+        let expr = if self.eat("?:") {
             let otherwise = self.expression()?;
             self.node(
                 at,
@@ -49,7 +49,7 @@ impl Parser {
                     otherwise: Box::new(otherwise),
                 },
             )?
-        } else if self.takes("?") {
+        } else if self.eat("?") {
             let then = self.expression()?;
             self.expect(":")?;
             let otherwise = self.expression()?;
@@ -70,12 +70,12 @@ impl Parser {
         Ok(expr)
     }
 
-    /// Operators of at least `strength`, left to right; relational ones do not chain.
-    fn binary(&mut self, strength: u8) -> Parsed {
+    /// Parses operators of at least `precedence`, left to right. Relational operators do not chain.
+    fn binary(&mut self, precedence: u8) -> Parsed {
         let mut left = self.unary()?;
         loop {
             let at = self.at();
-            if strength <= BinaryOp::Matches.strength() && self.takes_word("instanceof") {
+            if precedence <= BinaryOp::Matches.precedence() && self.eat_word("instanceof") {
                 let class = self.class_reference()?;
                 left = self.node(
                     at,
@@ -87,11 +87,11 @@ impl Parser {
                 )?;
                 continue;
             }
-            let Some(op) = self.binary_op().filter(|op| op.strength() >= strength) else {
+            let Some(op) = self.binary_op().filter(|op| op.precedence() >= precedence) else {
                 return Ok(left);
             };
             self.next += 1;
-            let right = self.binary(op.strength() + 1)?;
+            let right = self.binary(op.precedence() + 1)?;
             left = self.node(
                 at,
                 left.depth.max(right.depth),
@@ -151,11 +151,11 @@ impl Parser {
         let mut expr = self.primary()?;
         loop {
             let at = self.at();
-            if self.takes("[") {
+            if self.eat("[") {
                 expr = self.index(expr, at, false)?;
-            } else if self.takes("?.") {
+            } else if self.eat("?.") {
                 expr = self.member(expr, at, true)?;
-            } else if self.takes(".") {
+            } else if self.eat(".") {
                 expr = self.member(expr, at, false)?;
             } else {
                 return Ok(expr);
@@ -163,7 +163,7 @@ impl Parser {
         }
     }
 
-    /// What follows an opening bracket.
+    /// Parses an index after the opening bracket.
     fn index(&mut self, target: Expr, at: usize, is_safe: bool) -> Parsed {
         let index = self.expression()?;
         self.expect("]")?;
@@ -178,13 +178,13 @@ impl Parser {
         )
     }
 
-    /// What follows a dot.
+    /// Parses a member access after the dot.
     fn member(&mut self, target: Expr, at: usize, is_safe: bool) -> Parsed {
-        if is_safe && self.takes("[") {
+        if is_safe && self.eat("[") {
             return self.index(target, at, is_safe);
         }
-        for which in [Which::All, Which::First, Which::Last] {
-            if self.takes(which.symbol()) {
+        for mode in [SelectMode::All, SelectMode::First, SelectMode::Last] {
+            if self.eat(mode.symbol()) {
                 let predicate = self.expression()?;
                 self.expect("]")?;
                 return self.node(
@@ -192,13 +192,13 @@ impl Parser {
                     target.depth.max(predicate.depth),
                     ExprKind::Select {
                         target: Box::new(target),
-                        which,
+                        mode,
                         predicate: Box::new(predicate),
                     },
                 );
             }
         }
-        if self.takes("![") {
+        if self.eat("![") {
             let body = self.expression()?;
             self.expect("]")?;
             return self.node(
@@ -211,7 +211,7 @@ impl Parser {
             );
         }
         let name = self.name("a property or method name")?;
-        if !self.takes("(") {
+        if !self.eat("(") {
             return self.node(
                 at,
                 target.depth,
@@ -223,7 +223,7 @@ impl Parser {
             );
         }
         let arguments = self.items(")")?;
-        let depth = deepest(&arguments).max(target.depth);
+        let depth = max_depth(&arguments).max(target.depth);
         self.node(
             at,
             depth,
@@ -275,13 +275,13 @@ impl Parser {
     fn variable(&mut self, at: usize) -> Parsed {
         self.next += 1;
         let name = self.name("a variable name")?;
-        if !self.takes("(") {
+        if !self.eat("(") {
             return self.node(at, 0, ExprKind::Variable(name));
         }
         let arguments = self.items(")")?;
         self.node(
             at,
-            deepest(&arguments),
+            max_depth(&arguments),
             ExprKind::Function { name, arguments },
         )
     }
@@ -291,12 +291,12 @@ impl Parser {
         let class = self.class_reference()?;
         self.expect(".")?;
         let member = self.name("a member of the class")?;
-        let arguments = if self.takes("(") {
+        let arguments = if self.eat("(") {
             Some(self.items(")")?)
         } else {
             None
         };
-        let depth = arguments.as_deref().map_or(0, deepest);
+        let depth = arguments.as_deref().map_or(0, max_depth);
         self.node(
             at,
             depth,
@@ -314,7 +314,7 @@ impl Parser {
         let class = self.class_name()?;
         self.expect("(")?;
         let arguments = self.items(")")?;
-        let depth = deepest(&arguments);
+        let depth = max_depth(&arguments);
         let member = CONSTRUCTOR.to_owned();
         self.node(
             at,
@@ -329,7 +329,7 @@ impl Parser {
 
     /// `T(a.b.C)`
     fn class_reference(&mut self) -> Result<String, CompileError> {
-        if !self.takes_word("T") {
+        if !self.eat_word("T") {
             return Err(self.unexpected("T(class)"));
         }
         self.expect("(")?;
@@ -340,7 +340,7 @@ impl Parser {
 
     fn class_name(&mut self) -> Result<String, CompileError> {
         let mut class = self.name("a class name")?;
-        while self.takes(".") {
+        while self.eat(".") {
             class.push('.');
             class.push_str(&self.name("a class name")?);
         }
@@ -350,13 +350,13 @@ impl Parser {
     /// `{a, b}`, `{k: v}`, `{}` (a list) or `{:}` (a map)
     fn braces(&mut self, at: usize) -> Parsed {
         self.expect("{")?;
-        if self.takes(":") {
+        if self.eat(":") {
             self.expect("}")?;
             return self.node(at, 0, ExprKind::Map(Vec::new()));
         }
         let Some(key) = self.map_key() else {
             let items = self.items("}")?;
-            return self.node(at, deepest(&items), ExprKind::List(items));
+            return self.node(at, max_depth(&items), ExprKind::List(items));
         };
         let mut entries = Vec::new();
         let mut depth = 0;
@@ -369,7 +369,7 @@ impl Parser {
             let value = self.expression()?;
             depth = depth.max(value.depth);
             entries.push((name, value));
-            if !self.takes(",") {
+            if !self.eat(",") {
                 break;
             }
         }
@@ -377,7 +377,7 @@ impl Parser {
         self.node(at, depth, ExprKind::Map(entries))
     }
 
-    /// Takes `key :` if it stands here.
+    /// Consumes `key :` if it comes next.
     fn map_key(&mut self) -> Option<Text> {
         if self.peek_at(1) != &TokenKind::Symbol(":") {
             return None;
@@ -395,15 +395,15 @@ impl Parser {
     /// Expressions separated by commas up to `close`.
     fn items(&mut self, close: &'static str) -> Result<Vec<Expr>, CompileError> {
         let mut items = Vec::new();
-        if self.takes(close) {
+        if self.eat(close) {
             return Ok(items);
         }
         loop {
             items.push(self.expression()?);
-            if self.takes(close) {
+            if self.eat(close) {
                 return Ok(items);
             }
-            if !self.takes(",") {
+            if !self.eat(",") {
                 return Err(self.unexpected(&format!("',' or '{close}'")));
             }
         }
@@ -446,20 +446,20 @@ impl Parser {
         &self.tokens[(self.next + ahead).min(last)].kind
     }
 
-    fn takes(&mut self, symbol: &'static str) -> bool {
+    fn eat(&mut self, symbol: &'static str) -> bool {
         let is_here = self.peek() == &TokenKind::Symbol(symbol);
         self.next += usize::from(is_here);
         is_here
     }
 
-    fn takes_word(&mut self, word: &str) -> bool {
+    fn eat_word(&mut self, word: &str) -> bool {
         let is_here = matches!(self.peek(), TokenKind::Name(name) if name == word);
         self.next += usize::from(is_here);
         is_here
     }
 
     fn expect(&mut self, symbol: &'static str) -> Result<(), CompileError> {
-        if self.takes(symbol) {
+        if self.eat(symbol) {
             return Ok(());
         }
         Err(self.unexpected(&format!("'{symbol}'")))
@@ -487,6 +487,6 @@ impl Parser {
     }
 }
 
-fn deepest(items: &[Expr]) -> usize {
+fn max_depth(items: &[Expr]) -> usize {
     items.iter().map(|item| item.depth).max().unwrap_or(0)
 }

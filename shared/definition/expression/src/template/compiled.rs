@@ -6,7 +6,7 @@ use super::split;
 use crate::error::{CompileError, EvalError, EvalErrorKind};
 use crate::limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::needs::Needs;
-use crate::program::{Machine, Program};
+use crate::program::{Evaluator, Program};
 use crate::scope::Scope;
 use crate::value::{Text, Value};
 
@@ -33,9 +33,9 @@ enum Part {
 /// A part of an evaluated text.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Piece<'t> {
-    /// What stands in the text.
-    Written(&'t str),
-    /// What an expression gave, as text; `None` for null.
+    /// Literal text of the template.
+    Literal(&'t str),
+    /// The result of an expression as text; `None` for null.
     Computed(Option<Text>),
 }
 
@@ -76,7 +76,8 @@ impl Template {
         Ok(Self { parts, needs })
     }
 
-    /// Looks for what compiles but fails for every request, such as a date pattern or character set that is not supported.
+    /// Finds parts that compile but fail for every request, such as an unsupported date pattern or
+    /// character set.
     ///
     /// # Errors
     /// The first such part.
@@ -91,7 +92,7 @@ impl Template {
         }
     }
 
-    /// Tells whether the text has no expression.
+    /// Returns `true` if the template has no expression.
     #[must_use]
     pub fn is_literal(&self) -> bool {
         matches!(self.parts, Parts::Literal(_))
@@ -106,13 +107,13 @@ impl Template {
         }
     }
 
-    /// Tells which bodies must be buffered before evaluation.
+    /// Returns the bodies that must be buffered before evaluation.
     #[must_use]
     pub fn needs(&self) -> Needs {
         self.needs
     }
 
-    /// Tells whether an expression of the text uses `#variable`.
+    /// Returns `true` if any expression uses `#variable`.
     #[must_use]
     pub fn mentions(&self, variable: &str) -> bool {
         match &self.parts {
@@ -132,12 +133,12 @@ impl Template {
     pub fn evaluate(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
         match &self.parts {
             Parts::Literal(text) => Ok(Value::Text(text.clone())),
-            Parts::Whole(program) => Machine::new(scope).run(program),
+            Parts::Whole(program) => Evaluator::new(scope).run(program),
             Parts::Mixed(parts) => evaluate_mixed(parts, scope).map(Value::from),
         }
     }
 
-    /// Evaluates the text and converts the result to text; null gives `None`.
+    /// Evaluates the template and converts the result to text; returns `None` for null.
     ///
     /// A literal costs nothing.
     ///
@@ -147,7 +148,7 @@ impl Template {
         match &self.parts {
             Parts::Literal(text) => Ok(Some(Cow::Borrowed(text))),
             Parts::Whole(program) => {
-                let value = Machine::new(scope).run(program)?;
+                let value = Evaluator::new(scope).run(program)?;
                 Ok(value
                     .to_text()
                     .map(|text| Cow::Owned(text.as_str().to_owned())))
@@ -156,21 +157,21 @@ impl Template {
         }
     }
 
-    /// Evaluates the text part by part, for texts in which some characters mean something only where they were written,
-    /// such as the wildcards of a pattern.
+    /// Evaluates the template piece by piece, for callers that treat characters as special only in
+    /// literal text, such as wildcards in a pattern.
     ///
     /// # Errors
     /// As [`Template::evaluate`].
     pub fn evaluate_pieces(&self, scope: &dyn Scope) -> Result<Vec<Piece<'_>>, EvalError> {
-        let mut machine = Machine::new(scope);
-        let mut computed = |program| Ok(Piece::Computed(machine.run(program)?.to_text()));
+        let mut evaluator = Evaluator::new(scope);
+        let mut computed = |program| Ok(Piece::Computed(evaluator.run(program)?.to_text()));
         match &self.parts {
-            Parts::Literal(text) => Ok(vec![Piece::Written(text)]),
+            Parts::Literal(text) => Ok(vec![Piece::Literal(text)]),
             Parts::Whole(program) => Ok(vec![computed(program)?]),
             Parts::Mixed(parts) => parts
                 .iter()
                 .map(|part| match part {
-                    Part::Literal(text) => Ok(Piece::Written(text)),
+                    Part::Literal(text) => Ok(Piece::Literal(text)),
                     Part::Expression(program) => computed(program),
                 })
                 .collect(),
@@ -179,13 +180,13 @@ impl Template {
 }
 
 fn evaluate_mixed(parts: &[Part], scope: &dyn Scope) -> Result<String, EvalError> {
-    let mut machine = Machine::new(scope);
+    let mut evaluator = Evaluator::new(scope);
     let mut out = String::new();
     for part in parts {
         match part {
             Part::Literal(text) => out.push_str(text),
             Part::Expression(program) => {
-                let value = machine.run(program)?;
+                let value = evaluator.run(program)?;
                 if let Some(text) = value.to_text() {
                     out.push_str(&text);
                 }

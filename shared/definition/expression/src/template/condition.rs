@@ -15,9 +15,10 @@ pub struct Condition {
 }
 
 impl Condition {
-    /// Compiles a condition; blanks around it are ignored and `#…` may stand without braces.
+    /// Compiles a condition. Surrounding whitespace is ignored, and `#…` may be written without
+    /// braces.
     ///
-    /// A blank text always holds.
+    /// A blank condition is always true.
     ///
     /// # Errors
     /// As [`Template::compile`]; positions count from the start of `source`.
@@ -25,27 +26,29 @@ impl Condition {
         let leading = source.len() - source.trim_start().len();
         let text = source.trim();
         if text.is_empty() {
-            return Template::compile("true").map(Self::unlocated);
+            return Template::compile("true").map(Self::from_template);
         }
         let (compiled, added) = if text.starts_with('#') {
             (Template::compile(&format!("{{{text}}}")), 1)
         } else {
             (Template::compile(text), 0)
         };
-        compiled.map(Self::unlocated).map_err(|error| CompileError {
-            position: (error.position + leading).saturating_sub(added),
-            ..error
-        })
+        compiled
+            .map(Self::from_template)
+            .map_err(|error| CompileError {
+                position: (error.position + leading).saturating_sub(added),
+                ..error
+            })
     }
 
-    fn unlocated(template: Template) -> Self {
+    fn from_template(template: Template) -> Self {
         Self {
             template,
             path: None,
         }
     }
 
-    /// Looks for what compiles but fails for every request.
+    /// Finds parts that compile but fail for every request.
     ///
     /// # Errors
     /// As [`Template::lint`].
@@ -53,32 +56,32 @@ impl Condition {
         self.template.lint()
     }
 
-    /// Sets the path of the condition in its definition, under which failures to evaluate it are reported.
+    /// Sets the condition's path in its definition, used to report evaluation errors.
     #[must_use]
-    pub fn located(self, path: &str) -> Self {
+    pub fn with_path(self, path: &str) -> Self {
         Self {
             path: Some(path.into()),
             ..self
         }
     }
 
-    /// Returns the path that [`Condition::located`] has set.
+    /// Returns the path set by [`Condition::with_path`].
     #[must_use]
     pub fn path(&self) -> Option<&Arc<str>> {
         self.path.as_ref()
     }
 
-    /// Tells whether the condition holds: null, a value that is no boolean and a failure do not.
+    /// Returns `true` if the condition holds. Null, non-boolean values and errors count as false.
     #[must_use]
     pub fn holds(&self, scope: &dyn Scope) -> bool {
         self.evaluate(scope).unwrap_or(false)
     }
 
-    /// Evaluates the condition and keeps the failure, for a log line. A list, such as the values of a header, stands for its
-    /// first element; null and empty text are false.
+    /// Evaluates the condition, returning any error so that it can be logged. A list, such as the
+    /// values of a header, is reduced to its first element; null and empty text are false.
     ///
     /// # Errors
-    /// As [`Template::evaluate`]; also if the value is no boolean.
+    /// As [`Template::evaluate`]; also if the value is not a boolean.
     pub fn evaluate(&self, scope: &dyn Scope) -> Result<bool, EvalError> {
         let value = self.template.evaluate(scope)?;
         let value = value.scalar();
@@ -94,13 +97,13 @@ impl Condition {
         })
     }
 
-    /// Tells which bodies must be buffered before evaluation.
+    /// Returns the bodies that must be buffered before evaluation.
     #[must_use]
     pub fn needs(&self) -> Needs {
         self.template.needs()
     }
 
-    /// Tells whether the condition uses `#variable`.
+    /// Returns `true` if the condition uses `#variable`.
     #[must_use]
     pub fn mentions(&self, variable: &str) -> bool {
         self.template.mentions(variable)

@@ -1,7 +1,7 @@
-//! Text with embedded expressions, and conditions made of it.
+//! Templates (text with embedded expressions) and conditions.
 //!
-//! A text that is one whole expression keeps the type of its value; any other text with expressions
-//! evaluates to text, in which null contributes nothing.
+//! A template that is a single expression keeps the type of its value. Any other template evaluates
+//! to text, in which null is empty.
 
 mod compiled;
 mod condition;

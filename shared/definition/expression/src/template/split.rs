@@ -1,15 +1,15 @@
-//! Finds the expressions in a text.
+//! Splits a template into literals and expressions.
 //!
-//! An expression begins with `{`, blanks, and one of `#`, `(` or `T` (the latter followed by blanks
-//! and `(`), and ends at the `}` that balances it. Braces inside of quoted text do not count. All else
-//! is literal, so JSON with `{ "a": … }` is safe.
+//! An expression starts with `{`, optional whitespace, and one of `#`, `(` or `T` (followed by
+//! optional whitespace and `(`), and extends to the matching `}`. Braces inside quotes are ignored.
+//! Everything else is literal, so JSON such as `{ "a": … }` is safe.
 
 use crate::error::CompileError;
 
 /// A piece of a template.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Piece<'a> {
-    /// Text as it stands.
+    /// Literal text.
     Literal(&'a str),
     /// The inside of the braces.
     Expression {
@@ -31,7 +31,7 @@ pub(super) fn pieces(source: &str) -> Result<Vec<Piece<'_>>, CompileError> {
             at = open + 1;
             continue;
         }
-        let close = balance(source, open)?;
+        let close = find_closing_brace(source, open)?;
         if literal_from < open {
             pieces.push(Piece::Literal(&source[literal_from..open]));
         }
@@ -48,7 +48,7 @@ pub(super) fn pieces(source: &str) -> Result<Vec<Piece<'_>>, CompileError> {
     Ok(pieces)
 }
 
-/// Tells whether the text after a `{` begins an expression.
+/// Returns `true` if the text after a `{` starts an expression.
 fn opens_expression(inside: &str) -> bool {
     let inside = inside.trim_start();
     match inside.as_bytes().first() {
@@ -59,7 +59,7 @@ fn opens_expression(inside: &str) -> bool {
 }
 
 /// Returns the offset of the brace that closes the one at `open`.
-fn balance(source: &str, open: usize) -> Result<usize, CompileError> {
+fn find_closing_brace(source: &str, open: usize) -> Result<usize, CompileError> {
     let mut depth = 0_usize;
     let mut quote = None;
     for (offset, byte) in source.bytes().enumerate().skip(open) {

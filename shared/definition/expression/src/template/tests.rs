@@ -43,7 +43,7 @@ fn a_whole_expression_keeps_its_type_and_mixed_text_is_text() {
 }
 
 #[test]
-fn text_that_is_no_expression_stays_as_it_is() {
+fn plain_text_is_unchanged() {
     for source in [
         "",
         "plain",
@@ -60,7 +60,7 @@ fn text_that_is_no_expression_stays_as_it_is() {
 }
 
 #[test]
-fn braces_balance_and_quoted_ones_do_not_count() {
+fn matches_braces_outside_quotes() {
     assert_eq!(
         eval("{#request.method + {1, 2}.size() + '}'}!"),
         Value::from("GET2}!")
@@ -70,11 +70,11 @@ fn braces_balance_and_quoted_ones_do_not_count() {
 }
 
 #[test]
-fn parts_tell_what_was_written_from_what_was_computed() {
+fn pieces_distinguish_literal_from_computed() {
     let template = Template::compile("*.{#request.method}{#nothing}").unwrap();
     let pieces = template.evaluate_pieces(&Method).unwrap();
     let expected = [
-        Piece::Written("*."),
+        Piece::Literal("*."),
         Piece::Computed(Some("GET".into())),
         Piece::Computed(None),
     ];

@@ -4,7 +4,7 @@ use super::{ListStyle, Text, Value};
 use crate::limits::TEXT_BYTES_MAX;
 
 impl Value {
-    /// Renders the value as text; `Null` gives `None`.
+    /// Renders the value as text; returns `None` for `Null`.
     #[must_use]
     pub fn to_text(&self) -> Option<Text> {
         match self {
@@ -23,8 +23,8 @@ impl Value {
 
     /// Appends the text form; `Null` inside a list or map prints as `null`.
     ///
-    /// Stops once `out` has passed the longest text allowed, so that a list of many references to
-    /// one long text cannot fill the memory.
+    /// Stops once `out` exceeds the text size limit, so that a list of many references to one long
+    /// string cannot exhaust memory.
     pub(crate) fn write_text(&self, out: &mut String) {
         if out.len() > TEXT_BYTES_MAX {
             return;
@@ -48,7 +48,7 @@ impl Value {
         }
     }
 
-    /// Returns what stands for the value where a boolean or a number is needed: of a list its first element, or null.
+    /// Coerces to a scalar: a list yields its first element or null, any other value itself.
     pub(crate) fn scalar(&self) -> &Self {
         match self {
             Self::List(items) => items.first().unwrap_or(&Self::Null),
@@ -67,18 +67,18 @@ impl Value {
         }
     }
 
-    /// Converts to a whole number; text is trimmed and parsed, a fraction is refused.
+    /// Converts to an integer. Text is trimmed and parsed; a fractional value is rejected.
     #[must_use]
     pub fn to_i64(&self) -> Option<i64> {
         match self {
             Self::Integer(value) => Some(*value),
-            Self::Float(value) => whole(*value),
+            Self::Float(value) => exact_integer(*value),
             Self::Text(text) => text.trim().parse().ok(),
             _ => None,
         }
     }
 
-    /// Converts to a number with a fraction; text is trimmed and parsed.
+    /// Converts to a float. Text is trimmed and parsed.
     #[must_use]
     pub fn to_f64(&self) -> Option<f64> {
         match self {
@@ -106,8 +106,8 @@ fn bool_from_text(text: &str) -> Option<bool> {
     }
 }
 
-/// Returns the whole number that `value` stands for, if it is one and fits.
-fn whole(value: f64) -> Option<i64> {
+/// Converts `value` to an integer if that is lossless.
+fn exact_integer(value: f64) -> Option<i64> {
     const LIMIT: f64 = 9_223_372_036_854_775_808.0;
     if value.fract() != 0.0 || !(-LIMIT..LIMIT).contains(&value) {
         return None;

@@ -1,19 +1,21 @@
-//! What `toString()` gives for lists and maps. It differs from their conversion to text, which joins a list with commas.
+//! Java's `toString()` for lists and maps. It differs from the conversion to text, which joins a
+//! list with commas.
 
 use super::Value;
 use crate::limits::TEXT_BYTES_MAX;
 
-/// How lists are written.
+/// List formatting style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ListStyle {
     /// `[a, b]`
     Java,
-    /// `["a","b"]`: the lists that `#jsonPath` gives. Maps inside of them are JSON too, others are not.
+    /// `["a","b"]`, for lists returned by `#jsonPath`. Only maps inside such lists are formatted as
+    /// JSON too.
     Json,
 }
 
 impl Value {
-    /// Returns what `toString()` gives; stops once the longest text allowed is passed.
+    /// Returns the result of `toString()`, stopping once the text size limit is exceeded.
     pub(crate) fn java_text(&self, style: ListStyle) -> String {
         let mut out = String::new();
         self.write_java(style, &mut out);

@@ -1,4 +1,4 @@
-//! JSON text straight into values.
+//! Parses JSON directly into values.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use super::{Text, Value, ValueMap};
 
 /// Byte order mark.
-const MARK: &[u8] = "\u{feff}".as_bytes();
+const BOM: &[u8] = "\u{feff}".as_bytes();
 
 /// Parses JSON text; depth is bounded by the parser (128), size by the caller. A byte order mark is ignored, as RFC 8259 §8.1
 /// allows and many servers do: it must not hide a body from conditions.
@@ -15,7 +15,7 @@ const MARK: &[u8] = "\u{feff}".as_bytes();
 /// # Errors
 /// Fails with the parser's message, which names line and column.
 pub fn parse_json(text: &[u8]) -> Result<Value, serde_json::Error> {
-    serde_json::from_slice(text.strip_prefix(MARK).unwrap_or(text))
+    serde_json::from_slice(text.strip_prefix(BOM).unwrap_or(text))
 }
 
 impl<'de> Deserialize<'de> for Value {

@@ -27,12 +27,12 @@ impl ValueMap {
         }
     }
 
-    /// Tells whether this is a map of headers, whose lookups ignore case.
+    /// Returns `true` for a case-insensitive header map.
     pub(crate) fn is_headers(&self) -> bool {
         self.ignores_case
     }
 
-    /// Sets `key`; an existing key keeps its place.
+    /// Sets `key`; an existing key keeps its position.
     pub fn insert(&mut self, key: impl Into<Text>, value: impl Into<Value>) {
         let key = key.into();
         let key = if self.ignores_case && key.bytes().any(|byte| byte.is_ascii_uppercase()) {
@@ -52,25 +52,25 @@ impl ValueMap {
         self.entries.get(key)
     }
 
-    /// Tells how many entries there are.
+    /// Returns the number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Tells whether the map has no entry.
+    /// Returns `true` if the map is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// Walks the entries in order.
+    /// Iterates over the entries in insertion order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Text, &Value)> {
         self.entries.iter()
     }
 }
 
-/// Equal entries make equal maps, whatever their order.
+/// Equality ignores entry order.
 impl PartialEq for ValueMap {
     fn eq(&self, other: &Self) -> bool {
         self.entries == other.entries

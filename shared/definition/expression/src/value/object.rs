@@ -5,9 +5,9 @@ use std::fmt;
 use super::text::Text;
 use super::types::Value;
 
-/// A value whose inside the language does not know.
+/// An opaque value of the expression language.
 pub trait Object: fmt::Debug + Send + Sync {
-    /// Names the type in error messages.
+    /// Returns the type name for error messages.
     fn type_name(&self) -> &'static str;
 
     /// Renders the value as text.
@@ -35,13 +35,13 @@ pub trait Object: fmt::Debug + Send + Sync {
         None
     }
 
-    /// Returns the value itself if its own methods may look inside.
+    /// Returns `self` for downcasting, if supported.
     fn as_any(&self) -> Option<&dyn std::any::Any> {
         None
     }
 }
 
-/// A byte array, as `String.getBytes` and Base64 decoding give it.
+/// A byte array, as returned by `String.getBytes` and Base64 decoding.
 #[derive(Debug)]
 pub(crate) struct ByteArray(pub(crate) Vec<u8>);
 

@@ -9,14 +9,14 @@ use super::text::Text;
 /// One value of the expression language.
 #[derive(Clone, Debug, Default)]
 pub enum Value {
-    /// Nothing: a missing key, an undefined variable.
+    /// No value, such as a missing key or an undefined variable.
     #[default]
     Null,
     /// True or false.
     Bool(bool),
-    /// Any whole number; Java's `int` and `long` are not told apart.
+    /// An integer. Java's `int` and `long` are not distinguished.
     Integer(i64),
-    /// A number with a fraction.
+    /// A floating-point number.
     Float(f64),
     /// Text.
     Text(Text),
@@ -24,12 +24,12 @@ pub enum Value {
     List(Arc<[Value]>),
     /// A map with text keys in insertion order.
     Map(Arc<ValueMap>),
-    /// A value that only some methods understand, such as a byte array.
+    /// An opaque value with its own methods, such as a byte array.
     Object(Arc<dyn Object>),
 }
 
 impl Value {
-    /// Names the type in error messages.
+    /// Returns the type name for error messages.
     #[must_use]
     pub fn type_name(&self) -> &'static str {
         match self {
@@ -44,7 +44,7 @@ impl Value {
         }
     }
 
-    /// Tells whether this is [`Value::Null`].
+    /// Returns `true` if this is [`Value::Null`].
     #[must_use]
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
@@ -66,7 +66,7 @@ impl Value {
     }
 }
 
-/// Numbers are equal by amount (`1 == 1.0`); other types are equal only to their own type.
+/// Numbers compare by value (`1 == 1.0`); other values equal only values of the same type.
 impl PartialEq for Value {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
@@ -119,7 +119,7 @@ impl From<u16> for Value {
     }
 }
 
-/// Amounts above `i64::MAX` saturate: they come from clocks and lengths, which never reach it.
+/// Values above `i64::MAX` saturate. They come from clocks and lengths, which never reach it.
 impl From<u64> for Value {
     fn from(value: u64) -> Self {
         Self::Integer(i64::try_from(value).unwrap_or(i64::MAX))

@@ -1,8 +1,8 @@
-//! XML text as a map: elements and attributes are entries, and every value is text.
+//! Parses XML into a map: elements and attributes are entries, and every value is text.
 //!
-//! An element that comes more than once is a list. Text beside attributes or elements has an empty name. Prefixes are left
-//! out. What stands before the first element, a document type included, does not count; entities other than the five of XML
-//! are refused, so there is nothing to expand.
+//! A repeated element becomes a list. Text next to attributes or child elements has an empty key.
+//! Namespace prefixes are dropped. The prolog, including any DTD, is ignored, and entities other
+//! than the five predefined ones are rejected, so there is no entity expansion.
 
 use std::borrow::Cow;
 
@@ -13,7 +13,7 @@ use quick_xml::{Reader, XmlVersion};
 
 use super::{Text, Value, ValueMap};
 
-/// Deepest nesting of elements, as in JSON.
+/// Maximum element nesting depth, as for JSON.
 const DEPTH_MAX: usize = 128;
 
 struct Element {
@@ -22,13 +22,13 @@ struct Element {
     text: String,
 }
 
-/// Values by name: those that come more than once become a list when the element ends.
+/// Values by name. Repeated names become a list when the element is closed.
 type Entries = IndexMap<Text, Vec<Value>>;
 
-/// Reads XML as expressions see it.
+/// Parses XML into the form that expressions see.
 ///
 /// # Errors
-/// Says what is wrong with the text.
+/// Describes the syntax error.
 pub fn parse_xml(text: &str) -> Result<Value, String> {
     let mut reader = Reader::from_str(text.trim_start_matches('\u{feff}'));
     let mut open = vec![Element {
@@ -45,12 +45,12 @@ pub fn parse_xml(text: &str) -> Result<Value, String> {
                     start.name().into_inner()
                 ));
             }
-            Event::Start(start) => open.push(begun(&start)?),
+            Event::Start(start) => open.push(open_element(&start)?),
             Event::Empty(start) => {
-                open.push(begun(&start)?);
-                end(&mut open);
+                open.push(open_element(&start)?);
+                close_element(&mut open);
             }
-            Event::End(_) => end(&mut open),
+            Event::End(_) => close_element(&mut open),
             Event::Text(text) => append(&mut open, &text.xml10_content()),
             Event::CData(data) => append(&mut open, &data.xml10_content()),
             Event::GeneralRef(reference) => {
@@ -60,7 +60,7 @@ pub fn parse_xml(text: &str) -> Result<Value, String> {
                 let text = match (character, resolve_predefined_entity(&reference)) {
                     (Some(character), _) => Cow::Owned(character.to_string()),
                     (None, Some(text)) => Cow::Borrowed(text),
-                    (None, None) => return Err("an entity that is not defined".to_owned()),
+                    (None, None) => return Err("undefined entity".to_owned()),
                 };
                 append(&mut open, &text);
             }
@@ -69,7 +69,7 @@ pub fn parse_xml(text: &str) -> Result<Value, String> {
         }
     }
     match open.pop() {
-        Some(root) if open.is_empty() => Ok(joined(root.entries).into()),
+        Some(root) if open.is_empty() => Ok(into_map(root.entries).into()),
         _ => Err("an element is not closed".to_owned()),
     }
 }
@@ -80,7 +80,7 @@ fn append(open: &mut [Element], text: &str) {
     }
 }
 
-fn begun(start: &BytesStart<'_>) -> Result<Element, String> {
+fn open_element(start: &BytesStart<'_>) -> Result<Element, String> {
     let mut entries = Entries::new();
     for attribute in start.attributes() {
         let attribute = attribute.map_err(|error| error.to_string())?;
@@ -91,17 +91,17 @@ fn begun(start: &BytesStart<'_>) -> Result<Element, String> {
         let value = attribute
             .normalized_value(XmlVersion::Implicit1_0)
             .map_err(|error| error.to_string())?;
-        add(&mut entries, local(name).into(), Value::from(&*value));
+        add(&mut entries, local_name(name).into(), Value::from(&*value));
     }
     Ok(Element {
-        name: local(start.name().into_inner()).into(),
+        name: local_name(start.name().into_inner()).into(),
         entries,
         text: String::new(),
     })
 }
 
-/// The reader has checked that the end belongs to the element that is open.
-fn end(open: &mut Vec<Element>) {
+/// Closes the innermost element. The reader has already checked that the end tag matches.
+fn close_element(open: &mut Vec<Element>) {
     let Some(element) = open.pop() else {
         return;
     };
@@ -113,7 +113,7 @@ fn end(open: &mut Vec<Element>) {
     let value = if entries.is_empty() {
         Value::from(text)
     } else {
-        let mut map = joined(entries);
+        let mut map = into_map(entries);
         if !text.trim().is_empty() {
             map.insert("", text);
         }
@@ -124,17 +124,18 @@ fn end(open: &mut Vec<Element>) {
     }
 }
 
-fn local(name: &str) -> &str {
-    name.split_once(':').map_or(name, |(_prefix, local)| local)
+fn local_name(name: &str) -> &str {
+    name.split_once(':')
+        .map_or(name, |(_prefix, local_name)| local_name)
 }
 
 fn add(entries: &mut Entries, name: Text, value: Value) {
     let values = entries.entry(name);
-    // Most come once.
+    // Most names occur once.
     values.or_insert_with(|| Vec::with_capacity(1)).push(value);
 }
 
-fn joined(entries: Entries) -> ValueMap {
+fn into_map(entries: Entries) -> ValueMap {
     let entries = entries.into_iter().map(|(name, mut values)| {
         let value = match values.len() {
             1 => values.pop().unwrap_or_default(),
@@ -171,9 +172,9 @@ mod tests {
         );
     }
 
-    /// With a copy of the list for each element this took minutes.
+    /// Regression test: copying the list for each element took minutes.
     #[test]
-    fn a_long_list_is_made_once() {
+    fn long_list_is_built_in_linear_time() {
         let xml = format!("<a>{}</a>", "<i/>".repeat(200_000));
         let Value::Map(root) = parse_xml(&xml).unwrap() else {
             panic!("no map");
@@ -185,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_xml_is_an_error() {
+    fn rejects_invalid_xml() {
         for text in ["<a>", "<a></b>", "<a>&x;</a>", &"<a>".repeat(500)] {
             assert!(parse_xml(text).is_err(), "{text}");
         }

@@ -1,6 +1,6 @@
 //! An error in a settings file, with its position.
 
-/// Why a settings file is rejected. It never repeats a value, which may be a secret.
+/// A settings file error. It never includes a value, which may be a secret.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{message}", location.as_ref().map(|at| format!("{at}: ")).unwrap_or_default())]
 pub struct SettingsError {
@@ -28,10 +28,10 @@ impl serde::de::Error for SettingsError {
     }
 
     fn unknown_field(key: &str, known: &'static [&'static str]) -> Self {
-        let spelled = key.to_lowercase().replace('_', "-");
+        let normalized = key.to_lowercase().replace('_', "-");
         let distances = known
             .iter()
-            .map(|name| (strsim::damerau_levenshtein(&spelled, name), name));
+            .map(|name| (strsim::damerau_levenshtein(&normalized, name), name));
         Self::custom(match distances.min() {
             Some((..=2, name)) => format!("unknown setting; did you mean {name}?"),
             _ => "unknown setting; --help lists all".to_owned(),

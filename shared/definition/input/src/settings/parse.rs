@@ -1,7 +1,7 @@
 //! Parses a settings file.
 
 use serde::de::DeserializeOwned;
-use tidegate_model::text::no_break_space_remark;
+use tidegate_model::text::no_break_space_hint;
 use toml::{Table, Value};
 
 use super::{error::SettingsError, value::Setting};
@@ -25,14 +25,14 @@ pub fn parse_settings<T: DeserializeOwned>(text: &str, lists: &[&str]) -> Result
     T::deserialize(Setting(Value::Table(table)))
 }
 
-/// The parser's own message quotes the line.
+/// Builds a syntax error without the parser's own display text, which quotes the line.
 fn syntax_error(text: &str, error: &toml::de::Error) -> SettingsError {
     let start = error.span().map_or(0, |span| span.start);
     let before = text.get(..start).unwrap_or_default();
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
     let mut causes: Vec<String> = error.message().lines().map(str::to_owned).collect();
-    causes.extend(no_break_space_remark(text, line));
+    causes.extend(no_break_space_hint(text, line));
     SettingsError {
         location: Some(format!("line {line}, column {column}")),
         message: format!("invalid TOML ({})", causes.join(", ")),

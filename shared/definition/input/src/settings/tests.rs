@@ -1,4 +1,4 @@
-//! Spellings of settings, and the messages for wrong ones.
+//! Tests of accepted setting formats and error messages.
 
 use std::{collections::BTreeMap, path::PathBuf};
 

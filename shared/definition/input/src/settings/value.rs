@@ -11,7 +11,8 @@ use super::SettingsError;
 pub(super) struct Setting(pub(super) Value);
 
 impl Setting {
-    /// Floats are left out, since `1.10` cannot be told from `1.1` after parsing.
+    /// Converts to a string. Floats are rejected, since `1.10` and `1.1` are indistinguishable
+    /// after parsing.
     pub(super) fn into_string(self) -> Result<String, SettingsError> {
         match self.0 {
             Value::String(text) => Ok(text),

@@ -16,12 +16,12 @@ use super::{
 use crate::{
     id::ApiId,
     limits,
-    read::{At, Findings, Label},
+    read::{JsonCursor, Label, ViolationCollector},
     violation::Violation,
 };
 
-/// The id of an API whose document has none yet; plans get it with their index. Whoever stores a document assigns
-/// ids first.
+/// Placeholder ID of an API whose document has none yet; plans get it with their index appended.
+/// IDs are assigned before a document is stored.
 pub const UNASSIGNED: &str = "unassigned";
 
 /// An API definition.
@@ -33,19 +33,19 @@ pub struct Api {
     pub name: String,
     /// Its version, free text; may be empty, as in many runtime definitions.
     pub version: String,
-    /// What it carries.
+    /// The API type.
     pub kind: ApiKind,
     /// Sharding tags.
     pub tags: BTreeSet<String>,
     /// Values that expressions can read.
     pub properties: Vec<Property>,
-    /// Things policies refer to by name.
+    /// Named resources used by policies.
     pub resources: Vec<Resource>,
     /// Where it accepts clients.
     pub listeners: Vec<Listener>,
     /// Its backends; the first group is the default target.
     pub endpoint_groups: Vec<EndpointGroup>,
-    /// Under which terms it is used.
+    /// Its plans.
     pub plans: Vec<Plan>,
     /// Policies for all plans.
     pub flows: Vec<Flow>,
@@ -53,15 +53,15 @@ pub struct Api {
     pub flow_execution: FlowExecution,
     /// Replacements for default error responses.
     pub response_templates: ResponseTemplates,
-    /// Services beside it.
+    /// Background services.
     pub services: ApiServices,
     /// Retries on other endpoints.
     pub failover: Option<Failover>,
-    /// What is measured and logged.
+    /// Metrics, logging and tracing settings.
     pub analytics: Analytics,
 }
 
-/// What an API carries.
+/// The type of an API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ApiKind {
     /// Requests and responses, or bytes.
@@ -91,29 +91,29 @@ impl ApiKind {
 impl Api {
     /// Reads a canonical document.
     ///
-    /// Checks types, required members and limits; the rules between parts are checked by
+    /// Checks types, required fields and limits. Cross-field rules are checked by
     /// [`validate_api`](crate::validate::validate_api).
     ///
     /// # Errors
-    /// Lists everything that cannot be read.
+    /// Returns all violations.
     pub fn from_canonical(document: &Value) -> Result<Self, Vec<Violation>> {
-        let findings = Findings::default();
-        let api = Self::read(&At::root(document, &findings));
-        match (api, findings) {
-            (Some(api), findings) => findings.finish(api),
-            (None, findings) => Err(findings.finish(()).err().unwrap_or_default()),
+        let collector = ViolationCollector::default();
+        let api = Self::read(&JsonCursor::root(document, &collector));
+        match (api, collector) {
+            (Some(api), collector) => collector.finish(api),
+            (None, collector) => Err(collector.finish(()).err().unwrap_or_default()),
         }
     }
 
-    /// The first endpoint group, where requests go unless a policy says otherwise.
+    /// Returns the first endpoint group, which receives requests unless a policy reroutes them.
     #[must_use]
     pub fn default_group(&self) -> Option<&EndpointGroup> {
         self.endpoint_groups.first()
     }
 
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        if at.member("type").is_none() {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        if at.field("type").is_none() {
             at.missing("type", &ApiKind::names());
         }
         let kind = at.optional_label("type").unwrap_or(ApiKind::Proxy);
@@ -143,20 +143,20 @@ impl Api {
                 .collect(),
             flows: read_each(at, "flows", limits::FLOWS, Flow::read),
             flow_execution: at
-                .member("flowExecution")
+                .field("flowExecution")
                 .map(|at| FlowExecution::read(&at))
                 .unwrap_or_default(),
             response_templates: at
-                .member("responseTemplates")
+                .field("responseTemplates")
                 .map(|at| settings::read_response_templates(&at))
                 .unwrap_or_default(),
             services: at
-                .member("services")
+                .field("services")
                 .map(|at| ApiServices::read(&at))
                 .unwrap_or_default(),
-            failover: at.member("failover").and_then(|at| Failover::read(&at)),
+            failover: at.field("failover").and_then(|at| Failover::read(&at)),
             analytics: at
-                .member("analytics")
+                .field("analytics")
                 .map(|at| Analytics::read(&at))
                 .unwrap_or_default(),
         })
@@ -164,21 +164,21 @@ impl Api {
 }
 
 fn read_each<T>(
-    at: &At<'_>,
+    at: &JsonCursor<'_>,
     name: &str,
     max: usize,
-    read: impl Fn(&At<'_>) -> Option<T>,
+    read: impl Fn(&JsonCursor<'_>) -> Option<T>,
 ) -> Vec<T> {
     at.list(name, max).iter().filter_map(read).collect()
 }
 
-fn read_id(at: &At<'_>) -> Option<ApiId> {
+fn read_id(at: &JsonCursor<'_>) -> Option<ApiId> {
     let text = at
         .text("id", limits::NAME)
         .unwrap_or_else(|| UNASSIGNED.to_owned());
     let id = ApiId::parse(text);
-    if let (Err(error), Some(member)) = (&id, at.member("id")) {
-        member.fail(format!("an identifier: {error}"));
+    if let (Err(error), Some(field)) = (&id, at.field("id")) {
+        field.fail(format!("an identifier: {error}"));
     }
     id.ok()
 }

@@ -1,12 +1,12 @@
-//! The configuration of discovery services: where the endpoints of a group are found.
-//! Source: Gravitee APIM 4.6; Kubernetes and DNS are Tidegate's own.
+//! Service discovery configuration of endpoint groups. Source: Gravitee APIM 4.6; the Kubernetes
+//! and DNS providers are Tidegate's own.
 
 use super::{
     EndpointGroup, HttpEndpointConfiguration, Service, SslOptions, TcpEndpointConfiguration,
 };
 use crate::{
     limits,
-    read::{At, Findings, Label},
+    read::{JsonCursor, Label, ViolationCollector},
     secret::Secret,
     violation::Violation,
 };
@@ -19,30 +19,31 @@ pub const KUBERNETES_DISCOVERY: &str = "kubernetes-service-discovery";
 /// Discovery by DNS records.
 pub const DNS_DISCOVERY: &str = "dns-service-discovery";
 
-/// Where Consul listens on the machine of its agent.
+/// Default address of the local Consul agent.
 const CONSUL_URL: &str = "http://localhost:8500";
 /// The address of the API server inside of a cluster.
 const KUBERNETES_URL: &str = "https://kubernetes.default.svc";
-/// What Kubernetes mounts into every pod.
+/// Service account files that Kubernetes mounts into every pod.
 const KUBERNETES_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 const KUBERNETES_CA: &str = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
-/// Name servers of one discovery.
+/// Maximum number of name servers per discovery.
 const NAME_SERVERS_MAX: usize = 8;
 
-/// How the endpoints of a group are found, and what those have in common.
+/// The discovery source of a group and the defaults for its endpoints.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiscoveryConfiguration {
-    /// Who knows them.
+    /// The discovery provider.
     pub source: DiscoverySource,
-    /// Whether they speak TLS, unless the source says so of one.
+    /// Whether endpoints use TLS, unless the source overrides it.
     pub secured: bool,
-    /// Their base path, unless the source says so of one.
+    /// Base path of the endpoints, unless the source overrides it.
     pub path: String,
-    /// What they are called in `Host` and in certificates; absent, their own name or address.
+    /// Name used for `Host` and certificate verification; defaults to each endpoint's own name or
+    /// address.
     pub host: Option<String>,
 }
 
-/// Who knows the endpoints.
+/// A discovery provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiscoverySource {
     /// A Consul catalog.
@@ -60,9 +61,9 @@ pub struct ConsulDiscovery {
     pub url: String,
     /// The name of the service.
     pub service: String,
-    /// The datacenter; absent, the agent's own.
+    /// The datacentre; defaults to the agent's own.
     pub datacenter: Option<String>,
-    /// The token shown to the agent.
+    /// ACL token sent to the agent.
     pub token: Option<Secret<String>>,
     /// Tags an instance must all have.
     pub tags: Vec<String>,
@@ -79,11 +80,11 @@ pub struct KubernetesDiscovery {
     pub namespace: String,
     /// The name of the service.
     pub service: String,
-    /// Name or number of the port; absent, the first of a slice.
+    /// Port name or number; defaults to the first port of a slice.
     pub port: Option<String>,
-    /// The file with the token, which is read again for every request; absent for none.
+    /// Token file, re-read for every request; `None` sends no token.
     pub token_file: Option<String>,
-    /// The file with the authorities of the API server; absent, what `ssl` says.
+    /// CA file for the API server; if absent, `ssl` applies.
     pub ca_file: Option<String>,
     /// TLS towards the API server.
     pub ssl: SslOptions,
@@ -92,9 +93,9 @@ pub struct KubernetesDiscovery {
 /// DNS records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DnsDiscovery {
-    /// The name that is asked for.
+    /// The name to query.
     pub name: String,
-    /// The records that count.
+    /// The record type to query.
     pub records: DnsRecords,
     /// The port of the endpoints; SRV records bring their own.
     pub port: Option<u16>,
@@ -102,7 +103,7 @@ pub struct DnsDiscovery {
     pub servers: Vec<String>,
 }
 
-/// The records that count.
+/// The record type to query.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DnsRecords {
     /// IPv4 addresses.
@@ -126,19 +127,20 @@ impl Label for DnsRecords {
 }
 
 impl Service {
-    /// Whether edges have this type of discovery. A definition with another is stored, and cannot be deployed.
+    /// Returns `true` if edges support this discovery type. A definition with another type is
+    /// stored but cannot be deployed.
     #[must_use]
     pub fn is_known_discovery(&self) -> bool {
         [CONSUL_DISCOVERY, KUBERNETES_DISCOVERY, DNS_DISCOVERY].contains(&self.kind.as_str())
     }
 
-    /// The typed configuration of a discovery service.
+    /// Parses the configuration of a discovery service.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the service.
+    /// Returns all violations, with paths relative to the service.
     pub fn discovery(&self) -> Result<DiscoveryConfiguration, Vec<Violation>> {
-        let findings = Findings::default();
-        let at = At::new(&self.configuration, "configuration", &findings);
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::new(&self.configuration, "configuration", &collector);
         let source = match self.kind.as_str() {
             CONSUL_DISCOVERY => Some(DiscoverySource::Consul(ConsulDiscovery::read(&at))),
             KUBERNETES_DISCOVERY => {
@@ -148,16 +150,16 @@ impl Service {
             other => {
                 let expected =
                     format!("{CONSUL_DISCOVERY}, {KUBERNETES_DISCOVERY} or {DNS_DISCOVERY}");
-                findings.report_text("type", other, expected);
+                collector.report_text("type", other, expected);
                 None
             }
         };
         let path = at.text("path", limits::URL).unwrap_or_default();
         if !path.is_empty() && !path.starts_with('/') {
-            findings.report_text(at.path_of("path"), &path, "a path that begins with /");
+            collector.report_text(at.path_of("path"), &path, "a path that begins with /");
         }
-        let (secured, host) = (at.flag("secured", false), filled(&at, "host"));
-        match (source, findings.finish(())) {
+        let (secured, host) = (at.flag("secured", false), non_blank(&at, "host"));
+        match (source, collector.finish(())) {
             (Some(source), Ok(())) => Ok(DiscoveryConfiguration {
                 source,
                 secured,
@@ -171,49 +173,59 @@ impl Service {
 }
 
 impl EndpointGroup {
-    /// The discovery of the group, if it is switched on.
+    /// Returns the group's discovery service, if enabled.
     #[must_use]
     pub fn discovery(&self) -> Option<&Service> {
         let discovery = self.services.discovery.as_ref();
         discovery.filter(|service| service.enabled)
     }
 
-    /// The typed configuration that discovered `http-proxy` endpoints share. Its target stands for any.
+    /// Parses the configuration shared by discovered `http-proxy` endpoints. Its target is a
+    /// placeholder.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the group.
+    /// Returns all violations, with paths relative to the group.
     pub fn discovered_http_configuration(
         &self,
     ) -> Result<HttpEndpointConfiguration, Vec<Violation>> {
-        let findings = Findings::default();
+        let collector = ViolationCollector::default();
         let any = json!({"target": "http://discovered"});
-        let own = At::new(&any, "configuration", &findings);
-        let shared = At::new(&self.shared_configuration, "sharedConfiguration", &findings);
+        let own = JsonCursor::new(&any, "configuration", &collector);
+        let shared = JsonCursor::new(
+            &self.shared_configuration,
+            "sharedConfiguration",
+            &collector,
+        );
         let configuration = HttpEndpointConfiguration::read(&own, &shared);
-        findings.finish(configuration)
+        collector.finish(configuration)
     }
 
-    /// The typed configuration that discovered `tcp-proxy` endpoints share. Its target stands for any.
+    /// Parses the configuration shared by discovered `tcp-proxy` endpoints. Its target is a
+    /// placeholder.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the group.
+    /// Returns all violations, with paths relative to the group.
     pub fn discovered_tcp_configuration(&self) -> Result<TcpEndpointConfiguration, Vec<Violation>> {
-        let findings = Findings::default();
+        let collector = ViolationCollector::default();
         let any = json!({"target": {"host": "discovered", "port": 1}});
-        let own = At::new(&any, "configuration", &findings);
-        let shared = At::new(&self.shared_configuration, "sharedConfiguration", &findings);
+        let own = JsonCursor::new(&any, "configuration", &collector);
+        let shared = JsonCursor::new(
+            &self.shared_configuration,
+            "sharedConfiguration",
+            &collector,
+        );
         let configuration = TcpEndpointConfiguration::read(&own, &shared);
-        findings.finish(configuration)
+        collector.finish(configuration)
     }
 }
 
 impl ConsulDiscovery {
-    fn read(at: &At<'_>) -> Self {
-        let token = filled(at, "acl").or_else(|| filled(at, "token"));
+    fn read(at: &JsonCursor<'_>) -> Self {
+        let token = non_blank(at, "acl").or_else(|| non_blank(at, "token"));
         Self {
             url: url(at, CONSUL_URL),
             service: at.required_text("service", limits::SHORT_TEXT),
-            datacenter: filled(at, "dc"),
+            datacenter: non_blank(at, "dc"),
             token: token.map(Secret::new),
             tags: at.texts("tags", limits::TAGS, limits::NAME),
             ssl: ssl(at),
@@ -222,17 +234,17 @@ impl ConsulDiscovery {
 }
 
 impl KubernetesDiscovery {
-    fn read(at: &At<'_>) -> Self {
+    fn read(at: &JsonCursor<'_>) -> Self {
         let url = url(at, KUBERNETES_URL);
-        // What a pod is given fits the cluster it runs in and no other.
-        let is_own = url == KUBERNETES_URL;
-        let given = |file: &str| is_own.then(|| file.to_owned());
+        // The pod's service account is valid only for its own cluster.
+        let is_in_cluster = url == KUBERNETES_URL;
+        let in_cluster_default = |file: &str| is_in_cluster.then(|| file.to_owned());
         Self {
-            namespace: filled(at, "namespace").unwrap_or_else(|| "default".to_owned()),
+            namespace: non_blank(at, "namespace").unwrap_or_else(|| "default".to_owned()),
             service: at.required_text("service", limits::SHORT_TEXT),
-            port: filled(at, "port"),
-            token_file: filled(at, "tokenFile").or_else(|| given(KUBERNETES_TOKEN)),
-            ca_file: filled(at, "caFile").or_else(|| given(KUBERNETES_CA)),
+            port: non_blank(at, "port"),
+            token_file: non_blank(at, "tokenFile").or_else(|| in_cluster_default(KUBERNETES_TOKEN)),
+            ca_file: non_blank(at, "caFile").or_else(|| in_cluster_default(KUBERNETES_CA)),
             ssl: ssl(at),
             url,
         }
@@ -240,11 +252,11 @@ impl KubernetesDiscovery {
 }
 
 impl DnsDiscovery {
-    fn read(at: &At<'_>) -> Self {
+    fn read(at: &JsonCursor<'_>) -> Self {
         let records = at.label("type", DnsRecords::default());
         let port = at
-            .member("port")
-            .map(|_given| at.natural("port", 1..=65_535, 1));
+            .field("port")
+            .map(|_given| at.unsigned("port", 1..=65_535, 1));
         if port.is_none() && records != DnsRecords::Srv {
             at.missing("port", "a port from 1 to 65535");
         }
@@ -257,29 +269,29 @@ impl DnsDiscovery {
     }
 }
 
-fn filled(at: &At<'_>, name: &str) -> Option<String> {
+fn non_blank(at: &JsonCursor<'_>, name: &str) -> Option<String> {
     let text = at.text(name, limits::LONG_TEXT)?;
     Some(text).filter(|text| !text.trim().is_empty())
 }
 
-/// The URL of an API, without a slash at its end; expressions stand for anything.
-fn url(at: &At<'_>, default: &str) -> String {
-    let Some(url) = filled(at, "url") else {
+/// Reads a provider URL and strips trailing slashes. A URL with an expression is not validated.
+fn url(at: &JsonCursor<'_>, default: &str) -> String {
+    let Some(url) = non_blank(at, "url") else {
         return default.to_owned();
     };
     let is_http = url.starts_with("http://") || url.starts_with("https://");
     if !is_http && !url.contains('{') {
         let expected = "a URL that begins with http:// or https://";
-        if let Some(at) = at.member("url") {
+        if let Some(at) = at.field("url") {
             at.fail(expected);
         }
     }
     url.trim_end_matches('/').to_owned()
 }
 
-fn ssl(at: &At<'_>) -> SslOptions {
+fn ssl(at: &JsonCursor<'_>) -> SslOptions {
     let empty = Value::Null;
-    let part = at.member("ssl").filter(|part| part.members().is_some());
+    let part = at.field("ssl").filter(|part| part.fields().is_some());
     SslOptions::read(&part.unwrap_or_else(|| at.replaced_by(&empty)))
 }
 
@@ -298,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_absent_has_defaults() {
+    fn applies_defaults() {
         let read = |kind, configuration| read(kind, configuration).unwrap().source;
         let DiscoverySource::Consul(consul) = read(CONSUL_DISCOVERY, json!({"service": "web"}))
         else {
@@ -326,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn every_wrong_member_is_reported_with_its_place() {
+    fn reports_every_invalid_field_with_path() {
         for (kind, configuration, path) in [
             ("zookeeper", json!({}), "type"),
             (CONSUL_DISCOVERY, json!({}), "configuration.service"),

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::http_configuration::HttpEndpointConfiguration;
 use crate::{
     limits,
-    read::{At, Findings, Label},
+    read::{JsonCursor, Label, ViolationCollector},
     violation::Violation,
 };
 
@@ -46,7 +46,7 @@ pub struct Endpoint {
     pub inherit_configuration: bool,
     /// The connector's own configuration, such as the target.
     pub configuration: Value,
-    /// What replaces the group's shared configuration as a whole.
+    /// Replaces the group's shared configuration as a whole.
     pub shared_configuration_override: Value,
     /// Health check.
     pub services: EndpointServices,
@@ -55,9 +55,9 @@ pub struct Endpoint {
 /// Services of an endpoint or a group.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct EndpointServices {
-    /// Finds out which endpoints are alive.
+    /// Active health check.
     pub health_check: Option<Service>,
-    /// Finds endpoints; only in groups.
+    /// Service discovery; only in groups.
     pub discovery: Option<Service>,
 }
 
@@ -77,14 +77,14 @@ pub struct Service {
 /// How an endpoint of a group is chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LoadBalancer {
-    /// One after the other.
+    /// Round robin.
     #[default]
     RoundRobin,
-    /// Any.
+    /// Uniformly random.
     Random,
-    /// One after the other, by weight.
+    /// Weighted round robin.
     WeightedRoundRobin,
-    /// Any, by weight.
+    /// Weighted random.
     WeightedRandom,
 }
 
@@ -98,11 +98,11 @@ impl Label for LoadBalancer {
 }
 
 impl EndpointGroup {
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let balancer = at
-            .member("loadBalancer")
-            .filter(|balancer| balancer.members().is_some());
+            .field("loadBalancer")
+            .filter(|balancer| balancer.fields().is_some());
         Some(Self {
             name: at.required_text("name", limits::NAME),
             kind: at.required_text("type", limits::NAME),
@@ -119,7 +119,7 @@ impl EndpointGroup {
         })
     }
 
-    /// The health check of its endpoints, if it is switched on.
+    /// Returns the group's health check, if enabled.
     #[must_use]
     pub fn health_check(&self) -> Option<&Service> {
         let check = self.services.health_check.as_ref();
@@ -128,8 +128,8 @@ impl EndpointGroup {
 }
 
 impl Endpoint {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let weight = at.integer("weight", i64::from(i32::MIN)..=i64::from(i32::MAX), 1);
         Some(Self {
             name: at.required_text("name", limits::NAME),
@@ -165,10 +165,11 @@ impl Endpoint {
         }
     }
 
-    /// The typed configuration of an `http-proxy` endpoint, with every default filled in.
+    /// Parses the configuration of an `http-proxy` endpoint, applying defaults.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the endpoint (or to its group for inherited parts).
+    /// Returns all violations, with paths relative to the endpoint (or to its group for inherited
+    /// parts).
     pub fn http_configuration(
         &self,
         group: &EndpointGroup,
@@ -180,44 +181,44 @@ impl Endpoint {
     pub(super) fn read_configuration<T>(
         &self,
         group: &EndpointGroup,
-        read: impl FnOnce(&At<'_>, &At<'_>) -> T,
+        read: impl FnOnce(&JsonCursor<'_>, &JsonCursor<'_>) -> T,
     ) -> Result<T, Vec<Violation>> {
-        let findings = Findings::default();
-        let own = At::new(&self.configuration, "configuration", &findings);
+        let collector = ViolationCollector::default();
+        let own = JsonCursor::new(&self.configuration, "configuration", &collector);
         let shared_name = if self.inherit_configuration {
             "sharedConfiguration"
         } else {
             "sharedConfigurationOverride"
         };
         let shared = self.effective_shared_configuration(group);
-        let shared = At::new(shared, shared_name, &findings);
+        let shared = JsonCursor::new(shared, shared_name, &collector);
         let configuration = read(&own, &shared);
-        findings.finish(configuration)
+        collector.finish(configuration)
     }
 }
 
 impl EndpointServices {
-    fn read(at: &At<'_>) -> Self {
-        let Some(services) = at.member("services") else {
+    fn read(at: &JsonCursor<'_>) -> Self {
+        let Some(services) = at.field("services") else {
             return Self::default();
         };
-        if services.members().is_none() {
+        if services.fields().is_none() {
             return Self::default();
         }
         Self {
             health_check: services
-                .member("healthCheck")
+                .field("healthCheck")
                 .and_then(|at| Service::read(&at)),
             discovery: services
-                .member("discovery")
+                .field("discovery")
                 .and_then(|at| Service::read(&at)),
         }
     }
 }
 
 impl Service {
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         Some(Self {
             kind: at.required_text("type", limits::NAME),
             enabled: at.flag("enabled", true),

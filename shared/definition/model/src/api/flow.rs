@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
 /// A list of policies per phase, with the rules that decide whether they run.
@@ -16,7 +16,7 @@ pub struct Flow {
     pub id: String,
     /// Its name; may be empty.
     pub name: String,
-    /// Whether it is looked at.
+    /// Whether the flow is enabled.
     pub enabled: bool,
     /// All must match; none matches everything.
     pub selectors: Vec<Selector>,
@@ -61,7 +61,7 @@ pub enum Selector {
     },
     /// By expression.
     Condition {
-        /// An expression that gives true or false.
+        /// An expression that evaluates to true or false.
         condition: String,
     },
     /// A kind this version does not know: it is kept and never matches.
@@ -71,10 +71,10 @@ pub enum Selector {
 /// How a path or channel is compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PathOperator {
-    /// The beginning must match, not bound to a segment.
+    /// Prefix match, not bound to a segment boundary.
     #[default]
     StartsWith,
-    /// All of it must match.
+    /// Exact match.
     Equals,
 }
 
@@ -88,9 +88,9 @@ impl Label for PathOperator {
 pub struct Step {
     /// The policy's id.
     pub policy: String,
-    /// A name for people; may be empty.
+    /// Display name; may be empty.
     pub name: String,
-    /// A description for people; may be empty.
+    /// Description; may be empty.
     pub description: String,
     /// Whether it runs.
     pub enabled: bool,
@@ -102,13 +102,13 @@ pub struct Step {
     pub message_condition: Option<String>,
 }
 
-/// The member of such a step's configuration that names the group.
+/// The configuration field in which a step references a shared policy group.
 const GROUP_REFERENCE: &str = "sharedPolicyGroupId";
 /// The policy of a step that runs the steps of a shared policy group.
 pub const SHARED_POLICY_GROUP: &str = "shared-policy-group-policy";
 
-/// The phases of a flow with the member each has in a document.
-pub const PHASE_MEMBERS: &[&str] = &[
+/// Field names of the phases of a flow.
+pub const PHASE_FIELDS: &[&str] = &[
     "request",
     "response",
     "publish",
@@ -118,8 +118,8 @@ pub const PHASE_MEMBERS: &[&str] = &[
 ];
 
 impl Flow {
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let steps = |phase: &str| {
             at.list(phase, limits::STEPS)
                 .iter()
@@ -148,7 +148,7 @@ impl Flow {
         })
     }
 
-    /// The steps of every phase, with the phase's member name, in the order of a request's life.
+    /// Returns the steps of every phase with its field name, in execution order.
     pub fn phases(&self) -> [(&'static str, &[Step]); 6] {
         [
             ("connect", &self.connect),
@@ -162,10 +162,10 @@ impl Flow {
 }
 
 impl Selector {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let Some(kind) = at.text("type", limits::NAME) else {
-            if at.member("type").is_none() {
+            if at.field("type").is_none() {
                 at.missing("type", "http, channel or condition");
             }
             return None;
@@ -217,10 +217,11 @@ impl Selector {
 }
 
 impl Step {
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        // The operator reads a reference in place of the configuration, whatever the policy is called beside it.
-        if let Some(reference) = at.member("sharedPolicyGroupRef") {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        // The Kubernetes operator uses a reference instead of the configuration, regardless of the
+        // step's `policy`.
+        if let Some(reference) = at.field("sharedPolicyGroupRef") {
             let name = reference.required_text("name", limits::NAME);
             return Some(Self {
                 policy: SHARED_POLICY_GROUP.to_owned(),
@@ -232,7 +233,8 @@ impl Step {
         Some(Self::read_named(at, policy))
     }
 
-    /// What a step of a shared policy group calls that group; empty when it names none.
+    /// Returns the shared policy group that this step references; empty if the reference is
+    /// missing.
     ///
     /// `None` for a step of any other policy.
     #[must_use]
@@ -241,7 +243,7 @@ impl Step {
         (self.policy == SHARED_POLICY_GROUP).then(|| reference().unwrap_or_default().trim())
     }
 
-    fn read_named(at: &At<'_>, policy: String) -> Self {
+    fn read_named(at: &JsonCursor<'_>, policy: String) -> Self {
         Self {
             policy,
             name: at.text("name", limits::NAME).unwrap_or_default(),
@@ -256,8 +258,8 @@ impl Step {
     }
 }
 
-/// The expression `name`; a blank one is as good as none.
-fn expression(at: &At<'_>, name: &str) -> Option<String> {
+/// Reads the expression field `name`. A blank one counts as absent.
+fn expression(at: &JsonCursor<'_>, name: &str) -> Option<String> {
     at.text(name, limits::LONG_TEXT)
         .filter(|text| !text.trim().is_empty())
 }

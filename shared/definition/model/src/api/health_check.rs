@@ -4,35 +4,35 @@
 use super::{endpoint::Service, http_configuration::EndpointHeader};
 use crate::{
     limits,
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     schedule::Schedule,
     violation::Violation,
 };
 
-/// The health check that asks endpoints over HTTP.
+/// Type of the HTTP health check.
 pub const HTTP_HEALTH_CHECK: &str = "http-health-check";
 
-/// The health check that connects to endpoints of TCP APIs.
+/// Type of the TCP connect health check.
 pub const TCP_HEALTH_CHECK: &str = "tcp-health-check";
 
-/// Most results in a row that a change of state may ask for.
+/// Maximum success or failure threshold.
 const THRESHOLD_MAX: u32 = 1_000;
 
-/// When endpoints are checked, and how many results in a row change their state.
+/// Schedule and thresholds of a health check.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HealthCheckRule {
     /// When they are checked.
     pub schedule: Schedule,
-    /// Successes in a row that bring an endpoint back.
+    /// Consecutive successes that mark an endpoint healthy.
     pub success_threshold: u32,
-    /// Failures in a row that take an endpoint away.
+    /// Consecutive failures that mark an endpoint unhealthy.
     pub failure_threshold: u32,
 }
 
-/// How an endpoint is asked over HTTP whether it is alive.
+/// Configuration of an HTTP health check.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HealthCheckConfiguration {
-    /// When it is asked, and what answers change.
+    /// Schedule and thresholds.
     pub rule: HealthCheckRule,
     /// The method of the request.
     pub method: String,
@@ -42,25 +42,26 @@ pub struct HealthCheckConfiguration {
     pub override_endpoint_path: bool,
     /// Headers of the request.
     pub headers: Vec<EndpointHeader>,
-    /// Content of the request, sent as it is; may be empty.
+    /// Request body, sent verbatim; may be empty.
     pub body: String,
-    /// The condition on `#response` that an endpoint that is alive fulfils.
+    /// Condition on `#response` that a healthy endpoint satisfies.
     pub assertion: String,
 }
 
 impl Service {
-    /// The typed configuration of an `http-health-check`.
+    /// Parses the configuration of an `http-health-check`.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the service.
+    /// Returns all violations, with paths relative to the service.
     pub fn http_health_check(&self) -> Result<HealthCheckConfiguration, Vec<Violation>> {
         self.health_check(HTTP_HEALTH_CHECK, HealthCheckConfiguration::read)
     }
 
-    /// The typed configuration of a `tcp-health-check`: how to connect is said by the endpoint.
+    /// Parses the configuration of a `tcp-health-check`. Connection settings come from the
+    /// endpoint.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the service.
+    /// Returns all violations, with paths relative to the service.
     pub fn tcp_health_check(&self) -> Result<HealthCheckRule, Vec<Violation>> {
         self.health_check(TCP_HEALTH_CHECK, HealthCheckRule::read)
     }
@@ -68,15 +69,15 @@ impl Service {
     fn health_check<T>(
         &self,
         kind: &str,
-        read: impl FnOnce(&At<'_>, &Findings) -> Option<T>,
+        read: impl FnOnce(&JsonCursor<'_>, &ViolationCollector) -> Option<T>,
     ) -> Result<T, Vec<Violation>> {
-        let findings = Findings::default();
-        let at = At::new(&self.configuration, "configuration", &findings);
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::new(&self.configuration, "configuration", &collector);
         if self.kind != kind {
-            findings.report_text("type", &self.kind, kind);
+            collector.report_text("type", &self.kind, kind);
         }
-        let configuration = read(&at, &findings);
-        match (configuration, findings.finish(())) {
+        let configuration = read(&at, &collector);
+        match (configuration, collector.finish(())) {
             (Some(configuration), Ok(())) => Ok(configuration),
             (_, Err(violations)) => Err(violations),
             (None, Ok(())) => Err(vec![Violation::new("configuration", "", "a configuration")]),
@@ -85,35 +86,35 @@ impl Service {
 }
 
 impl HealthCheckRule {
-    fn read(at: &At<'_>, findings: &Findings) -> Option<Self> {
+    fn read(at: &JsonCursor<'_>, collector: &ViolationCollector) -> Option<Self> {
         let schedule = at.required_text("schedule", limits::SHORT_TEXT);
         let schedule = match Schedule::parse(&schedule) {
             Ok(schedule) => Some(schedule),
             Err(error) => {
                 if !schedule.is_empty() {
-                    findings.report_text(at.path_of("schedule"), &schedule, error.to_string());
+                    collector.report_text(at.path_of("schedule"), &schedule, error.to_string());
                 }
                 None
             }
         };
         Some(Self {
-            success_threshold: at.natural("successThreshold", 1..=THRESHOLD_MAX, 2),
-            failure_threshold: at.natural("failureThreshold", 1..=THRESHOLD_MAX, 2),
+            success_threshold: at.unsigned("successThreshold", 1..=THRESHOLD_MAX, 2),
+            failure_threshold: at.unsigned("failureThreshold", 1..=THRESHOLD_MAX, 2),
             schedule: schedule?,
         })
     }
 }
 
 impl HealthCheckConfiguration {
-    fn read(at: &At<'_>, findings: &Findings) -> Option<Self> {
-        let rule = HealthCheckRule::read(at, findings);
+    fn read(at: &JsonCursor<'_>, collector: &ViolationCollector) -> Option<Self> {
+        let rule = HealthCheckRule::read(at, collector);
         let method = at.text("method", limits::NAME);
         let method = method.unwrap_or_else(|| "GET".to_owned());
         if method.is_empty() || !method.bytes().all(|byte| byte.is_ascii_alphabetic()) {
-            findings.report_text(at.path_of("method"), &method, "an HTTP method");
+            collector.report_text(at.path_of("method"), &method, "an HTTP method");
         }
-        let header = |at: &At<'_>| {
-            at.members()?;
+        let header = |at: &JsonCursor<'_>| {
+            at.fields()?;
             Some(EndpointHeader {
                 name: at.required_text("name", limits::SHORT_TEXT),
                 value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),
@@ -162,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_absent_has_the_defaults_of_the_reference() {
+    fn applies_gravitee_defaults() {
         let check = read(json!({"schedule": "*/10 * * * * *", "target": "/health"})).unwrap();
         assert_eq!(check.method, "GET");
         assert_eq!(check.assertion, "{#response.status == 200}");
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn every_wrong_member_is_reported() {
+    fn reports_every_invalid_field() {
         let violations = read(json!({"schedule": "often", "method": "G T",
                                      "successThreshold": 0, "headers": [{}]}))
         .unwrap_err();
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_check_that_connects_has_a_schedule_and_thresholds() {
+    fn tcp_check_has_schedule_and_thresholds() {
         let read = |configuration| service(TCP_HEALTH_CHECK, configuration).tcp_health_check();
         let rule = read(json!({"schedule": "*/10 * * * * *", "failureThreshold": "3"})).unwrap();
         assert_eq!((rule.success_threshold, rule.failure_threshold), (2, 3));

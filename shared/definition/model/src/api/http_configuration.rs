@@ -4,13 +4,13 @@ use serde_json::Value;
 
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
     secret::Secret,
 };
 
-/// Longest duration a definition may ask for: one day, in milliseconds.
+/// Maximum configurable duration in milliseconds: one day.
 const DURATION_MS_MAX: u32 = 86_400_000;
-/// Largest connection pool of one endpoint.
+/// Maximum connection pool size per endpoint.
 const CONNECTIONS_MAX: u32 = 65_536;
 const CONNECT_TIMEOUT_MS: u32 = 3_000;
 const READ_TIMEOUT_MS: u32 = 10_000;
@@ -31,7 +31,7 @@ pub struct HttpEndpointConfiguration {
     pub headers: Vec<EndpointHeader>,
     /// The proxy between gateway and backend.
     pub proxy: HttpProxy,
-    /// How the backend's certificate is checked and which one is shown to it.
+    /// TLS verification and client certificate.
     pub ssl: SslOptions,
 }
 
@@ -44,7 +44,7 @@ pub struct EndpointHeader {
     pub value: String,
 }
 
-/// Which HTTP is spoken to a backend.
+/// The HTTP version used with a backend.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum HttpVersion {
     /// HTTP/1.1.
@@ -68,25 +68,25 @@ impl Label for HttpVersion {
 pub struct HttpOptions {
     /// The protocol.
     pub version: HttpVersion,
-    /// Milliseconds until a connection must stand. Here and below, 0 is no limit.
+    /// Connect timeout in milliseconds. For all timeouts, 0 means no limit.
     pub connect_timeout_ms: u32,
-    /// Milliseconds until the head of a response must be there.
+    /// Timeout for the response head, in milliseconds.
     pub read_timeout_ms: u32,
-    /// Milliseconds a connection may be silent.
+    /// Idle timeout of a connection, in milliseconds.
     pub idle_timeout_ms: u32,
-    /// Whether connections are used again.
+    /// Whether connections are reused.
     pub keep_alive: bool,
     /// Milliseconds an unused connection is kept.
     pub keep_alive_timeout_ms: u32,
-    /// Whether requests are sent before earlier ones are answered (HTTP/1.1).
+    /// Whether HTTP/1.1 pipelining is enabled.
     pub pipelining: bool,
     /// The size of the connection pool.
     pub max_concurrent_connections: u32,
-    /// Whether compressed answers are asked for.
+    /// Whether compressed responses are requested.
     pub use_compression: bool,
-    /// Whether the client's `Accept-Encoding` is passed on; only matters without compression.
+    /// Whether the client's `Accept-Encoding` is forwarded; only matters without compression.
     pub propagate_client_accept_encoding: bool,
-    /// Whether backends get the host that the client named in place of their own.
+    /// Whether the client's `Host` is forwarded instead of the backend's own.
     pub propagate_client_host: bool,
     /// Whether redirects are followed.
     pub follow_redirects: bool,
@@ -112,12 +112,12 @@ pub struct Http2Options {
 /// The proxy between gateway and backend.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum HttpProxy {
-    /// None.
+    /// No proxy.
     #[default]
     Direct,
-    /// The one the gateway is configured with.
+    /// The gateway's system proxy.
     System,
-    /// A given one.
+    /// An explicit proxy.
     Server {
         /// Its protocol.
         kind: ProxyKind,
@@ -125,7 +125,7 @@ pub enum HttpProxy {
         host: String,
         /// Its port.
         port: u16,
-        /// The user, if it asks for one.
+        /// Username, if the proxy requires authentication.
         username: Option<String>,
         /// The user's password.
         password: Option<Secret<String>>,
@@ -161,7 +161,7 @@ pub struct SslOptions {
     pub trust_all: bool,
     /// The certificates that are trusted; `None` takes the system's.
     pub trust_store: Option<TrustStore>,
-    /// The certificate shown to the backend.
+    /// The client certificate presented to the backend.
     pub key_store: Option<KeyStore>,
 }
 
@@ -181,7 +181,7 @@ pub struct TrustStore {
     pub format: StoreFormat,
     /// Where it comes from.
     pub source: StoreSource,
-    /// What opens it.
+    /// The store password.
     pub password: Option<Secret<String>>,
     /// The entry used; `None` takes all.
     pub alias: Option<String>,
@@ -203,9 +203,9 @@ pub enum KeyStore {
         format: StoreFormat,
         /// Where it comes from.
         source: StoreSource,
-        /// What opens it.
+        /// The store password.
         password: Option<Secret<String>>,
-        /// What opens the key in it.
+        /// The password of the key entry.
         key_password: Option<Secret<String>>,
         /// The entry used.
         alias: Option<String>,
@@ -241,16 +241,16 @@ impl Label for StoreLabel {
 }
 
 impl HttpEndpointConfiguration {
-    pub(crate) fn read(own: &At<'_>, shared: &At<'_>) -> Self {
-        let header = |at: &At<'_>| {
-            at.members()?;
+    pub(crate) fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
+        let header = |at: &JsonCursor<'_>| {
+            at.fields()?;
             Some(EndpointHeader {
                 name: at.required_text("name", limits::SHORT_TEXT),
                 value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),
             })
         };
         let empty = Value::Null;
-        let part = |name: &str| shared.member(name).filter(|part| part.members().is_some());
+        let part = |name: &str| shared.field(name).filter(|part| part.fields().is_some());
         let or_empty = |name: &str| part(name).unwrap_or_else(|| shared.replaced_by(&empty));
         Self {
             target: own.required_text("target", limits::URL),
@@ -269,8 +269,8 @@ impl HttpEndpointConfiguration {
 }
 
 impl HttpOptions {
-    fn read(at: &At<'_>) -> Self {
-        let duration = |name, default| at.natural(name, 0..=DURATION_MS_MAX, default);
+    fn read(at: &JsonCursor<'_>) -> Self {
+        let duration = |name, default| at.unsigned(name, 0..=DURATION_MS_MAX, default);
         Self {
             version: at.label("version", HttpVersion::default()),
             connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
@@ -279,7 +279,7 @@ impl HttpOptions {
             keep_alive: at.flag("keepAlive", true),
             keep_alive_timeout_ms: duration("keepAliveTimeout", KEEP_ALIVE_TIMEOUT_MS),
             pipelining: at.flag("pipelining", false),
-            max_concurrent_connections: at.natural(
+            max_concurrent_connections: at.unsigned(
                 "maxConcurrentConnections",
                 1..=CONNECTIONS_MAX,
                 CONNECTIONS,
@@ -295,7 +295,7 @@ impl HttpOptions {
 }
 
 impl Http2Options {
-    fn read(at: &At<'_>) -> Self {
+    fn read(at: &JsonCursor<'_>) -> Self {
         let setting = |name| {
             let number = at.integer(name, -1..=i64::from(i32::MAX), -1);
             u32::try_from(number).ok().filter(|number| *number > 0)
@@ -304,7 +304,7 @@ impl Http2Options {
             multiplexing_limit: setting("http2MultiplexingLimit"),
             connection_window_bytes: setting("http2ConnectionWindowSize"),
             stream_window_bytes: setting("http2StreamWindowSize"),
-            max_frame_bytes: at.natural(
+            max_frame_bytes: at.unsigned(
                 "http2MaxFrameSize",
                 HTTP2_FRAME_BYTES..=HTTP2_FRAME_BYTES_MAX,
                 HTTP2_FRAME_BYTES,
@@ -314,20 +314,20 @@ impl Http2Options {
 }
 
 impl HttpProxy {
-    pub(crate) fn read(at: &At<'_>) -> Self {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
         if !at.flag("enabled", false) {
             return Self::Direct;
         }
         if at.flag("useSystemProxy", false) {
             return Self::System;
         }
-        if at.member("port").is_none() {
+        if at.field("port").is_none() {
             at.missing("port", "a port from 1 to 65535");
         }
         Self::Server {
             kind: at.label("type", ProxyKind::default()),
             host: at.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(at.natural("port", 1..=65_535, 1)).unwrap_or(1),
+            port: u16::try_from(at.unsigned("port", 1..=65_535, 1)).unwrap_or(1),
             username: at.text("username", limits::SHORT_TEXT),
             password: at.text("password", limits::SHORT_TEXT).map(Secret::new),
         }
@@ -335,11 +335,11 @@ impl HttpProxy {
 }
 
 impl SslOptions {
-    pub(crate) fn read(at: &At<'_>) -> Self {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
         let store = |name: &str, old_name: &str| {
-            at.member(name)
-                .or_else(|| at.member(old_name))
-                .filter(|store| store.members().is_some())
+            at.field(name)
+                .or_else(|| at.field(old_name))
+                .filter(|store| store.fields().is_some())
         };
         Self {
             hostname_verifier: at.flag("hostnameVerifier", true),
@@ -350,8 +350,8 @@ impl SslOptions {
     }
 }
 
-/// The source named by `path` or `content`; it is reported when both are absent.
-fn source(at: &At<'_>, path: &str, content: &str) -> Option<StoreSource> {
+/// Reads a store source from `path` or `content`, reporting a violation if both are absent.
+fn source(at: &JsonCursor<'_>, path: &str, content: &str) -> Option<StoreSource> {
     let not_blank = |text: &String| !text.trim().is_empty();
     if let Some(content) = at.text(content, limits::LONG_TEXT).filter(not_blank) {
         return Some(StoreSource::Content(Secret::new(content)));
@@ -367,7 +367,7 @@ fn source(at: &At<'_>, path: &str, content: &str) -> Option<StoreSource> {
 }
 
 impl TrustStore {
-    fn read(at: &At<'_>) -> Option<Self> {
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
         let StoreLabel::Some(format) = at.label("type", StoreLabel::None) else {
             return None;
         };
@@ -381,7 +381,7 @@ impl TrustStore {
 }
 
 impl KeyStore {
-    fn read(at: &At<'_>) -> Option<Self> {
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
         let StoreLabel::Some(format) = at.label("type", StoreLabel::None) else {
             return None;
         };

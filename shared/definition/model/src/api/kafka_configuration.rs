@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
     secret::Secret,
     violation::Violation,
 };
@@ -16,35 +16,36 @@ use crate::{
 /// The connector of native Kafka APIs.
 pub const NATIVE_KAFKA: &str = "native-kafka";
 
-/// Where a broker listens unless its address says otherwise.
+/// Default broker port.
 const DEFAULT_PORT: u16 = 9092;
-/// Most addresses of one cluster to begin with.
+/// Maximum number of bootstrap servers.
 const SERVERS_MAX: usize = 64;
 
-/// Stands for parts that are absent.
+/// Placeholder for absent objects.
 static EMPTY: Value = Value::Null;
 
-/// How a Kafka cluster is reached, and who the edge is there.
+/// Connection and authentication settings for a Kafka cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct KafkaEndpointConfiguration {
-    /// Brokers to begin with, as `host:port` with commas between them; may hold expressions, which are evaluated once
-    /// at activation. See [`bootstrap_servers`].
+    /// Comma-separated `host:port` bootstrap servers. May contain expressions, which are evaluated
+    /// once at activation. See [`bootstrap_servers`].
     pub bootstrap_servers: String,
-    /// How the brokers' certificates are checked and which one is shown to them; `None` without TLS.
+    /// TLS verification and client certificate; `None` without TLS.
     pub tls: Option<SslOptions>,
-    /// How the edge logs in.
+    /// SASL settings.
     pub sasl: KafkaSasl,
 }
 
-/// How the edge logs in to a Kafka cluster. Texts may hold expressions about the client that a connection is for.
+/// How the edge authenticates to a Kafka cluster. Strings may contain expressions about the client
+/// that a connection serves.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum KafkaSasl {
-    /// Not at all, or by its certificate.
+    /// No SASL: anonymous or by client certificate.
     #[default]
     None,
     /// With a password, by one of several mechanisms.
     Password {
-        /// How the password is proven.
+        /// The SASL mechanism.
         mechanism: PasswordMechanism,
         /// Name of the user.
         username: String,
@@ -53,15 +54,15 @@ pub enum KafkaSasl {
     },
     /// With a token of an authorisation server, by client credentials (RFC 6749 §4.4).
     OAuthBearer {
-        /// Where tokens are issued.
+        /// The token endpoint.
         token_url: String,
-        /// Who asks for them.
+        /// OAuth client ID.
         client_id: String,
-        /// What the server knows the asker by.
+        /// OAuth client secret.
         client_secret: Secret<String>,
-        /// The scopes to ask for, with blanks between them.
+        /// Space-separated scopes to request.
         scope: Option<String>,
-        /// The same with commas between them, as Gravitee writes it. Used if there is no `scope`.
+        /// Comma-separated scopes, as Gravitee writes them. Used if `scope` is absent.
         scopes: Option<String>,
         /// Sent to brokers beside the token.
         extensions: Vec<SaslExtension>,
@@ -73,27 +74,27 @@ pub enum KafkaSasl {
         /// Sent to brokers beside the token.
         extensions: Vec<SaslExtension>,
     },
-    /// As an account of AWS, by a signature.
+    /// AWS MSK IAM, with a signed request.
     AwsMskIam {
-        /// Id of the key.
+        /// Access key ID.
         access_key: String,
-        /// The key.
+        /// Secret access key.
         secret_key: Secret<String>,
-        /// What a temporary key is good with.
+        /// Session token of temporary credentials.
         session_token: Option<Secret<String>>,
-        /// Where the cluster is; without it, the names of the brokers say so.
+        /// AWS region; if absent, derived from the broker host names.
         region: Option<String>,
     },
-    /// Not at all: clients log in themselves, and the brokers decide about them.
+    /// Clients authenticate directly to the brokers.
     DelegateToBroker,
-    /// By a mechanism that edges do not speak: kept, not deployable.
+    /// An unsupported mechanism: stored, but not deployable.
     Other(UnsupportedMechanism),
 }
 
-/// How a password is proven.
+/// A password-based SASL mechanism.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PasswordMechanism {
-    /// `PLAIN`: it is sent.
+    /// `PLAIN`.
     Plain,
     /// `SCRAM-SHA-256`.
     ScramSha256,
@@ -101,16 +102,16 @@ pub enum PasswordMechanism {
     ScramSha512,
 }
 
-/// A mechanism that definitions may ask for and edges do not speak.
+/// A SASL mechanism that definitions may specify but edges do not support.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnsupportedMechanism {
     /// `GSSAPI`: Kerberos.
     Gssapi,
-    /// `AWS_MSK_IAM` without a key: edges have no account of their own.
+    /// `AWS_MSK_IAM` without an access key: edges have no AWS credentials of their own.
     AwsMskIam,
 }
 
-/// What a definition calls mechanisms.
+/// SASL mechanism names as written in a definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mechanism {
     None,
@@ -142,16 +143,16 @@ impl Label for Mechanism {
 }
 
 impl UnsupportedMechanism {
-    /// What a definition calls it.
+    /// Returns the name used in definitions.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         Mechanism::Other(self).label()
     }
 }
 
-/// What is spoken to the brokers.
+/// The Kafka security protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Protocol {
+enum SecurityProtocol {
     #[default]
     Plaintext,
     SaslPlaintext,
@@ -159,7 +160,7 @@ enum Protocol {
     SaslSsl,
 }
 
-impl Label for Protocol {
+impl Label for SecurityProtocol {
     const LABELS: &'static [(&'static str, Self)] = &[
         ("PLAINTEXT", Self::Plaintext),
         ("SASL_PLAINTEXT", Self::SaslPlaintext),
@@ -169,10 +170,11 @@ impl Label for Protocol {
 }
 
 impl Endpoint {
-    /// The typed configuration of a `native-kafka` endpoint, with every default filled in.
+    /// Parses the configuration of a `native-kafka` endpoint, applying defaults.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the endpoint (or to its group for inherited parts).
+    /// Returns all violations, with paths relative to the endpoint (or to its group for inherited
+    /// parts).
     pub fn kafka_configuration(
         &self,
         group: &EndpointGroup,
@@ -182,25 +184,28 @@ impl Endpoint {
 }
 
 impl KafkaEndpointConfiguration {
-    fn read(own: &At<'_>, shared: &At<'_>) -> Self {
+    fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
         let bootstrap_servers = own.required_text("bootstrapServers", limits::LONG_TEXT);
-        let is_settled = !bootstrap_servers.is_empty() && !bootstrap_servers.contains("{#");
-        if is_settled
+        let is_literal = !bootstrap_servers.is_empty() && !bootstrap_servers.contains("{#");
+        if is_literal
             && let Err(expected) = self::bootstrap_servers(&bootstrap_servers)
-            && let Some(at) = own.member("bootstrapServers")
+            && let Some(at) = own.field("bootstrapServers")
         {
             at.fail(expected);
         }
         let security = part(shared, "security");
         let security = security.unwrap_or_else(|| shared.replaced_by(&EMPTY));
-        let protocol = security.label("protocol", Protocol::default());
+        let protocol = security.label("protocol", SecurityProtocol::default());
         let ssl = || part(&security, "ssl").unwrap_or_else(|| security.replaced_by(&EMPTY));
-        let is_secured = matches!(protocol, Protocol::Ssl | Protocol::SaslSsl);
-        let logs_in = matches!(protocol, Protocol::SaslPlaintext | Protocol::SaslSsl);
+        let is_secured = matches!(protocol, SecurityProtocol::Ssl | SecurityProtocol::SaslSsl);
+        let uses_sasl = matches!(
+            protocol,
+            SecurityProtocol::SaslPlaintext | SecurityProtocol::SaslSsl
+        );
         Self {
             bootstrap_servers,
             tls: is_secured.then(|| SslOptions::read(&ssl())),
-            sasl: if logs_in {
+            sasl: if uses_sasl {
                 KafkaSasl::read(&security)
             } else {
                 KafkaSasl::None
@@ -210,7 +215,7 @@ impl KafkaEndpointConfiguration {
 }
 
 impl KafkaSasl {
-    fn read(security: &At<'_>) -> Self {
+    fn read(security: &JsonCursor<'_>) -> Self {
         let Some(sasl) = part(security, "sasl") else {
             security.missing(
                 "sasl",
@@ -244,7 +249,7 @@ impl KafkaSasl {
             },
             Mechanism::DelegateToBroker => Self::DelegateToBroker,
             Mechanism::Other(UnsupportedMechanism::AwsMskIam)
-                if at.member("accessKey").is_some() =>
+                if at.field("accessKey").is_some() =>
             {
                 Self::AwsMskIam {
                     access_key: at.required_text("accessKey", limits::LONG_TEXT),
@@ -258,10 +263,10 @@ impl KafkaSasl {
     }
 }
 
-/// Reads addresses such as `kafka-1:9092, [::1]:9093`; without a port it is 9092.
+/// Parses addresses such as `kafka-1:9092, [::1]:9093`. The default port is 9092.
 ///
 /// # Errors
-/// Says what was expected.
+/// Returns a description of the expected format.
 pub fn bootstrap_servers(text: &str) -> Result<Vec<(String, u16)>, String> {
     let expected = || "addresses such as kafka-1:9092, with commas between them".to_owned();
     let servers: Option<Vec<_>> = text.split(',').map(|one| server(one.trim())).collect();
@@ -290,8 +295,8 @@ fn server(text: &str) -> Option<(String, u16)> {
     (is_host && !host.is_empty() && port > 0).then(|| (host.to_owned(), port))
 }
 
-fn part<'a>(at: &At<'a>, name: &str) -> Option<At<'a>> {
-    at.member(name).filter(|part| part.members().is_some())
+fn part<'a>(at: &JsonCursor<'a>, name: &str) -> Option<JsonCursor<'a>> {
+    at.field(name).filter(|part| part.fields().is_some())
 }
 
 #[cfg(test)]

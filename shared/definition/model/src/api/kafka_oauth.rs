@@ -1,8 +1,8 @@
 //! Scopes and SASL extensions of an OAUTHBEARER login to a Kafka cluster.
 
-use crate::{limits, read::At, secret::Secret};
+use crate::{limits, read::JsonCursor, secret::Secret};
 
-/// Most scopes, and most extensions, of one login.
+/// Maximum number of scopes, and of extensions.
 const ITEMS_MAX: usize = 64;
 
 /// A SASL extension (KIP-342), such as the `logicalCluster` of Confluent Cloud.
@@ -14,9 +14,9 @@ pub struct SaslExtension {
     pub value: Secret<String>,
 }
 
-/// Reads `scopes`, a text or a list, as one text with commas.
-pub(super) fn read_scopes(mechanism: &At<'_>) -> Option<String> {
-    let at = mechanism.member("scopes")?;
+/// Reads `scopes`, a string or a list, as a comma-separated string.
+pub(super) fn read_scopes(mechanism: &JsonCursor<'_>) -> Option<String> {
+    let at = mechanism.field("scopes")?;
     let scopes = if at.value().is_array() {
         let scopes = mechanism.texts("scopes", ITEMS_MAX, limits::URL);
         scopes.join(",")
@@ -27,20 +27,20 @@ pub(super) fn read_scopes(mechanism: &At<'_>) -> Option<String> {
 }
 
 /// Reads `saslExtensions`.
-pub(super) fn read_extensions(mechanism: &At<'_>) -> Vec<SaslExtension> {
+pub(super) fn read_extensions(mechanism: &JsonCursor<'_>) -> Vec<SaslExtension> {
     let items = mechanism.list("saslExtensions", ITEMS_MAX);
-    let items = items.iter().filter(|item| item.members().is_some());
+    let items = items.iter().filter(|item| item.fields().is_some());
     items.map(read_extension).collect()
 }
 
-fn read_extension(at: &At<'_>) -> SaslExtension {
+fn read_extension(at: &JsonCursor<'_>) -> SaslExtension {
     let written = at.required_text("extensionKey", limits::NAME);
     // The prefix of the JAAS option, which Gravitee accepts too.
     let key = written.strip_prefix("extension_").unwrap_or(&written);
     let is_letters = !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphabetic());
     if (!is_letters || key == "auth")
         && !written.is_empty()
-        && let Some(at) = at.member("extensionKey")
+        && let Some(at) = at.field("extensionKey")
     {
         at.fail("letters only, and not auth");
     }

@@ -1,10 +1,10 @@
-//! Listeners: where an API accepts clients, and the entrypoints that say how it talks to them.
+//! Listeners, which accept clients, and their entrypoints.
 
 use serde_json::Value;
 
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
 /// Where an API accepts clients.
@@ -14,9 +14,9 @@ pub enum Listener {
     Http(HttpListener),
     /// Subscriptions of push plans: Tidegate calls the consumer.
     Subscription(SubscriptionListener),
-    /// TCP with TLS, by the name the client asks for.
+    /// TCP with TLS, routed by SNI.
     Tcp(TcpListener),
-    /// Kafka with TLS, by the name the client asks for.
+    /// Kafka with TLS, routed by SNI.
     Kafka(KafkaListener),
 }
 
@@ -31,7 +31,7 @@ pub struct HttpListener {
     pub cors: Option<Cors>,
     /// Servers of the gateway it may bind to; empty means all.
     pub servers: Vec<String>,
-    /// How it talks to clients.
+    /// Its entrypoints.
     pub entrypoints: Vec<Entrypoint>,
 }
 
@@ -40,7 +40,7 @@ pub struct HttpListener {
 pub struct HttpPath {
     /// The path with a slash at both ends and no repeated slashes.
     pub path: String,
-    /// The virtual host, perhaps with a port; `None` accepts every host.
+    /// The virtual host, with an optional port; `None` matches every host.
     pub host: Option<String>,
     /// Whether it is the one shown to consumers.
     pub override_access: bool,
@@ -57,7 +57,7 @@ pub struct Cors {
     pub allow_methods: Vec<String>,
     /// Response headers scripts may read.
     pub expose_headers: Vec<String>,
-    /// Seconds a preflight answer may be kept; `None` leaves the header out.
+    /// Preflight cache lifetime in seconds; `None` omits the header.
     pub max_age_seconds: Option<u32>,
     /// Whether credentials are allowed.
     pub allow_credentials: bool,
@@ -81,7 +81,7 @@ pub struct TcpListener {
     pub hosts: Vec<String>,
     /// Servers of the gateway; empty means all.
     pub servers: Vec<String>,
-    /// How it talks to clients.
+    /// Its entrypoints.
     pub entrypoints: Vec<Entrypoint>,
 }
 
@@ -90,15 +90,15 @@ pub struct TcpListener {
 pub struct KafkaListener {
     /// The host prefix, lower case.
     pub host: String,
-    /// The port shown to clients; `None` takes the gateway's.
+    /// The advertised port; `None` uses the gateway's.
     pub port: Option<u16>,
     /// Servers of the gateway; empty means all.
     pub servers: Vec<String>,
-    /// How it talks to clients.
+    /// Its entrypoints.
     pub entrypoints: Vec<Entrypoint>,
 }
 
-/// How a listener talks to clients.
+/// The client-facing connector of a listener.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entrypoint {
     /// The connector: `http-proxy`, `sse` …
@@ -111,7 +111,7 @@ pub struct Entrypoint {
     pub configuration: Value,
 }
 
-/// How often a message may be delivered.
+/// Message delivery guarantee.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Qos {
     /// No acknowledgement, newest messages only.
@@ -187,10 +187,10 @@ impl Listener {
         }
     }
 
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let Some(kind) = at.optional_label::<ListenerKind>("type") else {
-            if at.member("type").is_none() {
+            if at.field("type").is_none() {
                 at.missing("type", &ListenerKind::names());
             }
             return None;
@@ -209,7 +209,7 @@ impl Listener {
                     .filter_map(HttpPath::read)
                     .collect(),
                 path_mappings: at.texts("pathMappings", limits::LISTENER_ITEMS, limits::URL),
-                cors: at.member("cors").and_then(|cors| Cors::read(&cors)),
+                cors: at.field("cors").and_then(|cors| Cors::read(&cors)),
                 servers,
                 entrypoints,
             }),
@@ -224,7 +224,7 @@ impl Listener {
             }),
             ListenerKind::Kafka => Self::Kafka(KafkaListener {
                 host: at.required_text("host", limits::SHORT_TEXT),
-                port: u16::try_from(at.natural("port", 1..=65_535, 0))
+                port: u16::try_from(at.unsigned("port", 1..=65_535, 0))
                     .ok()
                     .filter(|port| *port > 0),
                 servers,
@@ -235,11 +235,11 @@ impl Listener {
 }
 
 impl HttpPath {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let path = at.text("path", limits::URL).unwrap_or_default();
         Some(Self {
-            path: normal_path(&path),
+            path: normalize_path(&path),
             host: at
                 .text("host", limits::SHORT_TEXT)
                 .filter(|host| !host.trim().is_empty()),
@@ -250,7 +250,7 @@ impl HttpPath {
 
 /// Adds a slash at both ends and collapses repeated slashes.
 #[must_use]
-pub fn normal_path(path: &str) -> String {
+pub fn normalize_path(path: &str) -> String {
     let mut normal = String::with_capacity(path.len() + 2);
     normal.push('/');
     for character in path.trim().chars().chain(['/']) {
@@ -262,8 +262,8 @@ pub fn normal_path(path: &str) -> String {
 }
 
 impl Cors {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         if !at.flag("enabled", false) {
             return None;
         }
@@ -282,9 +282,9 @@ impl Cors {
 }
 
 impl Entrypoint {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        let dead_letter = at.member("dlq");
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        let dead_letter = at.field("dlq");
         Some(Self {
             kind: at.required_text("type", limits::NAME),
             qos: at.label("qos", Qos::default()),
@@ -296,7 +296,7 @@ impl Entrypoint {
 
 #[cfg(test)]
 mod tests {
-    use super::normal_path;
+    use super::normalize_path;
 
     #[test]
     fn paths_get_a_slash_at_both_ends_and_none_twice() {
@@ -307,7 +307,7 @@ mod tests {
             ("//a///b", "/a/b/"),
             ("/a/", "/a/"),
         ] {
-            assert_eq!(normal_path(path), normal, "{path:?}");
+            assert_eq!(normalize_path(path), normal, "{path:?}");
         }
     }
 }

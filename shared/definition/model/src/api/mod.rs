@@ -1,7 +1,7 @@
-//! A typed API definition, one file per noun.
+//! The typed API definition.
 //!
-//! It is read from the canonical document with every default filled in. The document stays the truth: members that
-//! are not modelled live only there.
+//! It is read from the canonical document with all defaults applied. The document remains the
+//! source of truth: unmodelled fields exist only there.
 
 mod definition;
 mod discovery;
@@ -26,7 +26,7 @@ pub use discovery::{
     DnsDiscovery, DnsRecords, KUBERNETES_DISCOVERY, KubernetesDiscovery,
 };
 pub use endpoint::{Endpoint, EndpointGroup, EndpointServices, HTTP_PROXY, LoadBalancer, Service};
-pub use flow::{Flow, PHASE_MEMBERS, PathOperator, SHARED_POLICY_GROUP, Selector, Step};
+pub use flow::{Flow, PHASE_FIELDS, PathOperator, SHARED_POLICY_GROUP, Selector, Step};
 pub use health_check::{
     HTTP_HEALTH_CHECK, HealthCheckConfiguration, HealthCheckRule, TCP_HEALTH_CHECK,
 };
@@ -41,7 +41,7 @@ pub use kafka_configuration::{
 pub use kafka_oauth::SaslExtension;
 pub use listener::{
     Cors, Entrypoint, HttpListener, HttpPath, KafkaListener, Listener, ListenerKind, Qos,
-    SubscriptionListener, TcpListener, normal_path,
+    SubscriptionListener, TcpListener, normalize_path,
 };
 pub use plan::{Plan, PlanMode, PlanSecurity, PlanStatus, SecurityKind};
 pub use property::Property;

@@ -1,4 +1,4 @@
-//! Plans: under which terms an application may use an API.
+//! Plans: the access and security rules under which applications use an API.
 
 use std::collections::BTreeSet;
 
@@ -8,23 +8,23 @@ use super::flow::Flow;
 use crate::{
     id::PlanId,
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
-/// The terms under which an API is used.
+/// A plan of an API.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Plan {
     /// Unique in the environment; `unassigned-<index>` while the document has none.
     pub id: PlanId,
-    /// The identity it had elsewhere.
+    /// Its ID across environments.
     pub cross_id: Option<String>,
     /// Its name.
     pub name: String,
-    /// Who calls whom.
+    /// Standard or push.
     pub mode: PlanMode,
-    /// How clients prove who they are; none for push plans.
+    /// Client authentication; `None` for push plans.
     pub security: Option<PlanSecurity>,
-    /// Where it is in its life.
+    /// Lifecycle status.
     pub status: PlanStatus,
     /// An expression: the plan is chosen only if it holds.
     pub selection_rule: Option<String>,
@@ -34,7 +34,7 @@ pub struct Plan {
     pub flows: Vec<Flow>,
 }
 
-/// How clients of a plan prove who they are.
+/// How clients of a plan authenticate.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanSecurity {
     /// The method.
@@ -43,7 +43,7 @@ pub struct PlanSecurity {
     pub configuration: Value,
 }
 
-/// Who calls whom.
+/// Whether clients call the gateway or the gateway pushes to them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PlanMode {
     /// Clients call.
@@ -58,10 +58,10 @@ impl Label for PlanMode {
         &[("standard", Self::Standard), ("push", Self::Push)];
 }
 
-/// The method by which clients prove who they are.
+/// The client authentication method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SecurityKind {
-    /// Not at all.
+    /// No authentication.
     KeyLess,
     /// By an API key.
     ApiKey,
@@ -91,7 +91,7 @@ impl SecurityKind {
     }
 }
 
-/// Where a plan is in its life.
+/// Lifecycle status of a plan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PlanStatus {
     /// Not visible yet.
@@ -129,15 +129,15 @@ impl PlanStatus {
 }
 
 impl Plan {
-    pub(crate) fn read(at: &At<'_>, index: usize) -> Option<Self> {
-        at.members()?;
+    pub(crate) fn read(at: &JsonCursor<'_>, index: usize) -> Option<Self> {
+        at.fields()?;
         Some(Self {
             id: read_id(at, index)?,
             cross_id: at.text("crossId", limits::NAME),
             name: at.required_text("name", limits::NAME),
             mode: at.label("mode", PlanMode::default()),
             security: at
-                .member("security")
+                .field("security")
                 .and_then(|security| PlanSecurity::read(&security)),
             status: at.label("status", PlanStatus::default()),
             selection_rule: at
@@ -156,22 +156,22 @@ impl Plan {
     }
 }
 
-fn read_id(at: &At<'_>, index: usize) -> Option<PlanId> {
+fn read_id(at: &JsonCursor<'_>, index: usize) -> Option<PlanId> {
     let text = at
         .text("id", limits::NAME)
         .unwrap_or_else(|| format!("{}-{index}", super::UNASSIGNED));
     let id = PlanId::parse(text);
-    if let (Err(error), Some(member)) = (&id, at.member("id")) {
-        member.fail(format!("an identifier: {error}"));
+    if let (Err(error), Some(field)) = (&id, at.field("id")) {
+        field.fail(format!("an identifier: {error}"));
     }
     id.ok()
 }
 
 impl PlanSecurity {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let configuration = at.object("configuration");
-        if at.member("type").is_none() {
+        if at.field("type").is_none() {
             at.missing("type", &SecurityKind::names());
         }
         Some(Self {

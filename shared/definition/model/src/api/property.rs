@@ -1,6 +1,6 @@
 //! A property of an API.
 
-use crate::{limits, read::At};
+use crate::{limits, read::JsonCursor};
 
 /// A value that expressions can read.
 #[derive(Clone, PartialEq, Eq)]
@@ -11,7 +11,7 @@ pub struct Property {
     pub value: String,
     /// Whether the value is encrypted.
     pub encrypted: bool,
-    /// Whether a service filled it.
+    /// Whether it was set by the dynamic property service.
     pub dynamic: bool,
 }
 
@@ -25,8 +25,8 @@ impl std::fmt::Debug for Property {
 }
 
 impl Property {
-    pub(super) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         Some(Self {
             key: at.required_text("key", limits::NAME),
             value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use crate::{limits, read::At};
+use crate::{limits, read::JsonCursor};
 
-/// Something policies refer to by name: a cache, an OAuth2 server.
+/// A named resource used by policies, such as a cache or an OAuth2 server.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Resource {
     /// Its name, unique in the API.
@@ -18,10 +18,10 @@ pub struct Resource {
 }
 
 impl Resource {
-    pub(super) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        // A Kubernetes reference is resolved by the operator's side; its plugin is not known here.
-        let is_reference = at.member("ref").is_some();
+    pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        // A Kubernetes reference is resolved by the operator, so its plugin type is unknown here.
+        let is_reference = at.field("ref").is_some();
         let text = |name| {
             if is_reference {
                 at.text(name, limits::NAME).unwrap_or_default()

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::endpoint::Service;
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
 /// How the flows of an API and of its plans are chosen.
@@ -15,7 +15,7 @@ use crate::{
 pub struct FlowExecution {
     /// All matching flows, or the best.
     pub mode: FlowMode,
-    /// Whether a request that no flow matches is refused with 404.
+    /// Whether a request that matches no flow is rejected with 404.
     pub match_required: bool,
 }
 
@@ -37,7 +37,7 @@ impl Label for FlowMode {
 /// Retries on other endpoints, guarded by a circuit breaker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failover {
-    /// Whether it is on.
+    /// Whether failover is enabled.
     pub enabled: bool,
     /// Attempts after the first.
     pub max_retries: u32,
@@ -53,16 +53,16 @@ pub struct Failover {
     pub idempotent_only: bool,
 }
 
-/// What is measured and logged.
+/// Metrics, logging and tracing settings.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Analytics {
-    /// Whether anything is.
+    /// Whether analytics are enabled.
     pub enabled: bool,
     /// Which requests are logged and how much of them, as in the document.
     pub logging: Value,
     /// Which messages are reported, as in the document.
     pub message_sampling: Value,
-    /// Whether spans are made, as in the document.
+    /// Tracing settings, as in the document.
     pub tracing: Value,
 }
 
@@ -80,14 +80,14 @@ impl Default for Analytics {
 /// Services that run beside an API.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ApiServices {
-    /// Fills properties from elsewhere.
+    /// Fetches properties from an external source.
     pub dynamic_property: Option<Service>,
 }
 
 /// Error key → media type → template.
 pub type ResponseTemplates = BTreeMap<String, BTreeMap<String, ResponseTemplate>>;
 
-/// What a client gets instead of the default error response.
+/// A replacement for a default error response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseTemplate {
     /// The status code; `None` keeps that of the error.
@@ -101,8 +101,8 @@ pub struct ResponseTemplate {
 }
 
 impl FlowExecution {
-    pub(crate) fn read(at: &At<'_>) -> Self {
-        if at.members().is_none() {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
+        if at.fields().is_none() {
             return Self::default();
         }
         Self {
@@ -113,15 +113,15 @@ impl FlowExecution {
 }
 
 impl Failover {
-    pub(crate) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        let duration = |name, default| at.natural(name, 1..=86_400_000, default);
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        let duration = |name, default| at.unsigned(name, 1..=86_400_000, default);
         Some(Self {
             enabled: at.flag("enabled", false),
-            max_retries: at.natural("maxRetries", 0..=100, 2),
+            max_retries: at.unsigned("maxRetries", 0..=100, 2),
             slow_call_duration_ms: duration("slowCallDuration", 2000),
             open_state_duration_ms: duration("openStateDuration", 10_000),
-            max_failures: at.natural("maxFailures", 1..=10_000, 5),
+            max_failures: at.unsigned("maxFailures", 1..=10_000, 5),
             per_subscription: at.flag("perSubscription", true),
             idempotent_only: at.flag("idempotentOnly", false),
         })
@@ -129,8 +129,8 @@ impl Failover {
 }
 
 impl Analytics {
-    pub(crate) fn read(at: &At<'_>) -> Self {
-        if at.members().is_none() {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
+        if at.fields().is_none() {
             return Self::default();
         }
         Self {
@@ -143,30 +143,31 @@ impl Analytics {
 }
 
 impl ApiServices {
-    pub(crate) fn read(at: &At<'_>) -> Self {
-        if at.members().is_none() {
+    pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
+        if at.fields().is_none() {
             return Self::default();
         }
         let dynamic_property = at
-            .member("dynamicProperty")
+            .field("dynamicProperty")
             .and_then(|at| Service::read(&at));
         Self { dynamic_property }
     }
 }
 
 /// Reads the map of response templates.
-pub(crate) fn read_response_templates(at: &At<'_>) -> ResponseTemplates {
+pub(crate) fn read_response_templates(at: &JsonCursor<'_>) -> ResponseTemplates {
     let keys = at.entries();
     if keys.len() > limits::TEMPLATE_KEYS {
         at.fail(format!("at most {} error keys", limits::TEMPLATE_KEYS));
     }
-    let by_media_type = |at: &At<'_>| {
+    let by_media_type = |at: &JsonCursor<'_>| {
         let templates = at.entries();
         if templates.len() > limits::TEMPLATE_ITEMS {
             at.fail(format!("at most {} media types", limits::TEMPLATE_ITEMS));
         }
-        let read =
-            |(media, at): (&str, At<'_>)| Some((media.to_owned(), ResponseTemplate::read(&at)?));
+        let read = |(media, at): (&str, JsonCursor<'_>)| {
+            Some((media.to_owned(), ResponseTemplate::read(&at)?))
+        };
         templates.into_iter().filter_map(read).collect()
     };
     keys.into_iter()
@@ -175,19 +176,20 @@ pub(crate) fn read_response_templates(at: &At<'_>) -> ResponseTemplates {
 }
 
 impl ResponseTemplate {
-    fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let headers = at
-            .member("headers")
+            .field("headers")
             .map(|headers| headers.entries())
             .unwrap_or_default();
         if headers.len() > limits::TEMPLATE_ITEMS {
             at.fail(format!("at most {} headers", limits::TEMPLATE_ITEMS));
         }
-        let header = |(name, at): (&str, At<'_>)| Some((name.to_owned(), at.as_text(limits::URL)?));
+        let header =
+            |(name, at): (&str, JsonCursor<'_>)| Some((name.to_owned(), at.as_text(limits::URL)?));
         let status = at
-            .member("status")
-            .map(|_| at.natural("status", 100..=599, 500));
+            .field("status")
+            .map(|_| at.unsigned("status", 100..=599, 500));
         Some(Self {
             status: status.and_then(|status| u16::try_from(status).ok()),
             headers: headers.into_iter().filter_map(header).collect(),

@@ -3,9 +3,9 @@
 use serde_json::Value;
 
 use super::{Endpoint, EndpointGroup, HttpProxy, SslOptions};
-use crate::{limits, read::At, violation::Violation};
+use crate::{limits, read::JsonCursor, violation::Violation};
 
-/// Stands for parts that are absent.
+/// Placeholder for absent objects.
 static EMPTY: Value = Value::Null;
 
 /// The connector of TCP proxy APIs.
@@ -14,9 +14,10 @@ pub const TCP_PROXY: &str = "tcp-proxy";
 const CONNECT_TIMEOUT_MS: u32 = 3_000;
 const RECONNECT_ATTEMPTS: u32 = 3;
 const RECONNECT_INTERVAL_MS: u32 = 1_000;
-/// Longest time or wait in milliseconds: a day.
+/// Maximum timeout or interval in milliseconds: one day.
 const DURATION_MS_MAX: u32 = 86_400_000;
-/// Most attempts at one connection: with their waits they must end before a client gives up.
+/// Maximum number of reconnect attempts. With their intervals they must finish before a client
+/// gives up.
 const ATTEMPTS_MAX: u32 = 20;
 
 /// How a backend is reached over TCP.
@@ -34,23 +35,25 @@ pub struct TcpEndpointConfiguration {
     pub reconnect_attempts: u32,
     /// Milliseconds between attempts.
     pub reconnect_interval_ms: u32,
-    /// Milliseconds without a byte in either direction after which a connection ends; 0 for never.
+    /// Closes the connection after this many milliseconds without traffic in either direction; 0
+    /// disables it.
     pub idle_timeout_ms: u32,
     /// The same for bytes from the backend.
     pub read_idle_timeout_ms: u32,
     /// The same for bytes to the backend.
     pub write_idle_timeout_ms: u32,
-    /// How the backend's certificate is checked and which one is shown to it.
+    /// TLS verification and client certificate.
     pub ssl: SslOptions,
-    /// The proxy on the way.
+    /// The proxy between gateway and backend.
     pub proxy: HttpProxy,
 }
 
 impl Endpoint {
-    /// The typed configuration of a `tcp-proxy` endpoint, with every default filled in.
+    /// Parses the configuration of a `tcp-proxy` endpoint, applying defaults.
     ///
     /// # Errors
-    /// Lists everything that is wrong; paths are relative to the endpoint (or to its group for inherited parts).
+    /// Returns all violations, with paths relative to the endpoint (or to its group for inherited
+    /// parts).
     pub fn tcp_configuration(
         &self,
         group: &EndpointGroup,
@@ -60,23 +63,23 @@ impl Endpoint {
 }
 
 impl TcpEndpointConfiguration {
-    pub(super) fn read(own: &At<'_>, shared: &At<'_>) -> Self {
+    pub(super) fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
         let target = part(own, "target");
         if target.is_none() {
             own.missing("target", "an object with host and port");
         }
         let target = target.unwrap_or_else(|| own.replaced_by(&EMPTY));
-        if target.member("port").is_none() {
+        if target.field("port").is_none() {
             target.missing("port", "a port from 1 to 65535");
         }
         let tcp = part(shared, "tcp").unwrap_or_else(|| shared.replaced_by(&EMPTY));
-        let duration = |name, default| tcp.natural(name, 0..=DURATION_MS_MAX, default);
+        let duration = |name, default| tcp.unsigned(name, 0..=DURATION_MS_MAX, default);
         Self {
             host: target.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(target.natural("port", 1..=65_535, 1)).unwrap_or(1),
+            port: u16::try_from(target.unsigned("port", 1..=65_535, 1)).unwrap_or(1),
             secured: target.flag("secured", false),
             connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
-            reconnect_attempts: tcp.natural(
+            reconnect_attempts: tcp.unsigned(
                 "reconnectAttempts",
                 0..=ATTEMPTS_MAX,
                 RECONNECT_ATTEMPTS,
@@ -95,6 +98,6 @@ impl TcpEndpointConfiguration {
     }
 }
 
-fn part<'a>(at: &At<'a>, name: &str) -> Option<At<'a>> {
-    at.member(name).filter(|part| part.members().is_some())
+fn part<'a>(at: &JsonCursor<'a>, name: &str) -> Option<JsonCursor<'a>> {
+    at.field(name).filter(|part| part.fields().is_some())
 }

@@ -16,7 +16,7 @@ fn minimal() -> Value {
 }
 
 #[test]
-fn defaults_fill_what_a_definition_leaves_out() {
+fn applies_defaults() {
     let api = Api::from_canonical(&minimal()).unwrap();
     assert_eq!(
         (api.id.as_str(), api.version.as_str(), api.kind),
@@ -57,7 +57,7 @@ fn http_configuration_has_the_defaults_of_the_connector() {
 }
 
 #[test]
-fn every_unreadable_member_is_reported_in_one_pass() {
+fn reports_every_invalid_field_in_one_pass() {
     let mut document = minimal();
     document["name"] = json!(null);
     document["listeners"][0]["type"] = json!("QUIC");

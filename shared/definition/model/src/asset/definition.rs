@@ -7,11 +7,12 @@ use super::{
 };
 use crate::{
     limits,
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     violation::Violation,
 };
 
-/// Most bytes of the keys and values of a dictionary, or of the dynamic properties of an API: every edge keeps them.
+/// Maximum total size in bytes of a dictionary's entries, or of an API's dynamic properties. Every
+/// edge holds them in memory.
 pub const ENTRIES_BYTES_MAX: usize = 1024 * 1024;
 
 /// One asset.
@@ -31,8 +32,8 @@ impl Asset {
     /// # Errors
     /// Lists every violation, at most 200.
     pub fn from_canonical(kind: AssetKind, document: &Value) -> Result<Self, Vec<Violation>> {
-        let findings = Findings::default();
-        let at = At::root(document, &findings);
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(document, &collector);
         let asset = match kind {
             AssetKind::SharedPolicyGroup => {
                 SharedPolicyGroup::read(&at).map(Self::SharedPolicyGroup)
@@ -40,13 +41,13 @@ impl Asset {
             AssetKind::Dictionary => Dictionary::read(&at).map(Self::Dictionary),
             AssetKind::Organization => Organization::read(&at).map(Self::Organization),
         };
-        match (asset, findings) {
-            (Some(asset), findings) => findings.finish(asset),
-            (None, findings) => Err(findings.finish(()).err().unwrap_or_default()),
+        match (asset, collector) {
+            (Some(asset), collector) => collector.finish(asset),
+            (None, collector) => Err(collector.finish(()).err().unwrap_or_default()),
         }
     }
 
-    /// What it is.
+    /// Returns the asset's kind.
     #[must_use]
     pub const fn kind(&self) -> AssetKind {
         match self {
@@ -57,12 +58,12 @@ impl Asset {
     }
 }
 
-/// The identifier in `member`; empty when there is none.
-pub(super) fn identifier(at: &At<'_>, member: &str) -> String {
-    let text = at.text(member, limits::NAME).unwrap_or_default();
+/// Reads the identifier in `field`; empty if absent.
+pub(super) fn identifier(at: &JsonCursor<'_>, field: &str) -> String {
+    let text = at.text(field, limits::NAME).unwrap_or_default();
     if !text.is_empty()
         && let Err(error) = crate::id::ApiId::parse(text.as_str())
-        && let Some(found) = at.member(member)
+        && let Some(found) = at.field(field)
     {
         found.fail(format!("an identifier: {error}"));
     }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{ENTRIES_BYTES_MAX, Feed};
+use super::{DynamicValueSource, ENTRIES_BYTES_MAX};
 use crate::{
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
 /// Values that expressions of every API read: `#dictionaries['key']['entry']`.
@@ -13,11 +13,11 @@ use crate::{
 pub struct Dictionary {
     /// Unique in the environment; empty while the document has none.
     pub id: String,
-    /// What expressions call it; empty for its id.
+    /// The name used in expressions; if empty, the ID is used.
     pub key: String,
     /// Its name.
     pub name: String,
-    /// Text for people.
+    /// Its description.
     pub description: String,
     /// Where its entries come from.
     pub source: DictionarySource,
@@ -26,10 +26,10 @@ pub struct Dictionary {
 /// Where the entries of a dictionary come from.
 #[derive(Clone, PartialEq)]
 pub enum DictionarySource {
-    /// They stand in the document.
+    /// Listed in the document.
     Manual(BTreeMap<String, String>),
-    /// They are fetched again and again while the dictionary is started.
-    Dynamic(Box<Feed>),
+    /// Fetched periodically while the dictionary is started.
+    Dynamic(Box<DynamicValueSource>),
 }
 
 impl std::fmt::Debug for Dictionary {
@@ -63,16 +63,18 @@ impl Label for Kind {
 }
 
 impl Dictionary {
-    pub(super) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
-        let default = if at.member("provider").is_some() {
+    pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
+        let default = if at.field("provider").is_some() {
             Kind::Dynamic
         } else {
             Kind::Manual
         };
         let source = match at.label("type", default) {
             Kind::Manual => DictionarySource::Manual(entries(at)),
-            Kind::Dynamic => DictionarySource::Dynamic(Box::new(Feed::of_dictionary(at)?)),
+            Kind::Dynamic => {
+                DictionarySource::Dynamic(Box::new(DynamicValueSource::from_dictionary(at)?))
+            }
         };
         Some(Self {
             id: super::definition::identifier(at, "id"),
@@ -85,7 +87,7 @@ impl Dictionary {
         })
     }
 
-    /// What expressions call it.
+    /// Returns the name used in expressions.
     #[must_use]
     pub fn key(&self) -> &str {
         if self.key.is_empty() {
@@ -96,8 +98,8 @@ impl Dictionary {
     }
 }
 
-fn entries(at: &At<'_>) -> BTreeMap<String, String> {
-    let Some(properties) = at.member("properties") else {
+fn entries(at: &JsonCursor<'_>) -> BTreeMap<String, String> {
+    let Some(properties) = at.field("properties") else {
         return BTreeMap::new();
     };
     let found = properties.entries();

@@ -3,7 +3,7 @@
 use crate::{
     api::{ApiKind, SHARED_POLICY_GROUP, Step},
     limits,
-    read::{At, Label},
+    read::{JsonCursor, Label},
 };
 
 /// Steps that several APIs run; a change that is deployed takes effect in all of them.
@@ -15,7 +15,7 @@ pub struct SharedPolicyGroup {
     pub cross_id: String,
     /// Its name.
     pub name: String,
-    /// Text for people.
+    /// Its description.
     pub description: String,
     /// The type of the APIs that may use it.
     pub api_kind: ApiKind,
@@ -54,13 +54,13 @@ impl Label for GroupPhase {
 }
 
 impl GroupPhase {
-    /// The member of a flow whose steps may use the group.
+    /// Returns the flow field whose steps may use the group.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         self.label()
     }
 
-    fn is_of(self, kind: ApiKind) -> bool {
+    fn applies_to(self, kind: ApiKind) -> bool {
         match self {
             Self::Request | Self::Response => kind != ApiKind::Native,
             Self::Publish | Self::Subscribe => kind != ApiKind::Proxy,
@@ -70,10 +70,10 @@ impl GroupPhase {
 }
 
 impl SharedPolicyGroup {
-    pub(super) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         for required in ["apiType", "phase"] {
-            if at.member(required).is_none() {
+            if at.field(required).is_none() {
                 let names = match required {
                     "phase" => GroupPhase::names(),
                     _ => ApiKind::names(),
@@ -95,16 +95,16 @@ impl SharedPolicyGroup {
                 .iter()
                 .filter_map(|step| {
                     let read = Step::read(step)?;
-                    // Groups that use groups could use each other in a circle.
+                    // Nested groups could form a cycle.
                     if read.policy == SHARED_POLICY_GROUP {
-                        step.fail("a policy that is no shared policy group: groups do not nest");
+                        step.fail("a policy other than a shared policy group: groups do not nest");
                     }
                     Some(read)
                 })
                 .collect(),
         };
-        if !group.phase.is_of(group.api_kind)
-            && let Some(phase) = at.member("phase")
+        if !group.phase.applies_to(group.api_kind)
+            && let Some(phase) = at.field("phase")
         {
             phase.fail(format!(
                 "a phase of APIs of type {}",

@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use crate::config_snapshot::ObjectKind;
 
-/// What an asset is.
+/// The kind of an asset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AssetKind {
     /// A [`SharedPolicyGroup`].
@@ -39,7 +39,7 @@ impl AssetKind {
         }
     }
 
-    /// What it is in a view.
+    /// Returns the corresponding view object kind.
     #[must_use]
     pub const fn object_kind(self) -> ObjectKind {
         match self {
@@ -49,8 +49,8 @@ impl AssetKind {
         }
     }
 
-    /// The kind of a manifest.
-    pub(crate) fn of_manifest(kind: &str) -> Option<Self> {
+    /// Parses the `kind` of a manifest.
+    pub(crate) fn from_manifest_kind(kind: &str) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|known| known.manifest_kind() == kind)

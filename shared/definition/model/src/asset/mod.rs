@@ -1,11 +1,11 @@
-//! What the APIs of an environment share: policy groups, dictionaries, and the flows of the organisation.
+//! Assets shared by the APIs of an environment: policy groups, dictionaries and organisation flows.
 //!
-//! Each is read from its canonical document, as an [`Api`](crate::Api) is from its own. Source: Gravitee
-//! APIM 4.6.
+//! Each is read from its canonical document, like an [`Api`](crate::Api). Source: Gravitee APIM
+//! 4.6.
 
 mod definition;
 mod dictionary;
-mod feed;
+mod dynamic_source;
 mod group;
 mod kind;
 mod organization;
@@ -14,7 +14,7 @@ mod tests;
 
 pub use definition::{Asset, ENTRIES_BYTES_MAX};
 pub use dictionary::{Dictionary, DictionarySource};
-pub use feed::{Feed, FeedSchedule, HTTP_DYNAMIC_PROPERTIES};
+pub use dynamic_source::{DynamicValueSource, FetchSchedule, HTTP_DYNAMIC_PROPERTIES};
 pub use group::{GroupPhase, SharedPolicyGroup};
 pub use kind::{AssetKind, UnknownAssetKind};
 pub use organization::{ORGANIZATION_ID, Organization};

@@ -1,17 +1,17 @@
-//! The flows of the organisation: they stand around the flows of every API.
+//! Organisation flows, which wrap the flows of every API.
 
 use crate::{
     api::{Flow, FlowExecution, FlowMode, SHARED_POLICY_GROUP},
     limits,
-    read::At,
+    read::JsonCursor,
 };
 
 /// The id of the only organisation.
 pub const ORGANIZATION_ID: &str = "DEFAULT";
-/// Where flows of an organisation have no steps: only requests pass there.
-const FOREIGN_PHASES: &[&str] = &["publish", "subscribe", "connect", "interact"];
+/// Phases that organisation flows must not use: they only handle requests and responses.
+const UNSUPPORTED_PHASES: &[&str] = &["publish", "subscribe", "connect", "interact"];
 
-/// The organisation, as far as edges know of it.
+/// The organisation settings that edges need.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Organization {
     /// Its name.
@@ -23,20 +23,20 @@ pub struct Organization {
 }
 
 impl Organization {
-    pub(super) fn read(at: &At<'_>) -> Option<Self> {
-        at.members()?;
+    pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
+        at.fields()?;
         let id = super::definition::identifier(at, "id");
         if !id.is_empty()
             && id != ORGANIZATION_ID
-            && let Some(member) = at.member("id")
+            && let Some(field) = at.field("id")
         {
-            member.fail(format!("{ORGANIZATION_ID}, the only organisation"));
+            field.fail(format!("{ORGANIZATION_ID}, the only organisation"));
         }
         let flows = at.list("flows", limits::FLOWS);
         for flow in &flows {
             check(flow);
         }
-        let execution = at.member("flowExecution");
+        let execution = at.field("flowExecution");
         let execution = execution.map(|at| FlowExecution::read(&at));
         Some(Self {
             name: at.resource_name(at.text("name", limits::NAME).unwrap_or_default()),
@@ -46,9 +46,9 @@ impl Organization {
     }
 }
 
-fn check(flow: &At<'_>) {
-    for phase in FOREIGN_PHASES {
-        if let Some(steps) = flow.member(phase)
+fn check(flow: &JsonCursor<'_>) {
+    for phase in UNSUPPORTED_PHASES {
+        if let Some(steps) = flow.field(phase)
             && steps
                 .value()
                 .as_array()
@@ -59,7 +59,7 @@ fn check(flow: &At<'_>) {
     }
     let mut seen = Vec::new();
     for selector in flow.list("selectors", limits::SELECTORS) {
-        let Some(kind) = selector.member("type") else {
+        let Some(kind) = selector.field("type") else {
             continue;
         };
         let text = kind.value().as_str().unwrap_or_default().to_lowercase();
@@ -73,10 +73,10 @@ fn check(flow: &At<'_>) {
     }
     for phase in ["request", "response"] {
         for step in flow.list(phase, limits::STEPS) {
-            if let Some(policy) = step.member("policy")
+            if let Some(policy) = step.field("policy")
                 && policy.value() == SHARED_POLICY_GROUP
             {
-                policy.fail("a policy that is no shared policy group: those belong to APIs");
+                policy.fail("a policy other than a shared policy group: those belong to APIs");
             }
         }
     }

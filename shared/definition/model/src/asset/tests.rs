@@ -1,11 +1,11 @@
-//! What is read of assets, and what is refused.
+//! Tests of asset parsing and validation.
 
 use serde_json::{Value, json};
 
-use super::{Asset, AssetKind, DictionarySource, Feed, FeedSchedule};
+use super::{Asset, AssetKind, DictionarySource, DynamicValueSource, FetchSchedule};
 use crate::{
     api::Service,
-    document::{ExportFacts, SourceDocument, Spelling, export_asset, parse_source},
+    document::{DocumentFormat, ExportInfo, SourceDocument, export_asset, parse_source},
 };
 
 fn parsed(text: &str) -> crate::AssetDocument {
@@ -70,12 +70,12 @@ fn a_group_has_its_phase_and_steps() {
 }
 
 #[test]
-fn every_spelling_comes_back_with_the_same_meaning() {
-    let facts = ExportFacts::default();
+fn round_trips_in_every_format() {
+    let info = ExportInfo::default();
     for text in [GROUP, DYNAMIC, ORGANIZATION] {
         let before = parsed(text);
-        for spelling in [Spelling::Native, Spelling::Envelope] {
-            let written = export_asset(before.kind, &before.canonical, spelling, &facts).unwrap();
+        for format in [DocumentFormat::Native, DocumentFormat::Envelope] {
+            let written = export_asset(before.kind, &before.canonical, format, &info).unwrap();
             let after = parsed(&written);
             assert_eq!(after.canonical, before.canonical, "{written}");
         }
@@ -83,7 +83,7 @@ fn every_spelling_comes_back_with_the_same_meaning() {
 }
 
 #[test]
-fn the_operator_s_group_is_known_by_the_name_of_its_resource() {
+fn gko_group_is_identified_by_resource_name() {
     let text = "apiVersion: gravitee.io/v1alpha1
 kind: SharedPolicyGroup
 metadata: {name: simple-groups}
@@ -93,23 +93,23 @@ spec: {name: Simple, apiType: PROXY, phase: REQUEST, steps: [], contextRef: {nam
     let written = export_asset(
         document.kind,
         &document.canonical,
-        Spelling::Gko,
-        &ExportFacts::default(),
+        DocumentFormat::Gko,
+        &ExportInfo::default(),
     );
     assert_eq!(parsed(&written.unwrap()).canonical, document.canonical);
     assert_eq!(
         export_asset(
             AssetKind::Dictionary,
             &json!({}),
-            Spelling::Gko,
-            &ExportFacts::default()
+            DocumentFormat::Gko,
+            &ExportInfo::default()
         ),
         None
     );
 }
 
 #[test]
-fn a_step_of_the_operator_names_its_group() {
+fn gko_step_references_its_group() {
     let document = json!({"name": "x", "type": "proxy", "flows": [{"request": [
         {"name": "s", "sharedPolicyGroupRef": {"name": "simple-groups", "namespace": "n"}},
         {"policy": "shared-policy-group", "sharedPolicyGroupRef": {"name": "other"}},
@@ -148,23 +148,23 @@ fn flows_of_an_organisation_become_v4_with_their_tags() {
 }
 
 #[test]
-fn a_dynamic_dictionary_says_where_and_when() {
+fn dynamic_dictionary_has_source_and_schedule() {
     let document = parsed(DYNAMIC);
     let Ok(Asset::Dictionary(dictionary)) =
         Asset::from_canonical(document.kind, &document.canonical)
     else {
         panic!("refused");
     };
-    let DictionarySource::Dynamic(feed) = dictionary.source else {
+    let DictionarySource::Dynamic(source) = dictionary.source else {
         panic!("manual");
     };
-    assert_eq!(feed.schedule, FeedSchedule::EveryMs(120_000));
-    assert!(feed.transformation.is_some());
-    assert_eq!(feed.method, "GET");
+    assert_eq!(source.schedule, FetchSchedule::EveryMs(120_000));
+    assert!(source.transformation.is_some());
+    assert_eq!(source.method, "GET");
 }
 
 #[test]
-fn an_answer_of_management_is_recognised() {
+fn recognises_management_api_response() {
     for (text, kind, deployed) in [
         (
             r#"{"id": "g", "crossId": "c", "name": "G", "version": 3, "apiType": "PROXY", "phase": "RESPONSE",
@@ -192,7 +192,7 @@ fn an_answer_of_management_is_recognised() {
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn what_makes_no_sense_is_refused_with_its_place() {
+fn rejects_invalid_assets_with_path() {
     let group = |change: Value| {
         let mut group = json!({"name": "g", "apiType": "proxy", "phase": "request", "steps": []});
         group
@@ -285,15 +285,15 @@ fn the_service_of_dynamic_properties_has_the_defaults_of_the_reference() {
         override_configuration: false,
         configuration,
     };
-    let feed = Feed::of_service(&service(json!({"url": "https://x/y"})))
+    let source = DynamicValueSource::from_service(&service(json!({"url": "https://x/y"})))
         .unwrap()
         .unwrap();
-    assert_eq!(feed.schedule.next_after(1_000), Some(30_000));
+    assert_eq!(source.schedule.next_after(1_000), Some(30_000));
     let off = Service {
         enabled: false,
         ..service(json!({}))
     };
-    assert_eq!(Feed::of_service(&off), Ok(None));
+    assert_eq!(DynamicValueSource::from_service(&off), Ok(None));
     for (configuration, path) in [
         (json!({}), "configuration.url"),
         (
@@ -301,7 +301,7 @@ fn the_service_of_dynamic_properties_has_the_defaults_of_the_reference() {
             "configuration.schedule",
         ),
     ] {
-        let found = Feed::of_service(&service(configuration)).unwrap_err();
+        let found = DynamicValueSource::from_service(&service(configuration)).unwrap_err();
         assert_eq!(found[0].path, path);
     }
 }

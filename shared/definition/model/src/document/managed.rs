@@ -1,44 +1,46 @@
-//! Who manages a definition: those who apply it from files of their own, such as a repository. Its metadata names them.
+//! The `managedBy` metadata, which names the manager that applies a definition from its own files,
+//! such as a repository.
 
 use serde_json::{Map, Value, json};
 
 use crate::violation::Violation;
 
-/// Where a canonical document keeps what Tidegate's own manifests have in `metadata`.
+/// Field in which a canonical document keeps the `metadata` of a Tidegate manifest.
 pub(super) const METADATA: &str = "x-tidegate-metadata";
 const MANAGER: &str = "managedBy";
 
-/// Who manages a canonical document, if anybody does.
+/// Returns the manager of a canonical document, if any.
 #[must_use]
 pub fn managed_by(document: &Value) -> Option<&str> {
-    named(document).filter(|manager| !manager.is_empty())
+    declared_manager(document).filter(|manager| !manager.is_empty())
 }
 
-/// Notes who manages a canonical document that replaces `before`: `manager`, if one is given, else whom the document names,
-/// else who did before. A document that names an empty text is nobody's from now on.
+/// Records the manager of a canonical document that replaces `before`: `manager` if given, else the
+/// one named in the document, else the previous one. An empty string in the document clears the
+/// manager.
 ///
 /// # Errors
-/// When it is managed by somebody other than `manager`, and the document does not say that this changes.
-pub fn manage(
+/// Fails if the definition has a manager other than `manager` and the document does not change it.
+pub fn set_manager(
     document: &mut Value,
     before: Option<&Value>,
     manager: &str,
 ) -> Result<(), Violation> {
-    let so_far = named(document).or_else(|| before.and_then(managed_by));
-    let so_far = so_far.unwrap_or_default().to_owned();
-    if !manager.is_empty() && !so_far.is_empty() && so_far != manager {
+    let current = declared_manager(document).or_else(|| before.and_then(managed_by));
+    let current = current.unwrap_or_default().to_owned();
+    if !manager.is_empty() && !current.is_empty() && current != manager {
         let expected = format!(
-            "{manager}, or nobody: change `{MANAGER}` in its metadata before you take it over"
+            "{manager}, or no manager: change `{MANAGER}` in its metadata before you take it over"
         );
         let path = format!("metadata.{MANAGER}");
-        return Err(Violation::new(path, so_far, expected));
+        return Err(Violation::new(path, current, expected));
     }
     let manager = match manager {
-        "" => so_far.as_str(),
+        "" => current.as_str(),
         manager => manager,
     };
-    if let Value::Object(members) = document {
-        write(members, manager);
+    if let Value::Object(fields) = document {
+        write(fields, manager);
     }
     Ok(())
 }
@@ -61,8 +63,8 @@ fn write(document: &mut Map<String, Value>, manager: &str) {
     }
 }
 
-/// Whom a document names, be it an empty text.
-fn named(document: &Value) -> Option<&str> {
+/// Returns the manager named in a document, even if empty.
+fn declared_manager(document: &Value) -> Option<&str> {
     document.get(METADATA)?.get(MANAGER)?.as_str()
 }
 
@@ -70,23 +72,28 @@ fn named(document: &Value) -> Option<&str> {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::{manage, managed_by};
+    use super::{managed_by, set_manager};
 
-    /// Who manages a document that names `named`, after `before` did and `manager` applies it.
-    fn outcome(named: Option<&str>, before: Option<&str>, manager: &str) -> Result<String, String> {
+    /// Returns the manager after `manager` applies a document naming `declared_manager` over one
+    /// managed by `before`.
+    fn outcome(
+        declared_manager: Option<&str>,
+        before: Option<&str>,
+        manager: &str,
+    ) -> Result<String, String> {
         let document = |manager: Option<&str>| match manager {
             None => json!({"name": "a"}),
             Some(manager) => json!({"name": "a", "x-tidegate-metadata": {"managedBy": manager}}),
         };
-        let mut after = document(named);
-        let managed = manage(&mut after, Some(&document(before)), manager);
+        let mut after = document(declared_manager);
+        let managed = set_manager(&mut after, Some(&document(before)), manager);
         managed.map_err(|violation| violation.to_string())?;
         Ok(managed_by(&after).unwrap_or("nobody").to_owned())
     }
 
     #[test]
     fn a_manager_stays_until_a_document_names_another() {
-        for (named, before, manager, expected) in [
+        for (declared_manager, before, manager, expected) in [
             (None, None, "", "nobody"),
             (None, None, "shop", "shop"),
             (None, Some("shop"), "", "shop"),
@@ -97,30 +104,33 @@ mod tests {
             (Some(""), Some("bank"), "", "nobody"),
             (Some(""), Some("bank"), "shop", "shop"),
         ] {
-            let found = outcome(named, before, manager);
+            let found = outcome(declared_manager, before, manager);
             assert_eq!(
                 found.as_deref(),
                 Ok(expected),
-                "{named:?} {before:?} {manager}"
+                "{declared_manager:?} {before:?} {manager}"
             );
         }
     }
 
     #[test]
-    fn nobody_takes_over_what_another_manages_unasked() {
-        for (named, before) in [(None, Some("bank")), (Some("bank"), None)] {
-            let said = outcome(named, before, "shop").unwrap_err();
-            assert!(said.contains("metadata.managedBy: bank"), "{said}");
+    fn rejects_implicit_takeover() {
+        for (declared_manager, before) in [(None, Some("bank")), (Some("bank"), None)] {
+            let error_text = outcome(declared_manager, before, "shop").unwrap_err();
+            assert!(
+                error_text.contains("metadata.managedBy: bank"),
+                "{error_text}"
+            );
         }
     }
 
     #[test]
-    fn other_metadata_stays_and_nothing_is_left_without_any() {
+    fn keeps_other_metadata_and_drops_empty() {
         let mut document = json!({"x-tidegate-metadata": {"team": "blue", "managedBy": "shop"}});
-        manage(&mut document, None, "shop").unwrap();
+        set_manager(&mut document, None, "shop").unwrap();
         assert_eq!(document["x-tidegate-metadata"]["team"], "blue");
         let mut document = json!({"x-tidegate-metadata": {"managedBy": ""}});
-        manage(&mut document, None, "").unwrap();
+        set_manager(&mut document, None, "").unwrap();
         assert_eq!(document, Value::Object(serde_json::Map::new()));
     }
 }

@@ -1,17 +1,17 @@
-//! Definitions as files: the spellings they come in, and the canonical document they all mean.
+//! Definition files: the supported document formats and the canonical document that they map to.
 //!
-//! Reading goes bytes → JSON values (`source`) → canonical documents (`spelling`); writing goes back. The
-//! canonical document is the runtime spelling: lower-case labels, plans and pages as lists, plugin configuration as
-//! objects, every unknown member kept where it was.
+//! Reading goes bytes → JSON values (`source`) → canonical documents (`formats`); writing is the
+//! reverse. The canonical document uses the runtime format: lower-case labels, plans and pages as
+//! lists, plugin configuration as objects, and unknown fields preserved.
 
 mod canonical;
+mod fields;
+mod formats;
 mod managed;
-mod members;
 mod parse;
 mod plain;
 mod resource;
 mod source;
-mod spelling;
 mod subscription;
 #[cfg(test)]
 mod tests;
@@ -19,16 +19,16 @@ mod types;
 mod v2;
 mod yaml;
 
-pub use managed::{manage, managed_by};
-pub use members::unknown_security_settings;
+pub use fields::unknown_security_settings;
+pub use formats::{entry_key, export, export_application, export_asset};
+pub use managed::{managed_by, set_manager};
 pub(crate) use parse::parse_single;
 pub use parse::{parse_source, parse_value, parse_values, unsupported};
 pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};
 pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
-pub use spelling::{entry_key, export, export_application, export_asset};
 pub use subscription::{ObjectName, SubscriptionDocument};
 pub use types::{
-    ApiDocument, ApplicationDocument, AssetDocument, ExportFacts, SourceDocument, Spelling,
+    ApiDocument, ApplicationDocument, AssetDocument, DocumentFormat, ExportInfo, SourceDocument,
 };
 pub use yaml::to_yaml;

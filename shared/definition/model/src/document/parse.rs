@@ -3,13 +3,13 @@
 use serde_json::{Map, Value};
 
 use super::{
+    formats,
     source::{self, SourceOptions},
-    spelling,
     types::SourceDocument,
 };
 use crate::violation::Violation;
 
-/// Why a document that is recognised cannot be applied.
+/// Returns the violation for a recognised but unsupported document.
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
     let expected = "Api, Application, SharedPolicyGroup, Dictionary or Organization: other kinds are not supported yet";
@@ -19,7 +19,7 @@ pub fn unsupported(kind: &str, name: &str) -> Violation {
 /// Reads one JSON or YAML document of any kind, within the limits of [`parse_source`].
 ///
 /// # Errors
-/// Says what cannot be read, with line and column, or that there is not exactly one document.
+/// Fails on a syntax error, with line and column, or unless there is exactly one document.
 pub fn parse_value(name: &str, content: &[u8]) -> Result<Value, Violation> {
     parse_single(name, content, SourceOptions::DEFINITION)
 }
@@ -41,7 +41,7 @@ pub(crate) fn parse_single(
 /// Reads every JSON or YAML document of a file.
 ///
 /// # Errors
-/// Says what cannot be read, with line and column.
+/// Fails on a syntax error, with line and column.
 pub fn parse_values(
     name: &str,
     content: &[u8],
@@ -51,14 +51,15 @@ pub fn parse_values(
     Ok(documents.into_iter().map(|located| located.value).collect())
 }
 
-/// Parses one file: JSON or YAML, one or several documents, in any spelling.
+/// Parses a JSON or YAML file of one or more documents in any format.
 ///
-/// A file is at most 4 MiB in an encoding that [`decode`](crate::text::decode) reads, nests at most 64 deep, has no duplicate keys, and its
-/// YAML aliases may not blow it up. Empty documents are skipped. Nothing is checked beyond what reading needs:
+/// The file must be at most 4 MiB, in an encoding that [`decode`](crate::text::decode) reads,
+/// nested at most 64 deep, and without duplicate keys. YAML alias expansion is bounded. Empty
+/// documents are skipped. Only what parsing needs is checked;
 /// [`validate_api`](crate::validate::validate_api) does the rest.
 ///
 /// # Errors
-/// Lists what cannot be read, each with the document and, for syntax, line and column.
+/// Returns all violations, each with its document and, for syntax errors, line and column.
 pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, Vec<Violation>> {
     let values = source::parse(content, SourceOptions::DEFINITION)
         .map_err(|error| vec![error.into_violation(name)])?;
@@ -66,14 +67,16 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
     let mut documents = Vec::new();
     let mut violations = Vec::new();
     for (index, located) in values.into_iter().enumerate() {
-        let place = if is_single {
+        let location = if is_single {
             name.to_owned()
         } else {
             format!("{name}:{} (document {})", located.line, index + 1)
         };
-        match spelling::recognise(located.value) {
+        match formats::recognise(located.value) {
             Ok(document) => documents.push(document),
-            Err(found) => violations.extend(found.into_iter().map(|v| v.in_source(place.as_str()))),
+            Err(found) => {
+                violations.extend(found.into_iter().map(|v| v.in_source(location.as_str())))
+            }
         }
     }
     if documents.is_empty() && violations.is_empty() {
@@ -87,12 +90,12 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
     }
 }
 
-/// Takes a text member out of an object; another kind of value stays.
-pub(super) fn take_text(members: &mut Map<String, Value>, name: &str) -> Option<String> {
-    if !members.get(name)?.is_string() {
+/// Removes a string field from an object. A value of another type is left in place.
+pub(super) fn take_text(fields: &mut Map<String, Value>, name: &str) -> Option<String> {
+    if !fields.get(name)?.is_string() {
         return None;
     }
-    match members.shift_remove(name) {
+    match fields.shift_remove(name) {
         Some(Value::String(text)) => Some(text),
         _ => None,
     }

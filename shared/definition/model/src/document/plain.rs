@@ -2,11 +2,11 @@
 
 use serde_json::{Map, Value};
 
-use super::{ExportFacts, managed::METADATA, spelling::native, to_yaml, unsupported};
+use super::{ExportInfo, formats::native, managed::METADATA, to_yaml, unsupported};
 use crate::{
     id::ApiId,
     limits,
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     violation::Violation,
 };
 
@@ -59,8 +59,8 @@ impl PlainKind {
     pub fn read(&self, manifest: &Manifest) -> Result<PlainDocument, Vec<Violation>> {
         let (mut spec, etag) = native::flatten(manifest.fields.clone())?;
         let canonical = Value::Object(spec.clone());
-        let findings = Findings::default();
-        let root = At::root(&canonical, &findings);
+        let findings = ViolationCollector::default();
+        let root = JsonCursor::root(&canonical, &findings);
         let name = root.resource_name(root.required_text("name", limits::NAME));
         let id = root.text("id", limits::NAME);
         if let Some(Err(error)) = id.as_deref().map(ApiId::parse) {
@@ -83,9 +83,9 @@ impl PlainKind {
 
 /// Writes a canonical document as a `tidegate/v1` manifest of `kind`. Returns `None` if it is not an object.
 #[must_use]
-pub fn export_manifest(kind: &str, canonical: &Value, facts: &ExportFacts) -> Option<String> {
+pub fn export_manifest(kind: &str, canonical: &Value, info: &ExportInfo) -> Option<String> {
     let document = canonical.as_object()?.clone();
-    Some(to_yaml(&native::manifest(kind, document, facts)))
+    Some(to_yaml(&native::manifest(kind, document, info)))
 }
 
 #[cfg(test)]
@@ -116,11 +116,11 @@ mod tests {
         let text = "{apiVersion: tidegate/v1, kind: Note, spec: {text: hi}, \
                     metadata: {name: a, id: b, etag: c, team: blue}}";
         let document = read(text).unwrap();
-        let facts = ExportFacts {
+        let info = ExportInfo {
             etag: Some("c".to_owned()),
-            ..ExportFacts::default()
+            ..ExportInfo::default()
         };
-        let exported = export_manifest("Note", &document.canonical, &facts).unwrap();
+        let exported = export_manifest("Note", &document.canonical, &info).unwrap();
         assert_eq!(read(&exported), Ok(document));
     }
 

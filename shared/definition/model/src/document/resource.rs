@@ -2,30 +2,31 @@
 
 use serde_json::{Map, Value};
 
-use super::{ObjectName, SOURCE_BYTES_MAX, SourceDocument, spelling::namespace, subscription};
+use super::{ObjectName, SOURCE_BYTES_MAX, SourceDocument, formats::namespace, subscription};
 
-/// Most bytes that references unfold to: a small file may name a large resource often.
+/// Maximum total size of expanded references: a small file may reference a large resource many
+/// times.
 const COPIED_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
 
 /// A resource that APIs refer to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResourceDocument {
-    /// What references call it.
-    pub called: ObjectName,
+    /// The name used in references.
+    pub object_name: ObjectName,
     /// The resource as an API would have it.
     pub(super) content: Map<String, Value>,
 }
 
 impl ResourceDocument {
-    fn is_meant_by(&self, reference: &Value, namespace: Option<&str>) -> bool {
+    fn matches_reference(&self, reference: &Value, namespace: Option<&str>) -> bool {
         let text = |name: &str| reference.get(name).and_then(Value::as_str);
         let namespace = text("namespace").or(namespace);
-        text("name").is_some_and(|name| self.called.is_meant_by(name, namespace))
+        text("name").is_some_and(|name| self.object_name.matches_reference(name, namespace))
     }
 }
 
-/// Puts the resources among the documents of one request in the place of references to them, and lets subscriptions
-/// find their APIs and applications there. References to others stay.
+/// Replaces references with the resources defined in the same request, and resolves the APIs and
+/// applications of its subscriptions. Other references are left unchanged.
 pub fn resolve_references(documents: &mut [(String, SourceDocument)]) {
     subscription::resolve(documents);
     let resources = documents.iter().filter_map(|(_, document)| match document {
@@ -41,11 +42,11 @@ pub fn resolve_references(documents: &mut [(String, SourceDocument)]) {
         let namespace = namespace(&api.canonical).map(str::to_owned);
         let own = api.canonical.get_mut("resources");
         for resource in own.and_then(Value::as_array_mut).into_iter().flatten() {
-            let is_meant = |one: &&ResourceDocument| {
+            let is_referenced = |one: &&ResourceDocument| {
                 let reference = resource.get("ref");
-                reference.is_some_and(|it| one.is_meant_by(it, namespace.as_deref()))
+                reference.is_some_and(|it| one.matches_reference(it, namespace.as_deref()))
             };
-            let Some(found) = resources.iter().find(is_meant) else {
+            let Some(found) = resources.iter().find(is_referenced) else {
                 continue;
             };
             let content = Value::Object(found.content.clone());

@@ -1,23 +1,23 @@
-//! Subscriptions of manifests, and whom they mean.
+//! Subscription manifests and the resolution of their references.
 
-use super::{SourceDocument, spelling::manifest_name};
+use super::{SourceDocument, formats::manifest_name};
 use crate::violation::Notice;
 
-/// What Kubernetes calls an object.
+/// The name of a Kubernetes object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectName {
     /// Its name.
     pub name: String,
-    /// Where it is called so, if that is said.
+    /// Its namespace, if given.
     pub namespace: Option<String>,
 }
 
 /// A subscription of an application to a plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubscriptionDocument {
-    /// What the manifest is called; may be empty.
+    /// The manifest's name; may be empty.
     pub name: String,
-    /// The API: what its manifest is called, or its id or name.
+    /// The API, by manifest name, ID or name.
     pub api: ObjectName,
     /// The application, in the same way.
     pub application: ObjectName,
@@ -25,27 +25,27 @@ pub struct SubscriptionDocument {
     pub plan: String,
     /// End of the validity, in milliseconds since 1970.
     pub ending_ms: Option<u64>,
-    /// What of the document has no place.
+    /// Notices about dropped fields.
     pub notices: Vec<Notice>,
 }
 
 impl ObjectName {
-    /// True if a reference means the object with this name. A namespace that is not said fits any.
-    pub(super) fn is_meant_by(&self, name: &str, namespace: Option<&str>) -> bool {
-        let is_here = match (namespace, &self.namespace) {
-            (Some(wanted), Some(own)) => wanted == own,
+    /// Returns `true` if a reference matches this object. A missing namespace matches any.
+    pub(super) fn matches_reference(&self, name: &str, namespace: Option<&str>) -> bool {
+        let is_same_namespace = match (namespace, &self.namespace) {
+            (Some(requested), Some(own)) => requested == own,
             (None, _) | (_, None) => true,
         };
-        is_here && name == self.name
+        is_same_namespace && name == self.name
     }
 
-    /// Becomes the id or name that belongs to the meant object, if `known` has it.
+    /// Replaces this reference with the ID or name of its target, if that is in `known`.
     fn resolve(&mut self, known: &[(Self, String)]) {
         let (name, namespace) = (self.name.as_str(), self.namespace.as_deref());
-        let meant = known
+        let target = known
             .iter()
-            .find(|(object, _)| object.is_meant_by(name, namespace));
-        if let Some((_, id)) = meant {
+            .find(|(object, _)| object.matches_reference(name, namespace));
+        if let Some((_, id)) = target {
             *self = Self {
                 name: id.clone(),
                 namespace: None,
@@ -54,7 +54,8 @@ impl ObjectName {
     }
 }
 
-/// Makes subscriptions name the APIs and applications among the documents of one request by id, else by name.
+/// Rewrites subscriptions to reference the APIs and applications of the same request by ID, or else
+/// by name.
 pub(super) fn resolve(documents: &mut [(String, SourceDocument)]) {
     let (mut apis, mut applications) = (Vec::new(), Vec::new());
     for (_, document) in documents.iter() {
@@ -67,8 +68,8 @@ pub(super) fn resolve(documents: &mut [(String, SourceDocument)]) {
                 name: application.name.clone(),
                 namespace: None,
             };
-            let called = application.manifest.clone().unwrap_or(own);
-            applications.push((called, id.clone()));
+            let object_name = application.manifest.clone().unwrap_or(own);
+            applications.push((object_name, id.clone()));
         }
     }
     for (_, document) in documents {
@@ -112,7 +113,7 @@ spec: {name: First Partner}
     }
 
     #[test]
-    fn a_subscription_finds_the_documents_beside_it() {
+    fn resolves_references_within_request() {
         let spec = "{api: {name: orders-api}, application: {name: partner}, plan: Gold}";
         for (namespace, api, application) in [
             ("shops", "Orders", "First Partner"),

@@ -6,16 +6,16 @@ use proptest::prelude::*;
 use serde_json::{Map, Value, json};
 
 use super::{
-    ApiDocument, DEPTH_MAX, ExportFacts, SOURCE_BYTES_MAX, SourceDocument, Spelling, export,
+    ApiDocument, DEPTH_MAX, DocumentFormat, ExportInfo, SOURCE_BYTES_MAX, SourceDocument, export,
     parse_source, to_yaml,
 };
 use crate::{api::Api, validate::validate_api};
 
-const SPELLINGS: [Spelling; 4] = [
-    Spelling::Runtime,
-    Spelling::Envelope,
-    Spelling::Gko,
-    Spelling::Native,
+const FORMATS: [DocumentFormat; 4] = [
+    DocumentFormat::Runtime,
+    DocumentFormat::Envelope,
+    DocumentFormat::Gko,
+    DocumentFormat::Native,
 ];
 
 fn testdata() -> PathBuf {
@@ -40,7 +40,7 @@ fn inputs() -> Vec<(String, Vec<u8>)> {
     inputs
 }
 
-/// What reading and validating a file gives, as text for people.
+/// Returns a readable transcript of parsing and validating a file.
 fn transcript(name: &str, content: &[u8]) -> String {
     let documents = match parse_source(name, content) {
         Ok(documents) => documents,
@@ -62,7 +62,7 @@ fn describe(document: &SourceDocument) -> String {
         SourceDocument::Api(api) => {
             let mut text = format!(
                 "api: id {:?}, name {:?}, {:?}, started {:?}, etag {:?}\n",
-                api.id, api.name, api.spelling, api.desired_started, api.etag
+                api.id, api.name, api.format, api.desired_started, api.etag
             );
             for notice in &api.notices {
                 text += &format!(
@@ -104,8 +104,8 @@ fn one_api(name: &str, content: &[u8]) -> ApiDocument {
 }
 
 #[test]
-fn every_spelling_means_the_same() {
-    let facts = ExportFacts {
+fn all_formats_are_equivalent() {
+    let info = ExportInfo {
         etag: Some("7".to_owned()),
         started: Some(false),
         in_sync: Some(true),
@@ -115,19 +115,19 @@ fn every_spelling_means_the_same() {
             let SourceDocument::Api(api) = document else {
                 continue;
             };
-            for spelling in SPELLINGS {
-                let text = export(&api.canonical, spelling, &facts);
+            for format in FORMATS {
+                let text = export(&api.canonical, format, &info);
                 let again = one_api(&name, text.as_bytes());
                 assert_eq!(
                     again.canonical, api.canonical,
-                    "{name} as {spelling:?}:\n{text}"
+                    "{name} as {format:?}:\n{text}"
                 );
-                assert_eq!(again.spelling, spelling, "{name}");
-                if spelling != Spelling::Runtime {
-                    assert_eq!(again.desired_started, Some(false), "{name} as {spelling:?}");
+                assert_eq!(again.format, format, "{name}");
+                if format != DocumentFormat::Runtime {
+                    assert_eq!(again.desired_started, Some(false), "{name} as {format:?}");
                 }
-                if matches!(spelling, Spelling::Gko | Spelling::Native) {
-                    assert_eq!(again.etag.as_deref(), Some("7"), "{name} as {spelling:?}");
+                if matches!(format, DocumentFormat::Gko | DocumentFormat::Native) {
+                    assert_eq!(again.etag.as_deref(), Some("7"), "{name} as {format:?}");
                 }
             }
         }
@@ -135,7 +135,7 @@ fn every_spelling_means_the_same() {
 }
 
 #[test]
-fn bad_files_are_refused_with_their_place() {
+fn rejects_bad_files_with_position() {
     let deep = |open: &str, close: &str| format!("{}{}", open.repeat(100), close.repeat(100));
     let laughs: String = (1..30).fold(
         "a0: &a0 [x, x, x, x, x, x, x, x]\n".to_owned(),
@@ -178,7 +178,7 @@ fn bad_files_are_refused_with_their_place() {
         (deep("- ", "x").into_bytes(), "x:1:", "64 levels"),
         (laughs.into_bytes(), "x:", "aliases replaced"),
         (b"a: &a [*a]\n".to_vec(), "x:", "a complete value"),
-        (b"? [a]\n: b\n".to_vec(), "x:1:3", "a text as a key"),
+        (b"? [a]\n: b\n".to_vec(), "x:1:3", "a string as a key"),
         (
             b"a: &a 1\nc:\n  <<: *a\n".to_vec(),
             "x:",
@@ -242,7 +242,7 @@ fn json_documents_in_a_row_are_read_in_utf16() {
 }
 
 #[test]
-fn what_only_gravitee_needs_is_left_out_with_a_reason() {
+fn skips_gravitee_only_documents_with_notice() {
     let text = "apiVersion: gravitee.io/v1alpha1\nkind: ManagementContext\nmetadata: {name: dev}\n";
     let documents = parse_source("x", text.as_bytes()).unwrap();
     let [SourceDocument::LeftOut { name, notice, .. }] = documents.as_slice() else {
@@ -275,8 +275,8 @@ fn parts() -> Value {
     })
 }
 
-/// Where a definition has members that nobody reads.
-fn unknown_members(document: &Value) -> Vec<String> {
+/// Returns the paths of a definition's unknown fields.
+fn unknown_fields(document: &Value) -> Vec<String> {
     let notices = one_api("x", document.to_string().as_bytes()).notices;
     let unknown = notices
         .into_iter()
@@ -285,8 +285,8 @@ fn unknown_members(document: &Value) -> Vec<String> {
 }
 
 #[test]
-fn a_member_that_nobody_reads_is_reported_wherever_it_stands() {
-    assert_eq!(unknown_members(&parts()), Vec::<String>::new());
+fn reports_unknown_fields_at_any_depth() {
+    assert_eq!(unknown_fields(&parts()), Vec::<String>::new());
     let group = "/endpointGroups/0";
     for place in [
         "",
@@ -308,12 +308,12 @@ fn a_member_that_nobody_reads_is_reported_wherever_it_stands() {
         let path = format!("{place}/odd")
             .replace("/0", "[0]")
             .replace('/', ".");
-        assert_eq!(unknown_members(&document), [path.trim_start_matches('.')]);
+        assert_eq!(unknown_fields(&document), [path.trim_start_matches('.')]);
     }
 }
 
 #[test]
-fn what_many_parts_have_is_reported_once_and_what_is_empty_never() {
+fn reports_repeated_fields_once_and_ignores_empty() {
     let selector = json!({"type": "http", "pathOperator": "START_WITH"});
     let flow = json!({"post": [], "condition": "", "odd": true, "selectors": [selector]});
     let document = json!({"listeners": [], "flows": vec![flow; 3]});
@@ -334,7 +334,7 @@ fn errors_of_several_documents_name_each() {
 }
 
 #[test]
-fn a_billion_laughs_end_early_in_json_too() {
+fn rejects_billion_laughs_in_json() {
     let text = format!("[{}1]", "1,".repeat(1_200_000));
     let violations = parse_source("x", text.as_bytes()).unwrap_err();
     assert!(
@@ -344,7 +344,7 @@ fn a_billion_laughs_end_early_in_json_too() {
     );
 }
 
-/// Any JSON, with texts that YAML could take for something else.
+/// Arbitrary JSON, with strings that YAML could misinterpret.
 pub(super) fn json_value() -> impl Strategy<Value = Value> {
     let text = prop_oneof![
         any::<String>(),
@@ -372,7 +372,7 @@ pub(super) fn json_value() -> impl Strategy<Value = Value> {
     })
 }
 
-/// A definition whose every free place holds anything.
+/// A definition with arbitrary values in all free-form fields.
 fn definition() -> impl Strategy<Value = Value> {
     (json_value(), json_value(), json_value(), "[A-Za-z _-]{0,12}", proptest::collection::vec("[a-z ]{1,6}", 0..4)).prop_map(
         |(configuration, unknown, description, label, names)| {
@@ -414,8 +414,8 @@ proptest! {
         let canonical = one_api("x", document.to_string().as_bytes()).canonical;
         let _ = Api::from_canonical(&canonical);
         let _ = validate_api(&canonical, &[]);
-        for spelling in SPELLINGS {
-            let text = export(&canonical, spelling, &ExportFacts::default());
+        for spelling in FORMATS {
+            let text = export(&canonical, spelling, &ExportInfo::default());
             prop_assert_eq!(&one_api("x", text.as_bytes()).canonical, &canonical, "{:?}: {}", spelling, text);
         }
     }

@@ -24,9 +24,9 @@ pub enum SourceDocument {
     Subscription(SubscriptionDocument),
     /// A `tidegate/v1` manifest of any other kind.
     Manifest(Manifest),
-    /// Something that nobody needs here.
+    /// A document that Tidegate does not need.
     LeftOut {
-        /// Its kind, as the manifest says it.
+        /// The manifest's `kind`.
         kind: String,
         /// Its name; may be empty.
         name: String,
@@ -35,7 +35,8 @@ pub enum SourceDocument {
     },
     /// Something that is recognised and cannot be applied.
     Unsupported {
-        /// What it is, and why it is refused: `API definition of version FEDERATED (only v4 and v2 can be read)`.
+        /// The kind, with the reason for rejection: `API definition of version FEDERATED (only v4
+        /// and v2 can be read)`.
         kind: String,
         /// Its name; may be empty.
         name: String,
@@ -47,24 +48,24 @@ pub enum SourceDocument {
 pub struct ApiDocument {
     /// The canonical document.
     pub canonical: Value,
-    /// The API's id, if the document gives one.
+    /// The API's ID, if the document specifies one.
     pub id: Option<String>,
     /// The API's name; empty if it is missing, which validation reports.
     pub name: String,
-    /// Whether the document says that the API is started or stopped.
+    /// Whether the API should be started or stopped, if the document specifies it.
     pub desired_started: Option<bool>,
     /// The etag the document was exported with.
     pub etag: Option<String>,
-    /// The spelling it came in.
-    pub spelling: Spelling,
-    /// What was converted or kept without being understood.
+    /// The format it was read from.
+    pub format: DocumentFormat,
+    /// Notices about converted or unknown fields.
     pub notices: Vec<Notice>,
 }
 
 /// An application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApplicationDocument {
-    /// Its id, if the document gives one.
+    /// Its ID, if the document specifies one.
     pub id: Option<String>,
     /// Its name.
     pub name: String,
@@ -74,37 +75,37 @@ pub struct ApplicationDocument {
     pub client_id: Option<String>,
     /// Its client certificate, PEM.
     pub client_certificate: Option<String>,
-    /// What its manifest is called, if that is not the name.
+    /// The name of its manifest, if that differs from its name.
     pub manifest: Option<ObjectName>,
-    /// What of the document has no place.
+    /// Notices about dropped fields.
     pub notices: Vec<Notice>,
 }
 
 /// An asset in its canonical form.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AssetDocument {
-    /// What it is.
+    /// The asset's kind.
     pub kind: AssetKind,
     /// The canonical document.
     pub canonical: Value,
-    /// Its id, if the document gives one.
+    /// Its ID, if the document specifies one.
     pub id: Option<String>,
     /// Its name; empty if it is missing, which validation reports.
     pub name: String,
-    /// Whether the document says that it is deployed (or started), or not.
+    /// Whether it should be deployed (or started), if the document specifies it.
     pub desired_deployed: Option<bool>,
     /// The etag the document was exported with.
     pub etag: Option<String>,
-    /// What was converted or kept without being understood.
+    /// Notices about converted or unknown fields.
     pub notices: Vec<Notice>,
 }
 
-/// The spellings of a definition.
+/// The file format of a definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Spelling {
-    /// What a Gravitee gateway loads.
+pub enum DocumentFormat {
+    /// The JSON loaded by a Gravitee gateway.
     Runtime,
-    /// What Gravitee's management exports: an envelope with upper-case labels.
+    /// The export of Gravitee's management API: an envelope with upper-case labels.
     Envelope,
     /// A manifest of the Gravitee Kubernetes operator.
     Gko,
@@ -112,9 +113,9 @@ pub enum Spelling {
     Native,
 }
 
-/// What is known about an API beside its document, for exports.
+/// API state that is included in exports alongside the document.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ExportFacts {
+pub struct ExportInfo {
     /// The etag of the draft.
     pub etag: Option<String>,
     /// Whether the API is started.

@@ -1,10 +1,11 @@
-//! Writes YAML for people: block style, literal blocks for longer texts, quotes only where they are needed.
+//! Writes human-readable YAML: block style, literal blocks for multi-line strings, and quotes only
+//! where needed.
 
 use serde_json::Value;
 
 /// Writes a value as one YAML document, ending in a line break.
 ///
-/// Reading the result gives the same value, also for readers of YAML 1.1.
+/// The result parses back to the same value, also with YAML 1.1 parsers.
 #[must_use]
 pub fn to_yaml(value: &Value) -> String {
     let options = serde_saphyr::ser_options! {
@@ -23,7 +24,7 @@ mod tests {
     use super::to_yaml;
 
     #[test]
-    fn yaml_is_written_for_people() {
+    fn writes_readable_yaml() {
         let value = json!({
             "name": "a b", "version": "1.0", "yes": "no", "empty": {}, "none": [],
             "list": [{"a": 1, "b": [true, null]}, [1, [2]]],

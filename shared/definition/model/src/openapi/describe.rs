@@ -1,6 +1,7 @@
-//! An API as an OpenAPI document: where it is called, which paths its definition names, and what callers must show.
+//! Describes an API as an OpenAPI document: its servers, the paths in its definition and its
+//! security requirements.
 //!
-//! A gateway knows the outside of an API only: parameters, bodies and answers are its upstream's.
+//! Parameters, bodies and responses belong to the upstream and are unknown to the gateway.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,13 +9,13 @@ use serde_json::{Map, Value, json};
 
 use super::METHODS;
 use crate::api::{Api, Flow, Listener, Plan, SecurityKind, Selector};
-use crate::read::{At, Findings};
+use crate::read::{JsonCursor, ViolationCollector};
 
 /// The version of the specification that is written.
 const OPENAPI: &str = "3.1.0";
-/// Methods of a path that takes any.
+/// Methods listed for a path that accepts any.
 const ANY_METHOD: &[&str] = &["get", "post", "put", "patch", "delete"];
-/// The header callers show an API key in.
+/// Default API key header.
 const API_KEY_HEADER: &str = "X-Gravitee-Api-Key";
 
 /// Describes an API; `None` for one without HTTP listeners.
@@ -70,7 +71,7 @@ pub fn openapi(api: &Api, document: &Value) -> Option<Value> {
     Some(described)
 }
 
-/// Every path that mappings and flows name, with the methods they name; any where none is named.
+/// Collects the paths of all path mappings and flows with their methods, defaulting to any method.
 fn paths<'a>(
     mappings: impl Iterator<Item = &'a String>,
     api: &'a Api,
@@ -126,9 +127,9 @@ fn path_item(path: &str, methods: &BTreeSet<String>) -> Value {
         item.insert("parameters".to_owned(), Value::Array(parameters));
     }
     for method in methods {
-        let answer =
+        let operation =
             json!({"responses": {"default": {"description": "What the upstream answers."}}});
-        item.insert(method.clone(), answer);
+        item.insert(method.clone(), operation);
     }
     Value::Object(item)
 }
@@ -153,7 +154,8 @@ fn shape(template: &str) -> String {
     segments.collect::<Vec<_>>().join("/")
 }
 
-/// What callers may show: one alternative per plan, none for a plan without security.
+/// Returns the security schemes and requirements: one alternative per plan, empty for a keyless
+/// plan.
 fn security(plans: &[&Plan]) -> (Map<String, Value>, Vec<Value>) {
     let mut schemes = Map::new();
     let mut alternatives = Vec::new();
@@ -162,7 +164,7 @@ fn security(plans: &[&Plan]) -> (Map<String, Value>, Vec<Value>) {
         let scheme = match security.kind {
             SecurityKind::KeyLess => None,
             SecurityKind::ApiKey => {
-                let own = own_key_header(&security.configuration);
+                let own = custom_key_header(&security.configuration);
                 if let Some(header) = own {
                     name = format!("{name}-{header}");
                 }
@@ -189,11 +191,12 @@ fn security(plans: &[&Plan]) -> (Map<String, Value>, Vec<Value>) {
     (schemes, alternatives)
 }
 
-/// The header that a plan with API keys has to itself.
-fn own_key_header(configuration: &Value) -> Option<&str> {
-    let findings = Findings::default();
-    let is_own = At::root(configuration, &findings).flag("enableCustomApiKeyHeader", false);
-    configuration["apiKeyHeader"].as_str().filter(|_| is_own)
+/// Returns the custom API key header of a plan, if any.
+fn custom_key_header(configuration: &Value) -> Option<&str> {
+    let collector = ViolationCollector::default();
+    let is_custom =
+        JsonCursor::root(configuration, &collector).flag("enableCustomApiKeyHeader", false);
+    configuration["apiKeyHeader"].as_str().filter(|_| is_custom)
 }
 
 #[cfg(test)]
@@ -256,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn an_api_without_paths_has_one_that_takes_everything_and_one_without_http_has_none() {
+    fn defaults_to_root_path_and_requires_http_listener() {
         let mut document = json!({
             "id": "a", "name": "A", "apiVersion": "1", "type": "proxy",
             "listeners": [{"type": "http", "paths": [{"path": "/a"}], "entrypoints": []}],

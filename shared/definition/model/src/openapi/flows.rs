@@ -1,16 +1,16 @@
-//! A flow for each operation of an OpenAPI document, for policies to be put in.
+//! Generates an empty flow for each operation of an OpenAPI document.
 
 use std::collections::HashSet;
 
 use serde_json::{Value, json};
 
 use super::{METHODS, parse::dereference};
-use crate::{limits, read::At};
+use crate::{limits, read::JsonCursor};
 
 /// A method and a path.
 struct Operation {
     method: &'static str,
-    /// Without empty ones, which selectors ignore.
+    /// Non-empty path segments; selectors ignore empty ones.
     segments: Vec<Segment>,
 }
 
@@ -22,8 +22,8 @@ enum Segment {
 }
 
 /// Returns the flows, which pass the checks of a definition whatever the paths are.
-pub(super) fn operation_flows(root: &At<'_>) -> Vec<Value> {
-    let Some(paths) = root.member("paths") else {
+pub(super) fn operation_flows(root: &JsonCursor<'_>) -> Vec<Value> {
+    let Some(paths) = root.field("paths") else {
         return Vec::new();
     };
     let mut operations = Vec::new();
@@ -56,9 +56,9 @@ pub(super) fn operation_flows(root: &At<'_>) -> Vec<Value> {
     operations.iter().map(Operation::flow).collect()
 }
 
-/// Splits a path template. A parameter that is a part of a segment stands for all of it.
+/// Splits a path template. A parameter within a segment matches the whole segment.
 fn segments(path: &str) -> Vec<Segment> {
-    // Some documents tell operations on one path apart by a query or a fragment.
+    // Some documents distinguish operations on one path by a query or fragment.
     let path = path.split(['?', '#']).next().unwrap_or_default();
     let segments = path
         .split('/')
@@ -101,9 +101,9 @@ fn unify_parameter_names(operations: &mut [Operation]) {
             let has_parameter = |index: &usize| operations[*index].name_at(position).is_some();
             let mut rest: Vec<usize> = group.iter().rev().copied().filter(has_parameter).collect();
             while let Some(first) = rest.pop() {
-                let rivals = connected(first, &mut rest, operations);
-                let name = common_name(&rivals, position, operations);
-                for index in rivals {
+                let overlapping = connected(first, &mut rest, operations);
+                let name = common_name(&overlapping, position, operations);
+                for index in overlapping {
                     operations[index].segments[position] = Segment::Parameter(name.clone());
                 }
             }
@@ -111,7 +111,8 @@ fn unify_parameter_names(operations: &mut [Operation]) {
     }
 }
 
-/// Takes out of `candidates` all that overlap with `first`, directly or through others. Returns them in order, with it.
+/// Removes from `candidates` all operations that overlap with `first`, directly or transitively.
+/// Returns them in order, including `first`.
 fn connected(first: usize, candidates: &mut Vec<usize>, operations: &[Operation]) -> Vec<usize> {
     let mut found = vec![first];
     let mut next = 0;
@@ -125,9 +126,9 @@ fn connected(first: usize, candidates: &mut Vec<usize>, operations: &[Operation]
 }
 
 /// Returns the first of the names at a position that none of the paths uses at another.
-fn common_name(rivals: &[usize], position: usize, operations: &[Operation]) -> String {
+fn common_name(overlapping: &[usize], position: usize, operations: &[Operation]) -> String {
     let mut taken = HashSet::new();
-    for operation in rivals.iter().map(|index| &operations[*index]) {
+    for operation in overlapping.iter().map(|index| &operations[*index]) {
         let others = operation
             .segments
             .iter()
@@ -135,7 +136,7 @@ fn common_name(rivals: &[usize], position: usize, operations: &[Operation]) -> S
             .filter(|(other, _)| *other != position);
         taken.extend(others.filter_map(|(_, segment)| segment.name()));
     }
-    let mut names = rivals
+    let mut names = overlapping
         .iter()
         .filter_map(|index| operations[*index].name_at(position));
     match names.find(|name| !taken.contains(name)) {

@@ -1,6 +1,7 @@
-//! The definition of an HTTP API, made of the OpenAPI document of what answers: its name, its server and its paths.
+//! Builds an HTTP API definition from the name, server and paths in its upstream's OpenAPI
+//! document.
 //!
-//! Who may call is no matter of such a document, so that the API has no plans yet.
+//! Such a document does not define who may call the API, so the result has no plans.
 
 use serde_json::{Value, json};
 
@@ -9,16 +10,16 @@ use crate::{
     api::HTTP_PROXY,
     document::{SOURCE_BYTES_MAX, parse_value},
     limits,
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     slug::slug,
     text,
     violation::Violation,
 };
 
-/// Where documents say for Gravitee what OpenAPI has no place for.
+/// Gravitee's OpenAPI extension field.
 const EXTENSION: &str = "x-graviteeio-definition";
-/// Members of the extension that a definition has as well.
-const CARRIED: &[&str] = &[
+/// Extension fields that are copied to the definition.
+const COPIED_FIELDS: &[&str] = &[
     "categories",
     "groups",
     "labels",
@@ -28,17 +29,18 @@ const CARRIED: &[&str] = &[
     "tags",
     "visibility",
 ];
-/// The resource that holds the document, for the policy that checks against it.
+/// Name of the resource that holds the document for the validation policy.
 const SPECIFICATION: &str = "OpenAPI Specification";
-/// The largest document that is stored as it was written. Escaping it must leave room in the definition.
+/// Maximum size of a document that is stored verbatim. It must still fit in the definition after
+/// escaping.
 const VERBATIM_BYTES_MAX: usize = SOURCE_BYTES_MAX / 2;
 
-/// What an import is to make beside what the document says.
+/// Options of an OpenAPI import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OpenapiImport {
-    /// Path where callers reach the API; that of the server when there is none.
+    /// Context path of the API; defaults to the server's path.
     pub context_path: Option<String>,
-    /// URL that requests are sent to; the first server of the document when there is none.
+    /// Upstream URL; defaults to the document's first server.
     pub target: Option<String>,
     /// Adds an empty flow for each path and method.
     pub with_flows: bool,
@@ -46,19 +48,19 @@ pub struct OpenapiImport {
     pub with_validation: bool,
 }
 
-/// Makes a definition of a document of OpenAPI 3, or of Swagger 2.0, in JSON or YAML. The document has the limits of
-/// [`parse_openapi`](super::parse_openapi), and the result is yet to be validated.
+/// Builds a definition from an OpenAPI 3 or Swagger 2.0 document in JSON or YAML. The limits of
+/// [`parse_openapi`](super::parse_openapi) apply, and the result is not validated yet.
 ///
 /// # Errors
-/// Names every member of the document that is needed and is missing or wrong, or says that the result is too large.
+/// Lists every required field that is missing or invalid, or fails if the result is too large.
 pub fn import_openapi(
     name: &str,
     content: &[u8],
     import: &OpenapiImport,
 ) -> Result<Value, Vec<Violation>> {
-    let (document, is_old) = parse::read(name, content).map_err(|violation| vec![violation])?;
-    let findings = Findings::default();
-    let root = At::root(&document, &findings);
+    let (document, is_swagger) = parse::read(name, content).map_err(|violation| vec![violation])?;
+    let collector = ViolationCollector::default();
+    let root = JsonCursor::root(&document, &collector);
     let mut flows = Vec::new();
     if import.with_validation {
         flows.push(validation());
@@ -66,13 +68,13 @@ pub fn import_openapi(
     if import.with_flows {
         flows.extend(operation_flows(&root));
     }
-    let mut definition = definition(&root, is_old, import);
+    let mut definition = definition(&root, is_swagger, import);
     definition["flows"] = Value::Array(flows);
     if import.with_validation {
         definition["resources"] = json!([{
             "name": SPECIFICATION,
             "type": "content-provider-inline-resource",
-            "configuration": {"content": stored_description(content, document, is_old)},
+            "configuration": {"content": stored_description(content, document, is_swagger)},
         }]);
     }
     let bytes = definition.to_string().len();
@@ -80,13 +82,13 @@ pub fn import_openapi(
         let expected = format!(
             "at most {SOURCE_BYTES_MAX} bytes: import it without validation, or split the document"
         );
-        findings.add(Violation::new(
+        collector.add(Violation::new(
             "",
             format!("a definition of {bytes} bytes"),
             expected,
         ));
     }
-    findings.finish(definition).map_err(|found| {
+    collector.finish(definition).map_err(|found| {
         let located = found.into_iter().map(|one| one.in_source(name));
         located.collect()
     })
@@ -94,8 +96,8 @@ pub fn import_openapi(
 
 /// The description that the definition holds for `oas-validation`: the source itself where possible, else compact JSON of
 /// what validation reads.
-fn stored_description(content: &[u8], mut document: Value, is_old: bool) -> String {
-    if is_old {
+fn stored_description(content: &[u8], mut document: Value, is_swagger: bool) -> String {
+    if is_swagger {
         swagger::upgrade(&mut document);
     } else if let Ok(source) = text::decode(content)
         && source.len() <= VERBATIM_BYTES_MAX
@@ -107,8 +109,8 @@ fn stored_description(content: &[u8], mut document: Value, is_old: bool) -> Stri
     reduce(&document).to_string()
 }
 
-fn definition(root: &At<'_>, is_old: bool, import: &OpenapiImport) -> Value {
-    let info = root.member("info");
+fn definition(root: &JsonCursor<'_>, is_swagger: bool, import: &OpenapiImport) -> Value {
+    let info = root.field("info");
     let text = |name: &str| match &info {
         Some(info) => info.required_text(name, limits::NAME),
         None => {
@@ -117,9 +119,9 @@ fn definition(root: &At<'_>, is_old: bool, import: &OpenapiImport) -> Value {
         }
     };
     let name = text("title");
-    let target = match (&import.target, is_old) {
+    let target = match (&import.target, is_swagger) {
         (Some(target), _) => target.clone(),
-        (None, true) => old_server(root),
+        (None, true) => swagger_server(root),
         (None, false) => server(root),
     };
     let mut definition = json!({
@@ -144,33 +146,33 @@ fn definition(root: &At<'_>, is_old: bool, import: &OpenapiImport) -> Value {
         let description = &description[..description.floor_char_boundary(limits::LONG_TEXT)];
         definition["description"] = json!(description);
     }
-    let extension = root.member(EXTENSION);
-    for name in CARRIED {
-        if let Some(member) = extension.as_ref().and_then(|at| at.member(name)) {
-            definition[*name] = member.value().clone();
+    let extension = root.field(EXTENSION);
+    for name in COPIED_FIELDS {
+        if let Some(field) = extension.as_ref().and_then(|at| at.field(name)) {
+            definition[*name] = field.value().clone();
         }
     }
     definition
 }
 
-/// The URL of the first server, with the defaults of its variables. Others are often for tests, and no place for a part of
-/// all requests.
-fn server(root: &At<'_>) -> String {
+/// Returns the URL of the first server, with variable defaults applied. Further servers are often
+/// for testing and must not receive traffic.
+fn server(root: &JsonCursor<'_>) -> String {
     let servers = root.list("servers", limits::ENDPOINTS);
     let Some(server) = servers.first() else {
-        root.missing("servers", "the server that answers");
+        root.missing("servers", "the upstream server");
         return String::new();
     };
     let template = server.required_text("url", limits::URL);
-    let variables = server.member("variables");
+    let variables = server.field("variables");
     let mut url = String::new();
     let mut rest = template.as_str();
     while let Some((before, (name, after))) = rest
         .split_once('{')
-        .and_then(|(before, behind)| Some((before, behind.split_once('}')?)))
+        .and_then(|(before, remaining)| Some((before, remaining.split_once('}')?)))
     {
         url.push_str(before);
-        match variables.as_ref().and_then(|all| all.member(name)) {
+        match variables.as_ref().and_then(|all| all.field(name)) {
             Some(variable) => url.push_str(&variable.required_text("default", limits::SHORT_TEXT)),
             None => server.missing(&format!("variables.{name}"), "a variable with a default"),
         }
@@ -179,15 +181,15 @@ fn server(root: &At<'_>) -> String {
     url.push_str(rest);
     if !url.contains("://")
         && !template.is_empty()
-        && let Some(given) = server.member("url")
+        && let Some(given) = server.field("url")
     {
         given.fail("an absolute URL, such as https://api.example.com/v1");
     }
     url
 }
 
-/// The server of a Swagger 2.0 document, with TLS unless it has none.
-fn old_server(root: &At<'_>) -> String {
+/// Returns the server URL of a Swagger 2.0 document, preferring HTTPS.
+fn swagger_server(root: &JsonCursor<'_>) -> String {
     let host = root.required_text("host", limits::SHORT_TEXT);
     let path = root.text("basePath", limits::URL).unwrap_or_default();
     let schemes = root.texts("schemes", limits::LISTENER_ITEMS, limits::SHORT_TEXT);
@@ -196,13 +198,13 @@ fn old_server(root: &At<'_>) -> String {
     format!("{scheme}://{host}/{}", path.trim_start_matches('/'))
 }
 
-/// Where callers reach the API: what was asked for, else the virtual hosts of the extension, else the path of the server
-/// or, if it has none, the name.
-fn paths(root: &At<'_>, import: &OpenapiImport, target: &str, name: &str) -> Value {
+/// Returns the listener paths: the requested context path, else the extension's virtual hosts, else
+/// the server's path, else a slug of the name.
+fn paths(root: &JsonCursor<'_>, import: &OpenapiImport, target: &str, name: &str) -> Value {
     if let Some(path) = &import.context_path {
         return json!([{"path": path}]);
     }
-    let extension = root.member(EXTENSION);
+    let extension = root.field(EXTENSION);
     let hosts = extension.map(|at| at.list("virtualHosts", limits::PATHS));
     if let Some(hosts) = hosts.filter(|hosts| !hosts.is_empty()) {
         return hosts.iter().map(virtual_host).collect();
@@ -216,10 +218,10 @@ fn paths(root: &At<'_>, import: &OpenapiImport, target: &str, name: &str) -> Val
     }
 }
 
-fn virtual_host(host: &At<'_>) -> Value {
-    let mut path = host.members().cloned().unwrap_or_default();
-    if let Some(is_shown) = path.shift_remove("overrideEntrypoint") {
-        path.insert("overrideAccess".to_owned(), is_shown);
+fn virtual_host(host: &JsonCursor<'_>) -> Value {
+    let mut path = host.fields().cloned().unwrap_or_default();
+    if let Some(override_access) = path.shift_remove("overrideEntrypoint") {
+        path.insert("overrideAccess".to_owned(), override_access);
     }
     Value::Object(path)
 }

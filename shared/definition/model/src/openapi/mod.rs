@@ -1,4 +1,5 @@
-//! OpenAPI documents: what callers see of an API, and an API made of what its upstream describes.
+//! OpenAPI support: describes an API for its callers, and imports an API from its upstream's
+//! description.
 
 mod describe;
 mod flows;

@@ -5,11 +5,11 @@ use serde_json::Value;
 use super::swagger;
 use crate::{
     document::{SourceOptions, parse_single},
-    read::shown,
+    read::display_value,
     violation::Violation,
 };
 
-/// The largest OpenAPI document, in bytes.
+/// Maximum size of an OpenAPI document in bytes.
 pub const OPENAPI_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 const OPTIONS: SourceOptions = SourceOptions {
@@ -23,11 +23,11 @@ const OPTIONS: SourceOptions = SourceOptions {
     ..SourceOptions::DEFINITION
 };
 
-/// Reads a document of OpenAPI 3 or Swagger 2.0, in JSON or YAML, of at most [`OPENAPI_BYTES_MAX`]. The operations of
-/// Swagger 2.0 are converted to OpenAPI 3.0.
+/// Reads an OpenAPI 3 or Swagger 2.0 document, in JSON or YAML, of at most [`OPENAPI_BYTES_MAX`].
+/// Swagger 2.0 operations are converted to OpenAPI 3.0.
 ///
 /// # Errors
-/// Says what cannot be read, with line and column, or that the document has another version.
+/// Fails on a syntax error, with line and column, or on an unsupported version.
 pub fn parse_openapi(name: &str, content: &[u8]) -> Result<Value, Violation> {
     let (mut document, is_swagger) = read(name, content)?;
     if is_swagger {
@@ -49,7 +49,7 @@ pub(super) fn read(name: &str, content: &[u8]) -> Result<(Value, bool), Violatio
     }
     let found = document.get("openapi").unwrap_or(&Value::Null);
     let expected = "the version of an OpenAPI 3 document, or swagger with \"2.0\"";
-    Err(Violation::new("openapi", shown("openapi", found), expected).in_source(name))
+    Err(Violation::new("openapi", display_value("openapi", found), expected).in_source(name))
 }
 
 /// Returns the object that a local `$ref` points to, or the object itself if it has none that can be followed.

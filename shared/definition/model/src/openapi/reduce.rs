@@ -93,7 +93,7 @@ fn strip<'d>(value: &'d Value, references: &mut Vec<&'d str>) -> Value {
         scalar => return scalar.clone(),
     };
     references.extend(value["$ref"].as_str());
-    let mut kept = Map::new();
+    let mut stripped = Map::new();
     for (name, field) in fields {
         let field = match (name.as_str(), field) {
             (name, _) if name.starts_with("x-") || ANNOTATIONS.contains(&name) => continue,
@@ -106,7 +106,7 @@ fn strip<'d>(value: &'d Value, references: &mut Vec<&'d str>) -> Value {
             }
             _ => strip(field, references),
         };
-        kept.insert(name.clone(), field);
+        stripped.insert(name.clone(), field);
     }
-    Value::Object(kept)
+    Value::Object(stripped)
 }

@@ -17,7 +17,7 @@ const PARAMETER_FIELDS: &[&str] = &[
     "allowEmptyValue",
 ];
 const FORMS: &[&str] = &["application/x-www-form-urlencoded", "multipart/form-data"];
-/// Most media types of an operation. Those of the document are repeated for every body.
+/// Maximum number of media types per operation. Document-level ones are repeated for every body.
 const MEDIA_TYPES_MAX: usize = 32;
 
 /// Converts a document in place.
@@ -64,7 +64,7 @@ impl<'d> Converter<'d> {
     fn operation(&mut self, item: &'d Value, operation: &'d Value) -> Value {
         let mut converted = json!({"responses": {}});
         let mut parameters = Vec::new();
-        // Of two with the same name the later one counts, which is that of the operation.
+        // The last parameter of a name wins, so the operation overrides the path item.
         let given = [item, operation].map(|owner| owner["parameters"].as_array());
         for parameter in given.into_iter().flatten().flatten() {
             let parameter = dereference(self.document, parameter);

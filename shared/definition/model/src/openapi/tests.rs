@@ -8,8 +8,8 @@ use crate::{
     validate::validate_api,
 };
 
-/// A document with these members instead of its own; null takes one out.
-fn pets(members: &Value) -> Value {
+/// Returns the sample document with these fields replaced; null removes one.
+fn pets(fields: &Value) -> Value {
     let mut document = json!({
         "openapi": "3.0.3",
         "info": {"title": "Pet Store", "version": "1.2", "description": "Sells."},
@@ -21,7 +21,7 @@ fn pets(members: &Value) -> Value {
             "/pets/{id}/photo.{type}": {"get": {}},
         },
     });
-    for (name, value) in members.as_object().unwrap() {
+    for (name, value) in fields.as_object().unwrap() {
         document[name] = value.clone();
     }
     document
@@ -40,8 +40,8 @@ fn imported(document: &Value, import: &OpenapiImport) -> Value {
     definition
 }
 
-/// Where callers reach the API, and where their requests go.
-fn places(document: &Value, import: &OpenapiImport) -> (String, String) {
+/// Returns the context path and the target of the imported API.
+fn path_and_target(document: &Value, import: &OpenapiImport) -> (String, String) {
     let definition = imported(document, import);
     let text = |pointer| definition.pointer(pointer).unwrap().as_str().unwrap();
     let target = "/endpointGroups/0/endpoints/0/configuration/target";
@@ -52,20 +52,20 @@ fn places(document: &Value, import: &OpenapiImport) -> (String, String) {
 }
 
 #[test]
-fn name_version_and_places_come_from_the_document() {
+fn imports_name_version_path_and_target() {
     let definition = imported(&pets(&json!({})), &OpenapiImport::default());
-    let said = ["name", "apiVersion", "description"].map(|name| &definition[name]);
-    assert_eq!(said, ["Pet Store", "1.2", "Sells."]);
+    let messages = ["name", "apiVersion", "description"].map(|name| &definition[name]);
+    assert_eq!(messages, ["Pet Store", "1.2", "Sells."]);
     assert_eq!(definition["flows"], json!([]));
 
-    let asked = OpenapiImport {
+    let options = OpenapiImport {
         context_path: Some("/animals".to_owned()),
         target: Some("http://10.0.0.1:8080/v2".to_owned()),
         ..OpenapiImport::default()
     };
-    let asked_target = OpenapiImport {
+    let with_target = OpenapiImport {
         context_path: None,
-        ..asked.clone()
+        ..options.clone()
     };
     let variables = json!({"host": {"default": "eu.example.com"}, "version": {"default": "v3"}});
     let old = json!({
@@ -73,17 +73,17 @@ fn name_version_and_places_come_from_the_document() {
         "basePath": "/v0", "schemes": ["http"],
     });
     let none = OpenapiImport::default();
-    for (members, import, path, target) in [
+    for (fields, import, path, target) in [
         (
             json!({}),
             &none,
             "/shop/v1",
             "https://pets.example.com/shop/v1/",
         ),
-        (json!({}), &asked, "/animals", "http://10.0.0.1:8080/v2"),
+        (json!({}), &options, "/animals", "http://10.0.0.1:8080/v2"),
         (
             json!({"servers": null}),
-            &asked_target,
+            &with_target,
             "/v2",
             "http://10.0.0.1:8080/v2",
         ),
@@ -101,14 +101,14 @@ fn name_version_and_places_come_from_the_document() {
         ),
         (old, &none, "/v0", "http://old.example.com/v0"),
     ] {
-        let document = pets(&members);
+        let document = pets(&fields);
         let expected = (path.to_owned(), target.to_owned());
-        assert_eq!(places(&document, import), expected, "{document}");
+        assert_eq!(path_and_target(&document, import), expected, "{document}");
     }
 }
 
 #[test]
-fn flows_and_a_check_are_made_when_asked_for() {
+fn adds_flows_and_validation_on_request() {
     let import = OpenapiImport {
         with_flows: true,
         with_validation: true,
@@ -134,7 +134,7 @@ fn flows_and_a_check_are_made_when_asked_for() {
 }
 
 #[test]
-fn the_extension_of_gravitee_is_heeded() {
+fn applies_gravitee_extension() {
     let definition = imported(
         &pets(&json!({"x-graviteeio-definition": {
             "labels": ["animals"],
@@ -148,9 +148,9 @@ fn the_extension_of_gravitee_is_heeded() {
 }
 
 #[test]
-fn what_is_missing_or_wrong_is_named() {
+fn reports_missing_and_invalid_fields() {
     let none = OpenapiImport::default();
-    for (members, import, places) in [
+    for (fields, import, path_and_target) in [
         (json!({"openapi": "4.0"}), &none, &["openapi"][..]),
         (
             json!({"info": null}),
@@ -174,10 +174,10 @@ fn what_is_missing_or_wrong_is_named() {
             &["servers[0].variables.base"],
         ),
     ] {
-        let text = pets(&members).to_string();
+        let text = pets(&fields).to_string();
         let found = import_openapi("pets.json", text.as_bytes(), import).unwrap_err();
         let paths: Vec<_> = found.iter().map(|one| one.path.as_str()).collect();
-        assert_eq!(paths, places, "{text}");
+        assert_eq!(paths, path_and_target, "{text}");
         assert!(found.iter().all(|one| one.source == "pets.json"));
     }
     let found = import_openapi("pets.yaml", b"openapi: [", &none).unwrap_err();

@@ -1,14 +1,14 @@
-//! What is measured and logged. Source: Gravitee APIM 4.6.
+//! Validation of analytics settings. Source: Gravitee APIM 4.6.
 
 use serde_json::Value;
 
 use crate::{
     api::{Api, ApiKind},
     limits,
-    read::{At, Findings, is_same_label},
+    read::{JsonCursor, ViolationCollector, is_same_label},
 };
 
-/// The switches of message logs, by group.
+/// Logging flags by group.
 const SWITCHES: &[(&str, &[&str])] = &[
     ("mode", &["entrypoint", "endpoint"]),
     ("phase", &["request", "response"]),
@@ -23,12 +23,12 @@ const SWITCHES: &[(&str, &[&str])] = &[
         ],
     ),
 ];
-/// Fewest messages between two that are reported.
+/// Minimum interval of count sampling, in messages.
 const COUNT_MIN: i64 = 10;
-/// Highest share of messages that are reported.
+/// Maximum sampling probability.
 const PROBABILITY_MAX: f64 = 0.5;
 
-pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
+pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
     let Some(analytics) = object(root, "analytics") else {
         return;
     };
@@ -40,49 +40,50 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
         tracing.flag("verbose", false);
     }
     if let Some(sampling) = object(&analytics, "messageSampling") {
-        check_sampling(&sampling, api.kind, findings);
+        check_sampling(&sampling, api.kind, collector);
     }
 }
 
-/// The member `name` if it is an object; another kind of value was reported when the document was read.
-fn object<'a>(at: &At<'a>, name: &str) -> Option<At<'a>> {
-    at.member(name).filter(|member| member.value().is_object())
+/// Returns the field `name` if it is an object. Other types were reported when the document was
+/// read.
+fn object<'a>(at: &JsonCursor<'a>, name: &str) -> Option<JsonCursor<'a>> {
+    at.field(name).filter(|field| field.value().is_object())
 }
 
-fn check_logging(logging: &At<'_>, kind: ApiKind) {
+fn check_logging(logging: &JsonCursor<'_>, kind: ApiKind) {
     logging.text("condition", limits::LONG_TEXT);
     logging.text("messageCondition", limits::LONG_TEXT);
     for (group, names) in SWITCHES {
-        let Some(group) = logging.member(group) else {
+        let Some(group) = logging.field(group) else {
             continue;
         };
-        if group.members().is_none() {
+        if group.fields().is_none() {
             continue;
         }
         for name in *names {
             let is_on = group.flag(name, false);
-            let fits = match kind {
+            let is_allowed = match kind {
                 ApiKind::Proxy => !name.starts_with("message"),
                 ApiKind::Message => *name != "payload",
                 ApiKind::Native => true,
             };
-            if let Some(switch) = group.member(name).filter(|_| is_on && !fits) {
+            if let Some(switch) = group.field(name).filter(|_| is_on && !is_allowed) {
                 switch.fail(format!("false in an API of type {}", kind.as_str()));
             }
         }
     }
 }
 
-fn check_sampling(sampling: &At<'_>, kind: ApiKind, findings: &Findings) {
+fn check_sampling(sampling: &JsonCursor<'_>, kind: ApiKind, collector: &ViolationCollector) {
     let Some(strategy) = sampling.text("type", limits::NAME) else {
         return;
     };
     if kind == ApiKind::Proxy {
         let path = sampling.path_of("type");
-        findings.report_text(path, &strategy, "no sampling: a proxy API has no messages");
+        collector.report_text(path, &strategy, "no sampling: a proxy API has no messages");
         return;
     }
-    let Some(value) = sampling.member("value") else {
+    let Some(value) = sampling.field("value") else {
         return;
     };
     let is = |label: &str| is_same_label(label, &strategy);
@@ -95,8 +96,8 @@ fn check_sampling(sampling: &At<'_>, kind: ApiKind, findings: &Findings) {
             value.fail(format!("a whole number of messages from {COUNT_MIN}"));
         }
     } else if is("probability") {
-        let is_share = |share: f64| (0.0..=PROBABILITY_MAX).contains(&share);
-        if !text.parse::<f64>().is_ok_and(is_share) {
+        let is_probability = |probability: f64| (0.0..=PROBABILITY_MAX).contains(&probability);
+        if !text.parse::<f64>().is_ok_and(is_probability) {
             value.fail(format!("a share from 0 to {PROBABILITY_MAX}"));
         }
     } else if is("temporal") {
@@ -105,6 +106,6 @@ fn check_sampling(sampling: &At<'_>, kind: ApiKind, findings: &Findings) {
         }
     } else {
         let path = sampling.path_of("type");
-        findings.report_text(path, &strategy, "count, probability or temporal");
+        collector.report_text(path, &strategy, "count, probability or temporal");
     }
 }

@@ -15,43 +15,43 @@ use super::{
 };
 use crate::{
     api::{Api, PlanStatus},
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     violation::Violation,
 };
 
-/// What came out of checking a document.
+/// Result of validating a document.
 #[derive(Debug)]
 pub struct Checked {
-    /// The API, as far as it could be read; `None` when the document is no object. Parts that left a violation may be
-    /// missing from it.
+    /// The API, as far as it could be parsed; `None` if the document is not an object. Parts with
+    /// violations may be missing.
     pub api: Option<Api>,
     /// Every violation, at most 200.
     pub violations: Vec<Violation>,
 }
 
-/// Checks a canonical document against every rule and against the listeners of the `others` in its environment.
+/// Validates a canonical document, including listener conflicts with `others` in its environment.
 ///
-/// Claims of the API itself among `others` (same id) are ignored, so the full list of an environment may be given.
-/// A value that a template of the Kubernetes operator stands for is unknown and breaks no rule; what keeps it from
-/// being deployed is listed by [`operator_templates`].
-/// Rules of policies can be checked on what was read, so that their violations are reported together with these.
+/// The API's own claims in `others` (same ID) are ignored, so the environment's full list may be
+/// passed. Values given by Kubernetes operator templates are unknown and violate no rule;
+/// [`operator_templates`] lists them as deployment blockers. Callers can run policy checks on the
+/// parsed API to report all violations together.
 #[must_use]
 pub fn check_api(document: &Value, others: &[ListenerClaim]) -> Checked {
-    let findings = Findings::default();
-    let root = At::root(document, &findings);
+    let collector = ViolationCollector::default();
+    let root = JsonCursor::root(document, &collector);
     let api = Api::read(&root);
     if let Some(api) = &api {
-        identity::check(&root, api, &findings);
-        listeners::check(&root, api, &findings);
-        claims::check(api, others, &findings);
-        endpoints::check(&root, api, &findings);
-        flows::check(&root, api, &findings);
-        plans::check(&root, api, &findings);
-        services::check(api, &findings);
-        messages::check(api, &findings);
-        analytics::check(&root, api, &findings);
+        identity::check(&root, api, &collector);
+        listeners::check(&root, api, &collector);
+        claims::check(api, others, &collector);
+        endpoints::check(&root, api, &collector);
+        flows::check(&root, api, &collector);
+        plans::check(&root, api, &collector);
+        services::check(api, &collector);
+        messages::check(api, &collector);
+        analytics::check(&root, api, &collector);
     }
-    let mut violations = findings.finish(()).err().unwrap_or_default();
+    let mut violations = collector.finish(()).err().unwrap_or_default();
     if !violations.is_empty() {
         let templates = find_strings(document, is_template);
         violations.retain(|violation| {
@@ -77,8 +77,8 @@ pub fn validate_api(document: &Value, others: &[ListenerClaim]) -> Result<Api, V
     }
 }
 
-/// Plans of which edges serve none, by their statuses.
-pub(crate) fn unserved<'a>(statuses: impl Iterator<Item = &'a str>) -> String {
+/// Describes a set of unserved plans by their statuses.
+pub(crate) fn describe_unserved<'a>(statuses: impl Iterator<Item = &'a str>) -> String {
     let statuses: BTreeSet<&str> = statuses.collect();
     if statuses.is_empty() {
         return "none".to_owned();
@@ -87,16 +87,16 @@ pub(crate) fn unserved<'a>(statuses: impl Iterator<Item = &'a str>) -> String {
     format!("only plans that are {}", statuses.join(" or "))
 }
 
-/// Checks that an API can be deployed: at least one plan is published or deprecated.
+/// Checks that an API has at least one published or deprecated plan.
 ///
 /// # Errors
-/// Says what is missing.
+/// Returns a violation if it has none.
 pub fn deployable(api: &Api) -> Result<(), Vec<Violation>> {
     if api.plans.iter().any(|plan| plan.status.is_served()) {
         return Ok(());
     }
     let statuses = api.plans.iter().map(|plan| plan.status.as_str());
-    let found = unserved(statuses);
+    let found = describe_unserved(statuses);
     let (published, deprecated) = (
         PlanStatus::Published.as_str(),
         PlanStatus::Deprecated.as_str(),

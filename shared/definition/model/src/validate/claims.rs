@@ -4,10 +4,10 @@ use std::iter::successors;
 
 use crate::{
     api::{Api, Listener},
-    read::Findings,
+    read::ViolationCollector,
 };
 
-/// A place in the name space of an environment that an API listens on.
+/// A host and path that an API listens on within its environment.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ListenerClaim {
     /// The API that listens.
@@ -23,8 +23,8 @@ pub struct ListenerClaim {
 }
 
 impl ListenerClaim {
-    /// True if two claims cannot both be served: the same host (or both without), and one path leads to the other; or one
-    /// host is that of a broker of the other.
+    /// Returns `true` if the claims conflict: they have the same host (or none) and one path is a
+    /// prefix of the other, or one host is a broker name of the other.
     #[must_use]
     pub fn conflicts_with(&self, other: &Self) -> bool {
         if self.path.is_empty() != other.path.is_empty() {
@@ -45,7 +45,7 @@ impl ListenerClaim {
     }
 }
 
-/// The host whose brokers are called like this: `h` for `broker-7-h`.
+/// Returns the bootstrap host of a broker name: `h` for `broker-7-h`.
 fn host_of_broker(name: &str) -> Option<&str> {
     let (id, host) = name.strip_prefix("broker-")?.split_once('-')?;
     let is_id = !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_digit());
@@ -61,8 +61,8 @@ pub fn listener_claims(api: &Api) -> Vec<ListenerClaim> {
         .collect()
 }
 
-/// The claims with the document path of each. Positions count what could be read, which is all when nothing was
-/// reported before.
+/// Returns the claims with their document paths. Indexes count only parsed items, so they are exact
+/// if nothing was reported earlier.
 fn claims_with_paths(api: &Api) -> Vec<(String, ListenerClaim)> {
     let claim = |host: Option<&str>, path: &str| ListenerClaim {
         api_id: api.id.as_str().to_owned(),
@@ -102,14 +102,14 @@ fn claims_with_paths(api: &Api) -> Vec<(String, ListenerClaim)> {
     claims
 }
 
-pub(super) fn check(api: &Api, others: &[ListenerClaim], findings: &Findings) {
+pub(super) fn check(api: &Api, others: &[ListenerClaim], collector: &ViolationCollector) {
     let own = claims_with_paths(api);
     let mut seen = std::collections::HashSet::new();
     for (path, claim) in &own {
         if !seen.insert((&claim.host, &claim.path)) {
-            findings.report_text(
+            collector.report_text(
                 path,
-                &named(claim),
+                &display_claim(claim),
                 "a path or host that the API does not list twice",
             );
         }
@@ -119,16 +119,16 @@ pub(super) fn check(api: &Api, others: &[ListenerClaim], findings: &Findings) {
         if let Some(other) = taken {
             let expected = format!(
                 "a path or host no other API uses: {} already exists in {:?} ({})",
-                named(other),
+                display_claim(other),
                 other.api_name,
                 other.api_id
             );
-            findings.report_text(path, &named(claim), expected);
+            collector.report_text(path, &display_claim(claim), expected);
         }
     }
 }
 
-fn named(claim: &ListenerClaim) -> String {
+fn display_claim(claim: &ListenerClaim) -> String {
     format!(
         "{}{}",
         claim.host.as_deref().unwrap_or_default(),

@@ -8,14 +8,14 @@ use crate::{
         Api, ApiKind, Endpoint, EndpointGroup, HTTP_PROXY, HttpProxy, NATIVE_KAFKA, ProxyKind,
         Service, TCP_PROXY,
     },
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     violation::Violation,
 };
 
 /// The schemes of an HTTP backend.
 const SCHEMES: &[&str] = &["http", "https", "ws", "wss", "grpc", "grpcs"];
 
-pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
+pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
     if root.list("endpointGroups", usize::MAX).is_empty() {
         root.missing("endpointGroups", "at least one endpoint group");
     }
@@ -27,7 +27,7 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
                 .any(|group| group.endpoints.len() > 1))
     {
         let found = format!("{} groups", api.endpoint_groups.len());
-        findings.report_text(
+        collector.report_text(
             "endpointGroups",
             &found,
             "one group with one endpoint for a native API",
@@ -36,12 +36,12 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
     let (mut groups, mut endpoints) = (HashSet::new(), HashSet::new());
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let path = format!("endpointGroups[{index}]");
-        check_name(&group.name, &path, "endpoint group", &mut groups, findings);
-        check_group(group, &path, findings);
+        check_name(&group.name, &path, "endpoint group", &mut groups, collector);
+        check_group(group, &path, collector);
         for (i, endpoint) in group.endpoints.iter().enumerate() {
             let path = format!("{path}.endpoints[{i}]");
-            check_name(&endpoint.name, &path, "endpoint", &mut endpoints, findings);
-            check_endpoint(group, endpoint, &path, findings);
+            check_name(&endpoint.name, &path, "endpoint", &mut endpoints, collector);
+            check_endpoint(group, endpoint, &path, collector);
         }
     }
 }
@@ -53,40 +53,45 @@ fn check_name<'a>(
     path: &str,
     kind: &str,
     names: &mut HashSet<&'a str>,
-    findings: &Findings,
+    collector: &ViolationCollector,
 ) {
     let path = format!("{path}.name");
     if name.contains(':') {
-        findings.report_text(&path, name, "a name without ':'");
+        collector.report_text(&path, name, "a name without ':'");
     }
     if !name.is_empty() && !names.insert(name) {
         let expected = format!("a name that no other {kind} of the API has");
-        findings.report_text(&path, name, &expected);
+        collector.report_text(&path, name, &expected);
     }
 }
 
-fn check_group(group: &EndpointGroup, path: &str, findings: &Findings) {
+fn check_group(group: &EndpointGroup, path: &str, collector: &ViolationCollector) {
     let discovery = group.discovery();
     if let Some(service) = discovery {
-        check_discovery(group, service, path, findings);
+        check_discovery(group, service, path, collector);
     }
     if group.endpoints.is_empty() && discovery.is_none() {
         let expected = "at least one endpoint, or an enabled discovery service";
-        findings.report_text(format!("{path}.endpoints"), "", expected);
+        collector.report_text(format!("{path}.endpoints"), "", expected);
     }
     if let Some(check) = group.health_check() {
         let path = format!("{path}.services.healthCheck");
-        check_health_check(check, &group.kind, &path, findings);
+        check_health_check(check, &group.kind, &path, collector);
     }
 }
 
-/// Discovered endpoints have the group's shared configuration, so that it must be whole.
-fn check_discovery(group: &EndpointGroup, service: &Service, path: &str, findings: &Findings) {
-    let place = format!("{path}.services.discovery");
+/// Discovered endpoints use the group's shared configuration, so it must be valid on its own.
+fn check_discovery(
+    group: &EndpointGroup,
+    service: &Service,
+    path: &str,
+    collector: &ViolationCollector,
+) {
+    let field_path = format!("{path}.services.discovery");
     // Another provider only blocks the deployment.
     if service.is_known_discovery() {
         for violation in service.discovery().err().into_iter().flatten() {
-            findings.add(violation.under(&place));
+            collector.add(violation.under(&field_path));
         }
     }
     let shared = match group.kind.as_str() {
@@ -94,37 +99,47 @@ fn check_discovery(group: &EndpointGroup, service: &Service, path: &str, finding
         TCP_PROXY => group.discovered_tcp_configuration().err(),
         _ => {
             let expected = "false: only http-proxy and tcp-proxy endpoints can be discovered";
-            findings.report_text(format!("{place}.enabled"), "true", expected);
+            collector.report_text(format!("{field_path}.enabled"), "true", expected);
             return;
         }
     };
     for violation in shared.into_iter().flatten() {
-        findings.add_once(violation.under(path));
+        collector.add_once(violation.under(path));
     }
 }
 
 /// Checks the health check of endpoints of the type `connector`.
-fn check_health_check(service: &Service, connector: &str, path: &str, findings: &Findings) {
+fn check_health_check(
+    service: &Service,
+    connector: &str,
+    path: &str,
+    collector: &ViolationCollector,
+) {
     let found = match connector {
         TCP_PROXY => service.tcp_health_check().err(),
         _ => service.http_health_check().err(),
     };
     for violation in found.into_iter().flatten() {
-        findings.add(violation.under(path));
+        collector.add(violation.under(path));
     }
 }
 
-fn check_endpoint(group: &EndpointGroup, endpoint: &Endpoint, path: &str, findings: &Findings) {
+fn check_endpoint(
+    group: &EndpointGroup,
+    endpoint: &Endpoint,
+    path: &str,
+    collector: &ViolationCollector,
+) {
     if endpoint.kind != group.kind && !endpoint.kind.is_empty() {
         let expected = format!("{:?}, the type of the group", group.kind);
-        findings.report_text(format!("{path}.type"), &endpoint.kind, expected);
+        collector.report_text(format!("{path}.type"), &endpoint.kind, expected);
     }
     let own_check = endpoint.services.health_check.as_ref();
     let is_inherited =
         own_check.is_some_and(|check| check.enabled && !check.override_configuration);
     if is_inherited && group.services.health_check.is_none() {
         let path = format!("{path}.services.healthCheck.overrideConfiguration");
-        findings.report_text(
+        collector.report_text(
             path,
             "false",
             "true, since the group has no health check to inherit",
@@ -132,21 +147,26 @@ fn check_endpoint(group: &EndpointGroup, endpoint: &Endpoint, path: &str, findin
     }
     if let Some(check) = own_check.filter(|check| check.enabled && check.override_configuration) {
         let path = format!("{path}.services.healthCheck");
-        check_health_check(check, &endpoint.kind, &path, findings);
+        check_health_check(check, &endpoint.kind, &path, collector);
     }
     match endpoint.kind.as_str() {
-        HTTP_PROXY => check_http(group, endpoint, path, findings),
-        TCP_PROXY => check_tcp(group, endpoint, path, findings),
+        HTTP_PROXY => check_http(group, endpoint, path, collector),
+        TCP_PROXY => check_tcp(group, endpoint, path, collector),
         NATIVE_KAFKA => {
             if let Err(violations) = endpoint.kafka_configuration(group) {
-                add_endpoint_violations(violations, path, findings);
+                add_endpoint_violations(violations, path, collector);
             }
         }
         _ => {}
     }
 }
 
-fn check_tcp(group: &EndpointGroup, endpoint: &Endpoint, path: &str, findings: &Findings) {
+fn check_tcp(
+    group: &EndpointGroup,
+    endpoint: &Endpoint,
+    path: &str,
+    collector: &ViolationCollector,
+) {
     match endpoint.tcp_configuration(group) {
         Ok(configuration) => {
             let kind = match configuration.proxy {
@@ -154,52 +174,61 @@ fn check_tcp(group: &EndpointGroup, endpoint: &Endpoint, path: &str, findings: &
                 HttpProxy::Direct | HttpProxy::System => None,
             };
             if kind == Some(ProxyKind::Http) {
-                let place = shared_place(endpoint, path);
-                findings.report_text(format!("{place}.proxy.type"), "HTTP", "SOCKS4 or SOCKS5");
+                let field_path = shared_config_path(endpoint, path);
+                collector.report_text(
+                    format!("{field_path}.proxy.type"),
+                    "HTTP",
+                    "SOCKS4 or SOCKS5",
+                );
             }
         }
-        Err(violations) => add_endpoint_violations(violations, path, findings),
+        Err(violations) => add_endpoint_violations(violations, path, collector),
     }
 }
 
-/// Shared parts are told once, with the place in their group.
-fn add_endpoint_violations(violations: Vec<Violation>, path: &str, findings: &Findings) {
+/// Reports violations of shared configuration once, under the group's path.
+fn add_endpoint_violations(violations: Vec<Violation>, path: &str, collector: &ViolationCollector) {
     for violation in violations {
         let is_shared = violation.path.starts_with("sharedConfiguration.");
         let violation = violation.under(if is_shared { group_of(path) } else { path });
-        findings.add_once(violation);
+        collector.add_once(violation);
     }
 }
 
-fn check_http(group: &EndpointGroup, endpoint: &Endpoint, path: &str, findings: &Findings) {
+fn check_http(
+    group: &EndpointGroup,
+    endpoint: &Endpoint,
+    path: &str,
+    collector: &ViolationCollector,
+) {
     match endpoint.http_configuration(group) {
         Ok(configuration) => {
             if let Err(expected) = check_target(&configuration.target) {
                 let path = format!("{path}.configuration.target");
-                findings.report_text(path, &configuration.target, expected);
+                collector.report_text(path, &configuration.target, expected);
             }
-            let place = shared_place(endpoint, path);
+            let field_path = shared_config_path(endpoint, path);
             for (index, header) in configuration.headers.iter().enumerate() {
-                let found = Findings::default();
-                let place = format!("{place}.headers[{index}]");
-                check_header(&header.name, &header.value, &place, &found);
+                let found = ViolationCollector::default();
+                let field_path = format!("{field_path}.headers[{index}]");
+                check_header(&header.name, &header.value, &field_path, &found);
                 for violation in found.finish(()).err().into_iter().flatten() {
-                    findings.add_once(violation);
+                    collector.add_once(violation);
                 }
             }
         }
-        Err(violations) => add_endpoint_violations(violations, path, findings),
+        Err(violations) => add_endpoint_violations(violations, path, collector),
     }
 }
 
-/// The path of the group of an endpoint. What is inherited sits there, and is wrong once, not once per endpoint.
+/// Returns the path of an endpoint's group, where inherited settings are reported once.
 fn group_of(path: &str) -> &str {
     path.rsplit_once(".endpoints")
         .map_or(path, |(group, _)| group)
 }
 
 /// The path of the shared configuration that applies to an endpoint.
-fn shared_place(endpoint: &Endpoint, path: &str) -> String {
+fn shared_config_path(endpoint: &Endpoint, path: &str) -> String {
     if endpoint.inherit_configuration {
         format!("{}.sharedConfiguration", group_of(path))
     } else {
@@ -207,7 +236,8 @@ fn shared_place(endpoint: &Endpoint, path: &str) -> String {
     }
 }
 
-/// A URL with a known scheme and a host; parts in `{…}` or `[[…]]` are expressions and may stand for anything.
+/// Checks for a URL with a known scheme and a host. Parts in `{…}` or `[[…]]` are expressions and
+/// are not checked.
 fn check_target(target: &str) -> Result<(), String> {
     let expected = || {
         format!(
@@ -220,7 +250,7 @@ fn check_target(target: &str) -> Result<(), String> {
         return Ok(());
     }
     if !has_expression && target.chars().any(|c| c.is_whitespace() || c.is_control()) {
-        return Err("a URL without blanks".to_owned());
+        return Err("a URL without whitespace".to_owned());
     }
     let Some((scheme, rest)) = target.split_once("://") else {
         return Err(expected());

@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use super::messages::is_token;
 use crate::{
     api::{Api, ApiKind, Flow, PathOperator, Selector},
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
 };
 
-pub(super) fn check(_root: &At<'_>, api: &Api, findings: &Findings) {
+pub(super) fn check(_root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
     let own = api
         .flows
         .iter()
@@ -20,19 +20,19 @@ pub(super) fn check(_root: &At<'_>, api: &Api, findings: &Findings) {
     });
     let flows: Vec<(String, &Flow)> = own.chain(of_plans).collect();
     for (path, flow) in &flows {
-        check_selectors(api.kind, flow, path, findings);
-        check_phases(api.kind, flow, path, findings);
+        check_selectors(api.kind, flow, path, collector);
+        check_phases(api.kind, flow, path, collector);
     }
-    check_parameters(&flows, findings);
+    check_parameters(&flows, collector);
 }
 
-fn check_selectors(kind: ApiKind, flow: &Flow, path: &str, findings: &Findings) {
+fn check_selectors(kind: ApiKind, flow: &Flow, path: &str, collector: &ViolationCollector) {
     let mut seen = HashSet::new();
     for (index, selector) in flow.selectors.iter().enumerate() {
         let path = format!("{path}.selectors[{index}]");
         if !seen.insert(selector.kind()) {
             let expected = "at most one selector of each type";
-            findings.report_text(format!("{path}.type"), selector.kind(), expected);
+            collector.report_text(format!("{path}.type"), selector.kind(), expected);
         }
         let is_allowed = match selector {
             Selector::Http { .. } | Selector::Condition { .. } => kind != ApiKind::Native,
@@ -41,18 +41,18 @@ fn check_selectors(kind: ApiKind, flow: &Flow, path: &str, findings: &Findings) 
         };
         if !is_allowed {
             let expected = format!("a selector for an API of type {}", kind.as_str());
-            findings.report_text(format!("{path}.type"), selector.kind(), expected);
+            collector.report_text(format!("{path}.type"), selector.kind(), expected);
         }
         if let Selector::Http { methods, .. } = selector {
             let unusable = |(_, method): &(usize, &String)| !is_token(method);
             for (index, method) in methods.iter().enumerate().filter(unusable) {
-                findings.report_text(format!("{path}.methods[{index}]"), method, "a method");
+                collector.report_text(format!("{path}.methods[{index}]"), method, "a method");
             }
         }
     }
 }
 
-fn check_phases(kind: ApiKind, flow: &Flow, path: &str, findings: &Findings) {
+fn check_phases(kind: ApiKind, flow: &Flow, path: &str, collector: &ViolationCollector) {
     let allowed: &[&str] = match kind {
         ApiKind::Proxy => &["request", "response"],
         ApiKind::Message => &["request", "response", "publish", "subscribe"],
@@ -62,7 +62,7 @@ fn check_phases(kind: ApiKind, flow: &Flow, path: &str, findings: &Findings) {
         if !steps.is_empty() && !allowed.contains(&phase) {
             let found = format!("{} steps", steps.len());
             let expected = format!("no {phase} steps in an API of type {}", kind.as_str());
-            findings.report_text(format!("{path}.{phase}"), &found, expected);
+            collector.report_text(format!("{path}.{phase}"), &found, expected);
         }
     }
 }
@@ -78,7 +78,7 @@ struct Pattern<'a> {
 
 /// Path parameters are extracted before it is known which flow matches, so two flows that may match the same path
 /// must call the same segment by the same name.
-fn check_parameters(flows: &[(String, &Flow)], findings: &Findings) {
+fn check_parameters(flows: &[(String, &Flow)], collector: &ViolationCollector) {
     let mut patterns: Vec<Pattern<'_>> = Vec::new();
     for (path, flow) in flows.iter().filter(|(_, flow)| flow.enabled) {
         for (index, selector) in flow.selectors.iter().enumerate() {
@@ -106,7 +106,7 @@ fn check_parameters(flows: &[(String, &Flow)], findings: &Findings) {
                     "the parameter names of the overlapping path {:?} ({})",
                     other.text, other.path
                 );
-                findings.report_text(&pattern.path, pattern.text, expected);
+                collector.report_text(&pattern.path, pattern.text, expected);
             }
             patterns.push(pattern);
         }

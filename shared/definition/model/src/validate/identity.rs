@@ -1,19 +1,19 @@
-//! Version, tags, properties, resources: what belongs to the API as a whole.
+//! Validation of API-level fields: version, tags, properties and resources.
 
 use std::collections::HashSet;
 
 use crate::{
     api::Api,
     limits,
-    read::{At, Findings, is_same_label},
+    read::{JsonCursor, ViolationCollector, is_same_label},
     tags::is_tag,
 };
 
-/// The spellings of the only definition version that is read.
+/// Accepted forms of the only supported definition version.
 const DEFINITION_VERSIONS: &[&str] = &["4.0.0", "V4"];
 
-pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
-    if let Some(version) = root.member("definitionVersion") {
+pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
+    if let Some(version) = root.field("definitionVersion") {
         let known = version.value().as_str().is_some_and(|text| {
             DEFINITION_VERSIONS
                 .iter()
@@ -29,29 +29,29 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
         }
     }
     check_unique(
-        findings,
+        collector,
         "properties",
         "key",
         api.properties.iter().map(|p| p.key.as_str()),
     );
     let named = api.resources.iter().map(|resource| resource.name.as_str());
-    check_unique(findings, "resources", "name", named);
+    check_unique(collector, "resources", "name", named);
 }
 
-/// Reports every item whose name an earlier one has; empty names are reported elsewhere.
+/// Reports every item with a duplicate name. Empty names are reported elsewhere.
 pub(super) fn check_unique<'a>(
-    findings: &Findings,
+    collector: &ViolationCollector,
     list: &str,
-    member: &str,
+    field: &str,
     names: impl Iterator<Item = &'a str>,
 ) {
     let mut seen = HashSet::new();
     for (index, name) in names.enumerate() {
         if !name.is_empty() && !seen.insert(name) {
-            findings.report_text(
-                format!("{list}[{index}].{member}"),
+            collector.report_text(
+                format!("{list}[{index}].{field}"),
                 name,
-                format!("a {member} that no earlier item has"),
+                format!("a {field} that no earlier item has"),
             );
         }
     }

@@ -5,72 +5,74 @@ use std::{collections::BTreeSet, net::Ipv6Addr};
 use super::messages::is_token;
 use crate::{
     api::{Api, ApiKind, Entrypoint, HttpListener, Listener, ListenerKind, Qos},
-    read::{At, Findings, Label},
+    read::{JsonCursor, Label, ViolationCollector},
 };
 
-/// Longest host name (RFC 1035 §2.3.4), in bytes.
+/// Maximum host name length in bytes (RFC 1035 §2.3.4).
 const HOST_BYTES_MAX: usize = 255;
-/// Longest label of a host name.
+/// Maximum length of a host name label.
 const LABEL_BYTES_MAX: usize = 63;
-/// Longest first label of a Kafka host: the gateway puts `broker-<id>-` in front of it.
+/// Maximum length of the first label of a Kafka host, which the gateway prefixes with
+/// `broker-<id>-`.
 const KAFKA_LABEL_BYTES_MAX: usize = 49;
-/// Longest path of a listener, in bytes, and its most slashes: others that begin like it are looked for at each.
+/// Maximum size and slash count of a listener path. Conflicting prefixes are looked up at each
+/// slash.
 const PATH_BYTES_MAX: usize = 2048;
 const PATH_SLASHES_MAX: usize = 100;
 
-/// What is known about an entrypoint id: the API it is for, its listener, the guarantees it can give.
-struct EntrypointFacts {
+/// The API type, listener type and QoS levels that an entrypoint supports.
+struct EntrypointInfo {
     id: &'static str,
     api: ApiKind,
     listener: ListenerKind,
     qos: &'static [Qos],
 }
 
-const ENTRYPOINTS: &[EntrypointFacts] = &[
-    facts(
+const ENTRYPOINTS: &[EntrypointInfo] = &[
+    entrypoint_info(
         "http-proxy",
         ApiKind::Proxy,
         ListenerKind::Http,
         &[Qos::None, Qos::Auto, Qos::AtMostOnce, Qos::AtLeastOnce],
     ),
-    facts(
+    entrypoint_info(
         "tcp-proxy",
         ApiKind::Proxy,
         ListenerKind::Tcp,
         &[Qos::None, Qos::Auto, Qos::AtMostOnce, Qos::AtLeastOnce],
     ),
-    // Management offers no `none` here, but gateways run definitions that ask for it.
-    facts(
+    // Gravitee's management does not offer `none` here, but its gateways accept it.
+    entrypoint_info(
         "http-get",
         ApiKind::Message,
         ListenerKind::Http,
         &[Qos::None, Qos::Auto, Qos::AtMostOnce, Qos::AtLeastOnce],
     ),
-    facts(
+    entrypoint_info(
         "http-post",
         ApiKind::Message,
         ListenerKind::Http,
         &[Qos::None, Qos::Auto],
     ),
-    facts(
+    entrypoint_info(
         "sse",
         ApiKind::Message,
         ListenerKind::Http,
         &[Qos::None, Qos::Auto, Qos::AtMostOnce, Qos::AtLeastOnce],
     ),
-    facts(
+    entrypoint_info(
         "websocket",
         ApiKind::Message,
         ListenerKind::Http,
         &[Qos::None, Qos::Auto],
     ),
-    facts(
+    entrypoint_info(
         "webhook",
         ApiKind::Message,
         ListenerKind::Subscription,
         &[Qos::None, Qos::Auto, Qos::AtMostOnce, Qos::AtLeastOnce],
     ),
-    facts(
+    entrypoint_info(
         "native-kafka",
         ApiKind::Native,
         ListenerKind::Kafka,
@@ -78,13 +80,13 @@ const ENTRYPOINTS: &[EntrypointFacts] = &[
     ),
 ];
 
-const fn facts(
+const fn entrypoint_info(
     id: &'static str,
     api: ApiKind,
     listener: ListenerKind,
     qos: &'static [Qos],
-) -> EntrypointFacts {
-    EntrypointFacts {
+) -> EntrypointInfo {
+    EntrypointInfo {
         id,
         api,
         listener,
@@ -92,7 +94,7 @@ const fn facts(
     }
 }
 
-pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
+pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
     if root.list("listeners", usize::MAX).is_empty() {
         root.missing("listeners", "at least one listener");
     }
@@ -102,7 +104,7 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
         let kind = listener.kind();
         let type_path = format!("{path}.type");
         if !seen.insert(kind) {
-            findings.report_text(
+            collector.report_text(
                 &type_path,
                 kind.as_str(),
                 "at most one listener of each type",
@@ -118,28 +120,28 @@ pub(super) fn check(root: &At<'_>, api: &Api, findings: &Findings) {
                 names.join(" or "),
                 api.kind.as_str()
             );
-            findings.report_text(&type_path, kind.as_str(), expected);
+            collector.report_text(&type_path, kind.as_str(), expected);
         }
-        check_entrypoints(api, listener, &path, findings);
+        check_entrypoints(api, listener, &path, collector);
         match listener {
-            Listener::Http(http) => check_http(http, &path, findings),
+            Listener::Http(http) => check_http(http, &path, collector),
             Listener::Tcp(tcp) => {
                 if tcp.hosts.is_empty() {
-                    findings.report_text(format!("{path}.hosts"), "", "at least one host");
+                    collector.report_text(format!("{path}.hosts"), "", "at least one host");
                 }
                 for (i, host) in tcp.hosts.iter().enumerate() {
                     check_host(
                         host,
                         &format!("{path}.hosts[{i}]"),
                         LABEL_BYTES_MAX,
-                        findings,
+                        collector,
                     );
                 }
             }
             Listener::Kafka(kafka) => {
                 if !kafka.host.is_empty() {
                     let path = format!("{path}.host");
-                    check_host(&kafka.host, &path, KAFKA_LABEL_BYTES_MAX, findings);
+                    check_host(&kafka.host, &path, KAFKA_LABEL_BYTES_MAX, collector);
                 }
             }
             Listener::Subscription(_) => {}
@@ -155,21 +157,21 @@ fn allowed_listeners(kind: ApiKind) -> &'static [ListenerKind] {
     }
 }
 
-fn check_entrypoints(api: &Api, listener: &Listener, path: &str, findings: &Findings) {
+fn check_entrypoints(api: &Api, listener: &Listener, path: &str, collector: &ViolationCollector) {
     if listener.entrypoints().is_empty() {
-        findings.report_text(format!("{path}.entrypoints"), "", "at least one entrypoint");
+        collector.report_text(format!("{path}.entrypoints"), "", "at least one entrypoint");
     }
     let mut seen = BTreeSet::new();
     for (index, entrypoint) in listener.entrypoints().iter().enumerate() {
         let path = format!("{path}.entrypoints[{index}]");
         if !entrypoint.kind.is_empty() && !seen.insert(&entrypoint.kind) {
-            findings.report_text(
+            collector.report_text(
                 format!("{path}.type"),
                 &entrypoint.kind,
                 "an entrypoint the listener does not have twice",
             );
         }
-        check_entrypoint(api, listener.kind(), entrypoint, &path, findings);
+        check_entrypoint(api, listener.kind(), entrypoint, &path, collector);
     }
 }
 
@@ -179,22 +181,28 @@ fn check_entrypoint(
     listener: ListenerKind,
     entrypoint: &Entrypoint,
     path: &str,
-    findings: &Findings,
+    collector: &ViolationCollector,
 ) {
-    let Some(facts) = ENTRYPOINTS.iter().find(|facts| facts.id == entrypoint.kind) else {
+    let Some(entrypoint_info) = ENTRYPOINTS
+        .iter()
+        .find(|entrypoint_info| entrypoint_info.id == entrypoint.kind)
+    else {
         return;
     };
     let type_path = format!("{path}.type");
-    if facts.listener != listener {
-        let expected = format!("a {} listener for this entrypoint", facts.listener.as_str());
-        findings.report_text(&type_path, &entrypoint.kind, expected);
-    } else if facts.api != api.kind {
+    if entrypoint_info.listener != listener {
+        let expected = format!(
+            "a {} listener for this entrypoint",
+            entrypoint_info.listener.as_str()
+        );
+        collector.report_text(&type_path, &entrypoint.kind, expected);
+    } else if entrypoint_info.api != api.kind {
         let expected = format!("an entrypoint for an API of type {}", api.kind.as_str());
-        findings.report_text(&type_path, &entrypoint.kind, expected);
+        collector.report_text(&type_path, &entrypoint.kind, expected);
     }
-    if api.kind == ApiKind::Message && !facts.qos.contains(&entrypoint.qos) {
-        let names: Vec<_> = facts.qos.iter().map(|qos| qos.label()).collect();
-        findings.report_text(
+    if api.kind == ApiKind::Message && !entrypoint_info.qos.contains(&entrypoint.qos) {
+        let names: Vec<_> = entrypoint_info.qos.iter().map(|qos| qos.label()).collect();
+        collector.report_text(
             format!("{path}.qos"),
             entrypoint.qos.label(),
             names.join(", "),
@@ -210,39 +218,38 @@ fn check_entrypoint(
         });
         if !exists {
             let expected = "the name of an endpoint or endpoint group";
-            findings.report_text(format!("{path}.dlq.endpoint"), target, expected);
+            collector.report_text(format!("{path}.dlq.endpoint"), target, expected);
         }
     }
 }
 
-fn check_http(listener: &HttpListener, path: &str, findings: &Findings) {
+fn check_http(listener: &HttpListener, path: &str, collector: &ViolationCollector) {
     if listener.paths.is_empty() {
-        findings.report_text(format!("{path}.paths"), "", "at least one path");
+        collector.report_text(format!("{path}.paths"), "", "at least one path");
     }
     for (index, entry) in listener.paths.iter().enumerate() {
         let path = format!("{path}.paths[{index}]");
         if !is_url_path(&entry.path) {
-            let expected =
-                "a URL path: no blanks, controls, '?', '#', ';', broken or needless % escapes";
-            findings.report_text(format!("{path}.path"), &entry.path, expected);
+            let expected = "a URL path: no whitespace, control characters, '?', '#', ';', broken or needless % escapes";
+            collector.report_text(format!("{path}.path"), &entry.path, expected);
         }
         let slashes = entry.path.matches('/').count();
         if entry.path.len() > PATH_BYTES_MAX || slashes > PATH_SLASHES_MAX {
             let expected = format!("at most {PATH_BYTES_MAX} bytes and {PATH_SLASHES_MAX} slashes");
-            findings.report_text(format!("{path}.path"), &entry.path, expected);
+            collector.report_text(format!("{path}.path"), &entry.path, expected);
         }
         if let Some(host) = &entry.host {
             let name = match host.rsplit_once(':') {
                 Some((name, port)) if port.parse::<u16>().is_ok_and(|port| port > 0) => name,
                 _ => host,
             };
-            check_virtual_host(&name.to_lowercase(), &format!("{path}.host"), findings);
+            check_virtual_host(&name.to_lowercase(), &format!("{path}.host"), collector);
         }
     }
-    check_cors(listener, path, findings);
+    check_cors(listener, path, collector);
 }
 
-fn check_cors(listener: &HttpListener, path: &str, findings: &Findings) {
+fn check_cors(listener: &HttpListener, path: &str, collector: &ViolationCollector) {
     let Some(cors) = &listener.cors else { return };
     let lists = [
         ("allowMethods", &cors.allow_methods),
@@ -251,7 +258,7 @@ fn check_cors(listener: &HttpListener, path: &str, findings: &Findings) {
     ];
     for (name, items) in lists {
         for (index, item) in items.iter().enumerate().filter(|(_, item)| !is_token(item)) {
-            findings.report_text(
+            collector.report_text(
                 format!("{path}.cors.{name}[{index}]"),
                 item,
                 "a name of a header or method, or *",
@@ -260,8 +267,8 @@ fn check_cors(listener: &HttpListener, path: &str, findings: &Findings) {
     }
 }
 
-/// The path of a URL in its raw form (RFC 3986 §3.3); letters beyond ASCII are tolerated. Edges compare no request with
-/// needless escapes, escaped slashes or parameters.
+/// Returns `true` for a raw URL path (RFC 3986 §3.3); non-ASCII letters are allowed. Edges never
+/// match paths with needless escapes, escaped slashes or path parameters.
 fn is_url_path(path: &str) -> bool {
     let is_needless = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~/\\;".contains(&byte);
     let mut rest = path;
@@ -284,19 +291,19 @@ fn is_url_path(path: &str) -> bool {
 }
 
 /// A host name, or an IPv6 literal in brackets. That must be canonical (RFC 5952), because hosts are compared as text.
-fn check_virtual_host(host: &str, path: &str, findings: &Findings) {
+fn check_virtual_host(host: &str, path: &str, collector: &ViolationCollector) {
     let Ok(address) = host.trim_matches(['[', ']']).parse::<Ipv6Addr>() else {
-        return check_host(host, path, LABEL_BYTES_MAX, findings);
+        return check_host(host, path, LABEL_BYTES_MAX, collector);
     };
     let canonical = format!("[{address}]");
     if host != canonical {
         let expected = format!("an IPv6 address in brackets and canonical form, like {canonical}");
-        findings.report_text(path, host, expected);
+        collector.report_text(path, host, expected);
     }
 }
 
 /// A host name of lower-case labels (RFC 1123 §2.1), underscores allowed.
-fn check_host(host: &str, path: &str, first_label_max: usize, findings: &Findings) {
+fn check_host(host: &str, path: &str, first_label_max: usize, collector: &ViolationCollector) {
     let is_label_byte =
         |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'-' | b'_');
     let is_label = |label: &str| {
@@ -306,7 +313,7 @@ fn check_host(host: &str, path: &str, first_label_max: usize, findings: &Finding
             && !label.ends_with('-')
     };
     if host.is_empty() || host.len() > HOST_BYTES_MAX || !host.split('.').all(is_label) {
-        findings.report_text(
+        collector.report_text(
             path,
             host,
             "a host name: lower-case letters, digits, '-', '_' and dots",
@@ -319,6 +326,6 @@ fn check_host(host: &str, path: &str, first_label_max: usize, findings: &Finding
         .is_some_and(|label| label.len() > first_label_max)
     {
         let expected = format!("a first label of at most {first_label_max} characters");
-        findings.report_text(path, host, expected);
+        collector.report_text(path, host, expected);
     }
 }

@@ -1,8 +1,9 @@
-//! What is written into HTTP messages by definition: response templates, headers and methods of endpoints and flows.
+//! Validation of values written into HTTP messages: response templates, and headers and methods of
+//! endpoints and flows.
 
 use crate::{
     api::{Api, ResponseTemplate},
-    read::Findings,
+    read::ViolationCollector,
 };
 
 /// An HTTP token (RFC 9110 §5.6.2), as names of headers and methods are.
@@ -16,33 +17,34 @@ fn is_field_value(text: &str) -> bool {
     !text.chars().any(|c| c.is_control() && c != '\t')
 }
 
-pub(super) fn check(api: &Api, findings: &Findings) {
+pub(super) fn check(api: &Api, collector: &ViolationCollector) {
     for (key, by_media_type) in &api.response_templates {
         for (media_type, template) in by_media_type {
             let path = format!("responseTemplates.{key}.{media_type}");
-            check_template(template, &path, findings);
+            check_template(template, &path, collector);
         }
     }
 }
 
-fn check_template(template: &ResponseTemplate, path: &str, findings: &Findings) {
+fn check_template(template: &ResponseTemplate, path: &str, collector: &ViolationCollector) {
     for (name, value) in &template.headers {
-        check_header(name, value, &format!("{path}.headers.{name}"), findings);
+        check_header(name, value, &format!("{path}.headers.{name}"), collector);
     }
     if matches!(template.status, Some(100..=199)) {
         let found = template.status.unwrap_or_default().to_string();
-        let expected = "a status from 200 to 599: an interim status ends no response";
-        findings.report_text(format!("{path}.status"), &found, expected);
+        let expected = "a status from 200 to 599: an interim status is not a final response";
+        collector.report_text(format!("{path}.status"), &found, expected);
     }
 }
 
-/// Checks a header that is set as it is; expressions in the value are known only later, their text is a value too.
-pub(super) fn check_header(name: &str, value: &str, path: &str, findings: &Findings) {
+/// Checks a configured header. Expressions are evaluated later, but their source must be a valid
+/// header value too.
+pub(super) fn check_header(name: &str, value: &str, path: &str, collector: &ViolationCollector) {
     if !name.is_empty() && !is_token(name) {
-        findings.report_text(path, name, "the name of a header");
+        collector.report_text(path, name, "the name of a header");
     }
     if !is_field_value(value) {
         let expected = "a value without line breaks and control characters";
-        findings.report_text(path, "(not shown)", expected);
+        collector.report_text(path, "(not shown)", expected);
     }
 }

@@ -1,7 +1,6 @@
-//! The rules between the parts of a definition, one file per group of rules. All violations are reported, never
-//! only the first.
+//! Cross-field validation of a definition. All violations are reported, not just the first.
 //!
-//! Not here: policy configuration (each policy checks its own) and the syntax of expressions.
+//! Policy configuration (checked by each policy) and expression syntax are validated elsewhere.
 
 mod analytics;
 mod api;
@@ -18,7 +17,7 @@ mod services;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use api::unserved;
+pub(crate) use api::describe_unserved;
 pub use api::{Checked, check_api, deployable, validate_api};
 pub use claims::{ListenerClaim, listener_claims};
 pub use operator_templates::{find_strings, is_template, is_within, operator_templates};

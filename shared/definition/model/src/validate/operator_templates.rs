@@ -4,11 +4,11 @@
 
 use serde_json::Value;
 
-use crate::{read::member_path, violation::Violation};
+use crate::{read::field_path, violation::Violation};
 
 /// The functions of the operator's templates.
 const FUNCTIONS: &[&str] = &["secret", "configmap"];
-/// Most templates that are listed: the first ones say what is to be done with the others.
+/// Maximum number of templates listed. The first few show what to do with the rest.
 const TEMPLATES_MAX: usize = 50;
 
 /// True if a text holds a template of the operator.
@@ -23,8 +23,7 @@ pub fn is_template(text: &str) -> bool {
     })
 }
 
-/// Lists the places of a canonical document that hold a template of the operator, at most 50, as reasons against its
-/// deployment.
+/// Lists up to 50 operator templates in a canonical document as deployment blockers.
 #[must_use]
 pub fn operator_templates(document: &Value) -> Vec<Violation> {
     let templates = find_strings(document, is_template)
@@ -36,30 +35,30 @@ pub fn operator_templates(document: &Value) -> Vec<Violation> {
         .collect()
 }
 
-/// Returns every string of a document that satisfies `is_wanted`, with its path.
+/// Returns every string of a document that satisfies `predicate`, with its path.
 #[must_use]
-pub fn find_strings(document: &Value, is_wanted: fn(&str) -> bool) -> Vec<(String, &str)> {
+pub fn find_strings(document: &Value, predicate: fn(&str) -> bool) -> Vec<(String, &str)> {
     let mut found = Vec::new();
-    walk(document, String::new(), is_wanted, &mut found);
+    walk(document, String::new(), predicate, &mut found);
     found
 }
 
 fn walk<'d>(
     value: &'d Value,
     path: String,
-    is_wanted: fn(&str) -> bool,
+    predicate: fn(&str) -> bool,
     found: &mut Vec<(String, &'d str)>,
 ) {
     match value {
-        Value::String(text) if is_wanted(text) => found.push((path, text)),
+        Value::String(text) if predicate(text) => found.push((path, text)),
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {
-                walk(item, format!("{path}[{index}]"), is_wanted, found);
+                walk(item, format!("{path}[{index}]"), predicate, found);
             }
         }
-        Value::Object(members) => {
-            for (name, member) in members {
-                walk(member, member_path(&path, name), is_wanted, found);
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                walk(field, field_path(&path, name), predicate, found);
             }
         }
         _ => {}

@@ -4,26 +4,26 @@ use crate::{
     api::{
         Api, ApiKind, KafkaSasl, Listener, ListenerKind, NATIVE_KAFKA, Plan, PlanMode, SecurityKind,
     },
-    read::{At, Findings},
+    read::{JsonCursor, ViolationCollector},
     tags::fold,
 };
 
 use super::identity::check_unique;
 
-pub(super) fn check(_root: &At<'_>, api: &Api, findings: &Findings) {
+pub(super) fn check(_root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
     check_unique(
-        findings,
+        collector,
         "plans",
         "id",
         api.plans.iter().map(|plan| plan.id.as_str()),
     );
     for (index, plan) in api.plans.iter().enumerate() {
         let path = format!("plans[{index}]");
-        check_security(api, plan, &path, findings);
-        check_tags(api, plan, &path, findings);
+        check_security(api, plan, &path, collector);
+        check_tags(api, plan, &path, collector);
     }
     if api.kind == ApiKind::Native {
-        check_mixture(api, findings);
+        check_native_security(api, collector);
     }
 }
 
@@ -34,12 +34,14 @@ fn has_listener(api: &Api, kind: ListenerKind) -> bool {
         .any(|found| found == kind)
 }
 
-fn check_security(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
+fn check_security(api: &Api, plan: &Plan, path: &str, collector: &ViolationCollector) {
     let mode_path = format!("{path}.mode");
     match (plan.mode, &plan.security) {
-        // One that cannot be read was reported where it was read.
-        (PlanMode::Standard, None) if !findings.mentions(&format!("{path}.security")) => {
-            findings.report_text(
+        // An invalid `security` was already reported when it was read.
+        (PlanMode::Standard, None)
+            if !collector.has_violation_under(&format!("{path}.security")) =>
+        {
+            collector.report_text(
                 format!("{path}.security"),
                 "",
                 "a security for a standard plan",
@@ -47,7 +49,7 @@ fn check_security(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
         }
         (PlanMode::Push, Some(security)) => {
             let expected = "no security for a push plan";
-            findings.report_text(
+            collector.report_text(
                 format!("{path}.security.type"),
                 security.kind.as_str(),
                 expected,
@@ -56,7 +58,7 @@ fn check_security(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
         (PlanMode::Standard, _) | (PlanMode::Push, None) => {}
     }
     if plan.mode == PlanMode::Push && !has_listener(api, ListenerKind::Subscription) {
-        findings.report_text(
+        collector.report_text(
             &mode_path,
             "push",
             "standard, or an API with a subscription listener",
@@ -68,7 +70,7 @@ fn check_security(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
     let type_path = format!("{path}.security.type");
     let is_open = matches!(kind, SecurityKind::KeyLess | SecurityKind::Mtls);
     if has_listener(api, ListenerKind::Tcp) && !is_open {
-        findings.report_text(
+        collector.report_text(
             &type_path,
             kind.as_str(),
             "key-less or mtls beside a TCP listener",
@@ -77,14 +79,14 @@ fn check_security(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
 }
 
 /// A plan with tags reaches only edges the API reaches too, so it must share a tag with the API.
-fn check_tags(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
+fn check_tags(api: &Api, plan: &Plan, path: &str, collector: &ViolationCollector) {
     let shares = plan
         .tags
         .iter()
         .any(|tag| api.tags.iter().any(|other| fold(tag) == fold(other)));
     if !plan.tags.is_empty() && !shares {
         let found = plan.tags.iter().cloned().collect::<Vec<_>>().join(", ");
-        findings.report_text(
+        collector.report_text(
             format!("{path}.tags"),
             &found,
             "at least one tag of the API",
@@ -92,9 +94,9 @@ fn check_tags(api: &Api, plan: &Plan, path: &str, findings: &Findings) {
     }
 }
 
-/// Kafka clients are let in without a proof or with one, but one API cannot do both. Where brokers ask for the proof, no plan
-/// can.
-fn check_mixture(api: &Api, findings: &Findings) {
+/// A native API cannot mix keyless and authenticated plans. If the brokers authenticate clients,
+/// all plans must be keyless.
+fn check_native_security(api: &Api, collector: &ViolationCollector) {
     let served = || {
         let plans = api.plans.iter().enumerate();
         let served = plans.filter(|(_, plan)| plan.status.is_served());
@@ -103,9 +105,9 @@ fn check_mixture(api: &Api, findings: &Findings) {
     let is_keyless = |kind: SecurityKind| kind == SecurityKind::KeyLess;
     let report = |index: usize, kind: SecurityKind, expected: &str| {
         let path = format!("plans[{index}].security.type");
-        findings.report_text(path, kind.as_str(), expected);
+        collector.report_text(path, kind.as_str(), expected);
     };
-    if delegates_logins(api) {
+    if delegates_authentication(api) {
         for (index, kind) in served().filter(|(_, kind)| !is_keyless(*kind)) {
             let expected = "key-less: with DELEGATE_TO_BROKER clients log in to the brokers";
             report(index, kind, expected);
@@ -121,8 +123,8 @@ fn check_mixture(api: &Api, findings: &Findings) {
     }
 }
 
-/// Whether the brokers behind an API decide who its clients are.
-fn delegates_logins(api: &Api) -> bool {
+/// Returns `true` if the API delegates authentication to its brokers.
+fn delegates_authentication(api: &Api) -> bool {
     let group = api.endpoint_groups.first();
     let endpoint = group.and_then(|group| Some((group, group.endpoints.first()?)));
     let configuration = endpoint

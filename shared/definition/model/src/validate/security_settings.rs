@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::violation::Violation;
 
-/// Words that make a name a security setting wherever they stand in it.
+/// Words that mark a security setting anywhere in its name.
 const PROTOCOLS: &[&str] = &["tls", "starttls", "mtls", "ssl", "sasl", "kerberos"];
 /// First words of such names, as in `authMethod`.
 const PREFIXES: &[&str] = &[
@@ -47,10 +47,10 @@ const HARMLESS: &[&str] = &["hostnameVerifier", "verifyHost", "trustAll", "openS
 pub fn unknown_security_setting(path: &str, name: &str, value: &Value) -> Option<Violation> {
     let expected =
         "a TLS or authentication setting that Tidegate has (remove it to deploy without it)";
-    asks_for_security(name, value).then(|| Violation::new(path, "an unknown setting", expected))
+    requests_security(name, value).then(|| Violation::new(path, "an unknown setting", expected))
 }
 
-fn asks_for_security(name: &str, value: &Value) -> bool {
+fn requests_security(name: &str, value: &Value) -> bool {
     if !is_set(name, value) {
         return false;
     }
@@ -58,13 +58,13 @@ fn asks_for_security(name: &str, value: &Value) -> bool {
         || match value {
             Value::Object(fields) => fields
                 .iter()
-                .any(|(name, value)| asks_for_security(name, value)),
-            Value::Array(items) => items.iter().any(|item| asks_for_security("", item)),
+                .any(|(name, value)| requests_security(name, value)),
+            Value::Array(items) => items.iter().any(|item| requests_security("", item)),
             _ => false,
         }
 }
 
-/// False for what forms write when nothing was chosen.
+/// Returns `false` for values that mean unset or disabled.
 fn is_set(name: &str, value: &Value) -> bool {
     match value {
         _ if HARMLESS.contains(&name) => false,
@@ -95,7 +95,8 @@ fn is_security_name(name: &str) -> bool {
     (has_any(PROTOCOLS) || at_either_end) && !has_any(RELAXING)
 }
 
-/// Splits a name in any of the usual spellings into lower-case words: `useSSLAuth` into `use`, `ssl` and `auth`.
+/// Splits a name in any common case style into lower-case words: `useSSLAuth` into `use`, `ssl` and
+/// `auth`.
 fn words(name: &str) -> Vec<String> {
     let letters: Vec<char> = name.chars().collect();
     let mut spaced = String::new();
@@ -124,19 +125,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn settings_that_ask_for_tls_or_authentication_are_found_in_any_spelling() {
+    fn detects_security_settings_in_any_case_style() {
         let settings = json!({
             "useStartTls": true, "useSSLAuth": "true", "require_tls": 1, "tlsProtocols": ["TLSv1.3"],
             "client-secret": "x", "username": "ann", "authMethod": "basic", "apiKey": "k", "keyStorePath": "/k",
             "ssl": {"keyStore": {"type": "PEM", "path": "/k"}}, "connection": [{"password": "x"}]
         });
         for (name, value) in settings.as_object().unwrap() {
-            assert!(asks_for_security(name, value), "{name}");
+            assert!(requests_security(name, value), "{name}");
         }
     }
 
     #[test]
-    fn other_settings_and_those_that_are_off_are_not() {
+    fn ignores_other_and_disabled_settings() {
         let settings = json!({
             "useStartTls": false, "password": "", "authType": "NONE", "sasl": {"enabled": false, "user": "a"},
             "ssl": {"hostnameVerifier": true, "trustAll": true, "keyStore": {"type": ""}},
@@ -144,7 +145,7 @@ mod tests {
             "tokenHeaderName": "X", "propagateAuthHeader": true, "cacheTimeToLive": 60, "": 1
         });
         for (name, value) in settings.as_object().unwrap() {
-            assert!(!asks_for_security(name, value), "{name}");
+            assert!(!requests_security(name, value), "{name}");
         }
     }
 }

@@ -2,29 +2,29 @@
 
 use crate::{
     api::{Api, Service},
-    read::Findings,
+    read::ViolationCollector,
     schedule::Schedule,
 };
 
-pub(super) fn check(api: &Api, findings: &Findings) {
+pub(super) fn check(api: &Api, collector: &ViolationCollector) {
     let dynamic = api.services.dynamic_property.as_ref();
-    check_schedule(dynamic, "services.dynamicProperty", findings);
+    check_schedule(dynamic, "services.dynamicProperty", collector);
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let path = format!("endpointGroups[{index}]");
         let check = group.services.health_check.as_ref();
-        check_schedule(check, &format!("{path}.services.healthCheck"), findings);
+        check_schedule(check, &format!("{path}.services.healthCheck"), collector);
         for (index, endpoint) in group.endpoints.iter().enumerate() {
             let path = format!("{path}.endpoints[{index}].services.healthCheck");
-            // What does not override is the group's, and is checked there.
+            // A check that does not override is the group's, and is validated there.
             let own = endpoint.services.health_check.as_ref();
             let own = own.filter(|service| service.override_configuration);
-            check_schedule(own, &path, findings);
+            check_schedule(own, &path, collector);
         }
     }
 }
 
-/// A schedule that is a text must be one; expressions are known only later.
-fn check_schedule(service: Option<&Service>, path: &str, findings: &Findings) {
+/// Validates a literal schedule. Expressions are evaluated later.
+fn check_schedule(service: Option<&Service>, path: &str, collector: &ViolationCollector) {
     let Some(service) = service.filter(|service| service.enabled) else {
         return;
     };
@@ -40,7 +40,7 @@ fn check_schedule(service: Option<&Service>, path: &str, findings: &Findings) {
     }
     if let Err(error) = Schedule::parse(text) {
         let path = format!("{path}.configuration.schedule");
-        findings.report_text(
+        collector.report_text(
             path,
             text,
             format!("six fields such as \"*/30 * * * * *\" ({error})"),

@@ -1,4 +1,4 @@
-//! Tests of single rules: a valid document is changed in one place.
+//! Tests that each change one field of a valid document.
 
 use serde_json::{Value, json};
 
@@ -56,7 +56,7 @@ fn a_virtual_host_may_be_a_canonical_ipv6_literal() {
 }
 
 #[test]
-fn listener_paths_are_written_as_requests_are_compared() {
+fn listener_paths_must_be_normalised() {
     let mut document = valid();
     for (path, is_valid) in [
         ("/a%20b/caf%C3%A9", true),
@@ -73,7 +73,7 @@ fn listener_paths_are_written_as_requests_are_compared() {
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
-fn each_rule_names_the_place() {
+fn each_rule_reports_its_path() {
     let cases = [
         ("/definitionVersion", json!("2.0.0"), "definitionVersion"),
         ("/listeners", json!([]), "listeners"),
@@ -254,7 +254,7 @@ fn native() -> Value {
 }
 
 #[test]
-fn endpoints_of_native_apis_are_checked_member_by_member() {
+fn validates_native_endpoint_fields() {
     assert_eq!(paths(&native(), &[]), Vec::<String>::new());
     let endpoint = "/endpointGroups/0/endpoints/0";
     let cases = [
@@ -293,7 +293,7 @@ fn endpoints_of_native_apis_are_checked_member_by_member() {
 }
 
 #[test]
-fn where_clients_log_in_to_brokers_plans_ask_for_nothing() {
+fn delegated_auth_requires_keyless_plans() {
     let mut document = native();
     let shared = &mut document["endpointGroups"][0]["endpoints"][0]["sharedConfigurationOverride"];
     shared["security"]["sasl"]["mechanism"] = json!({"type": "DELEGATE_TO_BROKER"});
@@ -302,7 +302,7 @@ fn where_clients_log_in_to_brokers_plans_ask_for_nothing() {
     assert_eq!(paths(&document, &[]), Vec::<String>::new());
 }
 
-/// What an API listens on that is called by a host alone.
+/// Returns a host-only claim of another API.
 fn host_claim(host: &str, has_brokers: bool) -> ListenerClaim {
     ListenerClaim {
         api_id: "other".to_owned(),
@@ -314,7 +314,7 @@ fn host_claim(host: &str, has_brokers: bool) -> ListenerClaim {
 }
 
 #[test]
-fn nothing_is_called_like_a_broker_of_a_native_api() {
+fn rejects_host_matching_broker_name() {
     let (kafka, tcp) = (true, false);
     let cases = [
         (("broker-7-orders", tcp), ("orders", kafka), true),
@@ -333,7 +333,7 @@ fn nothing_is_called_like_a_broker_of_a_native_api() {
 }
 
 #[test]
-fn a_native_api_is_not_called_like_a_broker_of_another_one() {
+fn rejects_native_host_matching_other_broker() {
     let claim = |host| host_claim(host, true);
     let cases = [
         ("orders", true),
@@ -351,7 +351,7 @@ fn a_native_api_is_not_called_like_a_broker_of_another_one() {
 }
 
 #[test]
-fn the_same_path_twice_is_refused_but_a_longer_one_is_fine() {
+fn rejects_duplicate_path_but_allows_longer() {
     let mut document = valid();
     document["listeners"][0]["paths"] = json!([{"path": "/a"}, {"path": "/a/b"}, {"path": "a/"}]);
     assert_eq!(paths(&document, &[]), ["listeners[0].paths[2].path"]);
@@ -383,7 +383,7 @@ fn the_groups_in_the_documentation_are_valid() {
 }
 
 #[test]
-fn a_discovery_that_cannot_work_names_the_place() {
+fn invalid_discovery_reports_its_path() {
     let discovery = |kind: &str, configuration: Value| {
         json!({"name": "g", "type": "http-proxy",
                "services": {"discovery": {"type": kind, "configuration": configuration}}})

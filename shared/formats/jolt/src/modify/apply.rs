@@ -9,9 +9,9 @@ use super::spec::{Body, Children, ContainerKind, Mode, Node};
 use crate::error::TransformError;
 use crate::limits::Budget;
 use crate::path::Step;
-use crate::walk::{Level, Matched, Walked};
+use crate::walk::{KeyMatch, Level, WalkContext};
 
-/// A walk through a document that changes: levels are known by how many steps lead to them.
+/// A traversal of a document that is being modified. Levels are identified by their path length.
 pub(super) struct Walk<'b> {
     pub(super) document: Value,
     pub(super) steps: Vec<Step>,
@@ -19,7 +19,7 @@ pub(super) struct Walk<'b> {
     pub(super) budget: &'b mut Budget,
 }
 
-impl Walked for Walk<'_> {
+impl WalkContext for Walk<'_> {
     fn tree(&self, up: usize) -> Option<&Value> {
         let at = self.levels.len().checked_sub(up.checked_add(1)?)?;
         let (steps, _) = self.levels.get(at)?;
@@ -45,13 +45,13 @@ impl Walk<'_> {
         Some(value)
     }
 
-    /// Returns the place that all steps lead to, made if it is missing.
-    fn place(&mut self) -> Result<Option<&mut Value>, TransformError> {
+    /// Returns the value at the current path, creating it if missing.
+    fn slot(&mut self) -> Result<Option<&mut Value>, TransformError> {
         let mut value = &mut self.document;
         for step in &self.steps {
             value = match (step, value) {
-                (Step::Key(key), Value::Object(members)) => {
-                    members.entry(key.as_str()).or_insert(Value::Null)
+                (Step::Key(key), Value::Object(fields)) => {
+                    fields.entry(key.as_str()).or_insert(Value::Null)
                 }
                 (Step::Index(index), Value::Array(items)) => {
                     while items.len() <= *index {
@@ -69,8 +69,8 @@ impl Walk<'_> {
     /// Applies the children to the value that the steps lead to.
     pub(super) fn children(&mut self, children: &Children) -> Result<(), TransformError> {
         let existing: Vec<Step> = match self.value_at(self.steps.len()) {
-            Some(Value::Object(members)) if children.container != ContainerKind::Array => {
-                members.keys().cloned().map(Step::Key).collect()
+            Some(Value::Object(fields)) if children.container != ContainerKind::Array => {
+                fields.keys().cloned().map(Step::Key).collect()
             }
             Some(Value::Array(items)) if children.container != ContainerKind::Object => {
                 (0..items.len()).map(Step::Index).collect()
@@ -78,7 +78,7 @@ impl Walk<'_> {
             _ => return Ok(()),
         };
         for (step, node) in &children.literal {
-            let matched = Matched::new(Cow::Owned(name(step)));
+            let matched = KeyMatch::new(Cow::Owned(name(step)));
             self.node(step.clone(), matched, node)?;
         }
         if children.patterns.is_empty() {
@@ -93,7 +93,7 @@ impl Walk<'_> {
             let found = children
                 .patterns
                 .iter()
-                .find_map(|(pattern, node)| Some((pattern.matched(&key, self)?, node)));
+                .find_map(|(pattern, node)| Some((pattern.match_key(&key, self)?, node)));
             if let Some((matched, node)) = found {
                 self.node(step, matched, node)?;
             }
@@ -104,7 +104,7 @@ impl Walk<'_> {
     fn node(
         &mut self,
         step: Step,
-        matched: Matched<'static>,
+        matched: KeyMatch<'static>,
         node: &Node,
     ) -> Result<(), TransformError> {
         self.budget.step(0)?;
@@ -130,8 +130,8 @@ impl Walk<'_> {
             if !node.applies(current) {
                 return Ok(());
             }
-            if let Some(place) = self.place()? {
-                *place = empty;
+            if let Some(slot) = self.slot()? {
+                *slot = empty;
             }
         }
         self.children(children)
@@ -143,12 +143,12 @@ impl Walk<'_> {
         }
         for expression in expressions {
             // Evaluating borrows the walk, so the budget is taken out of it meanwhile.
-            let mut work = std::mem::replace(self.budget, Budget::of(0));
+            let mut work = std::mem::replace(self.budget, Budget::new(0));
             let value = expression.evaluate(self, &mut work);
             *self.budget = work;
             if let Some(value) = value? {
-                if let Some(place) = self.place()? {
-                    *place = value;
+                if let Some(slot) = self.slot()? {
+                    *slot = value;
                 }
                 return Ok(());
             }

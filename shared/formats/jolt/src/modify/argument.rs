@@ -1,4 +1,4 @@
-//! The right side of a modification: a constant, a value from elsewhere, or a function of such.
+//! The right-hand side of a modification: a constant, a lookup or a function call.
 
 use std::borrow::Cow;
 
@@ -8,15 +8,15 @@ use super::functions::Function;
 use crate::error::TransformError;
 use crate::limits::Budget;
 use crate::path::{Transpose, split_outside};
-use crate::walk::Walked;
+use crate::walk::WalkContext;
 
 /// A compiled right side.
 #[derive(Debug)]
 pub(super) enum Expression {
     Constant(Value),
     Lookup(Transpose),
-    /// `=name`: a function of the value that stands in the place.
-    OfPlace(Function),
+    /// `=name`: a function of the current value.
+    CallOnCurrent(Function),
     /// `=name(…)`.
     Call(Function, Vec<Argument>),
 }
@@ -42,7 +42,7 @@ impl Expression {
             return Ok(Self::Constant(value.clone()));
         };
         let Some((name, arguments)) = call.split_once('(') else {
-            return Function::find(call.trim()).map(Self::OfPlace);
+            return Function::find(call.trim()).map(Self::CallOnCurrent);
         };
         let function = Function::find(name.trim())?;
         let arguments = arguments.trim_end().strip_suffix(')');
@@ -60,16 +60,16 @@ impl Expression {
     /// Returns the value, if there is one.
     pub(super) fn evaluate(
         &self,
-        walked: &dyn Walked,
+        context: &dyn WalkContext,
         budget: &mut Budget,
     ) -> Result<Option<Value>, TransformError> {
         match self {
             Self::Constant(value) => budget.copy(value).map(Some),
             Self::Lookup(transpose) => {
-                let found = transpose.value(walked);
+                let found = transpose.value(context);
                 found.map(|value| budget.copy(value)).transpose()
             }
-            Self::OfPlace(function) => match walked.tree(0) {
+            Self::CallOnCurrent(function) => match context.tree(0) {
                 Some(value) => function.call(&[Cow::Borrowed(value)], budget),
                 None => function.call(&[], budget),
             },
@@ -78,9 +78,9 @@ impl Expression {
                 for argument in arguments {
                     match argument {
                         Argument::Constant(value) => values.push(Cow::Borrowed(value)),
-                        // What is missing is null to a function.
+                        // A missing value is passed as null.
                         Argument::Lookup(transpose) => {
-                            let found = transpose.value(walked).unwrap_or(&Value::Null);
+                            let found = transpose.value(context).unwrap_or(&Value::Null);
                             values.push(Cow::Borrowed(found));
                         }
                     }
@@ -117,15 +117,15 @@ impl Argument {
     }
 }
 
-/// Reads a number; whole ones stay whole.
+/// Parses a number, keeping integers as integers.
 pub(super) fn number(text: &str) -> Option<Number> {
     if let Ok(whole) = text.parse::<i64>() {
         return Some(whole.into());
     }
-    let looks_like_one = text
+    let looks_numeric = text
         .bytes()
         .all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
-    let parsed = text.parse::<f64>().ok().filter(|_| looks_like_one)?;
+    let parsed = text.parse::<f64>().ok().filter(|_| looks_numeric)?;
     Number::from_f64(parsed)
 }
 

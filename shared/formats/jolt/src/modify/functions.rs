@@ -1,6 +1,7 @@
-//! The functions of `modify`: which there are, and those of texts and types.
+//! The function table of `modify`, and its string and type functions.
 //!
-//! A function gives nothing when its arguments do not fit; the value in the place then stays as it is.
+//! A function returns nothing if its arguments do not fit, which leaves the current value
+//! unchanged.
 
 use std::borrow::Cow;
 
@@ -13,7 +14,7 @@ use crate::error::TransformError;
 use crate::limits::Budget;
 use crate::path::scalar;
 
-/// Longest text that padding makes, in characters.
+/// Maximum padding length in characters.
 const PADDED_MAX: usize = 100_000;
 
 type Arguments<'a> = [Cow<'a, Value>];
@@ -64,8 +65,8 @@ const FUNCTIONS: &[Function] = &[
     of_all!("doubleSum", numbers::double_sum),
     of_all!("elementAt", lists::element_at),
     of_all!("firstElement", lists::first),
-    of_all!("intSubtract", numbers::whole_subtract),
-    of_all!("intSum", numbers::whole_sum),
+    of_all!("intSubtract", numbers::integer_subtract),
+    of_all!("intSum", numbers::integer_sum),
     of_all!("isNull", is_null),
     of_all!("isPresent", is_present),
     Function {
@@ -74,11 +75,11 @@ const FUNCTIONS: &[Function] = &[
     },
     of_all!("lastElement", lists::last),
     of_all!("leftPad", left_pad),
-    of_all!("longSubtract", numbers::whole_subtract),
-    of_all!("longSum", numbers::whole_sum),
+    of_all!("longSubtract", numbers::integer_subtract),
+    of_all!("longSum", numbers::integer_sum),
     of_all!("max", numbers::max),
     of_all!("min", numbers::min),
-    of_all!("noop", nothing),
+    of_all!("noop", noop),
     of_all!("notNull", not_null),
     Function {
         name: "recursivelySquashNulls",
@@ -96,9 +97,9 @@ const FUNCTIONS: &[Function] = &[
     of_all!("substring", substring),
     of_each!("toBoolean", to_boolean),
     of_each!("toDouble", numbers::to_double),
-    of_each!("toInteger", numbers::to_whole),
+    of_each!("toInteger", numbers::to_integer),
     of_all!("toList", lists::to_list),
-    of_each!("toLong", numbers::to_whole),
+    of_each!("toLong", numbers::to_integer),
     of_each!("toLower", to_lower),
     of_each!("toString", to_string),
     of_each!("toUpper", to_upper),
@@ -163,8 +164,9 @@ fn text_of(value: &Value) -> String {
     scalar(value).unwrap_or_else(|| value.to_string())
 }
 
-/// Returns what a function of many works on: the only argument if it is a list, else all arguments.
-pub(super) fn many<'a>(arguments: &'a Arguments<'_>) -> Vec<&'a Value> {
+/// Returns the operands of a variadic function: the elements of a single list argument, else all
+/// arguments.
+pub(super) fn operands<'a>(arguments: &'a Arguments<'_>) -> Vec<&'a Value> {
     match arguments {
         [one] => match &**one {
             Value::Array(items) => items.iter().collect(),
@@ -176,7 +178,10 @@ pub(super) fn many<'a>(arguments: &'a Arguments<'_>) -> Vec<&'a Value> {
 
 fn concat(arguments: &Arguments<'_>, budget: &mut Budget) -> Result<Option<Value>, TransformError> {
     let mut text = String::new();
-    for value in many(arguments).into_iter().filter(|value| !value.is_null()) {
+    for value in operands(arguments)
+        .into_iter()
+        .filter(|value| !value.is_null())
+    {
         let piece = text_of(value);
         budget.step(piece.len())?;
         text.push_str(&piece);
@@ -192,7 +197,9 @@ fn join(arguments: &Arguments<'_>, budget: &mut Budget) -> Result<Option<Value>,
         return Ok(None);
     };
     let mut text = String::new();
-    let values = many(values).into_iter().filter(|value| !value.is_null());
+    let values = operands(values)
+        .into_iter()
+        .filter(|value| !value.is_null());
     for (index, value) in values.enumerate() {
         let piece = text_of(value);
         budget.step(piece.len() + separator.len())?;
@@ -219,7 +226,7 @@ fn split(arguments: &Arguments<'_>) -> Option<Value> {
         let regex: Regex = regex.size_limit(size).build().ok()?;
         regex.split(text).collect()
     };
-    // A match of nothing at the begin gives no piece.
+    // An empty match at the start yields no piece.
     if separator.is_empty() && pieces.first() == Some(&"") {
         pieces.remove(0);
     }
@@ -300,7 +307,7 @@ fn size(arguments: &Arguments<'_>) -> Option<Value> {
         [] => return None,
         [one] => match &**one {
             Value::Array(items) => items.len(),
-            Value::Object(members) => members.len(),
+            Value::Object(fields) => fields.len(),
             Value::String(text) => text.chars().count(),
             _ => return None,
         },
@@ -309,7 +316,7 @@ fn size(arguments: &Arguments<'_>) -> Option<Value> {
     Some(length.into())
 }
 
-fn nothing(_arguments: &Arguments<'_>) -> Option<Value> {
+fn noop(_arguments: &Arguments<'_>) -> Option<Value> {
     None
 }
 
@@ -341,10 +348,10 @@ fn squash(arguments: &Arguments<'_>, is_deep: bool) -> Option<Value> {
                 let items = items.iter().filter(|item| !item.is_null());
                 items.map(inner).collect()
             }
-            Value::Object(members) => {
-                let members = members.iter().filter(|(_, member)| !member.is_null());
-                let members = members.map(|(key, member)| (key.clone(), inner(member)));
-                Value::Object(members.collect::<Map<_, _>>())
+            Value::Object(fields) => {
+                let fields = fields.iter().filter(|(_, field)| !field.is_null());
+                let fields = fields.map(|(key, field)| (key.clone(), inner(field)));
+                Value::Object(fields.collect::<Map<_, _>>())
             }
             scalar => scalar.clone(),
         }

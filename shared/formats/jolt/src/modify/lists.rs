@@ -6,7 +6,7 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-use super::functions::many;
+use super::functions::operands;
 
 type Arguments<'a> = [Cow<'a, Value>];
 
@@ -15,7 +15,7 @@ fn elements<'a>(arguments: &'a Arguments<'_>) -> Option<Vec<&'a Value>> {
     match arguments {
         [] => None,
         [one] if !one.is_array() => None,
-        _ => Some(many(arguments)),
+        _ => Some(operands(arguments)),
     }
 }
 
@@ -27,7 +27,7 @@ pub(super) fn last(arguments: &Arguments<'_>) -> Option<Value> {
     elements(arguments)?.last().map(|value| (*value).clone())
 }
 
-/// `elementAt(index, list)`, or `elementAt(list, index)` as it is written as well.
+/// `elementAt(index, list)` or `elementAt(list, index)`.
 pub(super) fn element_at(arguments: &Arguments<'_>) -> Option<Value> {
     let (index, list) = match arguments {
         [index, list] if index.is_u64() && list.is_array() => (index, list),
@@ -45,11 +45,11 @@ pub(super) fn element_at(arguments: &Arguments<'_>) -> Option<Value> {
 pub(super) fn to_list(arguments: &Arguments<'_>) -> Option<Value> {
     match arguments {
         [] => None,
-        arguments => Some(many(arguments).into_iter().cloned().collect()),
+        arguments => Some(operands(arguments).into_iter().cloned().collect()),
     }
 }
 
-/// Sorts numbers by amount and texts by their characters; a mixed list stays as it is.
+/// Sorts numbers numerically and strings lexicographically. A mixed list is left unchanged.
 pub(super) fn sort(arguments: &Arguments<'_>) -> Option<Value> {
     let mut values: Vec<Value> = elements(arguments)?.into_iter().cloned().collect();
     let are_numbers = values.iter().all(Value::is_number);

@@ -11,12 +11,12 @@ use crate::key::{Key, alternatives};
 use crate::limits::{Budget, INDEX_MAX};
 use crate::path::Step;
 use crate::transformation::kind;
-use crate::walk::{Level, Matched};
+use crate::walk::{KeyMatch, Level};
 
 /// Which values are computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// All.
+    /// All values.
     Overwrite,
     /// Those that are missing or null.
     Default,
@@ -35,12 +35,12 @@ pub(super) struct Children {
     pub(super) patterns: Vec<(Key, Node)>,
 }
 
-/// What a missing value becomes that has children.
+/// The container created for a missing value that has children.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ContainerKind {
     Object,
     Array,
-    /// Only stars: what is missing stays missing.
+    /// Only wildcards: a missing value is not created.
     Any,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Node {
 
 #[derive(Debug)]
 pub(super) enum Body {
-    /// The first one that gives a value counts.
+    /// The first expression that yields a value wins.
     Expressions(Vec<Expression>),
     Children(Children),
 }
@@ -69,7 +69,7 @@ impl Modify {
         document: Value,
         budget: &mut Budget,
     ) -> Result<Value, TransformError> {
-        let root = || Level::new(Matched::new(Cow::Borrowed("root")));
+        let root = || Level::new(KeyMatch::new(Cow::Borrowed("root")));
         let mut walk = Walk {
             document,
             steps: Vec::new(),
@@ -82,7 +82,7 @@ impl Modify {
 }
 
 fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, CompileError> {
-    let Value::Object(members) = spec else {
+    let Value::Object(fields) = spec else {
         return Err(CompileError::new(path, kind(spec), "an object"));
     };
     let mut children = Children {
@@ -90,7 +90,7 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
         literal: Vec::new(),
         patterns: Vec::new(),
     };
-    for (text, value) in members {
+    for (text, value) in fields {
         let path = format!("{path}.{text}");
         let (text, mode, only_existing) = directives(text, mode);
         for text in alternatives(text) {
@@ -103,31 +103,31 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
                 only_existing,
                 body,
             };
-            let refused = |expected: &str| CompileError::new(&path, format!("{text:?}"), expected);
+            let invalid = |expected: &str| CompileError::new(&path, format!("{text:?}"), expected);
             if let Some(position) = text
                 .strip_prefix('[')
                 .and_then(|text| text.strip_suffix(']'))
             {
                 children.container = ContainerKind::Array;
                 if position == "*" {
-                    let key = Key::parse("*").map_err(|error| refused(&error))?;
+                    let key = Key::parse("*").map_err(|error| invalid(&error))?;
                     children.patterns.push((key, node));
                     continue;
                 }
                 let index = position.parse().ok().filter(|index| *index <= INDEX_MAX);
-                let index = index.ok_or_else(|| refused("a position in brackets"))?;
+                let index = index.ok_or_else(|| invalid("a position in brackets"))?;
                 children.literal.push((Step::Index(index), node));
                 continue;
             }
-            match Key::parse(text).map_err(|error| refused(&error))? {
+            match Key::parse(text).map_err(|error| invalid(&error))? {
                 Key::Literal(name) => {
                     if children.container == ContainerKind::Any {
                         children.container = ContainerKind::Object;
                     }
                     children.literal.push((Step::Key(name), node));
                 }
-                key @ (Key::Stars(_) | Key::Computed(_)) => children.patterns.push((key, node)),
-                _ => return Err(refused("a name, with stars or not, or a position")),
+                key @ (Key::Wildcard(_) | Key::Computed(_)) => children.patterns.push((key, node)),
+                _ => return Err(invalid("a name, with stars or not, or a position")),
             }
         }
     }
@@ -135,7 +135,7 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
     Ok(children)
 }
 
-/// Takes the marks before a key: its own mode (`+`, `~`, `_`), and `?` for existing values alone.
+/// Strips the prefixes of a key: a mode override (`+`, `~`, `_`), and `?` for existing values only.
 fn directives(mut text: &str, mut mode: Mode) -> (&str, Mode, bool) {
     let mut only_existing = false;
     while text.len() > 1 {

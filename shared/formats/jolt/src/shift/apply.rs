@@ -10,7 +10,7 @@ use crate::error::TransformError;
 use crate::key::Key;
 use crate::limits::Budget;
 use crate::path::{Element, Transpose, scalar};
-use crate::walk::{Level, Matched, Walked};
+use crate::walk::{KeyMatch, Level, WalkContext};
 
 const NULL: &Value = &Value::Null;
 
@@ -20,7 +20,7 @@ pub(super) struct Walk<'a, 'b> {
     pub(super) budget: &'b mut Budget,
 }
 
-/// The levels gone down, with their values in the document.
+/// The stack of levels, with their values in the document.
 pub(super) struct Levels<'a>(pub(super) Vec<(&'a Value, Level<'a>)>);
 
 impl<'a> Levels<'a> {
@@ -36,7 +36,7 @@ impl<'a> Levels<'a> {
     }
 }
 
-impl Walked for Levels<'_> {
+impl WalkContext for Levels<'_> {
     fn tree(&self, up: usize) -> Option<&Value> {
         self.at(up).map(|(value, _)| *value)
     }
@@ -51,7 +51,7 @@ impl Walked for Levels<'_> {
     reason = "a key that is borrowed from the document is kept without a copy"
 )]
 impl<'a> Walk<'a, '_> {
-    pub(super) fn push(&mut self, value: &'a Value, matched: Matched<'a>) {
+    pub(super) fn push(&mut self, value: &'a Value, matched: KeyMatch<'a>) {
         self.levels.0.push((value, Level::new(matched)));
     }
 
@@ -80,16 +80,16 @@ impl<'a> Walk<'a, '_> {
         value: &'a Value,
     ) -> Result<(), TransformError> {
         match value {
-            Value::Object(members) if children.computed.is_empty() => {
+            Value::Object(fields) if children.computed.is_empty() => {
                 for (name, node) in &children.literal {
-                    if let Some((key, member)) = members.get_key_value(name) {
-                        self.apply(node, &Cow::Borrowed(key.as_str()), member)?;
+                    if let Some((key, field)) = fields.get_key_value(name) {
+                        self.apply(node, &Cow::Borrowed(key.as_str()), field)?;
                     }
                 }
                 Ok(())
             }
-            Value::Object(members) => members.iter().try_for_each(|(key, member)| {
-                self.child(children, &Cow::Borrowed(key.as_str()), member)
+            Value::Object(fields) => fields.iter().try_for_each(|(key, field)| {
+                self.child(children, &Cow::Borrowed(key.as_str()), field)
             }),
             Value::Array(items) => items.iter().enumerate().try_for_each(|(index, item)| {
                 self.child(children, &Cow::Owned(index.to_string()), item)
@@ -102,7 +102,7 @@ impl<'a> Walk<'a, '_> {
         }
     }
 
-    /// Lets the most specific child that matches have the value.
+    /// Applies the most specific matching child to the value.
     fn child(
         &mut self,
         children: &Children,
@@ -121,7 +121,7 @@ impl<'a> Walk<'a, '_> {
         Ok(())
     }
 
-    /// Tells whether the node took the value for itself.
+    /// Applies a node and returns whether it consumed the value.
     fn apply(
         &mut self,
         node: &Node,
@@ -129,7 +129,7 @@ impl<'a> Walk<'a, '_> {
         value: &'a Value,
     ) -> Result<bool, TransformError> {
         self.budget.step(key.len())?;
-        let Some(matched) = node.key.matched(key, &self.levels) else {
+        let Some(matched) = node.key.match_key(key, &self.levels) else {
             return Ok(false);
         };
         let value = match &node.key {
@@ -160,11 +160,14 @@ impl<'a> Walk<'a, '_> {
                     self.write(path, text.as_ref().unwrap_or(value))?;
                 }
                 self.levels.0.pop();
-                let is_own = matches!(node.key, Key::Literal(_) | Key::Computed(_) | Key::Stars(_));
-                if is_own {
+                let is_consumed = matches!(
+                    node.key,
+                    Key::Literal(_) | Key::Computed(_) | Key::Wildcard(_)
+                );
+                if is_consumed {
                     self.count();
                 }
-                Ok(is_own)
+                Ok(is_consumed)
             }
         }
     }

@@ -1,4 +1,4 @@
-//! `shift`: copies values of the document to where the specification says.
+//! `shift`: copies values to the output paths given by the specification.
 
 mod apply;
 mod spec;

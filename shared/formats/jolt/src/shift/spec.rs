@@ -11,7 +11,7 @@ use crate::key::{Key, alternatives};
 use crate::limits::Budget;
 use crate::path::{Element, parse_path};
 use crate::transformation::kind;
-use crate::walk::Matched;
+use crate::walk::KeyMatch;
 
 /// A compiled `shift`.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub(crate) struct Shift(Children);
 
 #[derive(Debug, Default)]
 pub(super) struct Children {
-    /// `$`, `@` and `#`: work on the value they stand in, and keep nothing else from matching.
+    /// `$`, `@` and `#` keys. They apply to the current value and do not prevent other matches.
     pub(super) special: Vec<Node>,
     pub(super) literal: IndexMap<String, Node>,
     pub(super) computed: Vec<Node>,
@@ -52,9 +52,9 @@ impl Shift {
             output: Value::Null,
             budget,
         };
-        // Two levels stand for the document, as in the reference engine: references count them.
-        walk.push(document, Matched::new(Cow::Borrowed("root")));
-        walk.push(document, Matched::new(Cow::Borrowed("root")));
+        // The root takes two levels, as in the reference engine, because references count them.
+        walk.push(document, KeyMatch::new(Cow::Borrowed("root")));
+        walk.push(document, KeyMatch::new(Cow::Borrowed("root")));
         let key = Cow::Borrowed("root");
         walk.special(&self.0, &key, document)?;
         walk.children(&self.0, document)?;
@@ -63,11 +63,11 @@ impl Shift {
 }
 
 fn compile_children(spec: &Value, path: &str) -> Result<Children, CompileError> {
-    let Value::Object(members) = spec else {
+    let Value::Object(fields) = spec else {
         return Err(CompileError::new(path, kind(spec), "an object"));
     };
     let mut children = Children::default();
-    for (text, value) in members {
+    for (text, value) in fields {
         let path = format!("{path}.{text}");
         for text in alternatives(text) {
             let key = Key::parse(text)
@@ -78,7 +78,7 @@ fn compile_children(spec: &Value, path: &str) -> Result<Children, CompileError> 
                     let key = Key::Literal(name.clone());
                     children.literal.insert(name, Node { key, body });
                 }
-                Key::Computed(_) | Key::Stars(_) => children.computed.push(Node { key, body }),
+                Key::Computed(_) | Key::Wildcard(_) => children.computed.push(Node { key, body }),
                 Key::Dollar(_) | Key::Constant(_) | Key::At | Key::Transpose(_) => {
                     children.special.push(Node { key, body });
                 }

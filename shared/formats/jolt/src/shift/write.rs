@@ -1,4 +1,4 @@
-//! Writing into the output: what is missing is made, what is occupied becomes a list.
+//! Writes to the output, creating missing containers and turning occupied slots into lists.
 
 use serde_json::{Map, Value};
 
@@ -13,19 +13,19 @@ pub(super) fn write(
     value: Value,
     budget: &mut Budget,
 ) -> Result<(), TransformError> {
-    let mut place = output;
+    let mut slot = output;
     for step in steps {
         budget.step(0)?;
-        if place.is_null() {
-            *place = match step {
+        if slot.is_null() {
+            *slot = match step {
                 Step::Key(_) => Value::Object(Map::new()),
                 Step::Index(_) | Step::Append => Value::Array(Vec::new()),
             };
         }
-        place = match (step, place) {
-            (Step::Key(key), Value::Object(members)) => {
+        slot = match (step, slot) {
+            (Step::Key(key), Value::Object(fields)) => {
                 budget.step(key.len())?;
-                members.entry(key.as_str()).or_insert(Value::Null)
+                fields.entry(key.as_str()).or_insert(Value::Null)
             }
             (Step::Append, Value::Array(items)) => {
                 items.push(Value::Null);
@@ -45,8 +45,8 @@ pub(super) fn write(
             _ => return Ok(()),
         };
     }
-    match place {
-        Value::Null => *place = value,
+    match slot {
+        Value::Null => *slot = value,
         Value::Array(items) => items.push(value),
         occupied => {
             let first = occupied.take();

@@ -29,7 +29,7 @@ impl Name {
     }
 
     /// The name as it is written.
-    pub fn written(&self) -> String {
+    pub fn qualified_name(&self) -> String {
         if self.prefix.is_empty() {
             self.local.to_string()
         } else {
@@ -73,11 +73,11 @@ pub struct Node {
     pub kind: Kind,
     /// Position of the parent; the root is its own.
     pub parent: u32,
-    /// Position behind the last node below this one.
+    /// Index after the last descendant.
     pub end: u32,
 }
 
-/// A document, or the value of a variable with content.
+/// A document or result tree fragment.
 #[derive(Clone, Debug)]
 pub struct Document {
     /// All nodes in document order, starting with the root.
@@ -121,7 +121,7 @@ impl Document {
         index
     }
 
-    /// Sets the end of a node to the nodes there are.
+    /// Closes a node at the current end of the document.
     pub fn close(&mut self, index: u32) {
         let end = self.len();
         if let Some(node) = self.nodes.get_mut(index as usize) {
@@ -146,14 +146,14 @@ impl Document {
         (element + 1..end).take_while(|index| self.is_attribute(*index))
     }
 
-    /// The first child behind the attributes, if there is one.
+    /// Returns the first child after the attributes, if any.
     pub(crate) fn first_child(&self, parent: u32) -> Option<u32> {
         let end = self.node(parent)?.end;
         let first = (parent + 1..end).find(|index| !self.is_attribute(*index));
         first.filter(|_| !self.is_attribute(parent))
     }
 
-    /// The sibling behind a node.
+    /// Returns the next sibling.
     pub(crate) fn next_sibling(&self, index: u32) -> Option<u32> {
         let node = self.node(index)?;
         let parent = self.node(node.parent)?;

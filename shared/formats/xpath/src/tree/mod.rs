@@ -1,4 +1,4 @@
-//! Documents as flat lists of nodes in document order: a node is a position, and the nodes below it follow it.
+//! Documents as flat node lists in document order. A node is an index, followed by its descendants.
 
 mod document;
 mod parse;

@@ -1,4 +1,4 @@
-//! Reading a document. Document type declarations are refused: there are no entities to expand, nothing is fetched.
+//! XML parser. DTDs are rejected, so there is no entity expansion and nothing is fetched.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -10,13 +10,13 @@ use quick_xml::{Reader, XmlVersion};
 
 use super::{Document, Kind, Name, Str};
 use crate::error::TransformError;
-use crate::limits::Work;
+use crate::limits::WorkBudget;
 
-/// Deepest nesting of elements.
+/// Maximum element nesting depth.
 const DEPTH_MAX: usize = 200;
-/// Most nodes of a document.
+/// Maximum number of nodes per document.
 const NODES_MAX: u32 = 2_000_000;
-/// Most declarations of namespaces in scope: whoever copies an element copies them.
+/// Maximum number of namespace declarations in scope, since copying an element copies them.
 const DECLARATIONS_MAX: usize = 1_000;
 /// The namespace of `xml:space` and the like.
 const XML: &str = "http://www.w3.org/XML/1998/namespace";
@@ -24,9 +24,9 @@ const XML: &str = "http://www.w3.org/XML/1998/namespace";
 type Parsed<T> = Result<T, TransformError>;
 
 struct Builder<'w> {
-    work: &'w Work,
+    work: &'w WorkBudget,
     document: Document,
-    open: Vec<Open>,
+    open: Vec<OpenElement>,
     /// URIs by prefix, the innermost last.
     scope: HashMap<Str, Vec<Str>>,
     /// How many declarations are in scope.
@@ -37,23 +37,28 @@ struct Builder<'w> {
 
 /// An element that is not closed yet, or the document.
 #[derive(Clone, Copy)]
-struct Open {
+struct OpenElement {
     index: u32,
-    /// Whether the nearest `xml:space` says `preserve`.
+    /// Whether the nearest `xml:space` is `preserve`.
     preserves_space: bool,
 }
 
-/// Reads a document; `keeps` tells whether text of blanks alone below an element is kept.
+/// Parses a document. `keeps_whitespace` decides whether whitespace-only text in an element is
+/// kept.
 ///
 /// # Errors
-/// The text is no document, or to read it takes more work than there may be.
-pub fn parse(text: &str, keeps: &dyn Fn(&Name) -> bool, work: &Work) -> Parsed<Document> {
+/// The text is not well-formed XML, or exceeds the work limit.
+pub fn parse(
+    text: &str,
+    keeps_whitespace: &dyn Fn(&Name) -> bool,
+    work: &WorkBudget,
+) -> Parsed<Document> {
     let mut reader = Reader::from_str(text.trim_start_matches('\u{feff}'));
     reader.config_mut().check_comments = true;
     let mut builder = Builder {
         work,
         document: Document::default(),
-        open: vec![Open {
+        open: vec![OpenElement {
             index: 0,
             preserves_space: false,
         }],
@@ -71,12 +76,12 @@ pub fn parse(text: &str, keeps: &dyn Fn(&Name) -> bool, work: &Work) -> Parsed<D
             return Err(invalid(format!("more than {NODES_MAX} nodes")));
         }
         match event {
-            Event::Start(start) => builder.begin(&start, keeps)?,
+            Event::Start(start) => builder.begin(&start, keeps_whitespace)?,
             Event::Empty(start) => {
-                builder.begin(&start, keeps)?;
-                builder.end(keeps);
+                builder.begin(&start, keeps_whitespace)?;
+                builder.end(keeps_whitespace);
             }
-            Event::End(_) => builder.end(keeps),
+            Event::End(_) => builder.end(keeps_whitespace),
             Event::Text(text) => builder.append(&text.xml10_content())?,
             Event::CData(data) => builder.append(&data.xml10_content())?,
             Event::GeneralRef(reference) => {
@@ -86,13 +91,13 @@ pub fn parse(text: &str, keeps: &dyn Fn(&Name) -> bool, work: &Work) -> Parsed<D
                 let text = match (char, resolve_predefined_entity(&reference)) {
                     (Some(char), _) => Cow::Owned(char.to_string()),
                     (None, Some(text)) => Cow::Borrowed(text),
-                    (None, None) => return Err(invalid("an entity that is not defined")),
+                    (None, None) => return Err(invalid("an undefined entity")),
                 };
                 builder.append(&text)?;
             }
             Event::Comment(comment) => {
                 let comment = comment.xml10_content();
-                builder.leaf(Kind::Comment(Arc::from(&*comment)), keeps);
+                builder.leaf(Kind::Comment(Arc::from(&*comment)), keeps_whitespace);
             }
             Event::PI(instruction) => {
                 let (target, content) = (instruction.target(), instruction.content());
@@ -100,7 +105,7 @@ pub fn parse(text: &str, keeps: &dyn Fn(&Name) -> bool, work: &Work) -> Parsed<D
                     target: Arc::from(target),
                     content: Arc::from(content.trim_start()),
                 };
-                builder.leaf(kind, keeps);
+                builder.leaf(kind, keeps_whitespace);
             }
             Event::Decl(_) => {}
             Event::DocType(_) => return Err(invalid("a document type declaration")),
@@ -138,13 +143,13 @@ impl Builder<'_> {
         Ok(())
     }
 
-    fn leaf(&mut self, kind: Kind, keeps: &dyn Fn(&Name) -> bool) {
-        self.end_text(keeps);
+    fn leaf(&mut self, kind: Kind, keeps_whitespace: &dyn Fn(&Name) -> bool) {
+        self.end_text(keeps_whitespace);
         let parent = self.parent();
         self.document.push(kind, parent);
     }
 
-    fn end_text(&mut self, keeps: &dyn Fn(&Name) -> bool) {
+    fn end_text(&mut self, keeps_whitespace: &dyn Fn(&Name) -> bool) {
         let text = std::mem::take(&mut self.text);
         if text.is_empty() {
             return;
@@ -153,7 +158,10 @@ impl Builder<'_> {
         let is_blank = text
             .bytes()
             .all(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
-        if is_blank && !self.preserves_space() && !self.document.name(parent).is_none_or(keeps) {
+        if is_blank
+            && !self.preserves_space()
+            && !self.document.name(parent).is_none_or(keeps_whitespace)
+        {
             return;
         }
         let text = Str::from(text);
@@ -161,8 +169,12 @@ impl Builder<'_> {
         self.document.push(Kind::Text { text, is_raw }, parent);
     }
 
-    fn begin(&mut self, start: &BytesStart<'_>, keeps: &dyn Fn(&Name) -> bool) -> Parsed<()> {
-        self.end_text(keeps);
+    fn begin(
+        &mut self,
+        start: &BytesStart<'_>,
+        keeps_whitespace: &dyn Fn(&Name) -> bool,
+    ) -> Parsed<()> {
+        self.end_text(keeps_whitespace);
         if self.open.len() > DEPTH_MAX {
             return Err(invalid(format!("more than {DEPTH_MAX} levels")));
         }
@@ -207,7 +219,7 @@ impl Builder<'_> {
             }
             self.document.push(Kind::Attribute { name, value }, index);
         }
-        self.open.push(Open {
+        self.open.push(OpenElement {
             index,
             preserves_space,
         });
@@ -218,7 +230,7 @@ impl Builder<'_> {
     fn resolve(&self, written: &str, is_element: bool) -> Parsed<Name> {
         let (prefix, local) = written.split_once(':').unwrap_or(("", written));
         if local.is_empty() || local.contains(':') {
-            return Err(invalid(format!("{written:?} is no name")));
+            return Err(invalid(format!("{written:?} is not a valid name")));
         }
         let uri = if prefix.is_empty() && !is_element {
             Str::from("")
@@ -239,9 +251,9 @@ impl Builder<'_> {
         })
     }
 
-    /// The reader has checked that the end belongs to the element that is open.
-    fn end(&mut self, keeps: &dyn Fn(&Name) -> bool) {
-        self.end_text(keeps);
+    /// Closes the innermost element. The reader has already checked that the end tag matches.
+    fn end(&mut self, keeps_whitespace: &dyn Fn(&Name) -> bool) {
+        self.end_text(keeps_whitespace);
         let Some(element) = self.open.pop() else {
             return;
         };

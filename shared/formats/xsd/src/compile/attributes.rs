@@ -34,15 +34,15 @@ impl<'n> Compiler<'n> {
                     let Some(group) = self.attribute_groups.get(&name).copied() else {
                         return Err(node.error(format!("the group {name}"), "one that exists"));
                     };
-                    let inserted = self.insert_attributes(&name, group)?;
+                    let inserted = self.expand_attribute_group(&name, group)?;
                     for found in inserted.uses {
                         add(&mut declared.uses, found, node)?;
                     }
-                    declared.any = both(declared.any.take(), inserted.any, node)?;
+                    declared.any = intersect_wildcards(declared.any.take(), inserted.any, node)?;
                 }
                 "anyAttribute" => {
                     let wildcard = self.wildcard(node, &[])?;
-                    declared.any = both(declared.any.take(), Some(wildcard), node)?;
+                    declared.any = intersect_wildcards(declared.any.take(), Some(wildcard), node)?;
                 }
                 _ => {}
             }
@@ -50,14 +50,14 @@ impl<'n> Compiler<'n> {
         Ok(declared)
     }
 
-    /// The attributes of a group, for one place where it is named.
-    pub(super) fn insert_attributes(
+    /// Expands one reference to an attribute group.
+    pub(super) fn expand_attribute_group(
         &mut self,
         name: &Name,
         group: &'n Node,
     ) -> Result<Declared, SchemaError> {
-        if self.inserting.contains(name) {
-            return Err(group.error("a group in itself", "no circle"));
+        if self.expanding.contains(name) {
+            return Err(group.error("a group in itself", "no cycle"));
         }
         group.allow(&["name"])?;
         for child in &group.children {
@@ -68,11 +68,11 @@ impl<'n> Compiler<'n> {
                 return Err(group.error(&child.name, "attributes"));
             }
         }
-        self.inserting.push(name.clone());
-        let declared = self.deeper(group, |compiler| {
+        self.expanding.push(name.clone());
+        let declared = self.nested(group, |compiler| {
             compiler.declared_attributes(&group.children)
         });
-        self.inserting.pop();
+        self.expanding.pop();
         declared
     }
 
@@ -81,7 +81,7 @@ impl<'n> Compiler<'n> {
         node: &'n Node,
         declared: &mut Declared,
     ) -> Result<(), SchemaError> {
-        self.spend(1, node)?;
+        self.charge(1, node)?;
         node.allow(&["name", "ref", "type", "use", "form", "default", "fixed"])?;
         let (name, attribute) = match node.reference("ref")? {
             Some(name) => {
@@ -183,8 +183,8 @@ fn add(uses: &mut Vec<AttributeUse>, found: AttributeUse, node: &Node) -> Result
     Ok(())
 }
 
-/// What two wildcards of one type let in, if that is simple to say.
-fn both(
+/// Intersects two wildcards. Only identical ones are supported.
+fn intersect_wildcards(
     one: Option<Wildcard>,
     other: Option<Wildcard>,
     node: &Node,

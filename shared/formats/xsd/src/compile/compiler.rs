@@ -19,14 +19,14 @@ use crate::tree::Node;
 /// The first type of every schema.
 pub(crate) const ANY_SIMPLE_TYPE: TypeId = TypeId(0);
 
-/// Most parts of content models and attributes of types, all groups inserted.
+/// Maximum number of particles and attributes after group expansion.
 const PARTS_MAX: usize = 100_000;
 
-/// Deepest nesting of what is compiled: types in types, their bases, groups inserted. It bounds recursion here and
-/// wherever types and content models are walked.
+/// Maximum nesting of types, base types and expanded groups. Bounds recursion here and wherever
+/// types and content models are traversed.
 const NESTING_MAX: usize = 96;
 
-/// What a global type is while it is compiled.
+/// Compilation state of a global type.
 enum State<'n> {
     Waiting(&'n Node),
     Building,
@@ -49,8 +49,8 @@ pub(crate) struct Compiler<'n> {
     pub(super) attribute_groups: HashMap<Name, &'n Node>,
     /// Identity constraints by their names.
     pub(super) identities: HashMap<Name, identities::Declared>,
-    /// Groups being inserted, so that one that contains itself is found.
-    pub(super) inserting: Vec<Name>,
+    /// Groups being expanded, for cycle detection.
+    pub(super) expanding: Vec<Name>,
     /// Parts that may still be added.
     parts_left: usize,
     nesting: usize,
@@ -76,7 +76,7 @@ pub(crate) fn compile(text: &str) -> Result<Schema, SchemaError> {
         "elementFormDefault",
         "attributeFormDefault",
         "version",
-        // It binds other schemas, not documents.
+        // This constrains other schemas, not documents.
         "finalDefault",
     ])?;
     let mut compiler = Compiler::new(&root)?;
@@ -106,7 +106,7 @@ impl<'n> Compiler<'n> {
             groups: HashMap::new(),
             attribute_groups: HashMap::new(),
             identities: HashMap::new(),
-            inserting: Vec::new(),
+            expanding: Vec::new(),
             parts_left: PARTS_MAX,
             nesting: 0,
             any_type: ANY_SIMPLE_TYPE,
@@ -172,7 +172,7 @@ impl<'n> Compiler<'n> {
         }
     }
 
-    /// Notes everything global, so that it can be named before it is declared.
+    /// Registers all global declarations, to allow forward references.
     fn collect(&mut self, root: &'n Node) -> Result<(), SchemaError> {
         for node in &root.children {
             let duplicate = || node.error("a second declaration of the name", "one");
@@ -248,18 +248,18 @@ impl<'n> Compiler<'n> {
         self.finish(root, &heads)
     }
 
-    /// Groups that nothing uses are checked as well.
+    /// Checks all groups, including unused ones.
     fn check_groups(&mut self) -> Result<(), SchemaError> {
         let groups: Vec<Name> = self.groups.keys().cloned().collect();
         for name in groups {
             if let Some(node) = self.groups.get(&name).copied() {
-                self.insert_group(&name, node)?;
+                self.expand_group(&name, node)?;
             }
         }
         let groups: Vec<Name> = self.attribute_groups.keys().cloned().collect();
         for name in groups {
             if let Some(node) = self.attribute_groups.get(&name).copied() {
-                self.insert_attributes(&name, node)?;
+                self.expand_attribute_group(&name, node)?;
             }
         }
         Ok(())
@@ -302,12 +302,12 @@ impl<'n> Compiler<'n> {
         schema.substitutes = substitutes(&schema, heads).map_err(|found| {
             root.error(
                 found,
-                "substitution groups without a circle, and of derived types",
+                "substitution groups without a cycle, and of derived types",
             )
         })?;
         schema
-            .settle_enumerations()
-            .map_err(|found| root.error(found, "values of the type they narrow"))?;
+            .normalize_enumerations()
+            .map_err(|found| root.error(found, "values of the base type"))?;
         for element in &schema.elements {
             if let Some(constraint) = &element.constraint {
                 schema
@@ -318,28 +318,28 @@ impl<'n> Compiler<'n> {
         Ok(schema)
     }
 
-    /// Reserves a place for a type.
+    /// Reserves a slot for a type.
     pub(super) fn reserve(&mut self) -> TypeId {
         self.types.push(None);
         TypeId(self.types.len() - 1)
     }
 
-    /// Takes from what a schema may still grow.
-    pub(super) fn spend(&mut self, parts: usize, node: &Node) -> Result<(), SchemaError> {
+    /// Charges `parts` to the schema size budget.
+    pub(super) fn charge(&mut self, parts: usize, node: &Node) -> Result<(), SchemaError> {
         match self.parts_left.checked_sub(parts) {
             Some(left) => {
                 self.parts_left = left;
                 Ok(())
             }
             None => {
-                let expected = format!("at most {PARTS_MAX} parts, all groups inserted");
-                Err(node.error("a schema that grows", expected))
+                let expected = format!("at most {PARTS_MAX} parts with all groups expanded");
+                Err(node.error("a schema that grows too large", expected))
             }
         }
     }
 
-    /// Compiles something inside of something else.
-    pub(super) fn deeper<T>(
+    /// Runs `compile` one nesting level deeper, enforcing the limit.
+    pub(super) fn nested<T>(
         &mut self,
         node: &Node,
         compile: impl FnOnce(&mut Self) -> Result<T, SchemaError>,
@@ -377,11 +377,11 @@ impl<'n> Compiler<'n> {
                 return Ok(());
             }
             State::Building => {
-                let circle = SchemaError::new(0, "a type derived from itself", "no circle");
-                return Err(circle);
+                let cycle = SchemaError::new(0, "a type derived from itself", "no cycle");
+                return Err(cycle);
             }
         };
-        let kind = self.deeper(node, |compiler| {
+        let kind = self.nested(node, |compiler| {
             if *node.name == *"simpleType" {
                 node.allow(&["name", "final"])?;
                 compiler.simple_type(node).map(Type::Simple)
@@ -397,7 +397,7 @@ impl<'n> Compiler<'n> {
     /// Compiles a type inside of another declaration.
     pub(super) fn anonymous(&mut self, node: &'n Node) -> Result<TypeId, SchemaError> {
         let id = self.reserve();
-        let kind = self.deeper(node, |compiler| {
+        let kind = self.nested(node, |compiler| {
             if *node.name == *"simpleType" {
                 node.allow(&[])?;
                 compiler.simple_type(node).map(Type::Simple)
@@ -410,15 +410,15 @@ impl<'n> Compiler<'n> {
         Ok(id)
     }
 
-    /// A compiled type; one that is still being compiled is no base for another.
+    /// Returns a compiled type. A type still being compiled cannot be a base.
     pub(super) fn ready(&mut self, id: TypeId, node: &Node) -> Result<&Type, SchemaError> {
         self.ensure(id)?;
         let kind = self.types.get(id.0).and_then(Option::as_ref);
-        kind.ok_or_else(|| node.error("a type derived from itself", "no circle"))
+        kind.ok_or_else(|| node.error("a type derived from itself", "no cycle"))
     }
 }
 
-/// All elements that stand for another, directly or by others.
+/// Computes the transitive members of each substitution group.
 fn substitutes(
     schema: &Schema,
     heads: &[(ElementId, ElementId)],

@@ -8,8 +8,8 @@ use crate::schema::{AttributeUse, Complex, Content, Type, TypeId};
 use crate::tree::Node;
 
 const ONCE: Occurs = Occurs {
-    least: 1,
-    most: Some(1),
+    min: 1,
+    max: Some(1),
 };
 
 /// Children of a type that are about attributes.
@@ -22,8 +22,9 @@ impl<'n> Compiler<'n> {
         node: &'n Node,
         id: TypeId,
     ) -> Result<Complex, SchemaError> {
-        self.spend(1, node)?;
-        // What `block` and `final` forbid, other documents and schemas could do.
+        self.charge(1, node)?;
+        // `final` only constrains other schemas. `block` would constrain documents, and is
+        // unsupported.
         node.allow(&["name", "mixed", "abstract", "final"])?;
         let is_abstract = node.flag("abstract")?;
         let is_mixed = node.flag("mixed")?;
@@ -45,7 +46,7 @@ impl<'n> Compiler<'n> {
             _ => {
                 let own = self.own_particle(&node.children, node)?;
                 let declared = self.declared_attributes(&node.children)?;
-                self.keep(id, own);
+                self.store_particle(id, own);
                 Complex {
                     base: Some(self.any_type),
                     is_abstract: false,
@@ -84,7 +85,7 @@ impl<'n> Compiler<'n> {
             let (facets, tail) = rest.split_at(facets);
             rest = tail;
             if of != text || !facets.is_empty() {
-                let narrowed = self.narrowed(of, facets, body)?;
+                let narrowed = self.restrict(of, facets, body)?;
                 content = self.reserve();
                 self.types[content.0] = Some(Type::Simple(narrowed));
             }
@@ -113,7 +114,7 @@ impl<'n> Compiler<'n> {
         let mut is_mixed = is_mixed;
         match self.ready(base, body)? {
             Type::Complex(complex) if matches!(complex.content, Content::Simple(_)) => {
-                return Err(body.error("a base with text alone", "one with elements"));
+                return Err(body.error("a base with simple content", "one with elements"));
             }
             Type::Complex(complex) => is_mixed |= is_extension && complex.is_mixed,
             Type::Simple(_) => return Err(body.error("a simple type", "a complex one")),
@@ -125,7 +126,7 @@ impl<'n> Compiler<'n> {
         let particle = if is_extension {
             let inherited = self.particles.get(&base).cloned();
             if let Some(inherited) = &inherited {
-                self.spend(inherited.size(), body)?;
+                self.charge(inherited.size(), body)?;
             }
             match (inherited, own) {
                 (None, found) | (found, None) => found,
@@ -137,7 +138,7 @@ impl<'n> Compiler<'n> {
         } else {
             own
         };
-        self.keep(id, particle);
+        self.store_particle(id, particle);
         let declared = self.declared_attributes(&body.children)?;
         let (attributes, any_attribute) = self.inherited(base, declared, is_extension, body)?;
         Ok(Complex {
@@ -195,7 +196,7 @@ impl<'n> Compiler<'n> {
         }
     }
 
-    fn keep(&mut self, id: TypeId, particle: Option<Particle>) {
+    fn store_particle(&mut self, id: TypeId, particle: Option<Particle>) {
         if let Some(particle) = particle {
             self.particles.insert(id, particle);
         }
@@ -213,7 +214,7 @@ impl<'n> Compiler<'n> {
             Type::Complex(complex) => (complex.attributes.clone(), complex.any_attribute.clone()),
             Type::Simple(_) => (Vec::new(), None),
         };
-        self.spend(uses.len(), node)?;
+        self.charge(uses.len(), node)?;
         if !is_extension {
             uses.retain(|known| !declared.prohibited.contains(&known.name));
         }
@@ -227,7 +228,7 @@ impl<'n> Compiler<'n> {
             }
         }
         let any = match (is_extension, declared.any) {
-            // A restriction lets in no more than it says.
+            // A restriction admits only its own wildcard.
             (false, own) => own,
             (true, None) => any,
             (true, Some(own)) => match any {

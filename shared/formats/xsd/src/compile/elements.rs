@@ -9,9 +9,9 @@ use crate::schema::{Constraint, Content, Element, ElementId};
 use crate::tree::Node;
 
 impl<'n> Compiler<'n> {
-    /// Reads a part of a content model, groups inserted.
+    /// Compiles a particle, expanding groups.
     pub(super) fn particle(&mut self, node: &'n Node) -> Result<Particle, SchemaError> {
-        self.spend(1, node)?;
+        self.charge(1, node)?;
         let occurs = occurs(node)?;
         let term = match &*node.name {
             "element" => Term::Element(self.local_element(node)?),
@@ -36,7 +36,7 @@ impl<'n> Compiler<'n> {
                 let Some(group) = self.groups.get(&name).copied() else {
                     return Err(node.error(format!("the group {name}"), "one that exists"));
                 };
-                self.insert_group(&name, group)?
+                self.expand_group(&name, group)?
             }
             other => {
                 let expected = "element, any, sequence, choice, all or group";
@@ -49,18 +49,18 @@ impl<'n> Compiler<'n> {
     fn particles(&mut self, node: &'n Node) -> Result<Vec<Particle>, SchemaError> {
         let parts = node.children.iter();
         parts
-            .map(|child| self.deeper(node, |compiler| compiler.particle(child)))
+            .map(|child| self.nested(node, |compiler| compiler.particle(child)))
             .collect()
     }
 
-    /// The content of a group, for one place where it is named.
-    pub(super) fn insert_group(
+    /// Expands one reference to a model group.
+    pub(super) fn expand_group(
         &mut self,
         name: &Name,
         group: &'n Node,
     ) -> Result<Term, SchemaError> {
-        if self.inserting.contains(name) {
-            return Err(group.error("a group in itself", "no circle"));
+        if self.expanding.contains(name) {
+            return Err(group.error("a group in itself", "no cycle"));
         }
         group.allow(&["name"])?;
         let [body] = group.children.as_slice() else {
@@ -69,9 +69,9 @@ impl<'n> Compiler<'n> {
         if !matches!(&*body.name, "sequence" | "choice" | "all") {
             return Err(group.error(&body.name, "sequence, choice or all"));
         }
-        self.inserting.push(name.clone());
-        let particle = self.deeper(group, |compiler| compiler.particle(body));
-        self.inserting.pop();
+        self.expanding.push(name.clone());
+        let particle = self.nested(group, |compiler| compiler.particle(body));
+        self.expanding.pop();
         Ok(particle?.term)
     }
 
@@ -164,15 +164,15 @@ impl<'n> Compiler<'n> {
             let Term::Element(id) = &part.term else {
                 return Err("all with something other than elements".to_owned());
             };
-            match (part.occurs.least, part.occurs.most) {
+            match (part.occurs.min, part.occurs.max) {
                 (_, Some(0)) => {}
-                (least @ (0 | 1), Some(1)) => elements.push((*id, least == 1)),
+                (min @ (0 | 1), Some(1)) => elements.push((*id, min == 1)),
                 _ => return Err("an element more than once in all".to_owned()),
             }
         }
-        match (particle.occurs.least, particle.occurs.most) {
+        match (particle.occurs.min, particle.occurs.max) {
             (_, Some(0)) => Ok(Content::Empty),
-            (least @ (0 | 1), Some(1)) => Ok(Content::Unordered(elements, least == 0)),
+            (min @ (0 | 1), Some(1)) => Ok(Content::Unordered(elements, min == 0)),
             _ => Err("all more than once".to_owned()),
         }
     }
@@ -198,13 +198,13 @@ fn occurs(node: &Node) -> Result<Occurs, SchemaError> {
             )
         }),
     };
-    let most = match node.attribute("maxOccurs") {
+    let max = match node.attribute("maxOccurs") {
         Some("unbounded") => None,
         _ => Some(number("maxOccurs")?),
     };
-    let least = number("minOccurs")?;
-    if most.is_some_and(|most| most < least) {
+    let min = number("minOccurs")?;
+    if max.is_some_and(|max| max < min) {
         return Err(node.error("maxOccurs", "at least minOccurs"));
     }
-    Ok(Occurs { least, most })
+    Ok(Occurs { min, max })
 }

@@ -7,7 +7,7 @@ use crate::name::Name;
 use crate::schema::Element;
 use crate::tree::Node;
 
-/// Where a constraint is declared, and how many fields it has; references have a place alone.
+/// Position and field count of a constraint. A `keyref` has only a position.
 pub(super) struct Declared {
     position: u64,
     fields: Option<usize>,
@@ -21,7 +21,7 @@ pub(super) fn is_identity(node: &Node) -> bool {
 impl Compiler<'_> {
     /// Reads an identity constraint.
     pub(super) fn identity(&mut self, node: &Node) -> Result<Identity, SchemaError> {
-        self.spend(1 + node.children.len(), node)?;
+        self.charge(1 + node.children.len(), node)?;
         let name = node.declared(self.target.clone())?;
         let rule = match &*node.name {
             "unique" => Rule::Unique,
@@ -76,7 +76,7 @@ impl Compiler<'_> {
             position: node.position,
             fields: (!is_reference).then_some(identity.fields.len()),
         };
-        // Elements of groups are compiled once for each place where the group is named.
+        // A group's elements are compiled once per reference to the group.
         let known = self.identities.insert(identity.name.clone(), declared);
         match known {
             Some(known) if known.position != node.position => {
@@ -86,7 +86,7 @@ impl Compiler<'_> {
         }
     }
 
-    /// Checks what `keyref` names, and returns it.
+    /// Validates the targets of all `keyref`s and returns their names.
     pub(super) fn referred(&self, elements: &[Element]) -> Result<Vec<Name>, String> {
         let mut referred = Vec::new();
         for identity in elements.iter().flat_map(|element| &element.identities) {

@@ -1,4 +1,4 @@
-//! From schema documents to compiled schemas.
+//! Compiles schema documents.
 
 mod attributes;
 mod compiler;

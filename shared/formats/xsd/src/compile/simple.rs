@@ -10,7 +10,7 @@ use crate::{SchemaError, pattern};
 impl<'n> Compiler<'n> {
     /// Compiles a `simpleType`.
     pub(super) fn simple_type(&mut self, node: &'n Node) -> Result<Simple, SchemaError> {
-        self.spend(1, node)?;
+        self.charge(1, node)?;
         let [body] = node.children.as_slice() else {
             return Err(node.error("no derivation", "restriction, list or union"));
         };
@@ -18,7 +18,7 @@ impl<'n> Compiler<'n> {
             "restriction" => {
                 body.allow(&["base"])?;
                 let (base, facets) = self.base_of_restriction(body)?;
-                self.narrowed(base, facets, body)
+                self.restrict(base, facets, body)
             }
             "list" => {
                 body.allow(&["itemType"])?;
@@ -99,20 +99,20 @@ impl<'n> Compiler<'n> {
             Type::Simple(_) => Ok(id),
             Type::Complex(complex) => match complex.content {
                 Content::Simple(id) => Ok(id),
-                _ => Err(node.error("a base with elements", "one with text alone")),
+                _ => Err(node.error("a base with elements", "one with simple content")),
             },
         }
     }
 
-    /// Narrows a simple type by facets.
-    pub(super) fn narrowed(
+    /// Restricts a simple type by facets.
+    pub(super) fn restrict(
         &mut self,
         base: TypeId,
         nodes: &[Node],
         node: &Node,
     ) -> Result<Simple, SchemaError> {
         if base == ANY_SIMPLE_TYPE {
-            return Err(node.error("anySimpleType as base", "a type that can be narrowed"));
+            return Err(node.error("anySimpleType as base", "a type that can be restricted"));
         }
         let variety = match self.ready(base, node)? {
             Type::Simple(simple) => simple.variety.clone(),
@@ -120,7 +120,7 @@ impl<'n> Compiler<'n> {
         };
         let mut facets = Facets::default();
         for node in nodes {
-            self.spend(1, node)?;
+            self.charge(1, node)?;
             facet(node, &variety, &mut facets)?;
         }
         Ok(Simple {
@@ -131,7 +131,7 @@ impl<'n> Compiler<'n> {
     }
 }
 
-/// Reads one facet; one that means nothing for the type is refused.
+/// Reads one facet, rejecting those that do not apply to the type.
 fn facet(node: &Node, variety: &Variety, facets: &mut Facets) -> Result<(), SchemaError> {
     node.allow(&["value", "fixed"])?;
     if let Some(child) = node.children.first() {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tidegate_xpath::tree::{self, Document, Kind};
-use tidegate_xpath::{Limits, Work};
+use tidegate_xpath::{Limits, WorkBudget};
 
 use super::grammar::generate;
 use crate::Stylesheet;
@@ -64,7 +64,7 @@ fn xsltproc(directory: &Path, stylesheet: &str, document: &str) -> String {
 
 /// Returns a form of a result without what XSLT leaves open: prefixes, escaping and the order of attributes.
 fn canonical(xml: &str, limits: &Limits) -> String {
-    let document = tree::parse(xml, &|_| true, &Work::new(limits)).expect(xml);
+    let document = tree::parse(xml, &|_| true, &WorkBudget::new(limits)).expect(xml);
     describe(&document, 0)
 }
 

@@ -1,4 +1,4 @@
-//! Building a result: a document that grows at its end.
+//! Append-only builder of result documents.
 
 use tidegate_xpath::TransformError;
 use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
@@ -71,23 +71,23 @@ impl Builder {
     pub(super) fn attribute(&mut self, name: Name, value: Str) -> Result<(), TransformError> {
         self.end_text();
         let element = self.parent();
-        let behind = self
+        let following = self
             .document
             .nodes
             .get_mut(element as usize + 1..)
             .unwrap_or_default();
         if element == 0
-            || behind
+            || following
                 .iter()
                 .any(|node| !matches!(node.kind, Kind::Attribute { .. }))
         {
             let reason = format!(
-                "the attribute {} comes behind other content",
-                name.written()
+                "the attribute {} comes after other content",
+                name.qualified_name()
             );
             return Err(TransformError::Dynamic(reason));
         }
-        for node in behind {
+        for node in following {
             if let Kind::Attribute {
                 name: known,
                 value: old,

@@ -1,17 +1,17 @@
-//! Instructions, one by one.
+//! Executes instructions.
 
 use std::rc::Rc;
 
 use tidegate_xpath::tree::{Declaration, Document, Kind, Name, NodeRef, Str};
-use tidegate_xpath::{Context, Machine, TransformError, Value};
+use tidegate_xpath::{Context, Environment, TransformError, Value};
 
 use super::builder::Builder;
-use super::runner::{Outcome, Runner};
+use super::runner::{Runner, TransformResult};
 use crate::stylesheet::{Binding, Instruction, Part, Template, ValueTemplate};
 
-/// What a node costs beside its text, in bytes.
+/// Fixed cost of a node in bytes, in addition to its text.
 const NODE_BYTES: usize = 64;
-/// Steps that a copy of a declaration counts for: it takes room in every element that has one.
+/// Step cost of copying a namespace declaration, which takes memory in every element.
 const DECLARATION_STEPS: usize = 4;
 
 impl Runner<'_> {
@@ -23,9 +23,9 @@ impl Runner<'_> {
         arguments: &[(Name, Value)],
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         if depth > self.limits.depth {
-            return Err(TransformError::Limit("templates within templates"));
+            return Err(TransformError::Limit("template nesting depth"));
         }
         let size = nodes.len();
         for (index, node) in nodes.iter().enumerate() {
@@ -44,7 +44,7 @@ impl Runner<'_> {
     }
 
     /// The template of the first rule that a node matches.
-    fn rule(&self, node: NodeRef, mode: &str) -> Outcome<Option<&Template>> {
+    fn rule(&self, node: NodeRef, mode: &str) -> TransformResult<Option<&Template>> {
         for rule in self.stylesheet.rules.get(mode).into_iter().flatten() {
             if rule.pattern.matches(node, self)? {
                 return Ok(self.stylesheet.templates.get(rule.template));
@@ -53,7 +53,13 @@ impl Runner<'_> {
         Ok(None)
     }
 
-    fn built_in(&self, node: NodeRef, mode: &str, out: &mut Builder, depth: usize) -> Outcome<()> {
+    fn built_in(
+        &self,
+        node: NodeRef,
+        mode: &str,
+        out: &mut Builder,
+        depth: usize,
+    ) -> TransformResult<()> {
         self.charge(1)?;
         let Some(document) = self.document(node.document) else {
             return Ok(());
@@ -78,9 +84,9 @@ impl Runner<'_> {
         arguments: &[(Name, Value)],
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         if depth > self.limits.depth {
-            return Err(TransformError::Limit("templates within templates"));
+            return Err(TransformError::Limit("template nesting depth"));
         }
         self.in_new_frame(|| {
             for parameter in &template.parameters {
@@ -100,7 +106,7 @@ impl Runner<'_> {
         parameters: &[Binding],
         context: &Context,
         depth: usize,
-    ) -> Outcome<Vec<(Name, Value)>> {
+    ) -> TransformResult<Vec<(Name, Value)>> {
         let value = |parameter: &Binding| {
             Ok((
                 parameter.name.clone(),
@@ -110,20 +116,20 @@ impl Runner<'_> {
         parameters.iter().map(value).collect()
     }
 
-    /// Runs instructions; variables they bind end with them.
+    /// Runs instructions, then drops the variables that they bound.
     pub(super) fn body(
         &self,
         body: &[Instruction],
         context: &Context,
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
-        let mark = self.variables.borrow().len();
+    ) -> TransformResult<()> {
+        let scope_start = self.variables.borrow().len();
         let outcome = body.iter().try_for_each(|instruction| {
             self.charge(1)?;
             self.instruction(instruction, context, out, depth)
         });
-        self.variables.borrow_mut().truncate(mark);
+        self.variables.borrow_mut().truncate(scope_start);
         outcome
     }
 
@@ -133,7 +139,7 @@ impl Runner<'_> {
         context: &Context,
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         match instruction {
             Instruction::Text { text, is_raw } => self.write(text, *is_raw, out),
             Instruction::ValueOf { select, is_raw } => {
@@ -199,7 +205,7 @@ impl Runner<'_> {
                 let text = self.numbered(numbering, context)?;
                 self.write(&text, false, out)
             }
-            making => self.make(making, context, out, depth),
+            other => self.create_nodes(other, context, out, depth),
         }
     }
 
@@ -209,7 +215,7 @@ impl Runner<'_> {
         body: &[Instruction],
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         let size = nodes.len();
         for (index, node) in nodes.iter().enumerate() {
             let inner = Context {
@@ -228,15 +234,15 @@ impl Runner<'_> {
         document.map_or_else(Vec::new, |document| children(&document, node))
     }
 
-    /// Instructions that make nodes.
-    fn make(
+    /// Runs an instruction that creates nodes.
+    fn create_nodes(
         &self,
         instruction: &Instruction,
         context: &Context,
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
-        self.keep(NODE_BYTES)?;
+    ) -> TransformResult<()> {
+        self.charge_bytes(NODE_BYTES)?;
         match instruction {
             Instruction::Literal {
                 name,
@@ -249,7 +255,7 @@ impl Runner<'_> {
                 self.body(sets, context, out, depth)?;
                 for (name, value) in attributes {
                     let value = self.template_text(value, context)?;
-                    self.keep(NODE_BYTES + value.len())?;
+                    self.charge_bytes(NODE_BYTES + value.len())?;
                     out.attribute(name.clone(), Str::from(value))?;
                 }
                 self.body(body, context, out, depth)?;
@@ -295,11 +301,11 @@ impl Runner<'_> {
             Instruction::CopyOf(select) => match select.evaluate(context, self)? {
                 Value::Nodes(nodes) => {
                     for node in nodes.iter() {
-                        self.copy_whole(*node, out)?;
+                        self.deep_copy(*node, out)?;
                     }
                 }
                 Value::Fragment(document) => {
-                    self.copy_whole(NodeRef { document, index: 0 }, out)?;
+                    self.deep_copy(NodeRef { document, index: 0 }, out)?;
                 }
                 other => self.write(&other.to_text(self)?, false, out)?,
             },
@@ -308,14 +314,19 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn write(&self, text: &str, is_raw: bool, out: &mut Builder) -> Outcome<()> {
-        self.keep(text.len())?;
+    fn write(&self, text: &str, is_raw: bool, out: &mut Builder) -> TransformResult<()> {
+        self.charge_bytes(text.len())?;
         out.text(text, is_raw);
         Ok(())
     }
 
-    /// The text that instructions make.
-    fn text_of(&self, body: &[Instruction], context: &Context, depth: usize) -> Outcome<String> {
+    /// Runs instructions and returns their text output.
+    fn text_of(
+        &self,
+        body: &[Instruction],
+        context: &Context,
+        depth: usize,
+    ) -> TransformResult<String> {
         let mut out = Builder::default();
         self.body(body, context, &mut out, depth)?;
         Ok(out.finish().string_value(0))
@@ -325,7 +336,7 @@ impl Runner<'_> {
         &self,
         template: &ValueTemplate,
         context: &Context,
-    ) -> Outcome<String> {
+    ) -> TransformResult<String> {
         let mut text = String::new();
         for part in &template.0 {
             match part {
@@ -344,7 +355,7 @@ impl Runner<'_> {
         scope: &[Declaration],
         is_element: bool,
         context: &Context,
-    ) -> Outcome<Name> {
+    ) -> TransformResult<Name> {
         let written = self.template_text(name, context)?;
         let written = written.trim();
         if let Some(namespace) = namespace {
@@ -375,7 +386,7 @@ impl Runner<'_> {
         context: &Context,
         out: &mut Builder,
         depth: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         let Some(document) = self.document(context.node.document) else {
             return Ok(());
         };
@@ -388,32 +399,32 @@ impl Runner<'_> {
                 out.end();
                 Ok(())
             }
-            Some(_) => self.copy_whole(context.node, out),
+            Some(_) => self.deep_copy(context.node, out),
             None => Ok(()),
         }
     }
 
-    /// Copies a node with all that is below it.
-    fn copy_whole(&self, node: NodeRef, out: &mut Builder) -> Outcome<()> {
+    /// Deep-copies a node.
+    fn deep_copy(&self, node: NodeRef, out: &mut Builder) -> TransformResult<()> {
         let Some(document) = self.document(node.document) else {
             return Ok(());
         };
-        self.copy_below(&document, node.index, true, out)
+        self.copy_subtree(&document, node.index, true, out)
     }
 
-    fn copy_below(
+    fn copy_subtree(
         &self,
         document: &Document,
         index: u32,
         is_top: bool,
         out: &mut Builder,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         self.charge(1)?;
-        self.keep(NODE_BYTES)?;
+        self.charge_bytes(NODE_BYTES)?;
         match document.node(index).map(|found| &found.kind) {
             Some(Kind::Root) => {
                 for child in document.children(index) {
-                    self.copy_below(document, child, true, out)?;
+                    self.copy_subtree(document, child, true, out)?;
                 }
             }
             Some(Kind::Element { name, declared }) => {
@@ -423,20 +434,20 @@ impl Runner<'_> {
                 };
                 out.start(name.clone(), declared);
                 for attribute in document.attributes(index) {
-                    self.copy_below(document, attribute, false, out)?;
+                    self.copy_subtree(document, attribute, false, out)?;
                 }
                 for child in document.children(index) {
-                    self.copy_below(document, child, false, out)?;
+                    self.copy_subtree(document, child, false, out)?;
                 }
                 out.end();
             }
             Some(Kind::Attribute { name, value }) => {
-                self.keep(value.len())?;
+                self.charge_bytes(value.len())?;
                 out.attribute(name.clone(), Str::clone(value))?;
             }
             Some(Kind::Text { text, is_raw }) => self.write(text, *is_raw, out)?,
             Some(kind @ (Kind::Comment(text) | Kind::Instruction { content: text, .. })) => {
-                self.keep(text.len())?;
+                self.charge_bytes(text.len())?;
                 out.leaf(kind.clone());
             }
             None => {}
@@ -444,8 +455,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// The declarations that hold for an element, its own and those around it, each prefix once.
-    fn in_scope(&self, document: &Document, element: u32) -> Outcome<Vec<Declaration>> {
+    /// Returns the namespace declarations in scope for an element, one per prefix.
+    fn in_scope(&self, document: &Document, element: u32) -> TransformResult<Vec<Declaration>> {
         let mut found: Vec<Declaration> = Vec::new();
         let mut at = element;
         while let Some(node) = document.node(at) {
@@ -472,7 +483,7 @@ impl Runner<'_> {
     }
 }
 
-fn processing_instruction(name: &str, content: &str) -> Outcome<Kind> {
+fn processing_instruction(name: &str, content: &str) -> TransformResult<Kind> {
     let target = tidegate_xpath::qualified(name, &[]).map_err(TransformError::Dynamic)?;
     if target.local.eq_ignore_ascii_case("xml") {
         let reason = "a processing instruction cannot be called xml".to_owned();

@@ -1,12 +1,12 @@
-//! Keys: nodes of a document by the values their patterns give them, found once.
+//! `xsl:key` indexes, built once per document.
 
 use std::collections::HashMap;
 use std::rc::Rc;
 
 use tidegate_xpath::tree::NodeRef;
-use tidegate_xpath::{Context, Machine as _, TransformError, Value};
+use tidegate_xpath::{Context, Environment as _, TransformError, Value};
 
-use super::runner::{Outcome, Runner};
+use super::runner::{Runner, TransformResult};
 
 /// Nodes by name of the key and value.
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ pub(super) struct KeyIndex {
 }
 
 impl KeyIndex {
-    pub(super) fn find(&self, name: &str, value: &str) -> Outcome<Vec<NodeRef>> {
+    pub(super) fn find(&self, name: &str, value: &str) -> TransformResult<Vec<NodeRef>> {
         let by_value = self.by_name.get(name);
         let by_value =
             by_value.ok_or_else(|| TransformError::Dynamic(format!("there is no key {name}")))?;
@@ -24,7 +24,7 @@ impl KeyIndex {
 }
 
 impl Runner<'_> {
-    pub(super) fn key_index(&self, document: u32) -> Outcome<Rc<KeyIndex>> {
+    pub(super) fn key_index(&self, document: u32) -> TransformResult<Rc<KeyIndex>> {
         if let Some(known) = self.keys.borrow().get(&document) {
             return Ok(Rc::clone(known));
         }

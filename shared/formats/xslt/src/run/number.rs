@@ -1,14 +1,14 @@
 //! `xsl:number` (XSLT 1.0 §7.7).
 
 use tidegate_xpath::tree::{Document, Kind, NodeRef};
-use tidegate_xpath::{Context, Machine as _};
+use tidegate_xpath::{Context, Environment as _};
 
 use super::numbering::numbering;
-use super::runner::{Outcome, Runner};
+use super::runner::{Runner, TransformResult};
 use crate::stylesheet::{Level, Numbering};
 
 impl Runner<'_> {
-    pub(super) fn numbered(&self, rules: &Numbering, context: &Context) -> Outcome<String> {
+    pub(super) fn numbered(&self, rules: &Numbering, context: &Context) -> TransformResult<String> {
         let format = self.template_text(&rules.format, context)?;
         if let Some(value) = &rules.value {
             let number = value.number(context, self)?.round();
@@ -32,7 +32,7 @@ impl Runner<'_> {
             Level::Any => {
                 let mut count = 0;
                 for index in 0..=node.index {
-                    count += u64::from(self.counts(
+                    count += u64::from(self.is_counted_node(
                         rules,
                         &document,
                         NodeRef { index, ..node },
@@ -45,9 +45,9 @@ impl Runner<'_> {
                 let mut at = node.index;
                 loop {
                     let here = NodeRef { index: at, ..node };
-                    let is_counted = self.counts(rules, &document, here, node)?;
+                    let is_counted = self.is_counted_node(rules, &document, here, node)?;
                     if is_counted {
-                        numbers.insert(0, self.place(rules, &document, here, node)?);
+                        numbers.insert(0, self.sibling_position(rules, &document, here, node)?);
                     }
                     let parent = document.node(at).map_or(at, |found| found.parent);
                     if parent == at || (is_counted && rules.level == Level::Single) {
@@ -64,33 +64,38 @@ impl Runner<'_> {
         })
     }
 
-    /// One more than the siblings before a node that are counted.
-    fn place(
+    /// Returns the 1-based position of a node among its counted siblings.
+    fn sibling_position(
         &self,
         rules: &Numbering,
         document: &Document,
         node: NodeRef,
         like: NodeRef,
-    ) -> Outcome<u64> {
+    ) -> TransformResult<u64> {
         let parent = document.node(node.index).map_or(0, |found| found.parent);
         let mut count = 1;
         for index in document
             .children(parent)
             .take_while(|index| *index < node.index)
         {
-            count += u64::from(self.counts(rules, document, NodeRef { index, ..node }, like)?);
+            count += u64::from(self.is_counted_node(
+                rules,
+                document,
+                NodeRef { index, ..node },
+                like,
+            )?);
         }
         Ok(count)
     }
 
     /// Whether a node is counted: by the patterns, or because it is of the same kind and name as `like`.
-    fn counts(
+    fn is_counted_node(
         &self,
         rules: &Numbering,
         document: &Document,
         node: NodeRef,
         like: NodeRef,
-    ) -> Outcome<bool> {
+    ) -> TransformResult<bool> {
         self.charge(1)?;
         let Some(patterns) = &rules.count else {
             let kind = |node: NodeRef| document.node(node.index).map(|found| &found.kind);

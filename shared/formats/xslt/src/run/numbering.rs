@@ -5,8 +5,8 @@ const DIGITS_MAX: usize = 100;
 /// Largest number written in Roman numerals.
 const ROMAN_MAX: u64 = 4_999;
 
-/// Writes numbers by the format of `xsl:number`: its letters and digits are one number each, what stands between them
-/// separates.
+/// Formats numbers for `xsl:number`. Each alphanumeric run of `format` is a token for one number;
+/// other text separates them.
 pub(crate) fn numbering(numbers: &[u64], format: &str) -> String {
     let mut tokens: Vec<(String, String)> = Vec::new();
     let mut text = String::new();
@@ -28,20 +28,20 @@ pub(crate) fn numbering(numbers: &[u64], format: &str) -> String {
     let mut out = String::new();
     for (index, number) in numbers.iter().enumerate() {
         let (before, token) = tokens.get(index).or(tokens.last()).unwrap_or(&default);
-        // More numbers than tokens: the last one is repeated, behind its separator or a point.
+        // With more numbers than tokens, repeat the last token after its separator or a dot.
         match (index, before.as_str()) {
             (0, before) => out.push_str(before),
             (_, "") => out.push('.'),
             (index, before) if index < tokens.len() || tokens.len() > 1 => out.push_str(before),
             _ => out.push('.'),
         }
-        out.push_str(&one(*number, token));
+        out.push_str(&format_token(*number, token));
     }
     out.push_str(&text);
     out
 }
 
-fn one(number: u64, token: &str) -> String {
+fn format_token(number: u64, token: &str) -> String {
     match token {
         "a" | "A" if number > 0 => {
             let letters = letters(number);

@@ -1,10 +1,10 @@
-//! Writing a result as XML, HTML or text (XSLT 1.0 §16).
+//! Serialises a result as XML, HTML or text (XSLT 1.0 §16).
 
 use tidegate_xpath::TransformError;
 use tidegate_xpath::tree::{Declaration, Document, Kind, Name, Str};
 
 use super::Output;
-use super::runner::Outcome;
+use super::runner::TransformResult;
 use crate::stylesheet::{Method, OutputRules};
 
 /// Elements of HTML without content.
@@ -15,7 +15,11 @@ const VOID: &[&str] = &[
 /// Elements of HTML whose text is written as it is.
 const RAW: &[&str] = &["script", "style"];
 
-pub(super) fn write(document: &Document, rules: &OutputRules, bytes_max: usize) -> Outcome<Output> {
+pub(super) fn write(
+    document: &Document,
+    rules: &OutputRules,
+    bytes_max: usize,
+) -> TransformResult<Output> {
     let method = rules.method.unwrap_or_else(|| default_method(document));
     let mut writer = Writer {
         document,
@@ -24,7 +28,7 @@ pub(super) fn write(document: &Document, rules: &OutputRules, bytes_max: usize) 
         out: String::new(),
         bytes_max,
         indents: rules.indents.unwrap_or(false) && method != Method::Text,
-        made_prefixes: 0,
+        generated_prefixes: 0,
     };
     if method == Method::Text {
         writer.out = document.string_value(0);
@@ -75,11 +79,11 @@ struct Writer<'d> {
     out: String,
     bytes_max: usize,
     indents: bool,
-    made_prefixes: u32,
+    generated_prefixes: u32,
 }
 
 impl Writer<'_> {
-    fn check(&self) -> Outcome<()> {
+    fn check(&self) -> TransformResult<()> {
         if self.out.len() > self.bytes_max {
             return Err(TransformError::Limit("size of the result"));
         }
@@ -107,7 +111,7 @@ impl Writer<'_> {
         let Some(root) = root.filter(|_| system.is_some() || public.is_some()) else {
             return;
         };
-        let root = root.written();
+        let root = root.qualified_name();
         let quoted = |text: &str| format!("\"{}\"", text.replace('"', "&quot;"));
         let declaration = match (public, system) {
             (Some(public), Some(system)) => {
@@ -127,13 +131,18 @@ impl Writer<'_> {
         self.out.push('\n');
     }
 
-    fn node(&mut self, index: u32, scope: &mut Vec<Declaration>, level: usize) -> Outcome<()> {
+    fn node(
+        &mut self,
+        index: u32,
+        scope: &mut Vec<Declaration>,
+        level: usize,
+    ) -> TransformResult<()> {
         self.check()?;
         match self.document.node(index).map(|node| &node.kind) {
             Some(Kind::Element { name, declared }) => {
-                let mark = scope.len();
+                let scope_start = scope.len();
                 let written = self.element(index, name, declared, scope, level);
-                scope.truncate(mark);
+                scope.truncate(scope_start);
                 written?;
             }
             Some(Kind::Text { text, is_raw: true }) => self.out.push_str(text),
@@ -182,7 +191,7 @@ impl Writer<'_> {
         declared: &[Declaration],
         scope: &mut Vec<Declaration>,
         level: usize,
-    ) -> Outcome<()> {
+    ) -> TransformResult<()> {
         let mut fresh: Vec<Declaration> = Vec::new();
         for (prefix, uri) in declared {
             let is_own = *prefix == name.prefix && *uri != name.uri;
@@ -200,7 +209,7 @@ impl Writer<'_> {
                 attributes.push((written, value));
             }
         }
-        let tag = name.written();
+        let tag = name.qualified_name();
         self.out.push('<');
         self.out.push_str(&tag);
         for (prefix, uri) in &fresh {
@@ -246,7 +255,7 @@ impl Writer<'_> {
         self.out.push_str(&"  ".repeat(level));
     }
 
-    /// The name of an attribute under a prefix that stands for its namespace.
+    /// Returns an attribute's name with a prefix bound to its namespace.
     fn attribute_name(
         &mut self,
         name: &Name,
@@ -260,7 +269,7 @@ impl Writer<'_> {
         let is_free = !fresh.iter().any(|(prefix, _)| *prefix == name.prefix);
         if !name.prefix.is_empty() && (known == Some(&name.uri) || is_free) {
             declare(&name.prefix, &name.uri, scope, fresh);
-            return name.written();
+            return name.qualified_name();
         }
         let other = scope.iter().rev().find(|(prefix, uri)| {
             *uri == name.uri && !prefix.is_empty() && bound(prefix, scope) == Some(uri)
@@ -269,8 +278,8 @@ impl Writer<'_> {
             return format!("{prefix}:{}", name.local);
         }
         let prefix = loop {
-            let prefix = Str::from(format!("ns{}", self.made_prefixes));
-            self.made_prefixes += 1;
+            let prefix = Str::from(format!("ns{}", self.generated_prefixes));
+            self.generated_prefixes += 1;
             if bound(&prefix, scope).is_none() {
                 break prefix;
             }
@@ -300,7 +309,7 @@ fn bound<'s>(prefix: &Str, scope: &'s [Declaration]) -> Option<&'s Str> {
     found.map(|(_, uri)| uri)
 }
 
-/// Declares a prefix unless it stands for the namespace already.
+/// Declares a prefix unless it is already bound to the namespace.
 fn declare(prefix: &Str, uri: &Str, scope: &mut Vec<Declaration>, fresh: &mut Vec<Declaration>) {
     let known = bound(prefix, scope);
     let is_known = known == Some(uri) || (known.is_none() && uri.is_empty());

@@ -4,45 +4,46 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
-use tidegate_xpath::number::Signs;
+use tidegate_xpath::number::DecimalSymbols;
 use tidegate_xpath::tree::{Document, Name, NodeRef};
-use tidegate_xpath::{Context, Limits, Machine, TransformError, Value, Work};
+use tidegate_xpath::{Context, Environment, Limits, TransformError, Value, WorkBudget};
 
 use super::builder::Builder;
 use super::keys::KeyIndex;
 use crate::stylesheet::{Binding, Content, Stylesheet};
 
-pub(super) type Outcome<T> = Result<T, TransformError>;
+pub(super) type TransformResult<T> = Result<T, TransformError>;
 
 impl Stylesheet {
-    /// Whether text of blanks alone below an element is dropped; the last of the most exact rules decides.
+    /// Returns `true` if whitespace-only text in this element is stripped. The last of the most
+    /// specific rules wins.
     pub(super) fn strips_space(&self, name: &Name) -> bool {
-        let exactness = |rule: &&crate::stylesheet::SpaceRule| {
+        let specificity = |rule: &&crate::stylesheet::SpaceRule| {
             u8::from(rule.uri.is_some()) + u8::from(rule.local.is_some())
         };
-        let fits = |rule: &&crate::stylesheet::SpaceRule| {
+        let matches = |rule: &&crate::stylesheet::SpaceRule| {
             rule.uri.as_ref().is_none_or(|uri| *uri == name.uri)
                 && rule.local.as_ref().is_none_or(|local| *local == name.local)
         };
-        let best = self.spaces.iter().filter(fits).max_by_key(exactness);
+        let best = self.spaces.iter().filter(matches).max_by_key(specificity);
         best.is_some_and(|rule| rule.strips)
     }
 }
 
-/// A global variable on its way to a value.
+/// Evaluation state of a global variable.
 #[derive(Clone, Debug)]
 pub(super) enum GlobalState {
-    InWork,
-    Known(Value),
+    Evaluating,
+    Evaluated(Value),
 }
 
 pub(super) struct Runner<'s> {
     pub(super) stylesheet: &'s Stylesheet,
     pub(super) limits: Limits,
     pub(super) parameters: &'s [(String, String)],
-    pub(super) work: Work,
+    pub(super) work: WorkBudget,
     pub(super) bytes: Cell<usize>,
-    /// The source, and the values of variables with content.
+    /// The source document and the result tree fragments.
     pub(super) documents: RefCell<Vec<Rc<Document>>>,
     /// Variables in scope, the innermost last; those of the template that runs begin at `frame`.
     pub(super) variables: RefCell<Vec<(Name, Value)>>,
@@ -56,8 +57,8 @@ impl Runner<'_> {
         self.document(document).map_or(0, |document| document.len())
     }
 
-    /// Counts bytes that are kept.
-    pub(super) fn keep(&self, bytes: usize) -> Outcome<()> {
+    /// Charges retained bytes to the size limit.
+    pub(super) fn charge_bytes(&self, bytes: usize) -> TransformResult<()> {
         let all = self.bytes.get().saturating_add(bytes);
         self.bytes.set(all);
         if all > self.limits.bytes {
@@ -66,7 +67,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Makes a document of its own of what instructions built.
+    /// Registers a result tree fragment as a document.
     fn add_document(&self, document: Document) -> Value {
         let mut documents = self.documents.borrow_mut();
         let number = u32::try_from(documents.len()).unwrap_or(u32::MAX);
@@ -80,7 +81,7 @@ impl Runner<'_> {
         binding: &Binding,
         context: &Context,
         depth: usize,
-    ) -> Outcome<Value> {
+    ) -> TransformResult<Value> {
         match &binding.value {
             Content::Select(select) => select.evaluate(context, self),
             Content::Body(body) if body.is_empty() => Ok(Value::text("")),
@@ -96,35 +97,40 @@ impl Runner<'_> {
         self.variables.borrow_mut().push((name.clone(), value));
     }
 
-    /// Runs with no variables but the global ones in scope, and puts the scope back.
-    pub(super) fn in_new_frame<T>(&self, work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
-        let (frame, mark) = (self.frame.get(), self.variables.borrow().len());
-        self.frame.set(mark);
+    /// Runs `work` with only global variables in scope, then restores the scope.
+    pub(super) fn in_new_frame<T>(
+        &self,
+        work: impl FnOnce() -> TransformResult<T>,
+    ) -> TransformResult<T> {
+        let (frame, scope_start) = (self.frame.get(), self.variables.borrow().len());
+        self.frame.set(scope_start);
         let outcome = work();
         self.frame.set(frame);
-        self.variables.borrow_mut().truncate(mark);
+        self.variables.borrow_mut().truncate(scope_start);
         outcome
     }
 
-    fn global(&self, name: &Name) -> Outcome<Value> {
+    fn global(&self, name: &Name) -> TransformResult<Value> {
         let globals = self.stylesheet.globals.iter().enumerate();
         let found = globals
             .rev()
             .find(|(_, global)| global.binding.name == *name);
         let Some((index, global)) = found else {
-            let reason = format!("the variable ${} has no value", name.written());
+            let reason = format!("the variable ${} has no value", name.qualified_name());
             return Err(TransformError::Dynamic(reason));
         };
         let state = self.globals.borrow().get(&index).cloned();
         match state {
-            Some(GlobalState::Known(value)) => return Ok(value),
-            Some(GlobalState::InWork) => {
-                let reason = format!("the variable ${} depends on itself", name.written());
+            Some(GlobalState::Evaluated(value)) => return Ok(value),
+            Some(GlobalState::Evaluating) => {
+                let reason = format!("the variable ${} depends on itself", name.qualified_name());
                 return Err(TransformError::Dynamic(reason));
             }
             None => {}
         }
-        self.globals.borrow_mut().insert(index, GlobalState::InWork);
+        self.globals
+            .borrow_mut()
+            .insert(index, GlobalState::Evaluating);
         let given = self
             .parameters
             .iter()
@@ -139,14 +145,14 @@ impl Runner<'_> {
                 self.in_new_frame(|| self.value(&global.binding, &Context::at(root), 0))?
             }
         };
-        let known = GlobalState::Known(value.clone());
+        let known = GlobalState::Evaluated(value.clone());
         self.globals.borrow_mut().insert(index, known);
         Ok(value)
     }
 }
 
-impl Machine for Runner<'_> {
-    fn charge(&self, steps: u64) -> Outcome<()> {
+impl Environment for Runner<'_> {
+    fn charge(&self, steps: u64) -> TransformResult<()> {
         self.work.charge(steps)
     }
 
@@ -154,7 +160,7 @@ impl Machine for Runner<'_> {
         self.documents.borrow().get(number as usize).cloned()
     }
 
-    fn variable(&self, name: &Name) -> Outcome<Value> {
+    fn variable(&self, name: &Name) -> TransformResult<Value> {
         let local = {
             let variables = self.variables.borrow();
             let own = variables.get(self.frame.get()..).unwrap_or_default();
@@ -167,16 +173,16 @@ impl Machine for Runner<'_> {
         }
     }
 
-    fn key(&self, name: &str, value: &str, context: &Context) -> Outcome<Vec<NodeRef>> {
+    fn key(&self, name: &str, value: &str, context: &Context) -> TransformResult<Vec<NodeRef>> {
         let index = self.key_index(context.node.document)?;
         index.find(name, value)
     }
 
-    fn signs(&self, name: Option<&str>) -> Outcome<Signs> {
+    fn decimal_symbols(&self, name: Option<&str>) -> TransformResult<DecimalSymbols> {
         let known = self.stylesheet.formats.get(name.unwrap_or_default());
         match (known, name) {
             (Some(signs), _) => Ok(signs.clone()),
-            (None, None) => Ok(Signs::default()),
+            (None, None) => Ok(DecimalSymbols::default()),
             (None, Some(name)) => {
                 let reason = format!("there is no decimal format {name}");
                 Err(TransformError::Dynamic(reason))

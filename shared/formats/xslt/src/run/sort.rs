@@ -4,9 +4,9 @@ use std::cmp::Ordering;
 use std::rc::Rc;
 
 use tidegate_xpath::tree::NodeRef;
-use tidegate_xpath::{Context, Machine as _, Value};
+use tidegate_xpath::{Context, Environment as _, Value};
 
-use super::runner::{Outcome, Runner};
+use super::runner::{Runner, TransformResult};
 use crate::stylesheet::{Sort, ValueTemplate};
 
 enum SortKey {
@@ -15,7 +15,7 @@ enum SortKey {
 }
 
 impl SortKey {
-    /// What is no number comes before all numbers.
+    /// NaN sorts before all numbers.
     fn compare(&self, other: &Self) -> Ordering {
         match (self, other) {
             (Self::Text(left), Self::Text(right)) => left.cmp(right),
@@ -34,11 +34,11 @@ impl Runner<'_> {
         nodes: Rc<Vec<NodeRef>>,
         sorts: &[Sort],
         context: &Context,
-    ) -> Outcome<Rc<Vec<NodeRef>>> {
+    ) -> TransformResult<Rc<Vec<NodeRef>>> {
         if sorts.is_empty() {
             return Ok(nodes);
         }
-        let is = |template: &Option<ValueTemplate>, wanted: &str| -> Outcome<bool> {
+        let is = |template: &Option<ValueTemplate>, wanted: &str| -> TransformResult<bool> {
             match template {
                 Some(template) => Ok(self.template_text(template, context)?.trim() == wanted),
                 None => Ok(false),
@@ -68,7 +68,7 @@ impl Runner<'_> {
             }
             keyed.push((keys, *node));
         }
-        // Sorting compares each node some twenty times.
+        // Sorting compares each node about twenty times.
         self.charge((size as u64).saturating_mul(20))?;
         keyed.sort_by(|(left, _), (right, _)| {
             let pairs = left.iter().zip(right).zip(&rules);

@@ -4,16 +4,16 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use tidegate_xpath::tree::{Name, NodeRef};
-use tidegate_xpath::{Limits, TransformError, Work, tree};
+use tidegate_xpath::{Limits, TransformError, WorkBudget, tree};
 
 use super::builder::Builder;
 use super::output;
-use super::runner::{Outcome, Runner};
+use super::runner::{Runner, TransformResult};
 use crate::stylesheet::Stylesheet;
 
-/// Templates within templates need stack; it is reserved, not used up.
+/// Stack size for nested templates. It is reserved, not committed.
 const STACK_BYTES: usize = 64 * 1024 * 1024;
-/// What a transformation made.
+/// The result of a transformation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
     /// The text, in UTF-8.
@@ -28,7 +28,7 @@ pub(crate) fn transform(
     document: &str,
     parameters: &[(String, String)],
     limits: &Limits,
-) -> Outcome<Output> {
+) -> TransformResult<Output> {
     std::thread::scope(|scope| {
         let work = || run(stylesheet, document, parameters, limits);
         let thread = std::thread::Builder::new()
@@ -50,9 +50,9 @@ fn run(
     document: &str,
     parameters: &[(String, String)],
     limits: &Limits,
-) -> Outcome<Output> {
+) -> TransformResult<Output> {
     let strips = |parent: &Name| !stylesheet.strips_space(parent);
-    let work = Work::new(limits);
+    let work = WorkBudget::new(limits);
     let source = tree::parse(document, &strips, &work)?;
     let runner = Runner {
         stylesheet,

@@ -12,7 +12,7 @@ pub(crate) struct Binding {
     pub(crate) value: Content,
 }
 
-/// A value: an expression, or what instructions make.
+/// A value given by an expression or by a body of instructions.
 #[derive(Debug)]
 pub(crate) enum Content {
     Select(Expr),
@@ -51,7 +51,7 @@ pub(crate) enum Instruction {
     Literal {
         name: Name,
         declared: Vec<Declaration>,
-        /// Attributes of sets, which its own replace.
+        /// Attributes from attribute sets, which the element's own override.
         sets: Body,
         attributes: Box<[(Name, ValueTemplate)]>,
         body: Body,

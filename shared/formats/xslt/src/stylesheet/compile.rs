@@ -1,4 +1,4 @@
-//! What the compiler knows while it walks a stylesheet: names in scope, and how attributes become expressions.
+//! Compiler state, and the parsing of attributes into expressions.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub(super) struct Compiler {
     pub(super) named: BTreeMap<String, usize>,
     /// Attribute sets: the positions of their elements.
     pub(super) attribute_sets: BTreeMap<String, Vec<u32>>,
-    /// Prefixes whose declarations do not reach the result.
+    /// Prefixes excluded from the result.
     pub(super) excluded: Vec<Str>,
 }
 
@@ -35,13 +35,15 @@ impl Compiler {
         }
     }
 
-    /// How an element is called in messages.
-    pub(super) fn place(&self, element: u32) -> String {
-        self.name(element).map(Name::written).unwrap_or_default()
+    /// Returns an element's name for messages.
+    pub(super) fn display_name(&self, element: u32) -> String {
+        self.name(element)
+            .map(Name::qualified_name)
+            .unwrap_or_default()
     }
 
     pub(super) fn error(&self, element: u32, reason: impl Into<String>) -> CompileError {
-        CompileError::new(self.place(element), reason)
+        CompileError::new(self.display_name(element), reason)
     }
 
     pub(super) fn attribute_error(
@@ -50,7 +52,10 @@ impl Compiler {
         attribute: &str,
         reason: impl Into<String>,
     ) -> CompileError {
-        CompileError::new(format!("@{attribute} of {}", self.place(element)), reason)
+        CompileError::new(
+            format!("@{attribute} of {}", self.display_name(element)),
+            reason,
+        )
     }
 
     pub(super) fn attribute(&self, element: u32, name: &str) -> Option<&Str> {
@@ -62,7 +67,7 @@ impl Compiler {
         value.ok_or_else(|| self.attribute_error(element, name, "it is missing"))
     }
 
-    /// Refuses attributes that an element of XSLT does not have.
+    /// Rejects attributes that an XSLT element does not support.
     pub(super) fn allow(&self, element: u32, allowed: &[&str]) -> Result<(), CompileError> {
         for index in self.document.attributes(element) {
             let Some(name) = self.name(index).filter(|name| name.uri.is_empty()) else {
@@ -146,39 +151,39 @@ impl Compiler {
         self.value_template(element, name, source).map(Some)
     }
 
-    /// Takes a text with expressions in braces apart; doubled braces stand for themselves.
+    /// Parses an attribute value template. Doubled braces are literal.
     pub(super) fn value_template(
         &self,
         element: u32,
         attribute: &str,
         source: &str,
     ) -> Result<ValueTemplate, CompileError> {
-        let wrong = |reason: String| self.attribute_error(element, attribute, reason);
+        let invalid = |reason: String| self.attribute_error(element, attribute, reason);
         let mut parts = Vec::new();
         let mut text = String::new();
         let mut rest = source;
         while let Some(index) = rest.find(['{', '}']) {
             let (before, brace) = rest.split_at(index);
             text.push_str(before);
-            let (sign, behind) = brace.split_at(1);
-            if let Some(behind) = behind.strip_prefix(sign) {
-                text.push_str(sign);
-                rest = behind;
+            let (brace_char, remaining) = brace.split_at(1);
+            if let Some(remaining) = remaining.strip_prefix(brace_char) {
+                text.push_str(brace_char);
+                rest = remaining;
                 continue;
             }
-            if sign == "}" {
-                return Err(wrong("a closing brace without an opening one".to_owned()));
+            if brace_char == "}" {
+                return Err(invalid("a closing brace without an opening one".to_owned()));
             }
-            let end = end_of_expression(behind);
-            let end = end.ok_or_else(|| wrong("a brace is not closed".to_owned()))?;
-            let (expression, behind) = behind.split_at(end);
+            let end = end_of_expression(remaining);
+            let end = end.ok_or_else(|| invalid("a brace is not closed".to_owned()))?;
+            let (expression, remaining) = remaining.split_at(end);
             let expression =
-                tidegate_xpath::compile(expression, &self.scope(element)).map_err(wrong)?;
+                tidegate_xpath::compile(expression, &self.scope(element)).map_err(invalid)?;
             if !text.is_empty() {
                 parts.push(Part::Text(Str::from(std::mem::take(&mut text))));
             }
             parts.push(Part::Expression(expression));
-            rest = behind.get(1..).unwrap_or_default();
+            rest = remaining.get(1..).unwrap_or_default();
         }
         text.push_str(rest);
         if !text.is_empty() {
@@ -188,7 +193,7 @@ impl Compiler {
     }
 }
 
-/// Position of the brace that closes an expression; those in texts do not.
+/// Finds the brace that closes an expression, skipping string literals.
 fn end_of_expression(source: &str) -> Option<usize> {
     let mut quote = None;
     for (index, character) in source.char_indices() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_xpath::number::Signs;
+use tidegate_xpath::number::DecimalSymbols;
 use tidegate_xpath::tree::{Name, Str};
 use tidegate_xpath::{CompileError, Expr, Limits, TransformError};
 
@@ -16,7 +16,7 @@ use crate::run::Output;
 #[derive(Debug)]
 pub struct Stylesheet {
     pub(crate) templates: Vec<Template>,
-    /// Positions of templates that match, by mode; the first that matches is the one to run.
+    /// Template rules by mode; the first match wins.
     pub(crate) rules: BTreeMap<String, Vec<Rule>>,
     /// Positions of templates by name.
     pub(crate) named: BTreeMap<String, usize>,
@@ -24,23 +24,24 @@ pub struct Stylesheet {
     pub(crate) keys: Vec<Key>,
     pub(crate) output: OutputRules,
     pub(crate) spaces: Vec<SpaceRule>,
-    pub(crate) formats: BTreeMap<String, Signs>,
+    pub(crate) formats: BTreeMap<String, DecimalSymbols>,
 }
 
 impl Stylesheet {
-    /// Compiles the text of a stylesheet.
+    /// Compiles a stylesheet.
     ///
     /// # Errors
-    /// The text is no stylesheet of version 1.0, or uses what is not supported: it is named.
+    /// The text is not an XSLT 1.0 stylesheet, or uses an unsupported construct, which the error
+    /// names.
     pub fn compile(text: &str) -> Result<Self, CompileError> {
         top::compile(text)
     }
 
-    /// Transforms a document. Parameters replace the values of the stylesheet's own of the same name; unknown ones
-    /// are left out.
+    /// Transforms a document. `parameters` override the stylesheet's parameters of the same name;
+    /// unknown ones are ignored.
     ///
     /// # Errors
-    /// The document is no XML, the stylesheet fails on it, or a limit is reached.
+    /// The document is not well-formed XML, the stylesheet fails on it, or a limit is reached.
     pub fn transform(
         &self,
         document: &str,
@@ -96,7 +97,7 @@ pub(crate) struct SpaceRule {
 
 #[derive(Debug, Default)]
 pub(crate) struct OutputRules {
-    /// `None` until the result tells whether it is HTML.
+    /// `None` chooses XML or HTML from the result.
     pub(crate) method: Option<Method>,
     pub(crate) omits_declaration: bool,
     pub(crate) standalone: Option<bool>,

@@ -8,13 +8,13 @@ use super::body::{
 };
 use super::compile::{Compiler, XSLT};
 
-/// Deepest nesting of attribute sets in each other.
+/// Maximum nesting depth of attribute sets.
 const SETS_DEPTH_MAX: usize = 20;
 
 type Compiled<T> = Result<T, CompileError>;
 
 impl Compiler {
-    /// The instructions below an element, from the child `first` on.
+    /// Compiles the children of an element.
     pub(super) fn body(&self, element: u32) -> Compiled<Body> {
         self.body_of(self.document.children(element))
     }
@@ -107,10 +107,10 @@ impl Compiler {
                 }
             }
             "param" => {
-                return Err(self.error(node, "it stands only at the beginning of a template"));
+                return Err(self.error(node, "it is only allowed at the start of a template"));
             }
             "sort" | "when" | "otherwise" | "with-param" => {
-                return Err(self.error(node, "it does not stand here"));
+                return Err(self.error(node, "it is not allowed here"));
             }
             other => {
                 debug_assert!(!is_instruction(other), "{other}");
@@ -137,7 +137,7 @@ impl Compiler {
             &**uri != XSLT && !self.excluded.iter().any(|excluded| excluded == prefix)
         };
         let mut declared: Vec<Declaration> = declared.iter().filter(is_kept).cloned().collect();
-        // The outermost literal element brings what is declared around it.
+        // The outermost literal element inherits all declarations in scope.
         let is_outermost = self
             .document
             .node(node)
@@ -158,13 +158,17 @@ impl Compiler {
                 continue;
             };
             if &*name.uri != XSLT {
-                let value = self.value_template(node, &name.written(), value)?;
+                let value = self.value_template(node, &name.qualified_name(), value)?;
                 attributes.push((name.clone(), value));
             } else if &*name.local != "use-attribute-sets"
                 && &*name.local != "exclude-result-prefixes"
                 && &*name.local != "version"
             {
-                return Err(self.attribute_error(node, &name.written(), "it is not supported"));
+                return Err(self.attribute_error(
+                    node,
+                    &name.qualified_name(),
+                    "it is not supported",
+                ));
             }
         }
         let mut of_sets = Vec::new();
@@ -186,7 +190,7 @@ impl Compiler {
         })
     }
 
-    /// A body behind the attributes of the sets that an attribute names.
+    /// Compiles a body, preceded by the attribute sets named in `attribute`.
     fn body_with_sets(&self, node: u32, attribute: &str) -> Compiled<Body> {
         let mut body = Vec::new();
         let sets = self.attribute(node, attribute).map(ToString::to_string);
@@ -203,7 +207,7 @@ impl Compiler {
         out: &mut Vec<Instruction>,
     ) -> Compiled<()> {
         if depth > SETS_DEPTH_MAX {
-            return Err(self.error(node, "attribute sets use each other without end"));
+            return Err(self.error(node, "attribute sets are recursive or nested too deeply"));
         }
         for name in names.split_whitespace() {
             let sets = self.attribute_sets.get(name);
@@ -221,7 +225,7 @@ impl Compiler {
                 self.use_sets(*set, inner.as_deref().unwrap_or_default(), depth + 1, out)?;
                 for child in self.document.children(*set) {
                     if self.xslt_name(child) != Some("attribute") {
-                        return Err(self.error(*set, "it holds attributes only"));
+                        return Err(self.error(*set, "it may only contain attributes"));
                     }
                     self.instruction(child, out)?;
                 }
@@ -275,7 +279,7 @@ impl Compiler {
                     cases.push((self.expression(child, "test")?, self.body(child)?));
                 }
                 Some("otherwise") => otherwise = self.body(child)?,
-                _ => return Err(self.error(node, "it holds xsl:when and xsl:otherwise only")),
+                _ => return Err(self.error(node, "it may only contain xsl:when and xsl:otherwise")),
             }
         }
         if cases.is_empty() {
@@ -294,7 +298,9 @@ impl Compiler {
             match self.xslt_name(child) {
                 Some("with-param") => parameters.push(self.binding(child)?),
                 Some("sort") if local == "apply-templates" => sorts.push(self.sort(child)?),
-                _ => return Err(self.error(node, "it holds xsl:with-param and xsl:sort only")),
+                _ => {
+                    return Err(self.error(node, "it may only contain xsl:with-param and xsl:sort"));
+                }
             }
         }
         let parameters = parameters.into();

@@ -1,4 +1,4 @@
-//! From the text of a stylesheet to instructions. Everything that is not supported is refused here, by its name.
+//! Compiles stylesheet text to instructions. Unsupported constructs are rejected by name.
 
 mod body;
 mod compile;

@@ -1,8 +1,8 @@
-//! Patterns (XSLT 1.0 §5.2): a path read from its end.
+//! Patterns (XSLT 1.0 §5.2): paths matched from right to left.
 
 use tidegate_xpath::tree::NodeRef;
 use tidegate_xpath::{
-    Axis, Context, Machine, Namespaces, Path, Step, Test, TransformError, axis_nodes,
+    Axis, Context, Environment, Namespaces, NodeTest, Path, Step, TransformError, axis_nodes,
     compile_path_pattern, test_matches,
 };
 
@@ -10,7 +10,7 @@ use tidegate_xpath::{
 #[derive(Debug)]
 pub(crate) struct Pattern {
     is_absolute: bool,
-    /// Steps of elements and attributes; `is_anywhere` of a step says that `//` stands before it.
+    /// Element and attribute steps. `is_anywhere` marks a step preceded by `//`.
     steps: Vec<PatternStep>,
 }
 
@@ -24,7 +24,7 @@ impl Pattern {
     /// Compiles the alternatives of a pattern.
     ///
     /// # Errors
-    /// Says what does not parse, or does not belong into a pattern.
+    /// The source is invalid or not allowed in a pattern.
     pub(crate) fn compile(source: &str, namespaces: &Namespaces) -> Result<Vec<Self>, String> {
         let paths = compile_path_pattern(source, namespaces)?;
         paths.into_iter().map(Self::from_path).collect()
@@ -52,18 +52,18 @@ impl Pattern {
         })
     }
 
-    /// The priority of a template that says none (§5.5).
+    /// Returns the default priority (§5.5).
     pub(crate) fn priority(&self) -> f64 {
         match self.steps.as_slice() {
             [only] if !self.is_absolute && only.step.predicates.is_empty() => match &only.step.test
             {
-                Test::Name(_) | Test::Instruction(Some(_)) => 0.0,
-                Test::AnyOf(_) => -0.25,
-                Test::AnyName
-                | Test::Node
-                | Test::Text
-                | Test::Comment
-                | Test::Instruction(None) => -0.5,
+                NodeTest::Name(_) | NodeTest::Instruction(Some(_)) => 0.0,
+                NodeTest::AnyOf(_) => -0.25,
+                NodeTest::AnyName
+                | NodeTest::Node
+                | NodeTest::Text
+                | NodeTest::Comment
+                | NodeTest::Instruction(None) => -0.5,
             },
             _ => 0.5,
         }
@@ -73,13 +73,13 @@ impl Pattern {
     pub(crate) fn matches(
         &self,
         node: NodeRef,
-        machine: &dyn Machine,
+        env: &dyn Environment,
     ) -> Result<bool, TransformError> {
         if self.steps.is_empty() {
-            machine.charge(1)?;
+            env.charge(1)?;
             return Ok(node.index == 0);
         }
-        self.matches_from(self.steps.len(), node, machine)
+        self.matches_from(self.steps.len(), node, env)
     }
 
     /// Whether `node` matches the first `count` steps.
@@ -87,57 +87,57 @@ impl Pattern {
         &self,
         count: usize,
         node: NodeRef,
-        machine: &dyn Machine,
+        env: &dyn Environment,
     ) -> Result<bool, TransformError> {
         let Some(last) = count.checked_sub(1).and_then(|index| self.steps.get(index)) else {
             return Ok(!self.is_absolute || node.index == 0);
         };
-        if !fits(&last.step, node, machine)? {
+        if !matches_step(&last.step, node, env)? {
             return Ok(false);
         }
         if count == 1 && !self.is_absolute {
             return Ok(true);
         }
-        let mut above = parent(node, machine);
+        let mut above = parent(node, env);
         while let Some(parent) = above {
-            if self.matches_from(count - 1, parent, machine)? {
+            if self.matches_from(count - 1, parent, env)? {
                 return Ok(true);
             }
             if !last.is_anywhere {
                 return Ok(false);
             }
-            above = self::parent(parent, machine);
+            above = self::parent(parent, env);
         }
         Ok(false)
     }
 }
 
-fn parent(node: NodeRef, machine: &dyn Machine) -> Option<NodeRef> {
-    let document = machine.document(node.document)?;
+fn parent(node: NodeRef, env: &dyn Environment) -> Option<NodeRef> {
+    let document = env.document(node.document)?;
     let index = document.node(node.index)?.parent;
     (node.index != 0).then_some(NodeRef { index, ..node })
 }
 
-/// Whether a node fits a step: its kind and name, and its place among the siblings that do.
-fn fits(step: &Step, node: NodeRef, machine: &dyn Machine) -> Result<bool, TransformError> {
-    machine.charge(1)?;
-    let Some(document) = machine.document(node.document) else {
+/// Returns `true` if a node matches a step's node test and predicates.
+fn matches_step(step: &Step, node: NodeRef, env: &dyn Environment) -> Result<bool, TransformError> {
+    env.charge(1)?;
+    let Some(document) = env.document(node.document) else {
         return Ok(false);
     };
     let is_attribute = document.is_attribute(node.index);
     if node.index == 0
         || is_attribute != (step.axis == Axis::Attribute)
-        || !test_matches(&document, node.index, step, machine)
+        || !test_matches(&document, node.index, step, env)
     {
         return Ok(false);
     }
     if step.predicates.is_empty() {
         return Ok(true);
     }
-    let Some(parent) = parent(node, machine) else {
+    let Some(parent) = parent(node, env) else {
         return Ok(false);
     };
-    let mut siblings = axis_nodes(parent, step, machine)?;
+    let mut siblings = axis_nodes(parent, step, env)?;
     for predicate in &step.predicates {
         let size = siblings.len();
         let mut kept = Vec::new();
@@ -148,7 +148,7 @@ fn fits(step: &Step, node: NodeRef, machine: &dyn Machine) -> Result<bool, Trans
                 size,
                 current: node,
             };
-            let holds = match predicate.evaluate(&context, machine)? {
+            let holds = match predicate.evaluate(&context, env)? {
                 #[expect(clippy::cast_precision_loss, reason = "positions are small")]
                 tidegate_xpath::Value::Number(number) => number == (index + 1) as f64,
                 other => other.to_boolean(),

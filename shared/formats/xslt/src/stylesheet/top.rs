@@ -1,11 +1,11 @@
-//! What stands directly below the root element of a stylesheet.
+//! Compiles the top-level elements of a stylesheet.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use tidegate_xpath::number::Signs;
+use tidegate_xpath::number::DecimalSymbols;
 use tidegate_xpath::tree::{Kind, Name, Str};
-use tidegate_xpath::{CompileError, Limits, TransformError, Work, tree};
+use tidegate_xpath::{CompileError, Limits, TransformError, WorkBudget, tree};
 
 use super::Stylesheet;
 use super::body::Body;
@@ -13,27 +13,29 @@ use super::compile::{Compiler, XSLT};
 use super::compiled::{Global, Key, Method, OutputRules, Rule, SpaceRule, Template};
 use super::instructions::expanded;
 
-/// Longest text of a stylesheet, in bytes.
+/// Maximum stylesheet size in bytes.
 const SOURCE_BYTES_MAX: usize = 1024 * 1024;
-/// Elements of the top that are read and without effect.
+/// Top-level elements that are ignored.
 const IGNORED: &[&str] = &["fallback"];
 
 type Compiled<T> = Result<T, CompileError>;
 
 pub(super) fn compile(text: &str) -> Compiled<Stylesheet> {
-    let whole = |reason: String| CompileError::new("stylesheet", reason);
+    let stylesheet_error = |reason: String| CompileError::new("stylesheet", reason);
     if text.len() > SOURCE_BYTES_MAX {
-        return Err(whole(format!("more than {SOURCE_BYTES_MAX} bytes")));
+        return Err(stylesheet_error(format!(
+            "more than {SOURCE_BYTES_MAX} bytes"
+        )));
     }
-    // What compiles on one machine has to on a slower one.
-    let work = Work::new(&Limits {
+    // No time limit: a stylesheet that compiles on one machine must compile on a slower one.
+    let work = WorkBudget::new(&Limits {
         time: Duration::MAX,
         ..Limits::default()
     });
-    // Blanks between instructions mean nothing, those in xsl:text do.
+    // Whitespace is significant only in `xsl:text`.
     let document = tree::parse(text, &|parent| parent.is(XSLT, "text"), &work);
     let document = document.map_err(|error| {
-        whole(match error {
+        stylesheet_error(match error {
             TransformError::Source(reason) => reason,
             limit => limit.to_string(),
         })
@@ -41,7 +43,7 @@ pub(super) fn compile(text: &str) -> Compiled<Stylesheet> {
     let root = document
         .children(0)
         .find(|child| document.name(*child).is_some());
-    let root = root.ok_or_else(|| whole("there is no element".to_owned()))?;
+    let root = root.ok_or_else(|| stylesheet_error("there is no element".to_owned()))?;
     let mut compiler = Compiler {
         document,
         named: BTreeMap::new(),
@@ -70,7 +72,7 @@ pub(super) fn compile(text: &str) -> Compiled<Stylesheet> {
         None => compiler.simplified(root, &mut stylesheet)?,
     }
     for rules in stylesheet.rules.values_mut() {
-        // Of equal priorities the last one is taken.
+        // Among equal priorities, the last rule wins.
         rules.reverse();
         rules.sort_by(|left, right| right.priority.total_cmp(&left.priority));
     }
@@ -79,7 +81,7 @@ pub(super) fn compile(text: &str) -> Compiled<Stylesheet> {
 }
 
 impl Compiler {
-    /// Learns the names that bodies refer to.
+    /// Collects the names that template bodies refer to.
     fn prepare(&mut self, root: u32) -> Compiled<()> {
         self.allow(
             root,
@@ -129,9 +131,11 @@ impl Compiler {
     fn top(&self, node: u32, stylesheet: &mut Stylesheet) -> Compiled<()> {
         let Some(local) = self.xslt_name(node) else {
             return match self.document.node(node).map(|found| &found.kind) {
-                Some(Kind::Text { .. }) => Err(CompileError::new("stylesheet", "text at the top")),
+                Some(Kind::Text { .. }) => {
+                    Err(CompileError::new("stylesheet", "text at the top level"))
+                }
                 Some(Kind::Element { name, .. }) if name.uri.is_empty() => {
-                    Err(self.error(node, "an element without namespace at the top"))
+                    Err(self.error(node, "a top-level element without namespace"))
                 }
                 // Data of other namespaces, comments.
                 _ => Ok(()),
@@ -174,16 +178,16 @@ impl Compiler {
             return Err(self.error(node, "it has neither match nor name"));
         }
         if has_match {
-            let said = self
+            let explicit_priority = self
                 .attribute(node, "priority")
                 .map(|text| text.trim().parse::<f64>());
-            let said = said
+            let explicit_priority = explicit_priority
                 .transpose()
                 .map_err(|_invalid| self.attribute_error(node, "priority", "expected a number"))?;
             let rules = stylesheet.rules.entry(self.mode(node)?).or_default();
             for pattern in self.patterns(node, "match")? {
                 rules.push(Rule {
-                    priority: said.unwrap_or_else(|| pattern.priority()),
+                    priority: explicit_priority.unwrap_or_else(|| pattern.priority()),
                     pattern,
                     template,
                 });
@@ -267,13 +271,13 @@ impl Compiler {
             output.indents = Some(self.flag(node, "indent")?);
         }
         output.omits_declaration |= self.flag(node, "omit-xml-declaration")?;
-        for (name, member) in [
+        for (name, field) in [
             ("doctype-public", &mut output.doctype_public),
             ("doctype-system", &mut output.doctype_system),
             ("media-type", &mut output.media_type),
         ] {
             if let Some(value) = text(name) {
-                *member = Some(value);
+                *field = Some(value);
             }
         }
         let scope = self.scope(node);
@@ -317,7 +321,7 @@ impl Compiler {
     }
 
     fn decimal_format(&self, node: u32, stylesheet: &mut Stylesheet) -> Compiled<()> {
-        let mut signs = Signs::default();
+        let mut symbols = DecimalSymbols::default();
         let sign = |name: &str, sign: &mut char| -> Compiled<()> {
             let Some(text) = self.attribute(node, name) else {
                 return Ok(());
@@ -329,25 +333,25 @@ impl Compiler {
             }
             Ok(())
         };
-        sign("decimal-separator", &mut signs.decimal)?;
-        sign("grouping-separator", &mut signs.grouping)?;
-        sign("percent", &mut signs.percent)?;
-        sign("per-mille", &mut signs.per_mille)?;
-        sign("zero-digit", &mut signs.zero)?;
-        sign("digit", &mut signs.digit)?;
-        sign("pattern-separator", &mut signs.separator)?;
-        sign("minus-sign", &mut signs.minus)?;
+        sign("decimal-separator", &mut symbols.decimal)?;
+        sign("grouping-separator", &mut symbols.grouping)?;
+        sign("percent", &mut symbols.percent)?;
+        sign("per-mille", &mut symbols.per_mille)?;
+        sign("zero-digit", &mut symbols.zero)?;
+        sign("digit", &mut symbols.digit)?;
+        sign("pattern-separator", &mut symbols.separator)?;
+        sign("minus-sign", &mut symbols.minus)?;
         if let Some(text) = self.attribute(node, "infinity") {
-            signs.infinity = text.to_string();
+            symbols.infinity = text.to_string();
         }
         if let Some(text) = self.attribute(node, "NaN") {
-            signs.nan = text.to_string();
+            symbols.nan = text.to_string();
         }
         let name = self
             .attribute(node, "name")
             .map(ToString::to_string)
             .unwrap_or_default();
-        stylesheet.formats.insert(name, signs);
+        stylesheet.formats.insert(name, symbols);
         Ok(())
     }
 }

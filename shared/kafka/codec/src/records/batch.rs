@@ -4,16 +4,16 @@ use bytes::Bytes;
 
 use super::{Compression, RecordError, Records};
 
-/// Offset and length come before what the length counts.
+/// End of the offset and length fields, which the length does not count.
 pub(super) const LENGTH_END: usize = 12;
-/// Where the version of the format is, in all formats.
+/// Offset of the format version, in all formats.
 const MAGIC: usize = 16;
-/// The checksum, and where what it covers begins.
+/// Offsets of the checksum and of the data it covers.
 pub(super) const CHECKSUM: usize = 17;
 pub(super) const CHECKED: usize = 21;
-/// Where the number of records is.
+/// Offset of the record count.
 pub(super) const COUNT: usize = 57;
-/// Where records begin.
+/// Size of the batch header.
 pub(super) const HEADER_BYTES: usize = 61;
 
 /// Bits of the attributes.
@@ -25,15 +25,15 @@ const IS_CONTROL: i16 = 1 << 5;
 /// A part of the records of a partition.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Chunk {
-    /// A batch of the present format.
+    /// A batch of the current format.
     Batch(Batch),
-    /// One of a format that brokers have stopped writing but still hold.
-    Old(Bytes),
-    /// The beginning of a batch that a broker cut off at the most bytes it was asked for.
-    Rest(Bytes),
+    /// A message set of a legacy format, which brokers no longer write but may still store.
+    Legacy(Bytes),
+    /// A partial batch that the broker truncated at the fetch size limit.
+    Partial(Bytes),
 }
 
-/// Walks over the records of a partition.
+/// Iterates over the batches in a partition's records.
 pub fn chunks(records: &Bytes) -> impl Iterator<Item = Result<Chunk, RecordError>> {
     let mut left = records.clone();
     std::iter::from_fn(move || {
@@ -51,10 +51,10 @@ pub fn chunks(records: &Bytes) -> impl Iterator<Item = Result<Chunk, RecordError
 fn next(left: &mut Bytes) -> Result<Chunk, RecordError> {
     let (Some(length), Some(magic)) = (field(left, 8).map(i32::from_be_bytes), left.get(MAGIC))
     else {
-        return Ok(Chunk::Rest(std::mem::take(left)));
+        return Ok(Chunk::Partial(std::mem::take(left)));
     };
-    let is_old = matches!(magic, 0 | 1);
-    if !is_old && *magic != 2 {
+    let is_legacy = matches!(magic, 0 | 1);
+    if !is_legacy && *magic != 2 {
         return Err(RecordError::Malformed);
     }
     let length = usize::try_from(length).map_err(|_negative| RecordError::Malformed)?;
@@ -62,26 +62,26 @@ fn next(left: &mut Bytes) -> Result<Chunk, RecordError> {
         .checked_add(LENGTH_END)
         .ok_or(RecordError::Malformed)?;
     if length > left.len() {
-        return Ok(Chunk::Rest(std::mem::take(left)));
+        return Ok(Chunk::Partial(std::mem::take(left)));
     }
-    if length <= MAGIC || (!is_old && length < HEADER_BYTES) {
+    if length <= MAGIC || (!is_legacy && length < HEADER_BYTES) {
         return Err(RecordError::Malformed);
     }
     let bytes = left.split_to(length);
-    Ok(match is_old {
-        true => Chunk::Old(bytes),
+    Ok(match is_legacy {
+        true => Chunk::Legacy(bytes),
         false => Chunk::Batch(Batch { bytes }),
     })
 }
 
-/// A whole batch of the present format.
+/// A complete batch of the current format.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch {
     /// At least a header.
     bytes: Bytes,
 }
 
-/// A number of the header.
+/// Reads a fixed-size header field.
 fn field<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
     bytes.get(at..)?.first_chunk().copied()
 }
@@ -92,13 +92,13 @@ impl Batch {
         field(&self.bytes, at).unwrap_or([0; N])
     }
 
-    /// The batch as it came.
+    /// Returns the raw bytes of the batch.
     #[must_use]
     pub fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
-    /// The offset from which records count theirs.
+    /// Returns the offset that the records' deltas are relative to.
     #[must_use]
     pub fn base_offset(&self) -> i64 {
         i64::from_be_bytes(self.number(0))
@@ -116,7 +116,8 @@ impl Batch {
         Compression::of(self.attributes() & COMPRESSION_BITS)
     }
 
-    /// Whether it tells consumers what became of a transaction. Such a batch has no records for applications.
+    /// Whether it is a control batch, which marks the outcome of a transaction and has no
+    /// application records.
     #[must_use]
     pub fn is_control(&self) -> bool {
         self.attributes() & IS_CONTROL != 0
@@ -128,19 +129,20 @@ impl Batch {
         self.attributes() & IS_TRANSACTIONAL != 0
     }
 
-    /// Whether the producer has an id, by which the broker drops what comes twice.
+    /// Whether the producer has an ID, by which the broker drops duplicates.
     #[must_use]
     pub fn is_idempotent(&self) -> bool {
         i64::from_be_bytes(self.number(43)) >= 0
     }
 
-    /// Number of records, as the header has it; negative only if it is no batch of anybody's.
+    /// Returns the record count in the header; negative only in a malformed batch.
     #[must_use]
     pub fn count(&self) -> i32 {
         i32::from_be_bytes(self.number(COUNT))
     }
 
-    /// When a record was made, in milliseconds since 1970: by its producer or, if the topic is so configured, by the broker.
+    /// Returns a record's timestamp in Unix milliseconds: its create time or, if the topic is so
+    /// configured, the log append time.
     #[must_use]
     pub fn timestamp_ms(&self, record: &super::Record) -> i64 {
         match self.attributes() & IS_APPEND_TIME {
@@ -155,10 +157,10 @@ impl Batch {
         self.base_offset().wrapping_add(record.offset_delta.into())
     }
 
-    /// The records, decompressed to at most `bytes_max` bytes.
+    /// Returns the records, decompressed to at most `bytes_max` bytes.
     ///
     /// # Errors
-    /// The batch is damaged or too long.
+    /// The batch is corrupt or too large.
     pub fn records(&self, bytes_max: usize) -> Result<Records, RecordError> {
         let checked = self.bytes.get(CHECKED..).unwrap_or_default();
         if crc32c::crc32c(checked) != u32::from_be_bytes(self.number(CHECKSUM)) {
@@ -167,7 +169,7 @@ impl Batch {
         let count = u32::try_from(self.count()).map_err(|_negative| RecordError::Malformed)?;
         let content = self.bytes.slice(HEADER_BYTES..);
         let content = match count {
-            // Compaction leaves empty batches, whose compression says nothing.
+            // Compaction leaves empty batches, whose compression flag is meaningless.
             0 => Bytes::new(),
             _ => self.compression()?.decompress(content, bytes_max)?,
         };

@@ -12,11 +12,11 @@ use super::{RecordError, lz4};
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compression {
-    /// Not at all.
+    /// Uncompressed.
     None,
     /// Gzip.
     Gzip,
-    /// Snappy, in blocks as the Java library has them, or as one.
+    /// Snappy, with the Java library's framing or as one raw block.
     Snappy,
     /// Frames of LZ4.
     Lz4,
@@ -24,12 +24,12 @@ pub enum Compression {
     Zstd,
 }
 
-/// What snappy data of the Java library begins with; two numbers for versions follow.
+/// Magic bytes of the Java library's snappy framing; two version numbers follow.
 const XERIAL_MAGIC: &[u8] = b"\x82SNAPPY\0";
 const XERIAL_HEADER: &[u8] = b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
-/// Length of the blocks it makes, uncompressed.
+/// Uncompressed block size of that framing.
 const XERIAL_BLOCK_BYTES: usize = 32 * 1024;
-/// A byte of a block of snappy data stands for fewer than that: three of them copy at most 64.
+/// Upper bound of the snappy expansion ratio: three bytes copy at most 64.
 const SNAPPY_RATIO_MAX: usize = 22;
 
 impl Compression {
@@ -56,26 +56,26 @@ impl Compression {
         }
     }
 
-    /// Gives what was compressed, unless that is more than `bytes_max`.
+    /// Decompresses the data, unless the result exceeds `bytes_max`.
     pub(super) fn decompress(self, data: Bytes, bytes_max: usize) -> Result<Bytes, RecordError> {
-        let long = RecordError::Long(bytes_max);
+        let too_large = RecordError::TooLarge(bytes_max);
         let read = match self {
-            Self::None if data.len() > bytes_max => return Err(long),
+            Self::None if data.len() > bytes_max => return Err(too_large),
             Self::None => return Ok(data),
-            Self::Gzip => read_to(MultiGzDecoder::new(&data[..]), bytes_max),
-            Self::Snappy => unsnap(&data, bytes_max),
+            Self::Gzip => read_limited(MultiGzDecoder::new(&data[..]), bytes_max),
+            Self::Snappy => decompress_snappy(&data, bytes_max),
             Self::Lz4 => lz4::read(&data, bytes_max),
             Self::Zstd => zstd::Decoder::with_buffer(&data[..])
-                .and_then(|decoder| read_to(decoder, bytes_max)),
+                .and_then(|decoder| read_limited(decoder, bytes_max)),
         };
         match read {
             Ok(Some(content)) => Ok(content.into()),
-            Ok(None) => Err(long),
-            Err(_damaged) => Err(RecordError::Damaged(self)),
+            Ok(None) => Err(too_large),
+            Err(_corrupt) => Err(RecordError::Corrupt(self)),
         }
     }
 
-    /// Compresses the records of a batch behind what `out` has already.
+    /// Compresses the records of a batch, appending to `out`.
     pub(super) fn compress(self, content: &[u8], mut out: Vec<u8>) -> io::Result<Vec<u8>> {
         match self {
             Self::None => out.extend_from_slice(content),
@@ -84,7 +84,7 @@ impl Compression {
                 encoder.write_all(content)?;
                 return encoder.finish();
             }
-            Self::Snappy => snap(content, &mut out)?,
+            Self::Snappy => compress_snappy(content, &mut out)?,
             Self::Lz4 => {
                 let mut encoder = lz4_flex::frame::FrameEncoder::new(out);
                 encoder.write_all(content)?;
@@ -107,42 +107,46 @@ impl fmt::Display for Compression {
 }
 
 /// Reads to the end; `None` if that is beyond `bytes_max`.
-fn read_to(source: impl Read, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
+fn read_limited(source: impl Read, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
     let mut content = Vec::new();
-    let most = u64::try_from(bytes_max).unwrap_or(u64::MAX);
+    let limit = u64::try_from(bytes_max).unwrap_or(u64::MAX);
     source
-        .take(most.saturating_add(1))
+        .take(limit.saturating_add(1))
         .read_to_end(&mut content)?;
     Ok((content.len() <= bytes_max).then_some(content))
 }
 
-/// Gives what is in snappy data of either form; `None` if that is more than `bytes_max`.
-fn unsnap(data: &[u8], bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
+/// Decompresses snappy data of either form; `None` if it exceeds `bytes_max`.
+fn decompress_snappy(data: &[u8], bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
     let mut content = Vec::new();
     let Some(mut blocks) = data.strip_prefix(XERIAL_MAGIC) else {
-        let fits = unsnap_block(data, &mut content, bytes_max)?;
+        let fits = decompress_snappy_block(data, &mut content, bytes_max)?;
         return Ok(fits.then_some(content));
     };
-    let cut = || io::Error::from(io::ErrorKind::UnexpectedEof);
+    let truncated = || io::Error::from(io::ErrorKind::UnexpectedEof);
     blocks = blocks
         .get(XERIAL_HEADER.len() - XERIAL_MAGIC.len()..)
-        .ok_or_else(cut)?;
+        .ok_or_else(truncated)?;
     while let Some((length, rest)) = blocks.split_first_chunk() {
         let length = usize::try_from(u32::from_be_bytes(*length)).map_err(io::Error::other)?;
-        let (block, rest) = rest.split_at_checked(length).ok_or_else(cut)?;
-        if !unsnap_block(block, &mut content, bytes_max)? {
+        let (block, rest) = rest.split_at_checked(length).ok_or_else(truncated)?;
+        if !decompress_snappy_block(block, &mut content, bytes_max)? {
             return Ok(None);
         }
         blocks = rest;
     }
     match blocks.is_empty() {
         true => Ok(Some(content)),
-        false => Err(cut()),
+        false => Err(truncated()),
     }
 }
 
-/// Adds what is in a block, unless there would be more than `bytes_max`.
-fn unsnap_block(block: &[u8], content: &mut Vec<u8>, bytes_max: usize) -> io::Result<bool> {
+/// Appends a decompressed block. Returns false if the total would exceed `bytes_max`.
+fn decompress_snappy_block(
+    block: &[u8],
+    content: &mut Vec<u8>,
+    bytes_max: usize,
+) -> io::Result<bool> {
     let claimed = snap::raw::decompress_len(block)?;
     if claimed > block.len().saturating_mul(SNAPPY_RATIO_MAX) {
         return Err(io::ErrorKind::InvalidData.into());
@@ -157,8 +161,8 @@ fn unsnap_block(block: &[u8], content: &mut Vec<u8>, bytes_max: usize) -> io::Re
     Ok(true)
 }
 
-/// Compresses in blocks, which all clients read: it is how those in Java write.
-fn snap(content: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+/// Compresses with the Java library's framing, which all clients can read.
+fn compress_snappy(content: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     out.extend_from_slice(XERIAL_HEADER);
     let mut encoder = snap::raw::Encoder::new();
     for block in content.chunks(XERIAL_BLOCK_BYTES) {

@@ -1,8 +1,10 @@
-//! Record batches: what Produce requests and Fetch responses carry, of the format that Kafka 0.11 brought ("magic 2").
+//! Record batches of Produce requests and Fetch responses, in the format of Kafka 0.11 and later
+//! ("magic 2").
 //!
-//! [`chunks`] walks over batches by their headers and decompresses nothing. [`Batch::records`] reads the records of one,
-//! [`Rewriting`] makes it anew with some of them changed or left out. What a batch says beside its records stays as it is:
-//! offsets, times, the producer and its sequence, the transaction.
+//! [`chunks`] iterates over batches by their headers, without decompressing. [`Batch::records`]
+//! reads the records of one batch, and [`BatchRewriter`] rebuilds it with some of them changed or
+//! removed. The batch metadata is preserved: offsets, timestamps, producer ID and sequence, and
+//! transaction.
 //!
 //! Source: `DefaultRecordBatch` and `DefaultRecord` of Apache Kafka, KIP-98.
 
@@ -10,38 +12,38 @@ mod batch;
 mod compression;
 mod lz4;
 mod record;
-mod rewriting;
+mod rewriter;
 #[cfg(test)]
 mod tests;
 
 pub use batch::{Batch, Chunk, chunks};
 pub use compression::Compression;
 pub use record::{Header, Record, Records};
-pub use rewriting::Rewriting;
+pub use rewriter::BatchRewriter;
 
 use crate::ReadError;
 
 /// Why a batch cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// Its length, or that of something in it, is impossible.
+    /// The length of the batch, or of a part of it, is invalid.
     #[error("the batch is malformed")]
     Malformed,
-    /// Its content is not what its producer sent.
+    /// The CRC does not match the content.
     #[error("the checksum of the batch is wrong")]
     Checksum,
-    /// The compression has a number that nobody knows.
-    #[error("the batch is compressed in an unknown way")]
+    /// The compression codec is unknown.
+    #[error("the batch uses an unknown compression codec")]
     UnknownCompression,
-    /// What is compressed is damaged.
-    #[error("the batch is no {0} data")]
-    Damaged(Compression),
-    /// It is longer than allowed once it is decompressed.
+    /// The compressed data is corrupt.
+    #[error("the batch is not valid {0} data")]
+    Corrupt(Compression),
+    /// The decompressed batch exceeds the limit.
     #[error("the batch has more than {0} bytes when it is decompressed")]
-    Long(usize),
-    /// A record has more headers than anybody needs, which would take far more memory than their bytes.
+    TooLarge(usize),
+    /// A record has too many headers, which would take far more memory than their bytes.
     #[error("a record has more than {0} headers")]
-    Headers(usize),
+    TooManyHeaders(usize),
 }
 
 impl From<ReadError> for RecordError {

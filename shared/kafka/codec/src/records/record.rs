@@ -5,17 +5,18 @@ use bytes::{BufMut as _, Bytes};
 use super::RecordError;
 use crate::read::{ReadError, Reader};
 
-/// Most headers of a record. An empty one has two bytes, and takes thirty times as much memory.
+/// Maximum number of headers per record. An empty header is two bytes on the wire and thirty times
+/// that in memory.
 const HEADERS_MAX: usize = 10_000;
 
 /// A record. Its bytes are slices of the batch it came in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
-    /// Bits that nobody uses yet.
+    /// Unused attribute bits.
     pub attributes: i8,
-    /// Its time, from the first time of the batch on.
+    /// Timestamp relative to the batch's first timestamp.
     pub timestamp_delta: i64,
-    /// Its offset, from the first one of the batch on.
+    /// Offset relative to the batch's base offset.
     pub offset_delta: i32,
     /// Its key.
     pub key: Option<Bytes>,
@@ -56,10 +57,10 @@ impl Records {
         }
     }
 
-    /// Reads the next record into `record`, whose memory it uses again. Tells whether there was one.
+    /// Reads the next record into `record`, reusing its memory. Returns false if there is none.
     ///
     /// # Errors
-    /// The batch ends within a record, or has something behind the last one.
+    /// The batch ends within a record, or has trailing bytes.
     pub fn read(&mut self, record: &mut Record) -> Result<bool, RecordError> {
         if self.left == 0 {
             return match self.at == self.content.len() {
@@ -76,7 +77,7 @@ impl Records {
         Ok(true)
     }
 
-    /// The record that was read last, as it stands in the batch.
+    /// Returns the raw bytes of the last record read.
     pub(super) fn last(&self) -> &[u8] {
         &self.content[self.begin..self.at]
     }
@@ -95,22 +96,22 @@ impl Records {
 
 impl Record {
     fn read(&mut self, reader: &mut Reader<'_>) -> Result<(), RecordError> {
-        let bytes_left = length(reader)?.ok_or(ReadError::Length)?;
+        let bytes_left = length(reader)?.ok_or(ReadError::InvalidLength)?;
         let end = reader.at().checked_add(bytes_left);
-        let end = end.ok_or(ReadError::Length)?;
+        let end = end.ok_or(ReadError::InvalidLength)?;
         self.attributes = reader.int8()?;
         self.timestamp_delta = signed(reader)?;
         let offset_delta = i32::try_from(signed(reader)?);
-        self.offset_delta = offset_delta.map_err(|_large| ReadError::Length)?;
+        self.offset_delta = offset_delta.map_err(|_large| ReadError::InvalidLength)?;
         self.key = bytes(reader)?;
         self.value = bytes(reader)?;
         self.headers.clear();
-        let headers = length(reader)?.ok_or(ReadError::Length)?;
+        let headers = length(reader)?.ok_or(ReadError::InvalidLength)?;
         if headers > HEADERS_MAX {
-            return Err(RecordError::Headers(HEADERS_MAX));
+            return Err(RecordError::TooManyHeaders(HEADERS_MAX));
         }
         for _ in 0..headers {
-            let name = bytes(reader)?.ok_or(ReadError::Null)?;
+            let name = bytes(reader)?.ok_or(ReadError::UnexpectedNull)?;
             let value = bytes(reader)?;
             self.headers.push(Header { name, value });
         }
@@ -120,7 +121,7 @@ impl Record {
         }
     }
 
-    /// Writes the record with its length; `scratch` is memory to use.
+    /// Writes the record with its length, using `scratch` as a buffer.
     pub(super) fn write(&self, out: &mut Vec<u8>, scratch: &mut Vec<u8>) {
         scratch.clear();
         scratch.put_i8(self.attributes);
@@ -138,7 +139,7 @@ impl Record {
     }
 }
 
-/// A number with a sign: seven bits a byte, the lowest first, and the sign in the lowest bit.
+/// Reads a zigzag varint.
 fn signed(reader: &mut Reader<'_>) -> Result<i64, ReadError> {
     let mut number = 0_u64;
     for shift in (0..64).step_by(7) {
@@ -146,14 +147,14 @@ fn signed(reader: &mut Reader<'_>) -> Result<i64, ReadError> {
         let bits = byte & 0x7f;
         number |= bits << shift;
         if byte & 0x80 == 0 {
-            // The tenth byte has room for one bit.
+            // The tenth byte holds only one bit.
             return match shift == 63 && bits > 1 {
-                true => Err(ReadError::Length),
+                true => Err(ReadError::InvalidLength),
                 false => Ok((number >> 1).cast_signed() ^ -(number & 1).cast_signed()),
             };
         }
     }
-    Err(ReadError::Length)
+    Err(ReadError::InvalidLength)
 }
 
 /// A length; `None` for -1, which is null.
@@ -162,7 +163,7 @@ fn length(reader: &mut Reader<'_>) -> Result<Option<usize>, ReadError> {
         -1 => Ok(None),
         length => match i32::try_from(length).map(usize::try_from) {
             Ok(Ok(length)) => Ok(Some(length)),
-            _ => Err(ReadError::Length),
+            _ => Err(ReadError::InvalidLength),
         },
     }
 }

@@ -1,4 +1,4 @@
-//! Batches of another implementation read, and what was written here read by it.
+//! Round trips of batches against another implementation.
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::indexmap::IndexMap;
@@ -71,28 +71,28 @@ fn read(batch: &Batch) -> Result<Vec<Record>, RecordError> {
     Ok(all)
 }
 
-/// Makes a batch anew with what `change` leaves of its records.
+/// Rewrites a batch, keeping the records for which `change` returns true.
 fn rewritten(batch: &Batch, mut change: impl FnMut(&mut Record) -> bool) -> Bytes {
     let mut records = batch.records(BYTES_MAX).unwrap();
-    let mut rewriting = None;
+    let mut rewriter = None;
     let mut record = Record::default();
     while records.read(&mut record).unwrap() {
         let before = record.clone();
-        let is_left = change(&mut record);
-        if is_left && record == before {
-            if let Some(rewriting) = &mut rewriting {
-                Rewriting::keep(rewriting, &records);
+        let is_kept = change(&mut record);
+        if is_kept && record == before {
+            if let Some(rewriter) = &mut rewriter {
+                BatchRewriter::keep(rewriter, &records);
             }
             continue;
         }
-        let rewriting =
-            rewriting.get_or_insert_with(|| Rewriting::before_last(&records, BYTES_MAX));
-        if is_left {
-            rewriting.add(&record).unwrap();
+        let rewriter =
+            rewriter.get_or_insert_with(|| BatchRewriter::before_last(&records, BYTES_MAX));
+        if is_kept {
+            rewriter.add(&record).unwrap();
         }
     }
-    match rewriting {
-        Some(rewriting) => rewriting.finish(batch).unwrap(),
+    match rewriter {
+        Some(rewriter) => rewriter.finish(batch).unwrap(),
         None => batch.bytes().clone(),
     }
 }
@@ -186,7 +186,7 @@ proptest! {
         }
     }
 
-    /// Damage within a batch is found by its checksum; damage that has a good checksum breaks nothing.
+    /// The checksum detects corruption; corruption with a valid checksum does not panic.
     #[test]
     fn damaged_records_are_found(records in records(), codec in 0..COMPRESSIONS.len(), at: prop::sample::Index, bit in 0..8_u32) {
         let mut bytes = encoded(&records, COMPRESSIONS[codec].1).to_vec();
@@ -210,23 +210,23 @@ fn partitions_may_have_several_batches_old_ones_and_a_part_of_one() {
     let whole = Chunk::Batch(only_batch(&batch));
     let expected = [
         whole.clone(),
-        Chunk::Old(old.into()),
+        Chunk::Legacy(old.into()),
         whole,
-        Chunk::Rest(rest),
+        Chunk::Partial(rest),
     ];
     assert_eq!(found, expected);
     assert_eq!(chunks(&Bytes::new()).count(), 0);
 }
 
 #[test]
-fn a_little_that_becomes_much_is_refused() {
+fn rejects_decompression_bomb() {
     let value = vec![0; 1000 * 1000];
     for (compression, theirs) in COMPRESSIONS {
         let bytes = encoded(&[record(0, None, Some(&value))], theirs);
         let records = only_batch(&bytes).records(value.len());
         assert_eq!(
             records.unwrap_err(),
-            RecordError::Long(value.len()),
+            RecordError::TooLarge(value.len()),
             "{compression}"
         );
         assert!(
@@ -236,7 +236,7 @@ fn a_little_that_becomes_much_is_refused() {
     }
 }
 
-/// A batch like another one, with other content that is compressed in the way of a number.
+/// Copies a batch with other content and the given compression ID.
 fn filled(batch: &Batch, compression: u8, content: &[u8]) -> Batch {
     let mut bytes = [&batch.bytes()[..61], content].concat();
     let length = i32::try_from(bytes.len() - 12).unwrap();
@@ -248,7 +248,7 @@ fn filled(batch: &Batch, compression: u8, content: &[u8]) -> Batch {
 }
 
 #[test]
-fn a_record_with_headers_beyond_number_is_refused() {
+fn rejects_too_many_headers() {
     let one = only_batch(&encoded(
         &[record(0, None, None)],
         oracle::Compression::None,
@@ -259,7 +259,7 @@ fn a_record_with_headers_beyond_number_is_refused() {
     };
     for (headers, expected) in [
         (10_000, Ok(vec![record(10_000)])),
-        (10_001, Err(RecordError::Headers(10_000))),
+        (10_001, Err(RecordError::TooManyHeaders(10_000))),
     ] {
         let mut content = Vec::new();
         record(headers).write(&mut content, &mut Vec::new());
@@ -275,13 +275,13 @@ fn a_block_cannot_claim_more_than_fits_into_it() {
     ));
     // Snappy data that begins with a length of 1,000,000 bytes.
     let batch = filled(&one, 2, &[0xc0, 0x84, 0x3d, 0]);
-    let damaged = RecordError::Damaged(Compression::Snappy);
+    let damaged = RecordError::Corrupt(Compression::Snappy);
     assert_eq!(batch.records(BYTES_MAX).unwrap_err(), damaged);
 }
 
 #[test]
 fn long_data_of_other_lz4_libraries_is_read() {
-    // In blocks that refer to each other, as C libraries make them unless they are told otherwise.
+    // Linked blocks, which C libraries produce by default.
     let value: Vec<u8> = (0..200_000_u32)
         .flat_map(|n| (n / 7).to_le_bytes())
         .collect();
@@ -291,7 +291,7 @@ fn long_data_of_other_lz4_libraries_is_read() {
 }
 
 #[test]
-fn what_becomes_of_a_batch_has_an_end() {
+fn rewritten_batch_size_is_limited() {
     let one = only_batch(&encoded(
         &[record(0, None, None)],
         oracle::Compression::None,
@@ -300,9 +300,9 @@ fn what_becomes_of_a_batch_has_an_end() {
     let mut record = Record::default();
     records.read(&mut record).unwrap();
     record.value = Some(vec![0; 1000].into());
-    let mut rewriting = Rewriting::before_last(&records, 2100);
-    let added = [(); 3].map(|()| rewriting.add(&record));
-    assert_eq!(added, [Ok(()), Ok(()), Err(RecordError::Long(2100))]);
+    let mut rewriter = BatchRewriter::before_last(&records, 2100);
+    let added = [(); 3].map(|()| rewriter.add(&record));
+    assert_eq!(added, [Ok(()), Ok(()), Err(RecordError::TooLarge(2100))]);
 }
 
 #[test]

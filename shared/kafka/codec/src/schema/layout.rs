@@ -1,16 +1,16 @@
-//! What one version of a message consists of.
+//! Layout of one version of a message.
 
 use crate::value::{Struct, Value};
 
-/// The fields of a structure in one version, those with a tag behind the others.
+/// The fields of a structure in one version, with tagged fields last.
 #[derive(Debug)]
 pub struct Layout {
     pub(crate) fields: Box<[Field]>,
-    /// Where the fields with a tag begin.
+    /// Index of the first tagged field.
     pub(crate) tagged: usize,
-    /// Whether lengths are short and tags possible (KIP-482).
+    /// Whether it uses compact lengths and tagged fields (KIP-482).
     pub(crate) is_flexible: bool,
-    /// Fewest bytes one can have; at least 1.
+    /// Minimum encoded size; at least 1.
     pub(crate) bytes_min: usize,
 }
 
@@ -19,9 +19,9 @@ pub struct Layout {
 pub struct Field {
     /// Its name in Kafka's definitions.
     pub name: &'static str,
-    /// What it stands for.
+    /// Its semantic role, if it has one.
     pub meaning: Option<Meaning>,
-    /// What it looks like.
+    /// Its wire type.
     pub shape: Shape,
     pub(crate) tag: Option<u32>,
     pub(crate) is_nullable: bool,
@@ -29,7 +29,7 @@ pub struct Field {
     pub(crate) default: Option<Value>,
 }
 
-/// What a value looks like.
+/// Wire type of a value.
 #[derive(Debug)]
 pub enum Shape {
     /// [`Value::Bool`].
@@ -64,7 +64,7 @@ pub enum Shape {
     Structs(Layout),
 }
 
-/// What a field stands for, as far as a gateway cares.
+/// Semantic role of a field, as far as a gateway needs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Meaning {
     /// Name of a topic.
@@ -77,7 +77,7 @@ pub enum Meaning {
     Group,
     /// A transactional id.
     Transaction,
-    /// Name of something whose kind another field says.
+    /// Name of a resource whose type is in another field.
     Resource,
     /// Id of a broker.
     Node,
@@ -89,13 +89,13 @@ pub enum Meaning {
     Error,
     /// Free text about an error, which may quote names.
     Message,
-    /// Milliseconds a client is asked to wait.
+    /// Throttle time in milliseconds.
     Throttle,
-    /// What the caller may do, as a set of bits.
+    /// Authorised operations, as a bit set.
     Operations,
-    /// What a member of a group subscribes to, as bytes.
+    /// Encoded subscription of a group member.
     Subscription,
-    /// What a member of a group gets, as bytes.
+    /// Encoded assignment of a group member.
     Assignment,
 }
 
@@ -130,10 +130,10 @@ impl Layout {
             .iter()
             .take_while(|field| field.tag.is_none())
             .count();
-        let least = fields[..tagged]
+        let sizes = fields[..tagged]
             .iter()
             .map(|field| field.bytes_min(is_flexible));
-        let bytes_min = least.sum::<usize>() + usize::from(is_flexible);
+        let bytes_min = sizes.sum::<usize>() + usize::from(is_flexible);
         Self {
             fields: fields.into(),
             tagged,
@@ -154,9 +154,9 @@ impl Layout {
         self.fields.iter().position(|field| field.name == name)
     }
 
-    /// Where the first field of a meaning is.
+    /// Returns the index of the first field with a meaning.
     #[must_use]
-    pub fn meant(&self, meaning: Meaning) -> Option<usize> {
+    pub fn position_by_meaning(&self, meaning: Meaning) -> Option<usize> {
         self.fields
             .iter()
             .position(|field| field.meaning == Some(meaning))
@@ -176,7 +176,7 @@ impl Layout {
 }
 
 impl Shape {
-    /// The number of bytes of a value, if all have the same.
+    /// Returns the encoded size, if it is fixed.
     pub(crate) fn width(&self) -> Option<usize> {
         Some(match self {
             Self::Bool | Self::Int8 => 1,
@@ -199,7 +199,7 @@ impl Shape {
 }
 
 impl Field {
-    /// What the field holds unless somebody says otherwise.
+    /// Returns the field's default value.
     #[must_use]
     pub fn blank(&'static self) -> Value {
         match (&self.default, &self.shape) {

@@ -1,4 +1,4 @@
-//! Reads the table of messages; its head says how it is written.
+//! Parses the message table; its header documents the format.
 
 use bytes::Bytes;
 
@@ -18,7 +18,7 @@ pub(super) struct Message {
     fields: Vec<Declared>,
 }
 
-/// Versions from one to another, both included.
+/// An inclusive version range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Versions {
     pub(super) first: i16,
@@ -166,7 +166,7 @@ fn layout(fields: &[Declared], version: i16, is_flexible: bool) -> Layout {
             _ => Shape::Structs(inner()),
         };
         let default = match shape {
-            // What has a tag may be left out as a whole.
+            // A tagged structure may be omitted entirely.
             Shape::Struct(_) if field.tag.is_some() => Some(Value::Null),
             _ => default(&shape, field.default),
         };
@@ -182,7 +182,7 @@ fn layout(fields: &[Declared], version: i16, is_flexible: bool) -> Layout {
     Layout::new(fields.collect(), is_flexible)
 }
 
-/// What a field holds unless somebody says otherwise; `None` for a structure, whose fields know that themselves.
+/// Returns a field's default value; `None` for a structure, whose fields have their own.
 fn default(shape: &Shape, text: &'static str) -> Option<Value> {
     if text == "null" {
         return Some(Value::Null);

@@ -20,12 +20,12 @@ pub enum Direction {
     Response,
 }
 
-/// Structures that messages hold as bytes, written by the clients of a group for each other.
+/// Structures that the members of a group exchange as opaque bytes inside messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Embedded {
-    /// What a member of a consumer group subscribes to.
+    /// The subscription of a consumer group member.
     Subscription,
-    /// What a member of a consumer group gets.
+    /// The assignment of a consumer group member.
     Assignment,
 }
 
@@ -35,7 +35,7 @@ pub(super) enum Name {
     Embedded(Embedded),
 }
 
-/// One message in all its versions; a layout is made when a version is first seen.
+/// One message in all its versions; layouts are built on first use.
 #[derive(Debug)]
 struct Entry {
     message: Message,
@@ -62,8 +62,8 @@ pub fn layout(direction: Direction, key: ApiKey, version: i16) -> Option<&'stati
     find(Name::Message(direction, key), version)
 }
 
-/// The layout of a structure within a message. Clients may be newer than the table: the newest known version of a structure
-/// is the beginning of all later ones.
+/// Returns the layout of an embedded structure. Clients may be newer than the table: the newest
+/// known version is a prefix of all later ones.
 #[must_use]
 pub fn embedded(kind: Embedded, version: i16) -> Option<&'static Layout> {
     let newest = ENTRIES.get(&Name::Embedded(kind))?.message.versions.last;

@@ -1,4 +1,4 @@
-//! Hostile bytes: refused by name, without room made for what they claim.
+//! Hostile input is rejected with a specific error, without allocating what it declares.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use proptest::prelude::*;
@@ -8,14 +8,14 @@ use crate::{
 };
 
 #[test]
-fn a_claim_of_many_elements_is_refused_before_there_is_room_for_them() {
+fn rejects_false_element_count_before_allocating() {
     let layout = layout(Direction::Request, ApiKey::PRODUCE, 8).unwrap();
     let mut bytes = BytesMut::new();
     bytes.put_i16(-1);
     bytes.put_i16(1);
     bytes.put_i32(1000);
     bytes.put_i32(i32::MAX);
-    assert_eq!(layout.read(&bytes.freeze(), 0), Err(ReadError::Short));
+    assert_eq!(layout.read(&bytes.freeze(), 0), Err(ReadError::Truncated));
 }
 
 /// A request with these bytes behind its head.
@@ -31,7 +31,7 @@ fn framed(key: ApiKey, version: i16, body: &[u8]) -> (RequestHead, Bytes) {
 }
 
 #[test]
-fn a_little_that_becomes_many_values_is_refused() {
+fn rejects_too_many_values() {
     // No tags in the head, five million users, each with an empty name and no tags.
     let mut users = vec![0, 0xc1, 0x96, 0xb1, 0x02];
     users.resize(users.len() + 2 * 5_000_000, 1);
@@ -39,16 +39,16 @@ fn a_little_that_becomes_many_values_is_refused() {
         *byte = u8::from(index % 2 == 0);
     }
     let (head, frame) = framed(ApiKey::DESCRIBE_USER_SCRAM_CREDENTIALS, 0, &users);
-    assert_eq!(head.read_body(&frame), Err(ReadError::Many));
-    // All topics, and as many fields with tags that nobody knows.
+    assert_eq!(head.read_body(&frame), Err(ReadError::TooManyValues));
+    // All topics, and as many unknown tagged fields.
     let mut tags = vec![0, 0, 0, 0, 0, 0xc1, 0x96, 0xb1, 0x02];
     tags.resize(tags.len() + 2 * 5_000_000, 0);
     let (head, frame) = framed(ApiKey::METADATA, 9, &tags);
-    assert_eq!(head.read_body(&frame), Err(ReadError::Many));
+    assert_eq!(head.read_body(&frame), Err(ReadError::TooManyValues));
 }
 
 #[test]
-fn a_string_that_is_too_long_ends_before_what_comes_next() {
+fn truncates_overlong_string() {
     for version in [1, 4] {
         let layout = layout(Direction::Request, ApiKey::DELETE_TOPICS, version).unwrap();
         let mut body = Struct::blank(layout);
@@ -109,7 +109,7 @@ fn heads_are_read_with_and_without_a_name_and_tags() {
 }
 
 #[test]
-fn bytes_behind_a_request_are_left_out() {
+fn ignores_trailing_request_bytes() {
     // Metadata 13 for all topics, as librdkafka 2.16 sends it.
     let frame = b"\0\x03\0\x0d\0\0\0\x03\0\x07rdkafka\0\0\0\0\0\x01\0\0";
     let frame = Bytes::from_static(frame);
@@ -131,7 +131,7 @@ fn long_values_are_not_copied() {
         .unwrap();
     assert!(topic.mentions(crate::Meaning::Topic));
     let records = Bytes::from(vec![7; 4000]);
-    let handed_on = {
+    let forwarded = {
         let layout = crate::layout(Direction::Request, ApiKey::SASL_AUTHENTICATE, 0).unwrap();
         let mut body = Struct::blank(layout);
         body.set("AuthBytes", Value::Bytes(records.clone()));
@@ -145,16 +145,16 @@ fn long_values_are_not_copied() {
         request(&head, &body)
     };
     let is_shared = |piece: &Bytes| piece.as_ptr() == records.as_ptr();
-    assert!(handed_on.pieces().iter().any(is_shared));
-    let mut length = handed_on.pieces()[0].clone();
-    assert_eq!(length.get_u32() as usize, handed_on.len() - 4);
+    assert!(forwarded.pieces().iter().any(is_shared));
+    let mut length = forwarded.pieces()[0].clone();
+    assert_eq!(length.get_u32() as usize, forwarded.len() - 4);
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_bytes_are_read_or_refused(
+    fn arbitrary_bytes_are_read_or_rejected(
         bytes in proptest::collection::vec(any::<u8>(), 0..200),
         key in 0..93_i16,
         version in 0..14_i16,
@@ -173,7 +173,7 @@ proptest! {
 }
 
 #[test]
-fn every_kind_that_is_passed_on_is_known() {
+fn every_forwarded_request_has_a_layout() {
     for key in (0..200).map(ApiKey) {
         let is_known = schema::versions(key).is_some();
         assert!(is_known || key.name().is_none(), "{key}");

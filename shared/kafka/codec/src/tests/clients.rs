@@ -14,7 +14,7 @@ fn bytes(hexadecimal: &str) -> Bytes {
 }
 
 #[test]
-fn what_clients_send_is_read_to_its_end_and_written_as_it_came() {
+fn client_requests_round_trip() {
     for line in include_str!("frames.txt").lines() {
         let [key, version, frame] = line.split(' ').collect::<Vec<_>>()[..] else {
             panic!("{line}");

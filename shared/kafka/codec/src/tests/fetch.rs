@@ -50,7 +50,7 @@ fn the_head_is_parsed_as_soon_as_it_is_complete() {
             assert_eq!(head.to_bytes(), whole[..head.bytes], "{version}");
             for here in 0..head.bytes {
                 let read = FetchHead::read(&whole.slice(..here), version);
-                assert_eq!(read.unwrap_err(), ReadError::Short, "{version}: {here}");
+                assert_eq!(read.unwrap_err(), ReadError::Truncated, "{version}: {here}");
             }
             FetchHead::read(&whole.slice(..head.bytes), version).unwrap();
         }
@@ -107,11 +107,11 @@ fn addresses_at_the_end_are_hidden_and_nothing_else_changes() {
     let tags = whole.len() - rest.len() + passed;
     cursor.hide_addresses(&mut changed[tags..]).unwrap();
     assert!(!changed.windows(6).any(|bytes| bytes == b"secret"));
-    let heard = response_body(&changed.into(), ApiKey::FETCH, 16).unwrap();
-    assert_eq!(heard.structs("NodeEndpoints").count(), 0);
-    assert_eq!(heard.get("Responses"), body.get("Responses"));
+    let client_response = response_body(&changed.into(), ApiKey::FETCH, 16).unwrap();
+    assert_eq!(client_response.structs("NodeEndpoints").count(), 0);
+    assert_eq!(client_response.get("Responses"), body.get("Responses"));
 
     let mut longer = [&whole[tags..], b"?"].concat();
     let read = cursor.hide_addresses(&mut longer);
-    assert_eq!(read, Err(ReadError::Long));
+    assert_eq!(read, Err(ReadError::TrailingBytes));
 }

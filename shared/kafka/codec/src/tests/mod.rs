@@ -4,4 +4,4 @@ mod bounds;
 mod clients;
 mod fetch;
 mod oracle;
-mod refusals;
+mod rejections;

@@ -1,4 +1,4 @@
-//! A second opinion: what the `kafka-protocol` crate writes, and what it reads of ours.
+//! Differential tests against the `kafka-protocol` crate.
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::{
@@ -12,8 +12,8 @@ use proptest::{
 
 use crate::{ApiKey, Direction, Shape, Struct, Text, Value, layout, schema};
 
-/// Versions that the crate lists, and whose messages it refuses all the same.
-const REFUSED: &[(ApiKey, i16)] = &[
+/// Versions that the crate lists but rejects.
+const UNSUPPORTED: &[(ApiKey, i16)] = &[
     (ApiKey::OFFSET_COMMIT, 10),
     (ApiKey::OFFSET_FETCH, 10),
     (ApiKey::INIT_PRODUCER_ID, 6),
@@ -40,7 +40,7 @@ fn any_value(shape: &'static Shape, is_nullable: bool) -> BoxedStrategy<Value> {
             .prop_map(|bytes| Value::Bytes(bytes.into()))
             .boxed(),
         Shape::Packed(1) => {
-            // Some are booleans, which have one spelling.
+            // Some are booleans, which have only one valid encoding per value.
             proptest::collection::vec(0..=1_u8, 0..4)
                 .prop_map(|bytes| Value::Packed(bytes.into()))
                 .boxed()
@@ -93,7 +93,7 @@ fn check(key: ApiKey, version: i16, direction: Direction) -> Result<(), String> 
     let theirs = Theirs::try_from(key.0).ok();
     let theirs = theirs.filter(|theirs| {
         let VersionRange { min, max } = theirs.valid_versions();
-        (min..=max).contains(&version) && !REFUSED.contains(&(key, version))
+        (min..=max).contains(&version) && !UNSUPPORTED.contains(&(key, version))
     });
     let mut runner = TestRunner::new(Config {
         cases: 12,
@@ -123,7 +123,7 @@ fn check(key: ApiKey, version: i16, direction: Direction) -> Result<(), String> 
 }
 
 #[test]
-fn every_version_of_every_message_survives_and_reads_alike_elsewhere() {
+fn all_messages_round_trip_and_match_oracle() {
     let mut differences = Vec::new();
     for key in schema::api_keys() {
         let (first, last) = schema::versions(key).unwrap();

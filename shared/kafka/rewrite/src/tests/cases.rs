@@ -1,32 +1,40 @@
-//! Requests of a tenant that may do everything but with what is called secret, and create only what is called new.
+//! Requests of a tenant that may do anything except to names containing "secret", and may create
+//! only names containing "new".
 
 use serde_json::{Value as Json, json};
 use tidegate_kafka_codec::{ApiKey, Direction};
 
 use super::{
+    harness::{respond_with, send, tenant},
     script::{Case, message},
-    stage::{returned, send, tenant},
 };
-use crate::{Inward, Rewriter};
+use crate::{RequestAction, Rewriter};
 
-fn check(key: ApiKey, version: i16, asks: Json, reaches: Json, hears: Json) {
-    say(key, version, asks, reaches, Json::Null, hears);
+fn check(key: ApiKey, version: i16, sent: Json, forwarded: Json, client_response: Json) {
+    check_with_response(key, version, sent, forwarded, Json::Null, client_response);
 }
 
-fn say(key: ApiKey, version: i16, asks: Json, reaches: Json, says: Json, hears: Json) {
+fn check_with_response(
+    key: ApiKey,
+    version: i16,
+    sent: Json,
+    forwarded: Json,
+    broker_response: Json,
+    client_response: Json,
+) {
     let case = Case {
         key,
         version,
-        asks,
-        reaches,
-        says,
-        hears,
+        sent,
+        forwarded,
+        broker_response,
+        client_response,
     };
-    case.play(&mut tenant());
+    case.run(&mut tenant());
 }
 
 #[test]
-fn topics_that_are_denied_are_answered_beside_the_others() {
+fn denied_topics_get_individual_errors() {
     check(
         ApiKey::PRODUCE,
         8,
@@ -97,14 +105,14 @@ fn denied_groups_are_described_as_such() {
         (ApiKey::DESCRIBE_GROUPS, 6, "Groups"),
         (ApiKey::CONSUMER_GROUP_DESCRIBE, 1, "GroupIds"),
     ] {
-        let reaches = json!({field: ["real-g"]});
-        let hears = json!({"Groups": [{"GroupId": "ours-g", "ErrorCode": 0}, denied]});
+        let forwarded = json!({field: ["real-g"]});
+        let client_response = json!({"Groups": [{"GroupId": "ours-g", "ErrorCode": 0}, denied]});
         check(
             key,
             version,
             json!({field: ["ours-secret", "ours-g"]}),
-            reaches,
-            hears,
+            forwarded,
+            client_response,
         );
     }
 }
@@ -132,7 +140,7 @@ fn each_group_has_topics_of_its_own() {
         ]}),
     );
     // All topics of the group.
-    say(
+    check_with_response(
         ApiKey::OFFSET_FETCH,
         8,
         json!({"Groups": [{"GroupId": "ours-g", "Topics": null}]}),
@@ -145,9 +153,9 @@ fn each_group_has_topics_of_its_own() {
 }
 
 #[test]
-fn metadata_tells_of_nothing_denied() {
+fn metadata_hides_denied_topics() {
     let brokers = json!([{"NodeId": 1, "Host": "back", "Port": 9092}]);
-    say(
+    check_with_response(
         ApiKey::METADATA,
         9,
         json!({"Topics": null}),
@@ -158,8 +166,8 @@ fn metadata_tells_of_nothing_denied() {
         ]}),
         json!({"Brokers": [{"NodeId": 1, "Host": "gate"}], "Topics": [{"Name": "ours-a"}]}),
     );
-    // Who asks by name gets an error, and still hears of the brokers.
-    say(
+    // A client that requests it by name gets an error, and still the broker list.
+    check_with_response(
         ApiKey::METADATA,
         12,
         json!({"Topics": [{"Name": "ours-secret"}, {"Name": null, "TopicId": "secret"}]}),
@@ -173,7 +181,7 @@ fn metadata_tells_of_nothing_denied() {
 }
 
 #[test]
-fn asking_for_a_topic_creates_it_only_for_clients_that_may() {
+fn auto_creation_requires_permission() {
     for (names, may_create) in [
         (json!([{"Name": "ours-new"}]), true),
         (json!([{"Name": "ours-new"}, {"Name": "ours-b"}]), false),
@@ -187,16 +195,16 @@ fn asking_for_a_topic_creates_it_only_for_clients_that_may() {
         );
     }
     let mut rewriter = tenant();
-    let mut ask = |may_create: bool, says: Json, hears: Json| {
+    let mut ask = |may_create: bool, broker_response: Json, client_response: Json| {
         let case = Case {
             key: ApiKey::METADATA,
             version: 8,
-            asks: json!({"Topics": [{"Name": "ours-new"}, {"Name": "ours-b"}]}),
-            reaches: json!({"AllowAutoTopicCreation": may_create}),
-            says: json!({"Topics": says}),
-            hears: json!({"Topics": hears}),
+            sent: json!({"Topics": [{"Name": "ours-new"}, {"Name": "ours-b"}]}),
+            forwarded: json!({"AllowAutoTopicCreation": may_create}),
+            broker_response: json!({"Topics": broker_response}),
+            client_response: json!({"Topics": client_response}),
         };
-        case.play(&mut rewriter);
+        case.run(&mut rewriter);
     };
     let missing = |name: &str| json!({"Name": name, "ErrorCode": 3});
     ask(
@@ -204,7 +212,7 @@ fn asking_for_a_topic_creates_it_only_for_clients_that_may() {
         json!([missing("real-new"), missing("real-b")]),
         json!([{"ErrorCode": 3}, {"Name": "ours-b", "ErrorCode": 29}]),
     );
-    // What the client may not create is there now, so nothing is created but what it may.
+    // The topic that the client may not create exists now, so only permitted ones are created.
     let there = json!([missing("real-new"), {"Name": "real-b"}]);
     ask(false, there, json!([{"ErrorCode": 3}, {"ErrorCode": 0}]));
     ask(true, json!([]), json!([]));
@@ -219,19 +227,19 @@ fn a_topic_that_was_there_is_not_created_again_when_it_is_deleted() {
         let case = Case {
             key: ApiKey::METADATA,
             version: 8,
-            asks: json!({"Topics": [{"Name": "ours-b"}]}),
-            reaches: json!({"AllowAutoTopicCreation": false}),
-            says: json!({"Topics": [{"Name": "real-b"}]}),
-            hears: json!({"Topics": [{"Name": "ours-b", "ErrorCode": 0}]}),
+            sent: json!({"Topics": [{"Name": "ours-b"}]}),
+            forwarded: json!({"AllowAutoTopicCreation": false}),
+            broker_response: json!({"Topics": [{"Name": "real-b"}]}),
+            client_response: json!({"Topics": [{"Name": "ours-b", "ErrorCode": 0}]}),
         };
-        case.play(&mut rewriter);
+        case.run(&mut rewriter);
     }
 }
 
 #[test]
-fn whoever_creates_a_topic_may_not_know_how_it_is_configured() {
+fn create_topics_hides_configs_without_permission() {
     let created = json!({"Name": "real-newest", "NumPartitions": 3, "Configs": [{"Name": "a"}]});
-    say(
+    check_with_response(
         ApiKey::CREATE_TOPICS,
         5,
         json!({"Topics": [{"Name": "ours-a"}, {"Name": "ours-newest"}]}),
@@ -245,7 +253,7 @@ fn whoever_creates_a_topic_may_not_know_how_it_is_configured() {
 }
 
 #[test]
-fn whoever_fetches_what_is_denied_gets_no_session() {
+fn denied_fetch_gets_no_session() {
     let topics = json!([
         {"Topic": "ours-secret", "Partitions": [{"Partition": 0}]},
         {"Topic": "ours-a", "Partitions": [{"Partition": 0}]},
@@ -262,16 +270,16 @@ fn whoever_fetches_what_is_denied_gets_no_session() {
     );
     let mut rewriter = tenant();
     begin_session(&mut rewriter, 5);
-    let mut go_on = |asks: Json, reaches: Json, hears: Json| {
+    let mut go_on = |sent: Json, forwarded: Json, client_response: Json| {
         let case = Case {
             key: ApiKey::FETCH,
             version: 11,
-            asks,
-            reaches,
-            says: Json::Null,
-            hears,
+            sent,
+            forwarded,
+            broker_response: Json::Null,
+            client_response,
         };
-        case.play(&mut rewriter);
+        case.run(&mut rewriter);
     };
     go_on(
         json!({"SessionId": 5, "SessionEpoch": 2, "Topics": topics}),
@@ -287,60 +295,68 @@ fn whoever_fetches_what_is_denied_gets_no_session() {
     );
 }
 
-/// Fetches a topic, for which the broker begins a session.
+/// Fetches a topic, for which the broker starts a session.
 fn begin_session(rewriter: &mut Rewriter, id: i64) {
     let case = Case {
         key: ApiKey::FETCH,
         version: 11,
-        asks: json!({"SessionId": 0, "SessionEpoch": 0, "Topics": [{"Topic": "ours-a"}]}),
-        reaches: json!({"SessionId": 0, "SessionEpoch": 0}),
-        says: json!({"SessionId": id}),
-        hears: json!({"SessionId": id}),
+        sent: json!({"SessionId": 0, "SessionEpoch": 0, "Topics": [{"Topic": "ours-a"}]}),
+        forwarded: json!({"SessionId": 0, "SessionEpoch": 0}),
+        broker_response: json!({"SessionId": id}),
+        client_response: json!({"SessionId": id}),
     };
-    case.play(rewriter);
+    case.run(rewriter);
 }
 
-/// What such a request does not name was allowed to somebody else.
+/// The partitions that such a request omits were authorised for another client.
 #[test]
-fn nobody_goes_on_with_a_fetch_session_of_another_connection() {
+fn rejects_fetch_session_of_other_connection() {
     let mut rewriter = tenant();
     begin_session(&mut rewriter, 5);
-    let mut ask = |id: i64, epoch: i64, reaches: Json, code: i64| {
+    let mut ask = |id: i64, epoch: i64, forwarded: Json, code: i64| {
         let case = Case {
             key: ApiKey::FETCH,
             version: 11,
-            asks: json!({"SessionId": id, "SessionEpoch": epoch, "Topics": []}),
-            reaches,
-            says: Json::Null,
-            hears: json!({"ErrorCode": code}),
+            sent: json!({"SessionId": id, "SessionEpoch": epoch, "Topics": []}),
+            forwarded,
+            broker_response: Json::Null,
+            client_response: json!({"ErrorCode": code}),
         };
-        case.play(&mut rewriter);
+        case.run(&mut rewriter);
     };
     ask(5, 1, json!({"SessionId": 5, "SessionEpoch": 1}), 0);
     ask(6, 1, Json::Null, 70);
-    // To begin anew or to do without ends a session, but not that of somebody else.
+    // Starting or disabling a session closes the old one, but never another connection's.
     ask(6, 0, json!({"SessionId": 0, "SessionEpoch": 0}), 0);
     ask(6, -1, json!({"SessionId": 0, "SessionEpoch": -1}), 0);
     ask(5, -1, json!({"SessionId": 5, "SessionEpoch": -1}), 0);
 }
 
 #[test]
-fn nobody_goes_on_with_a_share_session_of_another_connection() {
-    let asks = |member: &str, epoch: i64| json!({"GroupId": "ours-g", "MemberId": member, "ShareSessionEpoch": epoch});
+fn rejects_share_session_of_other_connection() {
+    let sent = |member: &str, epoch: i64| json!({"GroupId": "ours-g", "MemberId": member, "ShareSessionEpoch": epoch});
     let mut rewriter = tenant();
-    let mut ask = |key: ApiKey, member: &str, epoch: i64, says: i64| {
-        let asks = message(Direction::Request, key, 1, &asks(member, epoch));
-        match send(&mut rewriter, key, 1, &asks) {
-            Inward::Forward { asked, .. } => {
-                let says = message(Direction::Response, key, 1, &json!({"ErrorCode": says}));
-                returned(&mut rewriter, asked, &says);
+    let mut ask = |key: ApiKey, member: &str, epoch: i64, broker_response: i64| {
+        let sent = message(Direction::Request, key, 1, &sent(member, epoch));
+        match send(&mut rewriter, key, 1, &sent) {
+            RequestAction::Forward {
+                pending: pending_request,
+                ..
+            } => {
+                let broker_response = message(
+                    Direction::Response,
+                    key,
+                    1,
+                    &json!({"ErrorCode": broker_response}),
+                );
+                respond_with(&mut rewriter, pending_request, &broker_response);
                 true
             }
             _ => false,
         }
     };
     assert!(!ask(ApiKey::SHARE_FETCH, "me", 1, 0));
-    // The broker does not begin one.
+    // The broker does not start one.
     assert!(ask(ApiKey::SHARE_FETCH, "me", 0, 133));
     assert!(!ask(ApiKey::SHARE_FETCH, "me", 1, 0));
     assert!(ask(ApiKey::SHARE_FETCH, "me", 0, 0));
@@ -352,9 +368,9 @@ fn nobody_goes_on_with_a_share_session_of_another_connection() {
 }
 
 #[test]
-fn coordinators_are_those_of_the_broker_s_names() {
+fn maps_coordinator_keys() {
     let found = |key: &str| json!({"Key": key, "NodeId": 1, "Host": "back", "Port": 9092});
-    say(
+    check_with_response(
         ApiKey::FIND_COORDINATOR,
         4,
         json!({"KeyType": 1, "CoordinatorKeys": ["ours-t", "ours-secret"]}),
@@ -392,19 +408,19 @@ fn a_transaction_gets_all_its_partitions_or_none() {
 }
 
 #[test]
-fn a_consumer_of_the_new_protocol_may_see_all_it_subscribes_to_or_does_not_join() {
-    let asks = |topics: Json| json!({"GroupId": "ours-g", "SubscribedTopicNames": topics});
+fn consumer_heartbeat_needs_describe_on_all_topics() {
+    let sent = |topics: Json| json!({"GroupId": "ours-g", "SubscribedTopicNames": topics});
     check(
         ApiKey::CONSUMER_GROUP_HEARTBEAT,
         0,
-        asks(json!(["ours-a", "ours-secret"])),
+        sent(json!(["ours-a", "ours-secret"])),
         Json::Null,
         json!({"ErrorCode": 29}),
     );
     check(
         ApiKey::CONSUMER_GROUP_HEARTBEAT,
         0,
-        asks(json!(["ours-a"])),
+        sent(json!(["ours-a"])),
         json!({"GroupId": "real-g", "SubscribedTopicNames": ["real-a"]}),
         json!({"ErrorCode": 0}),
     );
@@ -419,7 +435,7 @@ fn a_consumer_of_the_new_protocol_may_see_all_it_subscribes_to_or_does_not_join(
 }
 
 #[test]
-fn patterns_for_names_of_the_broker_are_refused() {
+fn rejects_subscription_patterns() {
     check(
         ApiKey::CONSUMER_GROUP_HEARTBEAT,
         1,
@@ -430,11 +446,11 @@ fn patterns_for_names_of_the_broker_are_refused() {
 }
 
 #[test]
-fn configurations_are_named_by_what_they_are_of() {
+fn config_names_map_by_resource_type() {
     let configs = ["advertised.listeners", "zookeeper.connect"]
         .map(|name| json!({"Name": name, "Value": "back:9092"}));
     let hidden = json!({"Value": null, "IsSensitive": true});
-    say(
+    check_with_response(
         ApiKey::DESCRIBE_CONFIGS,
         4,
         json!({"Resources": [
@@ -458,10 +474,10 @@ fn configurations_are_named_by_what_they_are_of() {
 }
 
 #[test]
-fn clients_see_rights_of_their_own() {
+fn authorized_operations_reflect_client_permissions() {
     // Read, write, create, describe.
     let all = (1 << 3) | (1 << 4) | (1 << 5) | (1 << 8);
-    say(
+    check_with_response(
         ApiKey::METADATA,
         8,
         json!({"Topics": null, "IncludeTopicAuthorizedOperations": true}),
@@ -474,8 +490,8 @@ fn clients_see_rights_of_their_own() {
 }
 
 #[test]
-fn errors_speak_of_what_the_client_knows() {
-    say(
+fn error_messages_use_client_names() {
+    check_with_response(
         ApiKey::CREATE_TOPICS,
         5,
         json!({"Topics": [{"Name": "ours-new"}]}),

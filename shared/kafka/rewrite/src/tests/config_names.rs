@@ -6,8 +6,8 @@ use serde_json::{Value as Json, json};
 use tidegate_kafka_codec::ApiKey;
 
 use super::{
+    harness::{Permissions, Tenant, rewriter, tenant},
     script::Case,
-    stage::{Rights, Tenant, rewriter, tenant},
 };
 use crate::Rewriter;
 
@@ -21,7 +21,7 @@ const ALTERATIONS: [(ApiKey, i16); 4] = [
 ];
 
 fn acl_only() -> Rewriter {
-    rewriter(vec![Arc::new(Rights)])
+    rewriter(vec![Arc::new(Permissions)])
 }
 
 fn group(name: &str, setting: &str, value: Option<&str>) -> Json {
@@ -40,12 +40,12 @@ fn a_dead_letter_topic_gets_the_name_of_the_broker() {
             let case = Case {
                 key,
                 version,
-                asks: json!({"Resources": [group("ours-g", DEAD_LETTER_TOPIC, sent)]}),
-                reaches: json!({"Resources": [group("real-g", DEAD_LETTER_TOPIC, received)]}),
-                says: Json::Null,
-                hears: json!({"Responses": [{"ResourceName": "ours-g", "ErrorCode": 0}]}),
+                sent: json!({"Resources": [group("ours-g", DEAD_LETTER_TOPIC, sent)]}),
+                forwarded: json!({"Resources": [group("real-g", DEAD_LETTER_TOPIC, received)]}),
+                broker_response: Json::Null,
+                client_response: json!({"Responses": [{"ResourceName": "ours-g", "ErrorCode": 0}]}),
             };
-            case.play(&mut tenant());
+            case.run(&mut tenant());
         }
     }
 }
@@ -66,31 +66,31 @@ fn a_resource_is_rejected_if_a_value_is_denied_or_cannot_be_mapped() {
             let case = Case {
                 key,
                 version,
-                asks: json!({"Resources": [group("ours-g", setting, Some(value)), other]}),
-                reaches: json!({"Resources": [{"Configs": [{"Value": "read_committed"}]}]}),
-                says: Json::Null,
-                hears: json!({"Responses": [
+                sent: json!({"Resources": [group("ours-g", setting, Some(value)), other]}),
+                forwarded: json!({"Resources": [{"Configs": [{"Value": "read_committed"}]}]}),
+                broker_response: Json::Null,
+                client_response: json!({"Responses": [
                     {"ResourceName": "ours-h", "ErrorCode": 0},
                     {"ResourceName": "ours-g", "ResourceType": 32, "ErrorCode": code},
                 ]}),
             };
-            case.play(&mut new());
+            case.run(&mut new());
         }
     }
 }
 
 #[test]
-fn a_dead_letter_topic_is_removed_without_a_right_to_it() {
+fn deleting_dead_letter_setting_needs_no_permission() {
     let configs = json!([{"Name": DEAD_LETTER_TOPIC, "ConfigOperation": 1, "Value": "else-a"}]);
     let case = Case {
         key: ApiKey::INCREMENTAL_ALTER_CONFIGS,
         version: 1,
-        asks: json!({"Resources": [{"ResourceType": 32, "ResourceName": "ours-g", "Configs": configs}]}),
-        reaches: json!({"Resources": [{"ResourceName": "real-g"}]}),
-        says: Json::Null,
-        hears: json!({"Responses": [{"ErrorCode": 0}]}),
+        sent: json!({"Resources": [{"ResourceType": 32, "ResourceName": "ours-g", "Configs": configs}]}),
+        forwarded: json!({"Resources": [{"ResourceName": "real-g"}]}),
+        broker_response: Json::Null,
+        client_response: json!({"Responses": [{"ErrorCode": 0}]}),
     };
-    case.play(&mut tenant());
+    case.run(&mut tenant());
 }
 
 #[test]
@@ -99,12 +99,12 @@ fn the_configuration_of_a_new_topic_is_checked_too() {
     let case = Case {
         key: ApiKey::CREATE_TOPICS,
         version: 7,
-        asks: json!({"Topics": [{"Name": "ours-new", "Configs": configs}]}),
-        reaches: Json::Null,
-        says: Json::Null,
-        hears: json!({"Topics": [{"Name": "ours-new", "ErrorCode": 40}]}),
+        sent: json!({"Topics": [{"Name": "ours-new", "Configs": configs}]}),
+        forwarded: Json::Null,
+        broker_response: Json::Null,
+        client_response: json!({"Topics": [{"Name": "ours-new", "ErrorCode": 40}]}),
     };
-    case.play(&mut rewriter(vec![Arc::new(Tenant)]));
+    case.run(&mut rewriter(vec![Arc::new(Tenant)]));
 }
 
 #[test]
@@ -133,13 +133,13 @@ fn described_values_have_the_names_of_the_client_or_are_left_out() {
         let case = Case {
             key: ApiKey::DESCRIBE_CONFIGS,
             version: 4,
-            asks: json!({"Resources": [{"ResourceType": 32, "ResourceName": "ours-g"}]}),
-            reaches: json!({}),
-            says: json!({"Results": [
+            sent: json!({"Resources": [{"ResourceType": 32, "ResourceName": "ours-g"}]}),
+            forwarded: json!({}),
+            broker_response: json!({"Results": [
                 {"ResourceType": 32, "ResourceName": "real-g", "Configs": results(Some(stored))},
             ]}),
-            hears: json!({"Results": [{"Configs": results(shown)}]}),
+            client_response: json!({"Results": [{"Configs": results(shown)}]}),
         };
-        case.play(&mut new());
+        case.run(&mut new());
     }
 }

@@ -1,4 +1,4 @@
-//! What a connection is told apart from names: who answers, how long it may take, what ends it.
+//! Behaviour other than name mapping: local responses, timeouts and fatal errors.
 
 use std::{
     borrow::Cow,
@@ -16,13 +16,15 @@ use tidegate_kafka_codec::{
 use tidegate_policy::{KafkaBatch, KafkaNames, KafkaProducing, KafkaResource};
 
 use super::{
-    script::{Case, expect, message},
-    stage::{
-        FakeCluster, Rights, Tenant, arrived, before, converse, head, heard, id, returned,
-        rewriter, send, tenant,
+    harness::{
+        FakeCluster, Permissions, Tenant, forwarded_body, head, id, respond_with, rewrite_response,
+        rewriter, rewriter_for, round_trip, send, tenant,
     },
+    script::{Case, expect, message},
 };
-use crate::{Client, Cluster, Inward, Reason, Rewriter, throttled};
+use crate::{
+    ClientPolicy, Cluster, FatalRequestError, RequestAction, Rewriter, with_throttle_time,
+};
 
 #[test]
 fn without_names_frames_go_on_as_they_came() {
@@ -32,16 +34,22 @@ fn without_names_frames_go_on_as_they_came() {
         (ApiKey::FETCH, 17),
         (ApiKey::HEARTBEAT, 4),
     ] {
-        let asks = message(Direction::Request, key, version, &json!({}));
-        let sent = request(&head(key, version), &asks);
-        let Inward::Forward { frame, mut asked } = send(&mut rewriter, key, version, &asks) else {
+        let sent_request = message(Direction::Request, key, version, &json!({}));
+        let sent = request(&head(key, version), &sent_request);
+        let RequestAction::Forward { frame, mut pending } =
+            send(&mut rewriter, key, version, &sent_request)
+        else {
             panic!("{key} does not reach the broker");
         };
         assert_eq!(frame.content(), sent.content());
-        let says = message(Direction::Response, key, version, &json!({}));
-        let said = response(key, version, 7, &says).content();
-        let heard = heard(&mut rewriter, &mut asked, said.clone());
-        assert_eq!(heard.as_ptr(), said.as_ptr(), "{key} was copied");
+        let broker_response = message(Direction::Response, key, version, &json!({}));
+        let broker_frame = response(key, version, 7, &broker_response).content();
+        let client_response = rewrite_response(&mut rewriter, &mut pending, broker_frame.clone());
+        assert_eq!(
+            client_response.as_ptr(),
+            broker_frame.as_ptr(),
+            "{key} was copied"
+        );
     }
 }
 
@@ -49,14 +57,22 @@ fn without_names_frames_go_on_as_they_came() {
 fn a_new_leader_is_reached_through_the_gateway() {
     let mut rewriter = rewriter(Vec::new());
     for (key, version) in [(ApiKey::PRODUCE, 13), (ApiKey::FETCH, 16)] {
-        let asks = message(Direction::Request, key, version, &json!({}));
-        let Inward::Forward { asked, .. } = send(&mut rewriter, key, version, &asks) else {
+        let sent_request = message(Direction::Request, key, version, &json!({}));
+        let RequestAction::Forward { pending, .. } =
+            send(&mut rewriter, key, version, &sent_request)
+        else {
             panic!("{key} does not reach the broker");
         };
-        let says = json!({"NodeEndpoints": [{"NodeId": 2, "Host": "back", "Port": 9092}]});
-        let says = message(Direction::Response, key, version, &says);
-        let heard = response_body(&returned(&mut rewriter, asked, &says), key, version).unwrap();
-        let hosts: Vec<_> = heard
+        let broker_response =
+            json!({"NodeEndpoints": [{"NodeId": 2, "Host": "back", "Port": 9092}]});
+        let broker_response = message(Direction::Response, key, version, &broker_response);
+        let client_response = response_body(
+            &respond_with(&mut rewriter, pending, &broker_response),
+            key,
+            version,
+        )
+        .unwrap();
+        let hosts: Vec<_> = client_response
             .structs("NodeEndpoints")
             .map(|one| one.text("Host"))
             .collect();
@@ -65,73 +81,82 @@ fn a_new_leader_is_reached_through_the_gateway() {
 }
 
 #[test]
-fn a_client_that_wants_no_answer_is_cut_off_when_denied() {
-    let asks = json!({"Acks": 0, "TopicData": [{"Name": "ours-secret"}]});
-    let asks = message(Direction::Request, ApiKey::PRODUCE, 9, &asks);
-    let decided = send(&mut tenant(), ApiKey::PRODUCE, 9, &asks);
+fn denied_acks_0_produce_closes_connection() {
+    let sent_request = json!({"Acks": 0, "TopicData": [{"Name": "ours-secret"}]});
+    let sent_request = message(Direction::Request, ApiKey::PRODUCE, 9, &sent_request);
+    let decided = send(&mut tenant(), ApiKey::PRODUCE, 9, &sent_request);
     assert!(
-        matches!(decided, Inward::Close(Reason::Silent)),
+        matches!(
+            decided,
+            RequestAction::Close(FatalRequestError::RejectedWithoutAcks)
+        ),
         "{decided:?}"
     );
 
-    let asks = json!({"Acks": 0, "TopicData": [{"Name": "ours-a"}]});
-    let asks = message(Direction::Request, ApiKey::PRODUCE, 9, &asks);
-    let decided = send(&mut tenant(), ApiKey::PRODUCE, 9, &asks);
-    assert!(matches!(decided, Inward::Forward { asked, .. } if !asked.is_answered));
+    let sent_request = json!({"Acks": 0, "TopicData": [{"Name": "ours-a"}]});
+    let sent_request = message(Direction::Request, ApiKey::PRODUCE, 9, &sent_request);
+    let decided = send(&mut tenant(), ApiKey::PRODUCE, 9, &sent_request);
+    assert!(
+        matches!(decided, RequestAction::Forward { pending: asked, .. } if !asked.expects_response)
+    );
 }
 
 #[test]
 fn unknown_topic_ids_are_looked_up_once() {
     let mut rewriter = tenant();
-    let asks = json!({"Topics": [
+    let sent_request = json!({"Topics": [
         {"TopicId": "a", "Partitions": [{"Partition": 0}]},
         {"TopicId": "lost", "Partitions": [{"Partition": 0}]},
     ]});
-    let asks = message(Direction::Request, ApiKey::FETCH, 13, &asks);
+    let sent_request = message(Direction::Request, ApiKey::FETCH, 13, &sent_request);
     for _ in 0..2 {
-        let decided = send(&mut rewriter, ApiKey::FETCH, 13, &asks);
-        assert!(matches!(decided, Inward::Unresolved(ids) if ids == [id("lost")]));
-        let Inward::Forward { asked, .. } = send(&mut rewriter, ApiKey::FETCH, 13, &asks) else {
+        let decided = send(&mut rewriter, ApiKey::FETCH, 13, &sent_request);
+        assert!(matches!(decided, RequestAction::Unresolved(ids) if ids == [id("lost")]));
+        let RequestAction::Forward { pending, .. } =
+            send(&mut rewriter, ApiKey::FETCH, 13, &sent_request)
+        else {
             panic!("the rest does not reach the broker");
         };
-        let says = message(Direction::Response, ApiKey::FETCH, 13, &json!({}));
-        let heard = returned(&mut rewriter, asked, &says);
-        let heard = response_body(&heard, ApiKey::FETCH, 13).unwrap();
-        let refused = heard.structs("Responses").next().unwrap();
-        let partition = refused.structs("Partitions").next().unwrap();
+        let broker_response = message(Direction::Response, ApiKey::FETCH, 13, &json!({}));
+        let client_response = respond_with(&mut rewriter, pending, &broker_response);
+        let client_response = response_body(&client_response, ApiKey::FETCH, 13).unwrap();
+        let rejected = client_response.structs("Responses").next().unwrap();
+        let partition = rejected.structs("Partitions").next().unwrap();
         assert_eq!(partition.int("ErrorCode"), Some(100));
     }
 }
 
 /// A client may have many requests in flight.
 #[test]
-fn what_is_refused_is_remembered_in_about_as_many_bytes_as_it_came() {
+fn rejections_are_stored_compactly() {
     let denied = (0..1000).map(|number| json!({"Name": format!("ours-secret-{number}")}));
     let topics: Vec<Json> = denied.chain([json!({"Name": "ours-a"})]).collect();
-    let asks = json!({"Topics": topics});
-    let asks = message(Direction::Request, ApiKey::METADATA, 8, &asks);
-    let Inward::Forward { asked, .. } = send(&mut tenant(), ApiKey::METADATA, 8, &asks) else {
+    let sent_request = json!({"Topics": topics});
+    let sent_request = message(Direction::Request, ApiKey::METADATA, 8, &sent_request);
+    let RequestAction::Forward { pending, .. } =
+        send(&mut tenant(), ApiKey::METADATA, 8, &sent_request)
+    else {
         panic!("the rest does not reach the broker");
     };
-    let bytes = asks.to_bytes().len();
-    assert!((bytes..2 * bytes).contains(&asked.remembered_bytes()));
+    let bytes = sent_request.to_bytes().len();
+    assert!((bytes..2 * bytes).contains(&pending.retained_bytes()));
 }
 
-/// Bytes beyond the length of a name would be another one for the broker, of somebody else.
+/// The broker would read the excess bytes as another name, which could be another tenant's.
 #[test]
 fn names_that_a_prefix_makes_too_long_are_denied() {
-    /// Puts a long word before all names.
+    /// Adds a long prefix to all names.
     #[derive(Debug)]
     struct Prefix;
 
     impl KafkaNames for Prefix {
-        fn inward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+        fn to_broker<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
             Some(format!("{}{name}", "p".repeat(100)).into())
         }
     }
 
     let longest = "x".repeat(32_767);
-    for (key, version, asks) in [
+    for (key, version, sent_request) in [
         (
             ApiKey::DELETE_TOPICS,
             1,
@@ -153,12 +178,17 @@ fn names_that_a_prefix_makes_too_long_are_denied() {
             json!({"GroupsNames": [longest, "b"]}),
         ),
     ] {
-        let asks = message(Direction::Request, key, version, &asks);
-        let decided = send(&mut rewriter(vec![Arc::new(Prefix)]), key, version, &asks);
-        let Inward::Forward { frame, .. } = decided else {
+        let sent_request = message(Direction::Request, key, version, &sent_request);
+        let decided = send(
+            &mut rewriter(vec![Arc::new(Prefix)]),
+            key,
+            version,
+            &sent_request,
+        );
+        let RequestAction::Forward { frame, .. } = decided else {
             panic!("the rest of {key} does not reach the broker");
         };
-        let arrived = arrived(&frame);
+        let arrived = forwarded_body(&frame);
         let names = arrived
             .iter()
             .find_map(|(_, value)| value.as_list())
@@ -172,34 +202,40 @@ fn names_that_a_prefix_makes_too_long_are_denied() {
 }
 
 #[test]
-fn old_clients_hear_of_brokers_and_topics_and_create_none() {
+fn old_metadata_versions_do_not_auto_create() {
     for (version, all) in [(0, json!([])), (1, Json::Null), (3, Json::Null)] {
         let mut rewriter = tenant();
         let mut ask = |topics: &Json, expected: &Json| {
-            let asks = message(
+            let sent_request = message(
                 Direction::Request,
                 ApiKey::METADATA,
                 version,
                 &json!({"Topics": topics}),
             );
-            let decided = send(&mut rewriter, ApiKey::METADATA, version, &asks);
-            let Inward::Forward { frame, asked } = decided else {
+            let decided = send(&mut rewriter, ApiKey::METADATA, version, &sent_request);
+            let RequestAction::Forward { frame, pending } = decided else {
                 panic!("version {version} does not reach the broker");
             };
-            let arrived = arrived(&frame);
-            let says = json!({
+            let arrived = forwarded_body(&frame);
+            let broker_response = json!({
                 "Brokers": [{"NodeId": 1, "Host": "back", "Port": 9092}],
                 "Topics": [{"Name": "real-a", "Partitions": [{"PartitionIndex": 0, "LeaderId": 1}]}, {"Name": "else-a"}],
             });
-            let says = message(Direction::Response, ApiKey::METADATA, asked.version, &says);
-            let heard = returned(&mut rewriter, asked, &says);
-            let heard = response_body(&heard, ApiKey::METADATA, version).unwrap();
-            let hosts: Vec<_> = heard
+            let broker_response = message(
+                Direction::Response,
+                ApiKey::METADATA,
+                pending.version,
+                &broker_response,
+            );
+            let client_response = respond_with(&mut rewriter, pending, &broker_response);
+            let client_response =
+                response_body(&client_response, ApiKey::METADATA, version).unwrap();
+            let hosts: Vec<_> = client_response
                 .structs("Brokers")
                 .map(|one| one.text("Host"))
                 .collect();
             assert_eq!(hosts, [Some("gate")]);
-            let topics: Vec<_> = heard
+            let topics: Vec<_> = client_response
                 .structs("Topics")
                 .map(|one| one.text("Name"))
                 .collect();
@@ -217,7 +253,7 @@ fn old_clients_hear_of_brokers_and_topics_and_create_none() {
 }
 
 #[test]
-fn nobody_is_kept_from_waiting_for_a_topic_that_asking_does_not_create() {
+fn missing_topic_is_not_denied_without_auto_creation() {
     for (creates_no_topics, code) in [(true, 3), (false, 29)] {
         let cluster = FakeCluster {
             creates_no_topics,
@@ -226,27 +262,27 @@ fn nobody_is_kept_from_waiting_for_a_topic_that_asking_does_not_create() {
         let case = Case {
             key: ApiKey::METADATA,
             version: 8,
-            asks: json!({"Topics": [{"Name": "ours-b"}]}),
-            reaches: json!({"AllowAutoTopicCreation": false}),
-            says: json!({"Topics": [{"Name": "real-b", "ErrorCode": 3}]}),
-            hears: json!({"Topics": [{"Name": "ours-b", "ErrorCode": code}]}),
+            sent: json!({"Topics": [{"Name": "ours-b"}]}),
+            forwarded: json!({"AllowAutoTopicCreation": false}),
+            broker_response: json!({"Topics": [{"Name": "real-b", "ErrorCode": 3}]}),
+            client_response: json!({"Topics": [{"Name": "ours-b", "ErrorCode": code}]}),
         };
-        case.play(&mut before(
+        case.run(&mut rewriter_for(
             cluster,
-            vec![Arc::new(Rights), Arc::new(Tenant)],
+            vec![Arc::new(Permissions), Arc::new(Tenant)],
         ));
     }
 }
 
 #[test]
-fn clients_manage_the_cluster_only_with_an_explicit_right() {
-    /// Objects to nothing.
+fn cluster_management_needs_explicit_permission() {
+    /// Denies nothing.
     #[derive(Debug)]
     struct Easy;
 
     impl KafkaNames for Easy {}
 
-    let asks = message(Direction::Request, ApiKey::DESCRIBE_LOG_DIRS, 4, &json!({}));
+    let sent_request = message(Direction::Request, ApiKey::DESCRIBE_LOG_DIRS, 4, &json!({}));
     for (names, may) in [
         (Vec::new(), false),
         (vec![Arc::new(Easy) as Arc<dyn KafkaNames>], false),
@@ -254,21 +290,26 @@ fn clients_manage_the_cluster_only_with_an_explicit_right() {
     ] {
         let mut rewriter = rewriter(names);
         assert!(rewriter.versions(ApiKey::DESCRIBE_LOG_DIRS).is_some());
-        match send(&mut rewriter, ApiKey::DESCRIBE_LOG_DIRS, 4, &asks) {
-            Inward::Forward { .. } => assert!(may),
-            Inward::Answer(answer) => {
-                let answer = response_body(&answer.content(), ApiKey::DESCRIBE_LOG_DIRS, 4);
-                assert_eq!((answer.unwrap().int("ErrorCode"), may), (Some(31), false));
+        match send(&mut rewriter, ApiKey::DESCRIBE_LOG_DIRS, 4, &sent_request) {
+            RequestAction::Forward { .. } => assert!(may),
+            RequestAction::Respond(local_response) => {
+                let local_response =
+                    response_body(&local_response.content(), ApiKey::DESCRIBE_LOG_DIRS, 4);
+                assert_eq!(
+                    (local_response.unwrap().int("ErrorCode"), may),
+                    (Some(31), false)
+                );
             }
             other => panic!("{other:?}"),
         }
     }
 }
 
-/// The cluster forgets topics when it knows too many, and that may be between two looks at one request.
+/// The cluster evicts topic IDs when its cache is full, possibly between two lookups for one
+/// request.
 #[test]
-fn records_of_a_topic_that_was_forgotten_are_refused() {
-    /// Knows each topic once.
+fn rejects_records_of_evicted_topic_id() {
+    /// Resolves each topic ID only once.
     #[derive(Debug, Default)]
     struct Forgetful(AtomicBool);
 
@@ -282,12 +323,12 @@ fn records_of_a_topic_that_was_forgotten_are_refused() {
             is_known.then(|| Text::from_static_str("a"))
         }
 
-        fn learn(&self, _id: [u8; 16], _name: &Text) {}
+        fn learn_topic(&self, _id: [u8; 16], _name: &Text) {}
 
         fn learn_broker(&self, _node: i32, _host: &str, _port: u16) {}
     }
 
-    /// Demands nothing.
+    /// Accepts everything.
     #[derive(Debug)]
     struct Easy;
 
@@ -297,29 +338,34 @@ fn records_of_a_topic_that_was_forgotten_are_refused() {
         }
     }
 
-    let client = Client {
+    let client = ClientPolicy {
         producing: vec![Arc::new(Easy)],
-        ..Client::default()
+        ..ClientPolicy::default()
     };
     let mut rewriter = Rewriter::new(client, Arc::new(Forgetful::default()));
-    let asks = json!({"Acks": 1, "TopicData": [{"TopicId": "a", "PartitionData": [{"Index": 3}]}]});
-    let asks = message(Direction::Request, ApiKey::PRODUCE, 13, &asks);
-    let heard = converse(&mut rewriter, ApiKey::PRODUCE, 13, &asks);
+    let sent_request =
+        json!({"Acks": 1, "TopicData": [{"TopicId": "a", "PartitionData": [{"Index": 3}]}]});
+    let sent_request = message(Direction::Request, ApiKey::PRODUCE, 13, &sent_request);
+    let client_response = round_trip(&mut rewriter, ApiKey::PRODUCE, 13, &sent_request);
     let expected = json!({"Responses": [
         {"TopicId": "a", "PartitionResponses": [{"Index": 3, "ErrorCode": 100}]},
     ]});
-    expect(&expected, &Value::Struct(heard), "a forgotten topic");
+    expect(
+        &expected,
+        &Value::Struct(client_response),
+        "a forgotten topic",
+    );
 }
 
 #[test]
-fn clients_without_that_right_change_topics_and_no_brokers() {
-    let asks = json!({"Resources": [
+fn altering_brokers_needs_cluster_permission() {
+    let sent_request = json!({"Resources": [
         {"ResourceType": 4, "ResourceName": "1"}, {"ResourceType": 2, "ResourceName": "a"},
     ]});
     let key = ApiKey::INCREMENTAL_ALTER_CONFIGS;
-    let asks = message(Direction::Request, key, 1, &asks);
-    let heard = converse(&mut rewriter(Vec::new()), key, 1, &asks);
-    let codes: Vec<_> = heard
+    let sent_request = message(Direction::Request, key, 1, &sent_request);
+    let client_response = round_trip(&mut rewriter(Vec::new()), key, 1, &sent_request);
+    let codes: Vec<_> = client_response
         .structs("Responses")
         .map(|one| (one.text("ResourceName"), one.int("ErrorCode")))
         .collect();
@@ -327,23 +373,28 @@ fn clients_without_that_right_change_topics_and_no_brokers() {
 }
 
 #[test]
-fn nobody_is_a_broker() {
-    for (version, asks) in [
+fn rejects_replica_requests() {
+    for (version, sent_request) in [
         (11, json!({"ReplicaId": 2})),
         (15, json!({"ReplicaState": {"ReplicaId": 2}})),
     ] {
-        let asks = message(Direction::Request, ApiKey::FETCH, version, &asks);
-        let decided = send(&mut rewriter(Vec::new()), ApiKey::FETCH, version, &asks);
-        assert!(matches!(decided, Inward::Answer(_)), "{decided:?}");
+        let sent_request = message(Direction::Request, ApiKey::FETCH, version, &sent_request);
+        let decided = send(
+            &mut rewriter(Vec::new()),
+            ApiKey::FETCH,
+            version,
+            &sent_request,
+        );
+        assert!(matches!(decided, RequestAction::Respond(_)), "{decided:?}");
     }
     let head = RequestHead {
         client_id: Some(Text::from_static_str("__admin_client")),
         ..head(ApiKey::PRODUCE, 9)
     };
-    let asks = message(Direction::Request, ApiKey::PRODUCE, 9, &json!({"Acks": 1}));
-    let frame = request(&head, &asks).content();
+    let sent_request = message(Direction::Request, ApiKey::PRODUCE, 9, &json!({"Acks": 1}));
+    let frame = request(&head, &sent_request).content();
     let head = RequestHead::read(&frame).unwrap();
-    let Inward::Forward { frame, .. } = rewriter(Vec::new()).request(&head, frame) else {
+    let RequestAction::Forward { frame, .. } = rewriter(Vec::new()).request(&head, frame) else {
         panic!("the request does not reach the broker");
     };
     let arrived = RequestHead::read(&frame.content()).unwrap();
@@ -351,9 +402,9 @@ fn nobody_is_a_broker() {
 }
 
 #[test]
-fn brokers_may_take_the_time_they_are_given() {
+fn reads_broker_timeout_from_request() {
     let mut rewriter = rewriter(Vec::new());
-    for (key, version, asks, seconds) in [
+    for (key, version, sent_request, seconds) in [
         (ApiKey::FETCH, 12, json!({"MaxWaitMs": 2000}), 2),
         (ApiKey::PRODUCE, 9, json!({"Acks": 1, "TimeoutMs": 3000}), 3),
         (ApiKey::JOIN_GROUP, 0, json!({"SessionTimeoutMs": 4000}), 4),
@@ -366,12 +417,14 @@ fn brokers_may_take_the_time_they_are_given() {
         (ApiKey::SYNC_GROUP, 5, json!({}), 60),
         (ApiKey::HEARTBEAT, 4, json!({}), 0),
     ] {
-        let asks = message(Direction::Request, key, version, &asks);
-        let Inward::Forward { asked, .. } = send(&mut rewriter, key, version, &asks) else {
+        let sent_request = message(Direction::Request, key, version, &sent_request);
+        let RequestAction::Forward { pending, .. } =
+            send(&mut rewriter, key, version, &sent_request)
+        else {
             panic!("{key} does not reach the broker");
         };
         assert_eq!(
-            asked.patience,
+            pending.broker_timeout,
             Duration::from_secs(seconds),
             "{key} {version}"
         );
@@ -380,9 +433,9 @@ fn brokers_may_take_the_time_they_are_given() {
 
 #[test]
 fn a_client_with_a_limit_fetches_no_more_than_that_at_once() {
-    let client = Client {
+    let client = ClientPolicy {
         fetch_bytes_max: Some(1000),
-        ..Client::default()
+        ..ClientPolicy::default()
     };
     let mut rewriter = Rewriter::new(client, Arc::new(FakeCluster::default()));
     for (key, version) in [
@@ -390,13 +443,15 @@ fn a_client_with_a_limit_fetches_no_more_than_that_at_once() {
         (ApiKey::FETCH, 17),
         (ApiKey::SHARE_FETCH, 1),
     ] {
-        for (asks, reaches) in [(500, 500), (50_000_000, 1000)] {
-            let asks = json!({"MaxBytes": asks, "MaxWaitMs": 7});
-            let asks = message(Direction::Request, key, version, &asks);
-            let Inward::Forward { frame, .. } = send(&mut rewriter, key, version, &asks) else {
+        for (sent_request, reaches) in [(500, 500), (50_000_000, 1000)] {
+            let sent_request = json!({"MaxBytes": sent_request, "MaxWaitMs": 7});
+            let sent_request = message(Direction::Request, key, version, &sent_request);
+            let RequestAction::Forward { frame, .. } =
+                send(&mut rewriter, key, version, &sent_request)
+            else {
                 panic!("{key} does not reach the broker");
             };
-            let arrived = arrived(&frame);
+            let arrived = forwarded_body(&frame);
             assert_eq!(arrived.int("MaxBytes"), Some(reaches), "{key} {version}");
             assert_eq!(arrived.int("MaxWaitMs"), Some(7), "{key} {version}");
         }
@@ -404,34 +459,34 @@ fn a_client_with_a_limit_fetches_no_more_than_that_at_once() {
 }
 
 #[test]
-fn the_longer_of_two_pauses_is_asked_for() {
+fn uses_longer_throttle_time() {
     for (ours, theirs, expected) in [(0, 5, 5), (9, 5, 9), (3, 5, 5)] {
-        let asks = message(Direction::Request, ApiKey::HEARTBEAT, 4, &json!({}));
+        let sent_request = message(Direction::Request, ApiKey::HEARTBEAT, 4, &json!({}));
         let mut rewriter = rewriter(Vec::new());
-        let decided = send(&mut rewriter, ApiKey::HEARTBEAT, 4, &asks);
-        let Inward::Forward { mut asked, .. } = decided else {
+        let decided = send(&mut rewriter, ApiKey::HEARTBEAT, 4, &sent_request);
+        let RequestAction::Forward { mut pending, .. } = decided else {
             panic!("it does not reach the broker");
         };
-        asked.throttle_ms = ours;
-        let says = json!({"ThrottleTimeMs": theirs});
-        let says = message(Direction::Response, ApiKey::HEARTBEAT, 4, &says);
-        let heard = returned(&mut rewriter, asked, &says);
-        assert_eq!(correlation(&heard), Ok(7));
-        let heard = response_body(&heard, ApiKey::HEARTBEAT, 4).unwrap();
-        assert_eq!(heard.int("ThrottleTimeMs"), Some(expected));
+        pending.throttle_ms = ours;
+        let broker_response = json!({"ThrottleTimeMs": theirs});
+        let broker_response = message(Direction::Response, ApiKey::HEARTBEAT, 4, &broker_response);
+        let client_response = respond_with(&mut rewriter, pending, &broker_response);
+        assert_eq!(correlation(&client_response), Ok(7));
+        let client_response = response_body(&client_response, ApiKey::HEARTBEAT, 4).unwrap();
+        assert_eq!(client_response.int("ThrottleTimeMs"), Some(expected));
     }
 }
 
 #[test]
-fn what_nobody_offers_is_refused_and_what_nobody_knows_ends_the_connection() {
+fn rejects_unsupported_and_closes_on_unknown_requests() {
     for (key, version) in [
         (ApiKey::DESCRIBE_ACLS, 3),
         (ApiKey::ADD_PARTITIONS_TO_TXN, 4),
         (ApiKey::INIT_PRODUCER_ID, 6),
     ] {
-        let asks = message(Direction::Request, key, version, &json!({}));
-        let decided = send(&mut rewriter(Vec::new()), key, version, &asks);
-        assert!(matches!(decided, Inward::Answer(_)), "{decided:?}");
+        let sent_request = message(Direction::Request, key, version, &json!({}));
+        let decided = send(&mut rewriter(Vec::new()), key, version, &sent_request);
+        assert!(matches!(decided, RequestAction::Respond(_)), "{decided:?}");
     }
     for (key, version) in [(ApiKey(10_000), 0), (ApiKey::FETCH, 99)] {
         let mut frame = request(
@@ -445,8 +500,8 @@ fn what_nobody_offers_is_refused_and_what_nobody_knows_ends_the_connection() {
         let frame = frame.into();
         let head = RequestHead::read(&frame).unwrap();
         let decided = rewriter(Vec::new()).request(&head, frame);
-        let expected = Reason::Unknown { key, version };
-        assert!(matches!(decided, Inward::Close(reason) if reason == expected));
+        let expected = FatalRequestError::Unknown { key, version };
+        assert!(matches!(decided, RequestAction::Close(reason) if reason == expected));
     }
 }
 
@@ -454,35 +509,37 @@ fn what_nobody_offers_is_refused_and_what_nobody_knows_ends_the_connection() {
 fn client_metrics_reach_a_cluster_that_has_the_same_names() {
     let steps: [(Vec<Arc<dyn KafkaNames>>, bool); 3] = [
         (Vec::new(), true),
-        (vec![Arc::new(Rights)], true),
+        (vec![Arc::new(Permissions)], true),
         (vec![Arc::new(Tenant)], false),
     ];
     for (names, is_passed_on) in steps {
         let mut rewriter = rewriter(names);
         for key in [ApiKey::GET_TELEMETRY_SUBSCRIPTIONS, ApiKey::PUSH_TELEMETRY] {
             assert_eq!(rewriter.versions(key).is_some(), is_passed_on, "{key}");
-            let asks = message(Direction::Request, key, 0, &json!({}));
-            let decided = send(&mut rewriter, key, 0, &asks);
-            let reaches = matches!(decided, Inward::Forward { .. });
+            let sent_request = message(Direction::Request, key, 0, &json!({}));
+            let decided = send(&mut rewriter, key, 0, &sent_request);
+            let reaches = matches!(decided, RequestAction::Forward { .. });
             assert_eq!(reaches, is_passed_on, "{key}");
         }
     }
 }
 
 #[test]
-fn whoever_is_denied_something_hears_of_limits_all_the_same() {
+fn error_response_carries_throttle_time() {
     let topics = json!([{"Name": "ours-secret", "Partitions": [{"PartitionIndex": 0}]}]);
-    let asks = json!({"ReplicaId": -1, "Topics": topics});
+    let sent_request = json!({"ReplicaId": -1, "Topics": topics});
     let (key, version) = (ApiKey::LIST_OFFSETS, 6);
-    let asks = message(Direction::Request, key, version, &asks);
-    let Inward::Answer(answer) = send(&mut tenant(), key, version, &asks) else {
+    let sent_request = message(Direction::Request, key, version, &sent_request);
+    let RequestAction::Respond(local_response) = send(&mut tenant(), key, version, &sent_request)
+    else {
         panic!("it reaches the broker");
     };
     for (milliseconds, expected) in [(0, 0), (250, 250)] {
-        let heard = throttled(&head(key, version), answer.clone(), milliseconds).content();
-        let heard = response_body(&heard, key, version).unwrap();
-        assert_eq!(heard.int("ThrottleTimeMs"), Some(expected));
-        let topic = heard.structs("Topics").next().unwrap();
+        let client_response =
+            with_throttle_time(&head(key, version), local_response.clone(), milliseconds).content();
+        let client_response = response_body(&client_response, key, version).unwrap();
+        assert_eq!(client_response.int("ThrottleTimeMs"), Some(expected));
+        let topic = client_response.structs("Topics").next().unwrap();
         let partition = topic.structs("Partitions").next().unwrap();
         assert_eq!(partition.int("ErrorCode"), Some(29));
     }

@@ -1,17 +1,17 @@
-//! The page for users has the table of rights as it is.
+//! Checks that the permission table in the user docs matches the code.
 
 use std::{fs, path::Path};
 
-use tidegate_kafka_codec::{api_key::Fate, schema};
+use tidegate_kafka_codec::{api_key::Disposition, schema};
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
-use crate::rights::{Denied, RULES, Rule};
+use crate::permissions::{OnDenial, RULES, Rule};
 
 const BEGIN: &str = "<!-- rights -->\n";
 const END: &str = "<!-- end of rights -->";
 
 fn row(rule: &Rule) -> String {
-    let needs = rule.needs.iter().map(|(resource, operation)| {
+    let needs = rule.required.iter().map(|(resource, operation)| {
         let resource = match resource {
             KafkaResource::Topic => "topic",
             KafkaResource::Group => "group",
@@ -28,10 +28,10 @@ fn row(rule: &Rule) -> String {
         format!("{resource} `{operation}`")
     });
     let needs: Vec<_> = needs.collect();
-    let denied = match rule.denied {
-        Denied::Apart => "",
-        Denied::Omitted => "is left out",
-        Denied::Together => "fails all",
+    let denied = match rule.on_denial {
+        OnDenial::RejectItem => "",
+        OnDenial::OmitItem => "is left out",
+        OnDenial::RejectAll => "fails all",
     };
     let needs = if needs.is_empty() {
         "–".to_owned()
@@ -42,7 +42,7 @@ fn row(rule: &Rule) -> String {
 }
 
 #[test]
-fn the_page_for_users_says_what_requests_need() {
+fn docs_table_matches_rules() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/kafka-names.md");
     let page = fs::read_to_string(&path).unwrap();
     let (before, rest) = page.split_once(BEGIN).unwrap();
@@ -54,7 +54,7 @@ fn the_page_for_users_says_what_requests_need() {
     } else {
         assert_eq!(found, expected, "run with UPDATE_GOLDEN=1 if this is right");
     }
-    for key in schema::api_keys().filter(|key| key.fate() == Fate::Refused) {
+    for key in schema::api_keys().filter(|key| key.disposition() == Disposition::Reject) {
         assert!(
             after.contains(key.name().unwrap()),
             "{key} is not on the page"
@@ -63,12 +63,15 @@ fn the_page_for_users_says_what_requests_need() {
 }
 
 #[test]
-fn every_request_that_may_be_passed_on_has_a_rule() {
+fn every_forwarded_request_has_a_rule() {
     for key in schema::api_keys() {
-        let is_passed_on = matches!(key.fate(), Fate::Forward | Fate::Restricted);
+        let is_forwarded = matches!(
+            key.disposition(),
+            Disposition::Forward | Disposition::Restricted
+        );
         // Not offered where names matter.
         let is_streams = key.name().is_some_and(|name| name.starts_with("Streams"));
         let has_rule = RULES.iter().any(|rule| rule.key == key);
-        assert_eq!(has_rule, is_passed_on && !is_streams, "{key}");
+        assert_eq!(has_rule, is_forwarded && !is_streams, "{key}");
     }
 }

@@ -7,8 +7,8 @@ use tidegate_kafka_codec::ApiKey;
 use tidegate_policy::{KafkaNames, KafkaOperation, KafkaResource};
 
 use super::{
+    harness::{rewriter, tenant},
     script::Case,
-    stage::{rewriter, tenant},
 };
 use crate::Rewriter;
 
@@ -18,12 +18,12 @@ fn check(mut rewriter: Rewriter, topic: (&str, &str), message: (&str, &str)) {
     let case = Case {
         key: ApiKey::CREATE_TOPICS,
         version: 7,
-        asks: json!({"Topics": [{"Name": topic.0}]}),
-        reaches: json!({"Topics": [{"Name": topic.1}]}),
-        says: response(topic.1, message.1),
-        hears: response(topic.0, message.0),
+        sent: json!({"Topics": [{"Name": topic.0}]}),
+        forwarded: json!({"Topics": [{"Name": topic.1}]}),
+        broker_response: response(topic.1, message.1),
+        client_response: response(topic.0, message.0),
     };
-    case.play(&mut rewriter);
+    case.run(&mut rewriter);
 }
 
 #[test]
@@ -64,11 +64,11 @@ fn prose_and_settings_stay_as_they_are() {
 struct OneTopic;
 
 impl KafkaNames for OneTopic {
-    fn inward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_broker<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         (name != "prod.v2").then(|| if name == "orders" { "prod.v2" } else { name }.into())
     }
 
-    fn outward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_client<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         (name != "orders").then(|| if name == "prod.v2" { "orders" } else { name }.into())
     }
 

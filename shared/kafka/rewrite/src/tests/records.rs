@@ -1,4 +1,4 @@
-//! What steps make of the records of a partition.
+//! Record steps applied to the records of a partition.
 
 use std::sync::{
     Arc,
@@ -22,24 +22,24 @@ use tidegate_policy::{
 };
 
 use super::{
+    harness::{FakeCluster, rewrite_response, send},
     script::message,
-    stage::{FakeCluster, heard, send},
 };
 use crate::{
-    Client, Inward, Outward, Rewriter,
-    records::{Records, Refused, Room},
+    ClientPolicy, RequestAction, ResponseAction, Rewriter,
+    records::{DecompressionBudget, RecordSteps, RecordsRejection},
 };
 
-/// Does what a record says: `keep`, `drop`, `refuse` or `mark`.
+/// Acts on a record's value: `keep`, `drop`, `refuse` or `mark`.
 #[derive(Debug)]
-struct Obedient;
+struct ScriptedStep;
 
-impl KafkaRecords for Obedient {
+impl KafkaRecords for ScriptedStep {
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
         assert_eq!((&*record.topic, record.partition), ("orders", 3));
         match record.value.as_deref() {
             Some(b"drop") => KafkaVerdict::Drop,
-            Some(b"refuse") => KafkaVerdict::Refuse("as it says".to_owned()),
+            Some(b"refuse") => KafkaVerdict::Reject("as it says".to_owned()),
             Some(b"mark") => {
                 record.headers.push(KafkaHeader {
                     name: Bytes::from_static(b"at"),
@@ -53,9 +53,9 @@ impl KafkaRecords for Obedient {
 }
 
 #[derive(Debug)]
-struct OnlyAll;
+struct RequireAcksAll;
 
-impl KafkaProducing for OnlyAll {
+impl KafkaProducing for RequireAcksAll {
     fn check(&self, batch: &KafkaBatch<'_>) -> Result<(), String> {
         assert_eq!((batch.topic, batch.compression), ("orders", "gzip"));
         match batch.acks {
@@ -65,11 +65,11 @@ impl KafkaProducing for OnlyAll {
     }
 }
 
-fn steps() -> Records {
-    Records {
-        publish: vec![Arc::new(Obedient)],
-        subscribe: vec![Arc::new(Obedient)],
-        producing: vec![Arc::new(OnlyAll)],
+fn steps() -> RecordSteps {
+    RecordSteps {
+        publish: vec![Arc::new(ScriptedStep)],
+        subscribe: vec![Arc::new(ScriptedStep)],
+        producing: vec![Arc::new(RequireAcksAll)],
     }
 }
 
@@ -84,7 +84,7 @@ fn batch(first: i64, values: &[&'static str], is_control: bool) -> Bytes {
         producer_epoch: 0,
         timestamp_type: TimestampType::Creation,
         offset,
-        // Else the encoder begins a new batch.
+        // Otherwise the encoder starts a new batch.
         sequence: i32::try_from(offset).unwrap(),
         timestamp: 5,
         key: None,
@@ -117,9 +117,9 @@ fn partition(direction: Direction, key: ApiKey, records: &[Bytes]) -> Struct {
     partition
 }
 
-/// For a message that is short.
-fn room() -> Room {
-    Room::of(1000)
+/// The budget of a small message.
+fn budget() -> DecompressionBudget {
+    DecompressionBudget::for_message(1000)
 }
 
 fn topic() -> Text {
@@ -129,7 +129,7 @@ fn topic() -> Text {
 /// Offsets and values of what a client gets, and the error beside it.
 fn fetched(records: &[Bytes]) -> (Vec<(i64, Bytes)>, i64) {
     let mut partition = partition(Direction::Response, ApiKey::FETCH, records);
-    steps().fetch(&topic(), &mut partition, &mut room());
+    steps().fetch(&topic(), &mut partition, &mut budget());
     let mut bytes = partition
         .get("Records")
         .unwrap()
@@ -142,10 +142,10 @@ fn fetched(records: &[Bytes]) -> (Vec<(i64, Bytes)>, i64) {
     (records.collect(), partition.int("ErrorCode").unwrap())
 }
 
-fn produced(acks: i16, values: &[&'static str]) -> Result<bool, Refused> {
+fn produced(acks: i16, values: &[&'static str]) -> Result<bool, RecordsRejection> {
     let records = [batch(0, values, false)];
     let mut partition = partition(Direction::Request, ApiKey::PRODUCE, &records);
-    let is_changed = steps().produce(&topic(), acks, &mut partition, &mut room())?;
+    let is_changed = steps().produce(&topic(), acks, &mut partition, &mut budget())?;
     let after = partition.get("Records").unwrap().as_bytes().unwrap();
     assert_eq!(is_changed, *after != records[0]);
     Ok(is_changed)
@@ -168,11 +168,11 @@ fn consumers_miss_records_and_no_offsets() {
 }
 
 #[test]
-fn what_no_step_touches_goes_on_as_it_came() {
+fn untouched_batch_is_forwarded_unchanged() {
     let records = [batch(0, &["a", "b"], false), batch(2, &["drop"], true)];
     let mut partition = partition(Direction::Response, ApiKey::FETCH, &records);
     let before = partition.clone();
-    assert!(!steps().fetch(&topic(), &mut partition, &mut room()));
+    assert!(!steps().fetch(&topic(), &mut partition, &mut budget()));
     assert_eq!(
         partition, before,
         "a batch about a transaction has no records to drop"
@@ -180,17 +180,17 @@ fn what_no_step_touches_goes_on_as_it_came() {
 }
 
 #[test]
-fn the_beginning_of_a_batch_is_not_passed_on() {
+fn partial_batch_is_dropped() {
     let next = batch(1, &["drop"], false);
     let records = [batch(0, &["a"], false), next.slice(..next.len() - 1)];
     let mut partition = partition(Direction::Response, ApiKey::FETCH, &records);
-    assert!(steps().fetch(&topic(), &mut partition, &mut room()));
+    assert!(steps().fetch(&topic(), &mut partition, &mut budget()));
     let left = partition.get("Records").unwrap().as_bytes().unwrap();
     assert_eq!(*left, records[0]);
 }
 
 #[test]
-fn consumers_get_what_is_before_a_refused_record_and_then_the_error() {
+fn consumers_get_earlier_batches_then_the_error() {
     let (good, bad) = (batch(0, &["a"], false), batch(1, &["b", "refuse"], false));
     let (found, error) = fetched(&[good.clone(), bad.clone(), good.clone()]);
     assert_eq!((found.len(), error), (1, 0));
@@ -218,8 +218,8 @@ fn producers_lose_no_record_silently() {
     assert_eq!(produced(-1, &["a", "b"]), Ok(false));
     assert_eq!(produced(-1, &["a", "mark"]), Ok(true));
     for value in ["drop", "refuse"] {
-        let refused = produced(-1, &["a", value]).unwrap_err();
-        let found = (refused.error, refused.record);
+        let rejected = produced(-1, &["a", value]).unwrap_err();
+        let found = (rejected.error, rejected.record);
         assert_eq!(found, (ResponseError::InvalidRecord, Some(1)), "{value}");
     }
 }
@@ -228,30 +228,30 @@ fn producers_lose_no_record_silently() {
 fn a_partition_gets_one_batch_at_a_time() {
     let records = [batch(0, &["a"], false), batch(1, &["b"], false)];
     let mut partition = partition(Direction::Request, ApiKey::PRODUCE, &records);
-    let produced = steps().produce(&topic(), -1, &mut partition, &mut room());
+    let produced = steps().produce(&topic(), -1, &mut partition, &mut budget());
     assert_eq!(produced.unwrap_err().error, ResponseError::InvalidRecord);
 }
 
-/// Thousands of batches that are short as they come, and long when they are looked into.
+/// Thousands of batches that are small compressed and large decompressed.
 #[test]
 fn all_batches_of_a_message_have_one_limit() {
     let long: &'static str = "0".repeat(40_000).leak();
     let records = batch(0, &[long], false);
-    let small = || Room {
+    let small = || DecompressionBudget {
         bytes: 100_000,
-        ..room()
+        ..budget()
     };
-    let mut room = small();
+    let mut budget = small();
     let mut produce = || {
         let records = [records.clone()];
         let mut partition = partition(Direction::Request, ApiKey::PRODUCE, &records);
-        steps().produce(&topic(), -1, &mut partition, &mut room)
+        steps().produce(&topic(), -1, &mut partition, &mut budget)
     };
     assert_eq!((produce(), produce()), (Ok(false), Ok(false)));
-    let refused = produce().unwrap_err();
-    assert_eq!(refused.error, ResponseError::MessageTooLarge);
+    let rejected = produce().unwrap_err();
+    assert_eq!(rejected.error, ResponseError::MessageTooLarge);
 
-    // Consumers get what there is room for, and ask for the rest.
+    // Consumers get what fits the budget, and fetch the rest later.
     let all = [records.clone(), records.clone(), records.clone()];
     let mut fetched = partition(Direction::Response, ApiKey::FETCH, &all);
     assert!(steps().fetch(&topic(), &mut fetched, &mut small()));
@@ -261,17 +261,17 @@ fn all_batches_of_a_message_have_one_limit() {
 }
 
 #[test]
-fn demands_on_producers_are_checked_before_their_records() {
-    let refused = produced(1, &["refuse"]).unwrap_err();
-    assert_eq!(refused.error, ResponseError::PolicyViolation);
-    assert_eq!(refused.message, "acks=all is needed");
+fn producer_checks_run_before_record_steps() {
+    let rejected = produced(1, &["refuse"]).unwrap_err();
+    assert_eq!(rejected.error, ResponseError::PolicyViolation);
+    assert_eq!(rejected.message, "acks=all is needed");
 }
 
-/// Cannot tell before it has learnt something.
+/// Undecided until its flag is set.
 #[derive(Debug, Default)]
-struct Learner(AtomicBool);
+struct UndecidedUntilReady(AtomicBool);
 
-impl KafkaRecords for Learner {
+impl KafkaRecords for UndecidedUntilReady {
     fn apply(&self, _record: &mut KafkaRecord) -> KafkaVerdict {
         match self.0.load(Ordering::Relaxed) {
             true => KafkaVerdict::Keep,
@@ -290,12 +290,12 @@ fn with_record(mut body: Struct, direction: Direction, key: ApiKey, lists: [&str
 }
 
 #[test]
-fn messages_wait_once_for_steps_that_are_missing_something() {
-    let step = Arc::new(Learner::default());
-    let client = Client {
+fn undecided_messages_are_retried_once() {
+    let step = Arc::new(UndecidedUntilReady::default());
+    let client = ClientPolicy {
         publish: vec![Arc::clone(&step) as _],
         subscribe: vec![Arc::clone(&step) as _],
-        ..Client::default()
+        ..ClientPolicy::default()
     };
     let mut rewriter = Rewriter::new(client, Arc::new(FakeCluster::default()));
     let error = |frame: &Bytes, key, lists: [&str; 2]| {
@@ -316,13 +316,13 @@ fn messages_wait_once_for_steps_that_are_missing_something() {
     );
     for _ in 0..2 {
         let waits = send(&mut rewriter, key, 12, &asks);
-        assert!(matches!(waits, Inward::Undecided(_)), "{waits:?}");
-        let Inward::Answer(answer) = send(&mut rewriter, key, 12, &asks) else {
-            panic!("records reach the broker that nobody has decided on");
+        assert!(matches!(waits, RequestAction::Undecided(_)), "{waits:?}");
+        let RequestAction::Respond(local_response) = send(&mut rewriter, key, 12, &asks) else {
+            panic!("records reach the broker without a policy decision");
         };
         let lists = ["Responses", "PartitionResponses"];
         let again = i64::from(ResponseError::NotEnoughReplicas.code());
-        assert_eq!(error(&answer.content(), key, lists), again);
+        assert_eq!(error(&local_response.content(), key, lists), again);
     }
 
     let key = ApiKey::FETCH;
@@ -331,18 +331,21 @@ fn messages_wait_once_for_steps_that_are_missing_something() {
     let says = json!({"Responses": [{"Topic": "orders"}]});
     let says = message(Direction::Response, key, 12, &says);
     let says = with_record(says, Direction::Response, key, lists);
-    let said = response(key, 12, 7, &says).content();
+    let broker_response = response(key, 12, 7, &says).content();
     for (learns, expected) in [
         (false, ResponseError::KafkaStorageError.code().into()),
         (true, 0),
     ] {
-        let Inward::Forward { mut asked, .. } = send(&mut rewriter, key, 12, &asks) else {
+        let RequestAction::Forward { mut pending, .. } = send(&mut rewriter, key, 12, &asks) else {
             panic!("nothing is fetched");
         };
-        let waits = rewriter.response(&mut asked, said.clone()).unwrap();
-        assert!(matches!(waits, Outward::Undecided(_)), "{waits:?}");
+        let waits = rewriter
+            .response(&mut pending, broker_response.clone())
+            .unwrap();
+        assert!(matches!(waits, ResponseAction::Undecided(_)), "{waits:?}");
         step.0.store(learns, Ordering::Relaxed);
-        let heard = heard(&mut rewriter, &mut asked, said.clone());
-        assert_eq!(error(&heard, key, lists), expected);
+        let client_response =
+            rewrite_response(&mut rewriter, &mut pending, broker_response.clone());
+        assert_eq!(error(&client_response, key, lists), expected);
     }
 }

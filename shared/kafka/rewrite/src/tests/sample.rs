@@ -1,4 +1,4 @@
-//! Messages of any kind, made from their layouts.
+//! Generates messages of any type from their layouts.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use tidegate_kafka_codec::{
@@ -6,12 +6,12 @@ use tidegate_kafka_codec::{
     schema::{Embedded, embedded},
 };
 
-use super::stage::{PORT, id};
+use super::harness::{PORT, id};
 
-/// A source of messages: the same seed gives the same message.
+/// Deterministic message generator.
 pub(super) struct Sample {
     state: u64,
-    /// What things are called.
+    /// Names to choose from.
     pub(super) names: &'static [&'static str],
     pub(super) host: &'static str,
 }
@@ -25,7 +25,7 @@ impl Sample {
         }
     }
 
-    /// Below a limit. Source: SplitMix64.
+    /// Returns a random number below `limit`. Source: SplitMix64.
     pub(super) fn below(&mut self, limit: usize) -> usize {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.state;
@@ -44,11 +44,11 @@ impl Sample {
             *value = self.value(field);
         }
         // Name and id belong together.
-        if body.meant(Meaning::TopicId).is_some()
-            && let Some(Value::Text(name)) = body.meant(Meaning::Topic)
+        if body.by_meaning(Meaning::TopicId).is_some()
+            && let Some(Value::Text(name)) = body.by_meaning(Meaning::Topic)
         {
             let id = Value::Uuid(id(name));
-            *body.meant_mut(Meaning::TopicId).unwrap() = id;
+            *body.by_meaning_mut(Meaning::TopicId).unwrap() = id;
         }
         body
     }
@@ -73,7 +73,7 @@ impl Sample {
             (_, Some(Meaning::Subscription), _) => self.embedded(Embedded::Subscription),
             (_, Some(Meaning::Assignment), _) => self.embedded(Embedded::Assignment),
             (_, _, "Acks") => Value::Int(-1),
-            // Nobody has begun one.
+            // No session has been started.
             (_, _, "SessionId" | "ShareSessionEpoch") => Value::Int(0),
             // Topics and groups, or groups and transactional ids.
             (_, _, "ResourceType") => Value::Int([2, 32][many % 2]),
@@ -101,7 +101,7 @@ impl Sample {
         }
     }
 
-    /// What members of a group say, in any version, one newer than is known among them.
+    /// A subscription or assignment of any version, including one newer than the table.
     fn embedded(&mut self, kind: Embedded) -> Value {
         let version = i16::try_from(self.below(5)).unwrap();
         let layout = embedded(kind, version).unwrap();

@@ -1,52 +1,57 @@
-//! Conversations as JSON: fields that are not said have their defaults, or are not looked at.
+//! Test cases as JSON: omitted fields have their defaults, or are not compared.
 
 use serde_json::Value as Json;
 use tidegate_kafka_codec::{
     ApiKey, Direction, Layout, Shape, Struct, Text, Value, layout, response_body,
 };
 
-use super::stage::{arrived, converse, id, returned, send};
-use crate::{Inward, Rewriter};
+use super::harness::{forwarded_body, id, respond_with, round_trip, send};
+use crate::{RequestAction, Rewriter};
 
-/// One request and what becomes of it.
+/// One request and its expected outcome.
 pub(super) struct Case {
     pub(super) key: ApiKey,
     pub(super) version: i16,
-    pub(super) asks: Json,
-    /// What reaches the broker; null if the gateway answers.
-    pub(super) reaches: Json,
-    /// What the broker says; null if it does all it is told.
-    pub(super) says: Json,
-    pub(super) hears: Json,
+    pub(super) sent: Json,
+    /// What reaches the broker; null if the gateway responds itself.
+    pub(super) forwarded: Json,
+    /// The broker's response; null for success on everything.
+    pub(super) broker_response: Json,
+    pub(super) client_response: Json,
 }
 
 impl Case {
-    pub(super) fn play(&self, rewriter: &mut Rewriter) {
+    pub(super) fn run(&self, rewriter: &mut Rewriter) {
         let Self { key, version, .. } = *self;
-        let place = format!("{key} {version}: {}", self.asks);
-        let asks = message(Direction::Request, key, version, &self.asks);
-        let heard = match (send(rewriter, key, version, &asks), &self.says) {
-            (Inward::Answer(frame), _) => {
+        let context = format!("{key} {version}: {}", self.sent);
+        let sent = message(Direction::Request, key, version, &self.sent);
+        let received = match (send(rewriter, key, version, &sent), &self.broker_response) {
+            (RequestAction::Respond(frame), _) => {
                 assert_eq!(
-                    self.reaches,
+                    self.forwarded,
                     Json::Null,
-                    "{place}: did not reach the broker"
+                    "{context}: did not reach the broker"
                 );
                 response_body(&frame.content(), key, version).unwrap()
             }
-            (Inward::Forward { frame, asked }, says) => {
-                expect(&self.reaches, &Value::Struct(arrived(&frame)), &place);
-                if *says == Json::Null {
-                    converse(rewriter, key, version, &asks)
+            (RequestAction::Forward { frame, pending }, broker_response) => {
+                expect(
+                    &self.forwarded,
+                    &Value::Struct(forwarded_body(&frame)),
+                    &context,
+                );
+                if *broker_response == Json::Null {
+                    round_trip(rewriter, key, version, &sent)
                 } else {
-                    let says = message(Direction::Response, key, asked.version, says);
-                    let heard = returned(rewriter, asked, &says);
-                    response_body(&heard, key, version).unwrap()
+                    let broker_response =
+                        message(Direction::Response, key, pending.version, broker_response);
+                    let received = respond_with(rewriter, pending, &broker_response);
+                    response_body(&received, key, version).unwrap()
                 }
             }
-            (other, _) => panic!("{place}: {other:?}"),
+            (other, _) => panic!("{context}: {other:?}"),
         };
-        expect(&self.hears, &Value::Struct(heard), &place);
+        expect(&self.client_response, &Value::Struct(received), &context);
     }
 }
 
@@ -92,27 +97,27 @@ fn value(shape: &'static Shape, json: &Json) -> Value {
     }
 }
 
-/// Compares what was said with what is expected, which leaves out what does not matter.
-pub(super) fn expect(expected: &Json, found: &Value, place: &str) {
+/// Compares a value with the expected JSON, ignoring omitted fields.
+pub(super) fn expect(expected: &Json, found: &Value, context: &str) {
     match (expected, found) {
         (Json::Object(fields), Value::Struct(found)) => {
             for (name, expected) in fields {
                 let found = found.get(name);
-                let found = found.unwrap_or_else(|| panic!("{place}: no field {name}"));
-                expect(expected, found, &format!("{place}, {name}"));
+                let found = found.unwrap_or_else(|| panic!("{context}: no field {name}"));
+                expect(expected, found, &format!("{context}, {name}"));
             }
         }
         (Json::Array(expected), Value::List(found)) => {
-            assert_eq!(expected.len(), found.len(), "{place}: {found:?}");
+            assert_eq!(expected.len(), found.len(), "{context}: {found:?}");
             for (expected, found) in expected.iter().zip(found) {
-                expect(expected, found, place);
+                expect(expected, found, context);
             }
         }
-        (Json::String(name), Value::Uuid(found)) => assert_eq!(id(name), *found, "{place}"),
-        (Json::String(text), _) => assert_eq!(found.as_text(), Some(&**text), "{place}"),
-        (Json::Number(number), _) => assert_eq!(found.as_int(), number.as_i64(), "{place}"),
-        (Json::Bool(value), _) => assert_eq!(*found, Value::Bool(*value), "{place}"),
-        (Json::Null, _) => assert_eq!(*found, Value::Null, "{place}"),
-        _ => panic!("{place}: expected {expected}, found {found:?}"),
+        (Json::String(name), Value::Uuid(found)) => assert_eq!(id(name), *found, "{context}"),
+        (Json::String(text), _) => assert_eq!(found.as_text(), Some(&**text), "{context}"),
+        (Json::Number(number), _) => assert_eq!(found.as_int(), number.as_i64(), "{context}"),
+        (Json::Bool(value), _) => assert_eq!(*found, Value::Bool(*value), "{context}"),
+        (Json::Null, _) => assert_eq!(*found, Value::Null, "{context}"),
+        _ => panic!("{context}: expected {expected}, found {found:?}"),
     }
 }

@@ -1,4 +1,4 @@
-//! The client's side. It believes a server only when that has shown that it knows the password.
+//! Client side of SCRAM. It trusts a server only after verifying its signature.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use super::{
 };
 use crate::Malformed;
 
-/// Most iterations a server may ask for: they cost this side a tenth of a second.
+/// Maximum iteration count accepted from a server; it costs about a tenth of a second.
 const ITERATIONS_MAX: u32 = 200_000;
 
-/// A client that has said who it is.
+/// A client that has sent its first message.
 pub struct ScramClient {
     pub(super) hash: Hash,
     pub(super) password: Box<str>,
@@ -31,19 +31,19 @@ impl fmt::Debug for ScramClient {
     }
 }
 
-/// What a server has asked of a client.
-pub struct Question {
-    /// What both sides have said, as signatures have it.
-    said: String,
-    /// The answer without its proof.
-    unproven: String,
+/// A parsed server-first message.
+pub struct ServerFirst {
+    /// The `AuthMessage` that both sides sign.
+    auth_message: String,
+    /// The client-final message without its proof.
+    final_without_proof: String,
     salting: Salting,
 }
 
-impl fmt::Debug for Question {
+impl fmt::Debug for ServerFirst {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Question")
+            .debug_struct("ServerFirst")
             .field("salting", &self.salting)
             .finish_non_exhaustive()
     }
@@ -51,27 +51,27 @@ impl fmt::Debug for Question {
 
 /// A client that has sent its proof.
 #[derive(Debug)]
-pub struct Waiting {
+pub struct AwaitingServerFinal {
     signature: Box<[u8]>,
 }
 
-/// Why a client does not go on.
+/// Why the client aborts the exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ServerFault {
-    /// The server says something else.
+pub enum ServerError {
+    /// The server's message is malformed.
     #[error(transparent)]
     Malformed(#[from] Malformed),
-    /// The server asks for so few iterations that a listener could find the password, or for so many that they stop
-    /// everything else.
+    /// The iteration count is too low to protect the password from an eavesdropper, or high enough
+    /// to exhaust the CPU.
     #[error("the server asks for {0} iterations, expected {ITERATIONS} to {ITERATIONS_MAX}")]
     Iterations(u32),
-    /// The server does not know the password: it only passes for the right one.
+    /// The server's signature is wrong: it does not know the password.
     #[error("the server did not prove that it knows the password")]
     Signature,
 }
 
 impl ScramClient {
-    /// Says who the client is: what to send, and what waits for the answer. `random` must never come twice.
+    /// Starts an exchange and returns the client-first message. `random` must never be reused.
     #[must_use]
     pub fn new(
         hash: Hash,
@@ -90,11 +90,11 @@ impl ScramClient {
         (format!("n,,{}", client.bare).into_bytes(), client)
     }
 
-    /// Takes the server's question.
+    /// Parses the server-first message.
     ///
     /// # Errors
-    /// The server's message is none that may be answered.
-    pub fn hear(self, message: &[u8]) -> Result<Question, ServerFault> {
+    /// The message is malformed or unacceptable.
+    pub fn read_server_first(self, message: &[u8]) -> Result<ServerFirst, ServerError> {
         let challenge = text(message)?;
         let mut parts = challenge.split(',');
         let nonce = nonce(parts.next())?;
@@ -103,17 +103,17 @@ impl ScramClient {
         let iterations = iterations
             .parse()
             .map_err(|_number| super::keys::MALFORMED)?;
-        // A server without a part of its own could have heard this client elsewhere.
+        // A nonce without a server part could be a replay.
         if !nonce.starts_with(&self.nonce) || nonce.len() == self.nonce.len() {
             return Err(super::keys::MALFORMED.into());
         }
         if !(ITERATIONS..=ITERATIONS_MAX).contains(&iterations) {
-            return Err(ServerFault::Iterations(iterations));
+            return Err(ServerError::Iterations(iterations));
         }
-        let unproven = format!("c=biws,r={nonce}");
-        Ok(Question {
-            said: format!("{},{challenge},{unproven}", self.bare),
-            unproven,
+        let final_without_proof = format!("c=biws,r={nonce}");
+        Ok(ServerFirst {
+            auth_message: format!("{},{challenge},{final_without_proof}", self.bare),
+            final_without_proof,
             salting: Salting {
                 hash: self.hash,
                 password: self.password,
@@ -124,44 +124,52 @@ impl ScramClient {
     }
 }
 
-impl Question {
-    /// What the proof needs.
+impl ServerFirst {
+    /// Returns the inputs for deriving the salted password.
     #[must_use]
     pub fn salting(&self) -> &Salting {
         &self.salting
     }
 
-    /// Proves the password: what to send, and what waits for the answer. `salted` is what [`Question::salting`] derives.
+    /// Returns the client-final message and the next state. `salted` is derived from
+    /// [`ServerFirst::salting`].
     #[must_use]
-    pub fn prove(self, salted: &SaltedPassword) -> (Vec<u8>, Waiting) {
-        let Self { said, unproven, .. } = self;
+    pub fn prove(self, salted: &SaltedPassword) -> (Vec<u8>, AwaitingServerFinal) {
+        let Self {
+            auth_message,
+            final_without_proof,
+            ..
+        } = self;
         let hash = self.salting.hash;
         let client_key = hash.sign(salted.bytes(), b"Client Key");
         let stored = hash.of(client_key.as_ref());
-        let signature = hash.sign(stored.as_ref(), said.as_bytes());
+        let signature = hash.sign(stored.as_ref(), auth_message.as_bytes());
         let proof = STANDARD.encode(xor(client_key.as_ref(), signature.as_ref()));
         let server_key = hash.sign(salted.bytes(), b"Server Key");
-        let waiting = Waiting {
+        let waiting = AwaitingServerFinal {
             signature: hash
-                .sign(server_key.as_ref(), said.as_bytes())
+                .sign(server_key.as_ref(), auth_message.as_bytes())
                 .as_ref()
                 .into(),
         };
-        (format!("{unproven},p={proof}").into_bytes(), waiting)
+        (
+            format!("{final_without_proof},p={proof}").into_bytes(),
+            waiting,
+        )
     }
 }
 
-impl Waiting {
+impl AwaitingServerFinal {
     /// Checks that the server knows the password.
     ///
     /// # Errors
     /// It does not.
-    pub fn verify(self, message: &[u8]) -> Result<(), ServerFault> {
+    pub fn verify(self, message: &[u8]) -> Result<(), ServerError> {
         let signature = bytes(text(message)?.split(',').next(), "v")?;
         if are_equal(&signature, &self.signature) {
             Ok(())
         } else {
-            Err(ServerFault::Signature)
+            Err(ServerError::Signature)
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::Malformed;
 
 pub(super) const MALFORMED: Malformed = Malformed("SCRAM");
 
-/// Fewest iterations that Kafka has, and those of accounts made here (RFC 7677 §4).
+/// Kafka's minimum iteration count, also used for accounts created here (RFC 7677 §4).
 pub const ITERATIONS: u32 = 4096;
 
 /// Random bytes in one side's part of the nonce.
@@ -51,12 +51,13 @@ impl Hash {
     }
 }
 
-/// What a server keeps of a password. It lets nobody in; who also sees a login can pass for the client.
+/// Server-side keys of a password. They alone allow no login, but together with an observed
+/// exchange they allow impersonating the client.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Keys {
-    /// What the client's proof is checked with.
+    /// `StoredKey`, which verifies the client's proof.
     pub stored: Box<[u8]>,
-    /// What the server's signature is made with.
+    /// `ServerKey`, which signs the server's final message.
     pub server: Box<[u8]>,
 }
 
@@ -84,7 +85,7 @@ pub(super) fn nonce(random: &[u8; NONCE_BYTES]) -> String {
     STANDARD.encode(random)
 }
 
-/// Each byte of one with that of the other.
+/// XORs two byte strings.
 pub(super) fn xor(one: &[u8], other: &[u8]) -> Vec<u8> {
     one.iter()
         .zip(other)

@@ -5,7 +5,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use super::keys::MALFORMED;
 use crate::Malformed;
 
-/// Longest message that is looked at, in bytes.
+/// Maximum size of a message, in bytes.
 const BYTES_MAX: usize = 4096;
 
 /// The text of a message.
@@ -35,12 +35,12 @@ pub(super) fn nonce(part: Option<&str>) -> Result<&str, Malformed> {
     is_visible.then_some(nonce).ok_or(MALFORMED)
 }
 
-/// A name with its commas and equals signs written out.
+/// Escapes the commas and equals signs in a name.
 pub(super) fn escaped(name: &str) -> String {
     name.replace('=', "=3D").replace(',', "=2C")
 }
 
-/// The name that was written so.
+/// Unescapes a name.
 pub(super) fn unescaped(written: &str) -> Result<String, Malformed> {
     let mut parts = written.split('=');
     let mut name = parts.next().unwrap_or_default().to_owned();

@@ -17,7 +17,7 @@ mod server;
 #[cfg(test)]
 mod tests;
 
-pub use client::{Question, ScramClient, ServerFault, Waiting};
+pub use client::{AwaitingServerFinal, ScramClient, ServerError, ServerFirst};
 pub use keys::{Hash, ITERATIONS, Keys, NONCE_BYTES};
 pub use salting::{SaltedPassword, Salting};
-pub use server::{Account, Challenge, ClientFirst, Refused};
+pub use server::{Account, Challenge, ClientFirst, ProofError};

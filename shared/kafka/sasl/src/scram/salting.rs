@@ -1,4 +1,5 @@
-//! The password as it enters everything else. That takes milliseconds and gives the same until the user's account changes.
+//! Salted passwords. Derivation takes milliseconds, and the result is stable until the user's
+//! account changes.
 
 use std::{fmt, num::NonZeroU32};
 
@@ -6,7 +7,7 @@ use aws_lc_rs::pbkdf2;
 
 use super::Hash;
 
-/// What a salted password is made of.
+/// Inputs for deriving a salted password.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Salting {
     pub(super) hash: Hash,
@@ -15,12 +16,12 @@ pub struct Salting {
     pub(super) iterations: u32,
 }
 
-/// A password after all iterations. Whoever has it can pass for the user.
+/// A derived password. It is enough to impersonate the user.
 #[derive(Clone)]
 pub struct SaltedPassword(Box<[u8]>);
 
 impl Salting {
-    /// Does the work. Costs what the server asks for: milliseconds.
+    /// Runs PBKDF2, which takes milliseconds, depending on the server's iteration count.
     #[must_use]
     pub fn derive(&self) -> SaltedPassword {
         self.hash
@@ -51,7 +52,7 @@ impl SaltedPassword {
 }
 
 impl Hash {
-    /// Costs what `iterations` says.
+    /// Runs PBKDF2 with `iterations` rounds.
     pub(super) fn salted(self, password: &str, salt: &[u8], iterations: u32) -> SaltedPassword {
         let algorithm = match self {
             Self::Sha256 => pbkdf2::PBKDF2_HMAC_SHA256,

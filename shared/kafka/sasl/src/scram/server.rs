@@ -1,4 +1,5 @@
-//! The server's side. It looks the same to clients whether it knows their user or not, until their proof has failed.
+//! Server side of SCRAM. Known and unknown users are indistinguishable to clients until the proof
+//! fails.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 
@@ -14,66 +15,66 @@ use crate::Malformed;
 pub struct ClientFirst {
     user: String,
     nonce: String,
-    /// What it says of channel binding, which comes again in its second message.
+    /// The GS2 header, which the client-final message repeats.
     pub(super) header: String,
     /// The rest, as it was sent.
     pub(super) bare: String,
 }
 
-/// What a server knows of a user.
+/// SCRAM account of a user.
 #[derive(Clone, Debug)]
 pub struct Account {
     /// The salt of its password; for an unknown user the same one each time.
     pub salt: Vec<u8>,
-    /// How often the password was hashed.
+    /// The iteration count.
     pub iterations: u32,
     /// The keys of its password; `None` for an unknown user.
     pub keys: Option<Keys>,
 }
 
-/// A client that has been asked for its proof.
+/// State after the server-first message has been sent.
 #[derive(Debug)]
 pub struct Challenge {
     pub(super) hash: Hash,
     pub(super) header: String,
-    /// Both first messages, as they enter the signatures.
-    pub(super) said: String,
+    /// Both first messages: the start of the `AuthMessage`.
+    pub(super) first_messages: String,
     pub(super) nonce: String,
     pub(super) keys: Option<Keys>,
 }
 
-/// Why a client is not let in.
+/// Why a client's proof is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
-    /// It does not know the password, or nobody knows the user.
+pub enum ProofError {
+    /// The password is wrong, or the user is unknown.
     #[error("wrong user or password")]
     Proof,
-    /// It says something else.
+    /// The message is malformed.
     #[error(transparent)]
     Malformed(#[from] Malformed),
 }
 
 impl ClientFirst {
-    /// Reads the message. Channel binding, other users' names and extensions that must be understood are refused, so are
-    /// delegation tokens of Kafka.
+    /// Parses the message. Rejects channel binding, a different `authzid`, mandatory extensions and
+    /// Kafka delegation tokens.
     ///
     /// # Errors
-    /// The message has another form.
+    /// The message is malformed or unsupported.
     pub fn read(message: &[u8]) -> Result<Self, Malformed> {
         let text = text(message)?;
         let mut parts = text.splitn(3, ',');
-        let (binding, acting_as, bare) = (parts.next(), parts.next(), parts.next());
-        let (Some("n" | "y"), Some(acting_as), Some(bare)) = (binding, acting_as, bare) else {
+        let (binding, authzid, bare) = (parts.next(), parts.next(), parts.next());
+        let (Some("n" | "y"), Some(authzid), Some(bare)) = (binding, authzid, bare) else {
             return Err(MALFORMED);
         };
         let mut parts = bare.split(',');
-        // `m=` would come here, and would have to be understood.
+        // A mandatory extension (`m=`) would come here, and is rejected.
         let user = unescaped(value(parts.next(), "n")?)?;
         let nonce = nonce(parts.next())?;
         if parts.any(|extension| extension.eq_ignore_ascii_case("tokenauth=true")) {
             return Err(MALFORMED);
         }
-        if !acting_as.is_empty() && unescaped(value(Some(acting_as), "a")?)? != user {
+        if !authzid.is_empty() && unescaped(value(Some(authzid), "a")?)? != user {
             return Err(MALFORMED);
         }
         Ok(Self {
@@ -84,13 +85,13 @@ impl ClientFirst {
         })
     }
 
-    /// Who the client says it is.
+    /// Returns the claimed user name.
     #[must_use]
     pub fn user(&self) -> &str {
         &self.user
     }
 
-    /// Asks for the proof: what to send, and what waits for it. `random` must never come twice.
+    /// Returns the server-first message and the next state. `random` must never be reused.
     #[must_use]
     pub fn challenge(
         self,
@@ -100,29 +101,29 @@ impl ClientFirst {
     ) -> (Vec<u8>, Challenge) {
         let nonce = self.nonce + &super::keys::nonce(random);
         let salt = STANDARD.encode(&account.salt);
-        let answer = format!("r={nonce},s={salt},i={}", account.iterations);
+        let server_first = format!("r={nonce},s={salt},i={}", account.iterations);
         let challenge = Challenge {
             hash,
             header: self.header,
-            said: format!("{},{answer}", self.bare),
+            first_messages: format!("{},{server_first}", self.bare),
             nonce,
             keys: account.keys,
         };
-        (answer.into_bytes(), challenge)
+        (server_first.into_bytes(), challenge)
     }
 }
 
 impl Challenge {
-    /// Checks the proof; what comes back shows the client that the server knows the password too. Takes as long for an
-    /// unknown user as for a known one.
+    /// Verifies the proof and returns the server-final message. Takes the same time for unknown and
+    /// known users.
     ///
     /// # Errors
-    /// The client is not let in.
-    pub fn verify(self, message: &[u8]) -> Result<Vec<u8>, Refused> {
+    /// The proof is wrong or malformed.
+    pub fn verify(self, message: &[u8]) -> Result<Vec<u8>, ProofError> {
         let text = text(message)?;
-        let (unproven, proof) = text.rsplit_once(',').ok_or(MALFORMED)?;
+        let (final_without_proof, proof) = text.rsplit_once(',').ok_or(MALFORMED)?;
         let proof = bytes(Some(proof), "p")?;
-        let mut parts = unproven.split(',');
+        let mut parts = final_without_proof.split(',');
         let header = bytes(parts.next(), "c")?;
         let nonce = nonce(parts.next())?;
         // librdkafka before 2.6.1 repeats its own nonce in front. The proof covers the server's part either way.
@@ -133,18 +134,18 @@ impl Challenge {
             return Err(MALFORMED.into());
         }
         let is_known = self.keys.is_some();
-        let nobodys = || Keys {
+        let dummy_keys = || Keys {
             stored: vec![0; self.hash.length()].into(),
             server: vec![0; self.hash.length()].into(),
         };
-        let keys = self.keys.unwrap_or_else(nobodys);
-        let said = format!("{},{unproven}", self.said);
-        let signature = self.hash.sign(&keys.stored, said.as_bytes());
+        let keys = self.keys.unwrap_or_else(dummy_keys);
+        let auth_message = format!("{},{final_without_proof}", self.first_messages);
+        let signature = self.hash.sign(&keys.stored, auth_message.as_bytes());
         let client_key = xor(&proof, signature.as_ref());
-        let is_proven = are_equal(self.hash.of(&client_key).as_ref(), &keys.stored);
-        let signature = self.hash.sign(&keys.server, said.as_bytes());
-        if !(is_proven && is_known) {
-            return Err(Refused::Proof);
+        let is_valid = are_equal(self.hash.of(&client_key).as_ref(), &keys.stored);
+        let signature = self.hash.sign(&keys.server, auth_message.as_bytes());
+        if !(is_valid && is_known) {
+            return Err(ProofError::Proof);
         }
         Ok(format!("v={}", STANDARD.encode(signature.as_ref())).into_bytes())
     }

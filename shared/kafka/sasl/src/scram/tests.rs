@@ -1,12 +1,12 @@
-//! The exchange of the standard, both sides against each other, and what must be refused.
+//! The RFC example, both sides against each other, and inputs that must be rejected.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use proptest::prelude::*;
 
 use super::{
-    client::{ScramClient, ServerFault, Waiting},
+    client::{AwaitingServerFinal, ScramClient, ServerError},
     keys::{Hash, ITERATIONS, Keys, MALFORMED, NONCE_BYTES, nonce, xor},
-    server::{Account, Challenge, ClientFirst, Refused},
+    server::{Account, Challenge, ClientFirst, ProofError},
 };
 
 /// RFC 7677 §3.
@@ -26,35 +26,35 @@ fn account(hash: Hash, password: Option<&str>) -> Account {
     }
 }
 
-fn prove(client: ScramClient, question: &[u8]) -> (Vec<u8>, Waiting) {
-    let question = client.hear(question).unwrap();
-    let salted = question.salting().derive();
-    question.prove(&salted)
+fn prove(client: ScramClient, server_first: &[u8]) -> (Vec<u8>, AwaitingServerFinal) {
+    let server_first = client.read_server_first(server_first).unwrap();
+    let salted = server_first.salting().derive();
+    server_first.prove(&salted)
 }
 
-/// Both sides: what the server makes of the client, and the client of the server.
+/// Runs a full exchange and returns the results of both sides.
 fn exchange(
     hash: Hash,
     user: &str,
     password: &str,
     account: Account,
-) -> Result<Result<(), ServerFault>, Refused> {
+) -> Result<Result<(), ServerError>, ProofError> {
     let (first, client) = ScramClient::new(hash, user, password, &[1; NONCE_BYTES]);
     let first = ClientFirst::read(&first)?;
     assert_eq!(first.user(), user);
-    let (question, challenge) = first.challenge(hash, account, &[2; NONCE_BYTES]);
-    let (proof, waiting) = prove(client, &question);
+    let (server_first, challenge) = first.challenge(hash, account, &[2; NONCE_BYTES]);
+    let (proof, waiting) = prove(client, &server_first);
     let signature = challenge.verify(&proof)?;
     Ok(waiting.verify(&signature))
 }
 
 #[test]
-fn a_server_speaks_as_the_standard_does() {
+fn server_matches_rfc_example() {
     let first = ClientFirst::read(CLIENT_FIRST.as_bytes()).unwrap();
     let challenge = Challenge {
         hash: Hash::Sha256,
         header: first.header,
-        said: format!("{},{SERVER_FIRST}", first.bare),
+        first_messages: format!("{},{SERVER_FIRST}", first.bare),
         nonce: SERVER_FIRST[2..SERVER_FIRST.find(",s=").unwrap()].to_owned(),
         keys: Some(Keys::derive(
             Hash::Sha256,
@@ -63,12 +63,12 @@ fn a_server_speaks_as_the_standard_does() {
             4096,
         )),
     };
-    let answer = challenge.verify(CLIENT_FINAL.as_bytes()).unwrap();
-    assert_eq!(String::from_utf8(answer).unwrap(), SERVER_FINAL);
+    let server_final = challenge.verify(CLIENT_FINAL.as_bytes()).unwrap();
+    assert_eq!(String::from_utf8(server_final).unwrap(), SERVER_FINAL);
 }
 
 #[test]
-fn a_client_speaks_as_the_standard_does() {
+fn client_matches_rfc_example() {
     let client = ScramClient {
         hash: Hash::Sha256,
         password: "pencil".into(),
@@ -87,29 +87,29 @@ fn wrong_passwords_and_unknown_users_fail_at_the_proof() {
         assert_eq!(exchange(hash, "alice", "secret", known()), Ok(Ok(())));
         assert_eq!(
             exchange(hash, "alice", "other", known()),
-            Err(Refused::Proof)
+            Err(ProofError::Proof)
         );
         let unknown = account(hash, None);
         assert_eq!(
             exchange(hash, "bob", "secret", unknown),
-            Err(Refused::Proof)
+            Err(ProofError::Proof)
         );
     }
 }
 
 #[test]
-fn nobody_passes_with_the_keys_of_nobody() {
+fn dummy_keys_cannot_authenticate() {
     // A proof that fits a stored key of zeros would need a preimage; a signature over it must not help either.
     let first = ClientFirst::read(b"n,,n=bob,r=abc").unwrap();
-    let (question, challenge) =
+    let (server_first, challenge) =
         first.challenge(Hash::Sha256, account(Hash::Sha256, None), &[2; NONCE_BYTES]);
-    let question = String::from_utf8(question).unwrap();
-    let nonce = &question[2..question.find(",s=").unwrap()];
+    let server_first = String::from_utf8(server_first).unwrap();
+    let nonce = &server_first[2..server_first.find(",s=").unwrap()];
     let unproven = format!("c=biws,r={nonce}");
-    let said = format!("n=bob,r=abc,{question},{unproven}");
-    let signature = Hash::Sha256.sign(&[0; 32], said.as_bytes());
+    let auth_message = format!("n=bob,r=abc,{server_first},{unproven}");
+    let signature = Hash::Sha256.sign(&[0; 32], auth_message.as_bytes());
     let message = format!("{unproven},p={}", STANDARD.encode(signature));
-    assert_eq!(challenge.verify(message.as_bytes()), Err(Refused::Proof));
+    assert_eq!(challenge.verify(message.as_bytes()), Err(ProofError::Proof));
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn a_client_may_repeat_its_nonce_but_not_change_that_of_the_server() {
 }
 
 #[test]
-fn first_messages_of_another_form_are_refused() {
+fn rejects_malformed_first_messages() {
     for message in [
         "",
         "n,,",
@@ -165,16 +165,16 @@ fn first_messages_of_another_form_are_refused() {
 }
 
 #[test]
-fn a_client_answers_no_server_that_asks_for_too_little_or_too_much() {
+fn client_rejects_iteration_count_out_of_range() {
     let own = nonce(&[1; NONCE_BYTES]);
     for (message, fault) in [
         (
             format!("r={own}x,s=YQ==,i=4095"),
-            ServerFault::Iterations(4095),
+            ServerError::Iterations(4095),
         ),
         (
             format!("r={own}x,s=YQ==,i=4000000000"),
-            ServerFault::Iterations(4_000_000_000),
+            ServerError::Iterations(4_000_000_000),
         ),
         (format!("r={own},s=YQ==,i=4096"), MALFORMED.into()),
         ("r=other,s=YQ==,i=4096".to_owned(), MALFORMED.into()),
@@ -182,7 +182,7 @@ fn a_client_answers_no_server_that_asks_for_too_little_or_too_much() {
     ] {
         let (_, client) = ScramClient::new(Hash::Sha256, "a", "b", &[1; NONCE_BYTES]);
         assert_eq!(
-            client.hear(message.as_bytes()).err(),
+            client.read_server_first(message.as_bytes()).err(),
             Some(fault),
             "{message}"
         );
@@ -190,14 +190,14 @@ fn a_client_answers_no_server_that_asks_for_too_little_or_too_much() {
 }
 
 #[test]
-fn a_server_that_does_not_know_the_password_is_found_out() {
+fn client_rejects_wrong_server_signature() {
     let (_, client) = ScramClient::new(Hash::Sha512, "a", "b", &[1; NONCE_BYTES]);
-    let question = format!("r={}x,s=YQ==,i=4096", nonce(&[1; NONCE_BYTES]));
-    let (_, waiting) = prove(client, question.as_bytes());
+    let server_first = format!("r={}x,s=YQ==,i=4096", nonce(&[1; NONCE_BYTES]));
+    let (_, waiting) = prove(client, server_first.as_bytes());
     let forged = format!("v={}", STANDARD.encode([0; 64]));
     assert_eq!(
         waiting.verify(forged.as_bytes()),
-        Err(ServerFault::Signature)
+        Err(ServerError::Signature)
     );
 }
 

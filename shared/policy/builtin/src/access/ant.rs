@@ -1,14 +1,15 @@
-//! Ant patterns of configurations: `?` is one character, `*` any within a segment, `**` any segments.
+//! Ant-style path patterns: `?` matches one character, `*` any characters within a segment, `**`
+//! any number of segments.
 
 use regex::Regex;
 
 use crate::support::pattern;
 
-/// A pattern ready to match.
+/// A compiled Ant pattern.
 #[derive(Debug)]
-pub(crate) struct Ant(Regex);
+pub(crate) struct AntPattern(Regex);
 
-impl Ant {
+impl AntPattern {
     /// Compiles a pattern of absolute paths; repeated slashes count as one on both sides.
     pub(crate) fn path(pattern: &str) -> Result<Self, String> {
         let mut source = String::from("(?s)");
@@ -75,7 +76,7 @@ mod tests {
             ("/", "/a", false),
             ("/**", "", true),
         ] {
-            let compiled = Ant::path(pattern).unwrap();
+            let compiled = AntPattern::path(pattern).unwrap();
             assert_eq!(compiled.matches(path), expected, "{pattern} {path}");
         }
     }

@@ -1,22 +1,23 @@
-//! Where clients put a bearer token. Source: RFC 6750 §2.1 and §2.3.
+//! Bearer token extraction. Source: RFC 6750 §2.1 and §2.3.
 
 use http::header::AUTHORIZATION;
 use tidegate_expression::Text;
-use tidegate_policy::RequestFacts;
+use tidegate_policy::ExchangeRequest;
 
 const SCHEME: &str = "bearer";
 
 /// Query parameter of clients that cannot send a header.
 const PARAMETER: &str = "access_token";
 
-/// Longest token looked at, in bytes; heads of requests are bounded besides.
+/// Maximum token size in bytes. Request heads have their own limit.
 pub(crate) const TOKEN_BYTES_MAX: usize = 32 * 1024;
 
-/// Returns the first bearer token of `Authorization`, else the query parameter `access_token`.
+/// Returns the first bearer token in `Authorization`, or else the `access_token` query parameter.
 ///
-/// A token that is blank or too long comes back as empty text: it is a credential, one that fits nothing.
+/// A blank or oversized token is returned as an empty string: a credential is present but matches
+/// nothing.
 #[must_use]
-pub fn bearer_token(request: &RequestFacts) -> Option<Text> {
+pub fn bearer_token(request: &ExchangeRequest) -> Option<Text> {
     if let Some(token) = bearer_in_header(request) {
         return Some(token);
     }
@@ -26,8 +27,9 @@ pub fn bearer_token(request: &RequestFacts) -> Option<Text> {
     }
 }
 
-/// Returns the first bearer token of `Authorization`, empty text for one that fits nothing.
-pub(crate) fn bearer_in_header(request: &RequestFacts) -> Option<Text> {
+/// Returns the first bearer token in `Authorization`, or an empty string if it is blank or
+/// oversized.
+pub(crate) fn bearer_in_header(request: &ExchangeRequest) -> Option<Text> {
     let mut values = request.headers.find_all(&AUTHORIZATION);
     values.find_map(|value| {
         let text = std::str::from_utf8(value).ok()?.trim_start();
@@ -51,7 +53,7 @@ mod tests {
     use crate::testing::exchange;
 
     #[test]
-    fn the_first_bearer_value_counts_whatever_its_case() {
+    fn uses_first_bearer_value_case_insensitively() {
         for (headers, query, expected) in [
             (&[][..], "", None),
             (&["Bearer a.b.c"][..], "", Some("a.b.c")),

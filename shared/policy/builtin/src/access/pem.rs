@@ -1,4 +1,5 @@
-//! PEM as it is found in configurations and headers: line breaks may have become blanks or be missing.
+//! Lenient PEM parser for configurations and headers, where line breaks may be replaced by spaces
+//! or missing.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -10,18 +11,18 @@ const DASHES: &str = "-----";
 /// One section of a PEM text.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Section<'t> {
-    /// What it says it is, such as `CERTIFICATE`.
+    /// The label, such as `CERTIFICATE`.
     pub(crate) label: &'t str,
-    /// Its DER.
+    /// The DER content.
     pub(crate) content: Vec<u8>,
 }
 
-/// Returns the first section, or `None` if there is none or its content is no Base64.
+/// Returns the first section, or `None` if there is none or it is not valid Base64.
 pub(crate) fn first_section(text: &str) -> Option<Section<'_>> {
     next_section(text).map(|(section, _)| section)
 }
 
-/// Returns all sections up to the first that is broken.
+/// Returns all sections before the first malformed one.
 pub(crate) fn sections(text: &str) -> Vec<Section<'_>> {
     let mut found = Vec::new();
     let mut rest = text;
@@ -48,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn line_breaks_make_no_difference_and_broken_sections_are_none() {
+    fn ignores_line_breaks_and_rejects_malformed_sections() {
         let expected = Section {
             label: "PUBLIC KEY",
             content: b"hello".to_vec(),

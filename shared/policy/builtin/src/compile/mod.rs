@@ -1,10 +1,10 @@
-//! Steps of a definition to a chain.
+//! Compiles the steps of a definition into a chain.
 
 mod config_errors;
 mod steps;
 
-pub(crate) use config_errors::every_fault;
-pub use steps::{StepPlace, StepWrapper, compile_steps, compile_wrapped_steps};
+pub(crate) use config_errors::collect_errors;
+pub use steps::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps};
 pub(crate) use steps::{
-    compile_condition, configuration_violation, step_faults, undeployable_step,
+    compile_condition, configuration_violation, step_violations, undeployable_step,
 };

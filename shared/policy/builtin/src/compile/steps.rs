@@ -10,53 +10,53 @@ use tidegate_policy::{
     Chain, CompileContext, CompiledStep, ConfigError, Needs, Phase, RegisteredPolicy,
 };
 
-use super::config_errors::every_fault;
+use super::config_errors::collect_errors;
 use crate::configuration::normalized;
 use crate::registry::{find, find_security, nearest};
 use crate::routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of};
 
-/// Stands between the compiler and the chain: may put something around each step, such as a trace.
+/// Compiler hook that can wrap each step, for example to trace it.
 pub trait StepWrapper {
-    /// Gives the step that runs in the place of `step`.
-    fn wrap(&self, place: &StepPlace<'_>, step: CompiledStep) -> CompiledStep;
+    /// Returns the step to run instead of `step`.
+    fn wrap(&self, location: &StepLocation<'_>, step: CompiledStep) -> CompiledStep;
 }
 
-/// Where a compiled step comes from.
+/// Location of a compiled step in the definition.
 #[derive(Clone, Copy, Debug)]
-pub struct StepPlace<'a> {
-    /// Its place in the definition, such as `flows[0].request[1]`; that of a step inside of a shared policy group
-    /// begins with the place of the step that names the group.
+pub struct StepLocation<'a> {
+    /// Path in the definition, such as `flows[0].request[1]`. For a step in a shared policy group,
+    /// it is prefixed with the path of the step that references the group.
     pub path: &'a str,
-    /// Its `policy` member.
+    /// The step's `policy` field.
     pub policy: &'a str,
-    /// Where it runs.
+    /// Phase in which the step runs.
     pub phase: Phase,
 }
 
-/// The steps of a group, told from those of the definition that names it.
-struct Inside<'a> {
+/// Prefixes the paths of a group's steps with the path of the referencing step.
+struct GroupStepWrapper<'a> {
     outer: &'a dyn StepWrapper,
     path: &'a str,
 }
 
-impl StepWrapper for Inside<'_> {
-    fn wrap(&self, place: &StepPlace<'_>, step: CompiledStep) -> CompiledStep {
-        let path = format!("{}.{}", self.path, place.path);
-        let place = StepPlace {
+impl StepWrapper for GroupStepWrapper<'_> {
+    fn wrap(&self, location: &StepLocation<'_>, step: CompiledStep) -> CompiledStep {
+        let path = format!("{}.{}", self.path, location.path);
+        let location = StepLocation {
             path: &path,
-            ..*place
+            ..*location
         };
-        self.outer.wrap(&place, step)
+        self.outer.wrap(&location, step)
     }
 }
 
-/// Compiles the enabled steps of one phase; a step whose policy does nothing there is left out.
+/// Compiles the enabled steps of one phase, omitting those whose policy does not run in it.
 ///
-/// `path` is the place of the list in the definition, such as `flows[0].request`. A step of a shared policy group
-/// becomes the steps of that group, which must be among `groups`.
+/// `path` is the path of the list in the definition, such as `flows[0].request`. A shared policy
+/// group step expands to the group's steps; the group must be in `groups`.
 ///
 /// # Errors
-/// Fails with every step that names an unknown policy or cannot be compiled.
+/// Returns a violation for every step that has an unknown policy or does not compile.
 pub fn compile_steps(
     steps: &[Step],
     path: &str,
@@ -66,7 +66,7 @@ pub fn compile_steps(
     compile_wrapped_steps(steps, path, ctx, groups, None)
 }
 
-/// As [`compile_steps`], with something around each step.
+/// Like [`compile_steps`], but passes each step through `wrapper`.
 ///
 /// # Errors
 /// As [`compile_steps`].
@@ -85,21 +85,21 @@ pub fn compile_wrapped_steps(
             violations.push(violation);
             continue;
         }
-        let made = match step.shared_policy_group() {
+        let result = match step.shared_policy_group() {
             Some(reference) => {
                 compile_group(step, reference, &path, ctx, groups, wrapper).map(Some)
             }
             None => compile_step(step, &path, ctx),
         };
-        let place = StepPlace {
+        let location = StepLocation {
             path: &path,
             policy: &step.policy,
             phase: ctx.phase,
         };
-        match (made, wrapper) {
-            (Ok(made), None) => compiled.extend(made),
-            (Ok(made), Some(wrapper)) => {
-                compiled.extend(made.map(|made| wrapper.wrap(&place, made)));
+        match (result, wrapper) {
+            (Ok(result), None) => compiled.extend(result),
+            (Ok(result), Some(wrapper)) => {
+                compiled.extend(result.map(|result| wrapper.wrap(&location, result)));
             }
             (Err(violation), _) => violations.push(violation),
         }
@@ -121,12 +121,12 @@ fn compile_step(
         return Err(unknown_policy(step, path));
     };
     let condition = condition_of(step, path)?;
-    let place = format!("{path}.configuration");
+    let location = format!("{path}.configuration");
     let configuration = normalized(&step.configuration)
-        .map_err(|reason| Violation::new(place.as_str(), reason, "an object"))?;
+        .map_err(|reason| Violation::new(location.as_str(), reason, "an object"))?;
     let compiled = policy
         .compile(&configuration, ctx)
-        .map_err(|error| configuration_violation(error, &place))?;
+        .map_err(|error| configuration_violation(error, &location))?;
     if !policy.phases().contains(&ctx.phase) {
         return Ok(None);
     }
@@ -139,24 +139,24 @@ fn compile_step(
     }))
 }
 
-/// Lists everything that is wrong with the condition and the configuration of a step.
-pub(crate) fn step_faults(
+/// Lists all violations in the condition and configuration of a step.
+pub(crate) fn step_violations(
     step: &Step,
     policy: &dyn RegisteredPolicy,
     path: &str,
     ctx: &CompileContext<'_>,
 ) -> Vec<Violation> {
-    let place = format!("{path}.configuration");
+    let location = format!("{path}.configuration");
     let mut violations: Vec<Violation> = condition_of(step, path).err().into_iter().collect();
     match normalized(&step.configuration) {
-        Err(reason) => violations.push(Violation::new(place, reason, "an object")),
+        Err(reason) => violations.push(Violation::new(location, reason, "an object")),
         Ok(configuration) => {
             let compile = |configuration: &Value| policy.compile(configuration, ctx).map(drop);
-            let faults = every_fault(&configuration, &compile);
+            let errors = collect_errors(&configuration, &compile);
             violations.extend(
-                faults
+                errors
                     .into_iter()
-                    .map(|fault| configuration_violation(fault, &place)),
+                    .map(|error| configuration_violation(error, &location)),
             );
         }
     }
@@ -172,27 +172,29 @@ fn compile_group(
     groups: &dyn PolicyGroups,
     wrapper: Option<&dyn StepWrapper>,
 ) -> Result<CompiledStep, Violation> {
-    let refused = |expected: String| {
+    let violation_for = |expected: String| {
         let path = format!("{path}.configuration.sharedPolicyGroupId");
         Violation::new(path, format!("{reference:?}"), expected)
     };
     let Some(group) = groups.find(reference) else {
-        return Err(refused("a deployed shared policy group".to_owned()));
+        return Err(violation_for("a deployed shared policy group".to_owned()));
     };
     if phase_of(group.phase) != ctx.phase {
-        let (is, wanted) = (group.phase.as_str(), ctx.phase.flow_member());
-        return Err(refused(format!(
-            "a shared policy group of the phase {wanted}: {:?} is of the phase {is}",
+        let (actual, required) = (group.phase.as_str(), ctx.phase.flow_field());
+        return Err(violation_for(format!(
+            "a shared policy group of the phase {required}: {:?} is of the phase {actual}",
             group.name
         )));
     }
     let condition = condition_of(step, path)?;
-    let inside = wrapper.map(|outer| Inside { outer, path });
-    let inside = inside.as_ref().map(|inside| inside as &dyn StepWrapper);
-    let chain = compile_wrapped_steps(&group.steps, "steps", ctx, &NoGroups, inside);
+    let group_wrapper = wrapper.map(|outer| GroupStepWrapper { outer, path });
+    let group_wrapper = group_wrapper
+        .as_ref()
+        .map(|group_wrapper| group_wrapper as &dyn StepWrapper);
+    let chain = compile_wrapped_steps(&group.steps, "steps", ctx, &NoGroups, group_wrapper);
     let chain = chain.map_err(|found| {
         let reasons: Vec<String> = found.iter().map(ToString::to_string).collect();
-        refused(format!(
+        violation_for(format!(
             "a shared policy group that can run; {:?} cannot: {}",
             group.name,
             reasons.join("; ")
@@ -201,8 +203,8 @@ fn compile_group(
     let needs = condition.as_ref().map_or(Needs::NONE, Condition::needs);
     Ok(CompiledStep {
         name: name_of(step),
-        // Each of its steps goes to another thread by itself if it has to.
-        needs: needs | chain.needs().without_evaluation(),
+        // Each step of the group is offloaded individually if needed.
+        needs: needs | chain.needs().without_cost(),
         policy: Group::compiled(chain),
         condition,
     })
@@ -225,18 +227,19 @@ fn name_of(step: &Step) -> Arc<str> {
 
 /// Compiles a condition at a path of the definition.
 pub(crate) fn compile_condition(source: &str, path: &str) -> Result<Condition, Violation> {
-    let condition = Condition::compile(source).map(|condition| condition.located(path));
+    let condition = Condition::compile(source).map(|condition| condition.with_path(path));
     condition.map_err(|error| {
         let found = format!("{} at position {}", error.found, error.position);
         Violation::new(path, found, error.expected)
     })
 }
 
-pub(crate) fn configuration_violation(error: ConfigError, place: &str) -> Violation {
-    Violation::new(error.path, error.value, error.expected).under(place)
+pub(crate) fn configuration_violation(error: ConfigError, location: &str) -> Violation {
+    Violation::new(error.path, error.value, error.expected).under(location)
 }
 
-/// Says why an enabled step cannot be deployed: its policy is unknown, or does not do what it asks for.
+/// Returns why an enabled step cannot be deployed: its policy is unknown or does not support its
+/// configuration.
 pub(crate) fn undeployable_step(step: &Step, path: &str) -> Option<Violation> {
     let Some(policy) = find(&step.policy) else {
         return Some(unknown_policy(step, path));
@@ -249,7 +252,7 @@ pub(crate) fn undeployable_step(step: &Step, path: &str) -> Option<Violation> {
     ))
 }
 
-/// The refusal of a step whose policy this release does not have.
+/// Builds the violation for a step whose policy is not in this release.
 pub(crate) fn unknown_policy(step: &Step, path: &str) -> Violation {
     let expected = if find_security(&step.policy).is_some() {
         "a step: this is the security of a plan".to_owned()

@@ -8,21 +8,21 @@ use http::header::{AUTHORIZATION, HOST};
 use http::{HeaderMap, HeaderName, HeaderValue, Request};
 use time::OffsetDateTime;
 
-/// What signatures call the way they are made.
+/// Algorithm identifier used in signatures.
 pub const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 
 const DATE: HeaderName = HeaderName::from_static("x-amz-date");
 
-/// Who signs, and for what.
+/// Credentials and scope for signing.
 #[derive(Clone, Copy)]
 pub struct Signer<'s> {
-    /// Id of the key.
+    /// Access key ID.
     pub access_key: &'s str,
-    /// The key.
+    /// Secret access key.
     pub secret_key: &'s str,
-    /// Where the service is.
+    /// AWS region.
     pub region: &'s str,
-    /// What signatures call the service.
+    /// Signing name of the service.
     pub service: &'s str,
 }
 
@@ -35,18 +35,19 @@ impl fmt::Debug for Signer<'_> {
     }
 }
 
-/// A signer at one time.
+/// A signer bound to a timestamp.
 #[derive(Clone, Debug)]
 pub struct Signing<'s> {
     signer: Signer<'s>,
     /// The time, as `20150830T123600Z`.
     pub instant: String,
-    /// What a signature is good for: day, region and service.
+    /// Credential scope: date, region and service.
     scope: String,
 }
 
 impl<'s> Signer<'s> {
-    /// Prepares to sign now, given in milliseconds since 1970. `None` after the year 9999.
+    /// Binds the signer to a time in milliseconds since the Unix epoch. Returns `None` after the
+    /// year 9999.
     #[must_use]
     pub fn at(self, now_ms: u64) -> Option<Signing<'s>> {
         let seconds = i64::try_from(now_ms / 1000).ok()?;
@@ -84,19 +85,19 @@ impl<'s> Signer<'s> {
 }
 
 impl Signing<'_> {
-    /// The id of the key with what it signs for.
+    /// Returns the access key ID with its credential scope.
     #[must_use]
     pub fn credential(&self) -> String {
         format!("{}/{}", self.signer.access_key, self.scope)
     }
 
-    /// The signature of a request that is written in its canonical form.
+    /// Signs a canonical request.
     #[must_use]
     pub fn sign(&self, canonical: &str) -> String {
         let (instant, scope) = (&self.instant, &self.scope);
         let request = sha256(canonical.as_bytes());
         let signed = format!("{ALGORITHM}\n{instant}\n{scope}\n{request}");
-        // Each part is signed with what came of the one before.
+        // Each HMAC result is the key for the next part.
         let secret = format!("AWS4{}", self.signer.secret_key).into_bytes();
         let parts = scope.split('/').chain([&*signed]);
         let signature = parts.fold(secret, |key, part| {
@@ -107,7 +108,7 @@ impl Signing<'_> {
     }
 }
 
-/// The hash of a content, as canonical requests have it.
+/// Returns the hex-encoded SHA-256, as used in canonical requests.
 #[must_use]
 pub fn sha256(content: &[u8]) -> String {
     hexadecimal(digest::digest(&digest::SHA256, content).as_ref())
@@ -169,7 +170,7 @@ fn canonical_query(query: &str) -> String {
     parameters.join("&")
 }
 
-/// Trims a header value and makes one blank of several.
+/// Trims a header value and collapses its whitespace.
 fn collapsed(value: &str) -> String {
     value.split_ascii_whitespace().collect::<Vec<_>>().join(" ")
 }

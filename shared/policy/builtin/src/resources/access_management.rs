@@ -1,4 +1,4 @@
-//! Configurations of identity servers whose endpoints are known.
+//! Configurations of identity servers with well-known endpoints.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -18,13 +18,13 @@ pub struct AccessManagementConfig {
     pub version: Option<AmVersion>,
     /// The domain.
     pub security_domain: String,
-    /// Id of the gateway in the domain.
+    /// Client ID of the gateway in the domain.
     pub client_id: String,
     /// Secret of the gateway in the domain.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
     pub client_secret: Secret<String>,
-    /// Member of the answer that names the user. Default `sub`.
+    /// Response field that identifies the user. Default `sub`.
     #[serde(default)]
     pub user_claim: Option<String>,
 }
@@ -52,10 +52,10 @@ pub struct KeycloakConfig {
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
     pub keycloak_configuration: Secret<String>,
-    /// Accepted for old definitions: the realm is always asked.
+    /// Accepted for old definitions and ignored: tokens are always checked with the realm.
     #[serde(default)]
     pub validate_token_locally: Option<bool>,
-    /// Member of the answer that names the user. Default `sub`.
+    /// Response field that identifies the user. Default `sub`.
     #[serde(default)]
     pub user_claim: Option<String>,
     /// Whether the name in the server's certificate is checked. Default true; cannot be switched off alone.
@@ -66,7 +66,7 @@ pub struct KeycloakConfig {
     pub trust_all: Option<bool>,
 }
 
-/// What the exported adapter configuration says.
+/// The exported adapter configuration.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct KeycloakRealm {
@@ -74,7 +74,7 @@ pub struct KeycloakRealm {
     pub realm: String,
     /// URL of Keycloak.
     pub auth_server_url: String,
-    /// Id of the gateway in the realm.
+    /// Client ID of the gateway in the realm.
     pub resource: String,
     /// Its credentials.
     #[serde(default)]
@@ -90,7 +90,7 @@ pub struct KeycloakCredentials {
 }
 
 impl KeycloakConfig {
-    /// Reads the exported adapter configuration; `None` if it is none.
+    /// Parses the exported adapter configuration; returns `None` if it is invalid.
     #[must_use]
     pub fn realm(&self) -> Option<KeycloakRealm> {
         serde_json::from_str(self.keycloak_configuration.expose()).ok()

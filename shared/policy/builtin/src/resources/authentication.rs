@@ -1,4 +1,4 @@
-//! Configurations of directories of users.
+//! Configurations of user directories.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use tidegate_model::Secret;
 use super::{CallHeader, CallMethod, fields::secret};
 use crate::configuration::null_as_default;
 
-/// Users written into the definition.
+/// Users defined inline in the definition.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct InlineUsersConfig {
@@ -33,13 +33,13 @@ pub struct InlineUser {
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub roles: Vec<String>,
-    /// What else is known of the user.
+    /// Additional attributes of the user.
     #[serde(default, flatten)]
     #[schemars(skip)]
     pub more: BTreeMap<String, serde_json::Value>,
 }
 
-/// A service that knows users.
+/// An HTTP service that authenticates users.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpUsersConfig {
@@ -55,7 +55,8 @@ pub struct HttpUsersConfig {
     /// Body of the call, with expressions over `#username` and `#password`.
     #[serde(default)]
     pub body: Option<String>,
-    /// Whether the answer means that the user is known. Default `{#authResponse.status == 200}`.
+    /// Condition under which the response authenticates the user. Default
+    /// `{#authResponse.status == 200}`.
     #[serde(default)]
     pub condition: Option<String>,
 }
@@ -69,26 +70,26 @@ pub struct LdapUsersConfig {
     /// Whether `ldap://` connections are upgraded with StartTLS before any password is sent. Default false.
     #[serde(default, rename = "useStartTLS")]
     pub use_start_tls: Option<bool>,
-    /// Where everything below is looked for, such as `dc=example,dc=org`.
+    /// Base DN for searches, such as `dc=example,dc=org`.
     pub context_source_base: String,
-    /// Who searches; nobody for an anonymous search.
+    /// Bind user for searches; omit it for an anonymous search.
     #[serde(default)]
     pub context_source_username: Option<String>,
-    /// Password of who searches.
+    /// Password of the bind user.
     #[serde(default, deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
     pub context_source_password: Secret<String>,
-    /// Finds a user; `{0}` stands for the name. Default `uid={0}`.
+    /// User search filter; `{0}` is replaced by the username. Default `uid={0}`.
     #[serde(default)]
     pub user_search_filter: Option<String>,
-    /// Where users are, below the base.
+    /// User search base, relative to the base DN.
     #[serde(default)]
     pub user_search_base: Option<String>,
     /// Attributes of the user that are passed on.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub attributes: Vec<String>,
-    /// Milliseconds for a connection and for each question. Default 5000.
+    /// Timeout for connecting and for each query, in milliseconds. Default 5000.
     #[serde(default)]
     pub connect_timeout: Option<u64>,
 }

@@ -10,11 +10,11 @@ use super::fields::secret;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct CacheConfig {
-    /// Seconds without a read after which a value is forgotten; 0 for never.
+    /// Seconds without a read after which an entry expires; 0 for never.
     pub time_to_idle_seconds: Option<u64>,
-    /// Seconds after which a value is forgotten; 0 for never.
+    /// Seconds after which an entry expires; 0 for never.
     pub time_to_live_seconds: Option<u64>,
-    /// Most values kept. Default 1000.
+    /// Maximum number of entries. Default 1000.
     pub max_entries_local_heap: Option<u64>,
 }
 
@@ -32,15 +32,15 @@ pub struct RedisCacheConfig {
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
     pub password: Secret<String>,
-    /// Milliseconds for a connection and for a command. Default 2000.
+    /// Timeout for connecting and for each command, in milliseconds. Default 2000.
     pub timeout: Option<u64>,
-    /// Seconds after which a value is forgotten; 0 for never.
+    /// Seconds after which an entry expires; 0 for never.
     pub time_to_live_seconds: Option<u64>,
     /// Whether connections are encrypted. Default true.
     pub use_ssl: Option<bool>,
-    /// Accepted for old definitions: one connection carries all commands.
+    /// Accepted for old definitions and ignored: one connection carries all commands.
     pub max_total: Option<i64>,
-    /// Accepted for old definitions: values end with their time to live.
+    /// Accepted for old definitions and ignored: entries expire by their time to live.
     pub release_cache: Option<bool>,
 }
 

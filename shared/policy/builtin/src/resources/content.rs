@@ -1,4 +1,4 @@
-//! Configurations of documents.
+//! Configurations of content providers and schema registries.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -21,15 +21,15 @@ pub struct InlineContentConfig {
 pub struct SchemaRegistryConfig {
     /// URL of the registry.
     pub registry_url: String,
-    /// Who asks; nobody in particular if nothing is said.
+    /// Credentials for the registry; anonymous by default.
     #[serde(default)]
     pub authentication: Option<RegistryAuthentication>,
-    /// Milliseconds for a call. Default 5000.
+    /// Request timeout in milliseconds. Default 5000.
     #[serde(default)]
     pub timeout: Option<u64>,
 }
 
-/// Who asks a schema registry.
+/// Credentials for a schema registry.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RegistryAuthentication {
@@ -42,7 +42,7 @@ pub struct RegistryAuthentication {
     pub password: Secret<String>,
 }
 
-/// A document behind a URL.
+/// A document fetched from a URL.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpContentConfig {
@@ -52,7 +52,7 @@ pub struct HttpContentConfig {
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<CallHeader>>")]
     pub headers: Vec<CallHeader>,
-    /// Milliseconds for the whole call. Default 5000.
+    /// Request timeout in milliseconds. Default 5000.
     #[serde(default)]
     pub timeout: Option<u64>,
 }

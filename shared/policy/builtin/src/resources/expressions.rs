@@ -1,7 +1,7 @@
-//! Expressions in configurations of resources: evaluated once, when an API is deployed.
+//! Expressions in resource configurations, evaluated once when an API is deployed.
 //!
-//! They see what exists then: the API with its properties, and dictionaries. Members that a resource evaluates for
-//! each call, or that are plain content, are left as they are.
+//! They can read the API, its properties and dictionaries. Fields that a resource evaluates per
+//! call, or that hold plain content, are left unchanged.
 
 use std::borrow::Cow;
 
@@ -13,18 +13,19 @@ use super::registry::ResourceKind;
 use crate::configuration::normalized;
 use crate::support::json::to_json;
 
-/// Deepest nesting of a configuration.
+/// Maximum nesting depth of a configuration.
 const DEPTH_MAX: usize = 16;
 
 impl ResourceKind {
-    /// Whether a configuration has expressions, so that it can only be read when they have been evaluated.
+    /// Whether a configuration contains expressions, which must be evaluated before it can be
+    /// parsed.
     ///
     /// # Errors
-    /// The member with an expression that does not compile.
+    /// Fails on a field whose expression does not compile.
     pub fn has_expressions(&self, configuration: &Value) -> Result<bool, ConfigError> {
         let configuration = object(configuration)?;
         let mut found = false;
-        self.each(&configuration, |path, text| {
+        self.visit_strings(&configuration, |path, text| {
             found |= ConfigError::template(path, text)?.as_literal().is_none();
             Ok(None)
         })?;
@@ -34,37 +35,38 @@ impl ResourceKind {
     /// Evaluates the expressions of a configuration.
     ///
     /// # Errors
-    /// The member with an expression that does not compile, fails, or evaluates to null.
+    /// Fails on a field whose expression does not compile, fails, or evaluates to null.
     pub fn evaluated<'c>(
         &self,
         configuration: &'c Value,
         scope: &dyn Scope,
     ) -> Result<Cow<'c, Value>, ConfigError> {
         let configuration = object(configuration)?;
-        let changed = self.each(&configuration, |path, text| {
+        let changed = self.visit_strings(&configuration, |path, text| {
             let template = ConfigError::template(path, text)?;
             evaluate(&template, path, scope)
         })?;
         Ok(changed.map_or(configuration, Cow::Owned))
     }
 
-    /// Visits the texts that may have expressions; returns the configuration with what was put in their place.
-    fn each(
+    /// Visits each string that may contain expressions. Returns the updated configuration if any
+    /// was replaced.
+    fn visit_strings(
         &self,
         configuration: &Value,
         mut visit: impl FnMut(&str, &str) -> Result<Option<Value>, ConfigError>,
     ) -> Result<Option<Value>, ConfigError> {
-        let Value::Object(members) = configuration else {
+        let Value::Object(fields) = configuration else {
             return Ok(None);
         };
         let mut changed = None;
-        for (name, value) in members
+        for (name, value) in fields
             .iter()
-            .filter(|(name, _)| !self.late.contains(&name.as_str()))
+            .filter(|(name, _)| !self.deferred_fields.contains(&name.as_str()))
         {
             if let Some(value) = walk(value, name, 0, &mut visit)? {
                 changed
-                    .get_or_insert_with(|| members.clone())
+                    .get_or_insert_with(|| fields.clone())
                     .insert(name.clone(), value);
             }
         }
@@ -96,13 +98,13 @@ fn walk(
             }
             Ok(changed.map(Value::Array))
         }
-        Value::Object(members) => {
+        Value::Object(fields) => {
             let mut changed = None;
-            for (name, member) in members {
-                if let Some(member) = walk(member, &format!("{path}.{name}"), depth + 1, visit)? {
+            for (name, field) in fields {
+                if let Some(field) = walk(field, &format!("{path}.{name}"), depth + 1, visit)? {
                     changed
-                        .get_or_insert_with(|| members.clone())
-                        .insert(name.clone(), member);
+                        .get_or_insert_with(|| fields.clone())
+                        .insert(name.clone(), field);
                 }
             }
             Ok(changed.map(Value::Object))

@@ -1,7 +1,7 @@
-//! Configurations of the resources an API may have. Source: Gravitee APIM 4.6.
+//! Configurations of API resources. Source: Gravitee APIM 4.6.
 //!
-//! Only the configurations: what a resource does needs connections and lives in the edge. The control
-//! plane checks with these types, so a wrong configuration is refused when it is saved.
+//! The implementations need connections and live in the edge. The control plane validates with
+//! these types, so an invalid configuration is rejected when it is saved.
 
 mod access_management;
 mod authentication;

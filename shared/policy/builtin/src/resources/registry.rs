@@ -12,7 +12,7 @@ use super::{
 };
 use crate::configuration::read;
 
-/// A configuration of a resource that has been read.
+/// A parsed resource configuration.
 #[derive(Clone, Debug)]
 pub enum ResourceConfig {
     /// `cache`.
@@ -48,8 +48,9 @@ pub struct ResourceKind {
     pub schema: fn() -> Value,
     /// Reads a configuration.
     pub parse: fn(&Value) -> Result<ResourceConfig, ConfigError>,
-    /// Members that are not evaluated at deployment: the resource does it for each call, or they are content.
-    pub late: &'static [&'static str],
+    /// Fields that are not evaluated at deployment, because the resource evaluates them per call or
+    /// they hold content.
+    pub deferred_fields: &'static [&'static str],
 }
 
 /// All kinds of resources.
@@ -58,19 +59,19 @@ pub const RESOURCE_KINDS: &[ResourceKind] = &[
         name: "cache",
         schema: schema::<CacheConfig>,
         parse: |value| read(value).map(ResourceConfig::Cache),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "cache-redis",
         schema: schema::<RedisCacheConfig>,
         parse: |value| redis(value).map(ResourceConfig::RedisCache),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "oauth2",
         schema: schema::<OAuth2ServerConfig>,
         parse: |value| server(value).map(|config| ResourceConfig::OAuth2(Box::new(config))),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "oauth2-am-resource",
@@ -80,37 +81,37 @@ pub const RESOURCE_KINDS: &[ResourceKind] = &[
             absolute("serverURL", &config.server_url)?;
             Ok(ResourceConfig::AccessManagement(config))
         },
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "oauth2-keycloak-resource",
         schema: schema::<KeycloakConfig>,
         parse: |value| keycloak(value).map(ResourceConfig::Keycloak),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "auth-provider-inline-resource",
         schema: schema::<InlineUsersConfig>,
         parse: |value| read(value).map(ResourceConfig::InlineUsers),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "auth-provider-http-resource",
         schema: schema::<HttpUsersConfig>,
         parse: |value| http_users(value).map(ResourceConfig::HttpUsers),
-        late: &["headers", "body", "condition"],
+        deferred_fields: &["headers", "body", "condition"],
     },
     ResourceKind {
         name: "auth-provider-ldap-resource",
         schema: schema::<LdapUsersConfig>,
         parse: |value| ldap(value).map(ResourceConfig::LdapUsers),
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "content-provider-inline-resource",
         schema: schema::<InlineContentConfig>,
         parse: |value| read(value).map(ResourceConfig::InlineContent),
-        late: &["content"],
+        deferred_fields: &["content"],
     },
     ResourceKind {
         name: "content-provider-http-resource",
@@ -120,7 +121,7 @@ pub const RESOURCE_KINDS: &[ResourceKind] = &[
             absolute("url", &config.url)?;
             Ok(ResourceConfig::HttpContent(config))
         },
-        late: &[],
+        deferred_fields: &[],
     },
     ResourceKind {
         name: "schema-registry-confluent",
@@ -130,7 +131,7 @@ pub const RESOURCE_KINDS: &[ResourceKind] = &[
             absolute("registryUrl", &config.registry_url)?;
             Ok(ResourceConfig::SchemaRegistry(config))
         },
-        late: &[],
+        deferred_fields: &[],
     },
 ];
 
@@ -146,10 +147,10 @@ fn schema<C: JsonSchema>() -> Value {
 
 fn absolute(path: &str, url: &str) -> Result<(), ConfigError> {
     let parsed: Option<Uri> = url.trim().parse().ok();
-    let is_good = parsed.is_some_and(|url| {
+    let is_valid = parsed.is_some_and(|url| {
         matches!(url.scheme_str(), Some("http" | "https")) && url.host().is_some()
     });
-    if is_good {
+    if is_valid {
         Ok(())
     } else {
         Err(ConfigError::new(

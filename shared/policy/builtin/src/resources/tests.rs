@@ -6,7 +6,7 @@ use super::{RESOURCE_KINDS, find_resource};
 use crate::testing::{example, exchange};
 
 #[test]
-fn the_example_of_the_readme_loads() {
+fn readme_example_loads() {
     let resources = example(include_str!("README.md"));
     for resource in resources.as_array().unwrap() {
         let kind = find_resource(resource["type"].as_str().unwrap()).unwrap();
@@ -15,7 +15,7 @@ fn the_example_of_the_readme_loads() {
 }
 
 #[test]
-fn expressions_are_evaluated_at_deployment_but_for_those_of_calls() {
+fn evaluates_all_but_per_call_expressions_at_deployment() {
     let exchange = exchange();
     let kind = find_resource("auth-provider-http-resource").unwrap();
     let configuration = json!({
@@ -46,7 +46,7 @@ fn expressions_are_evaluated_at_deployment_but_for_those_of_calls() {
 }
 
 #[test]
-fn what_cannot_work_is_refused_with_its_place_and_without_secrets() {
+fn rejects_invalid_config_without_leaking_secrets() {
     for (kind, configuration, path) in [
         (
             "cache",

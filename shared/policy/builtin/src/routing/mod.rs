@@ -1,10 +1,10 @@
 //! Policies that choose, repeat or replace the call of the endpoint.
 
-mod around;
 pub mod cache;
 pub mod circuit_breaker;
 pub mod dynamic_routing;
 pub mod http_redirect;
+mod intercept;
 pub mod interrupt;
 pub mod latency;
 pub mod mock;

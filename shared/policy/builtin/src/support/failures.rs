@@ -1,17 +1,17 @@
-//! What steps do that can say no more than that something is wrong.
+//! Generic failure outcomes for steps.
 
 use std::fmt::Display;
 
 use http::StatusCode;
 use tidegate_policy::{Exchange, Failure, Outcome};
 
-/// Lets an exchange go on although something is wrong with it, and notes that in its record.
-pub(crate) fn let_pass(exchange: &mut Exchange, fault: String) -> Outcome {
-    exchange.reporting_mut().faults.push(fault);
+/// Lets the exchange continue despite an error, and adds the error to its access-log record.
+pub(crate) fn continue_with_error(exchange: &mut Exchange, error: String) -> Outcome {
+    exchange.reporting_mut().tolerated_errors.push(error);
     Outcome::Continue
 }
 
-/// Answers 500 without a key: the reference engine has none for it. The cause is for the log alone.
+/// Fails with 500 and no error key, as the reference engine does. The cause is only logged.
 pub(crate) fn internal_error(cause: impl Display) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR)

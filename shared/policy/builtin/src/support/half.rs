@@ -1,4 +1,4 @@
-//! The half of an exchange that a step works on, and bodies that a step replaces.
+//! Access to the request or response side of an exchange, and body replacement.
 
 use bytes::Bytes;
 use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE};
@@ -13,7 +13,7 @@ pub(crate) enum Half {
 }
 
 impl Half {
-    /// What a step that reads the body of its own half needs.
+    /// Returns the needs of a step that reads the body of its phase.
     pub(crate) fn needs_in(phase: Phase) -> Needs {
         Needs {
             request_content: phase == Phase::Request,
@@ -60,10 +60,10 @@ impl Half {
         self.content_mut(exchange).set(body);
     }
 
-    /// Replaces the body by one of another media type.
+    /// Replaces the body and sets its media type.
     ///
     /// # Errors
-    /// The message has no room for the header that says so.
+    /// Fails if the message has too many headers to add `Content-Type`.
     pub(crate) fn convert_body(
         self,
         exchange: &mut Exchange,

@@ -1,4 +1,5 @@
-//! Headers in configurations: parsed when compiling, evaluated only where an expression stands.
+//! Headers in configurations: parsed at compile time, and evaluated only if they contain an
+//! expression.
 
 use std::borrow::Cow;
 
@@ -90,7 +91,7 @@ fn header_value(text: &str) -> Option<HeaderValue> {
     HeaderValue::from_bytes(text.as_bytes()).ok()
 }
 
-/// What became of setting a header.
+/// Result of setting a header.
 pub(crate) type SetResult = Result<(), String>;
 
 impl CompiledHeader {

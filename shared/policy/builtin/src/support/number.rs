@@ -1,7 +1,7 @@
-//! Numbers that exported definitions usually write as text.
+//! Numbers that exported definitions usually write as strings.
 //!
-//! Other scalars of another type cost a look at the schema (see `tidegate_policy::read_configuration`), for each API that
-//! an edge compiles.
+//! Coercing other scalars needs a schema lookup (see `tidegate_policy::read_configuration`) for
+//! each API that an edge compiles; this type avoids it.
 
 use std::borrow::Cow;
 
@@ -17,13 +17,13 @@ impl<'de> Deserialize<'de> for WholeNumber {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged)]
-        enum Written {
+        enum Raw {
             Number(u64),
             Text(String),
         }
-        let number = match Written::deserialize(deserializer) {
-            Ok(Written::Number(number)) => Some(number),
-            Ok(Written::Text(text)) => text.trim().parse().ok(),
+        let number = match Raw::deserialize(deserializer) {
+            Ok(Raw::Number(number)) => Some(number),
+            Ok(Raw::Text(text)) => text.trim().parse().ok(),
             Err(_) => None,
         };
         number

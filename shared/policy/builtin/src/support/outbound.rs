@@ -32,7 +32,8 @@ pub(crate) struct CallConfig<'c> {
 }
 
 impl CompiledCall {
-    /// Compiles the members `method`, `url`, `headers` and `body`; tells which bodies they read.
+    /// Compiles the fields `method`, `url`, `headers` and `body`. Also returns which bodies they
+    /// read.
     pub(crate) fn compile(config: CallConfig<'_>) -> Result<(Self, Needs), ConfigError> {
         let method = config.method.trim().to_ascii_uppercase();
         let method = Method::from_bytes(method.as_bytes())
@@ -95,7 +96,7 @@ fn text<'t>(template: &'t Template, scope: &dyn Scope, name: &str) -> Result<Cow
     Ok(text.unwrap_or_default())
 }
 
-/// Encodes what cannot stand in a URL, such as the spaces of a decoded path parameter.
+/// Encodes characters that are invalid in a URL, such as spaces from a decoded path parameter.
 pub(crate) fn encoded_url(url: &str) -> Cow<'_, str> {
     const INVALID: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>');
     utf8_percent_encode(url, INVALID).into()

@@ -5,20 +5,21 @@ use std::sync::Arc;
 
 use regex::Regex;
 use tidegate_expression::{
-    Ambient, Evaluation, Lookup, Needs, Scope, Segment, Template, Value, ValueMap,
+    Ambient, EvalCost, Lookup, Needs, Scope, Segment, Template, Value, ValueMap,
 };
-use tidegate_pattern::{Found, Pattern, SOURCE_BYTES_MAX};
+use tidegate_pattern::{Pattern, PatternMatch, SOURCE_BYTES_MAX};
 use tidegate_policy::ConfigError;
 
-/// What a pattern with expressions needs besides them: it is compiled for each request, and clients may have a say in it.
+/// Additional cost of a pattern with expressions: it is compiled per request, and clients may
+/// influence it.
 pub(crate) const COMPUTED: Needs = Needs {
-    evaluation: Evaluation::Searching,
+    cost: EvalCost::Superlinear,
     ..Needs::NONE
 };
 
 /// Compiles an expression that must match a whole text.
 pub(crate) fn compile_whole(source: &str) -> Result<Pattern, String> {
-    Pattern::whole(source).map_err(|error| error.to_string())
+    Pattern::compile_whole(source).map_err(|error| error.to_string())
 }
 
 /// Compiles an expression that may match a part of a text.
@@ -26,7 +27,7 @@ pub(crate) fn compile(source: &str) -> Result<Pattern, String> {
     Pattern::compile(source).map_err(|error| error.to_string())
 }
 
-/// Compiles what the wildcards of a pattern stand for; it must match a whole text.
+/// Compiles the regular expression generated from a wildcard pattern, anchored to the whole text.
 pub(crate) fn compile_wildcards(source: &str) -> Result<Regex, String> {
     if source.len() > SOURCE_BYTES_MAX {
         return Err(format!("longer than {SOURCE_BYTES_MAX} bytes"));
@@ -43,7 +44,7 @@ pub(crate) enum PathPattern {
 }
 
 impl PathPattern {
-    /// Compiles the member at `path`.
+    /// Compiles the field at `path`.
     pub(crate) fn compile(source: &str, path: &str) -> Result<Self, ConfigError> {
         let template = ConfigError::template(path, source)?;
         let Some(text) = template.as_literal() else {
@@ -64,7 +65,7 @@ impl PathPattern {
     }
 
     /// The pattern for a request.
-    pub(crate) fn of(&self, scope: &dyn Scope) -> Result<Cow<'_, Pattern>, String> {
+    pub(crate) fn resolve(&self, scope: &dyn Scope) -> Result<Cow<'_, Pattern>, String> {
         match self {
             Self::Literal(pattern) => Ok(Cow::Borrowed(pattern)),
             Self::Computed(template) => {
@@ -86,7 +87,7 @@ pub(crate) struct Groups<'s> {
 }
 
 impl<'s> Groups<'s> {
-    pub(crate) fn new(scope: &'s dyn Scope, pattern: &Pattern, found: &Found<'_>) -> Self {
+    pub(crate) fn new(scope: &'s dyn Scope, pattern: &Pattern, found: &PatternMatch<'_>) -> Self {
         let by_name = pattern
             .names()
             .map(|(position, name)| (name, Value::from(found.group(position))));

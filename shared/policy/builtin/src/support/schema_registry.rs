@@ -1,5 +1,5 @@
-//! Schemas of a registry, and the header of Confluent that names them before the data: a zero byte and four bytes
-//! with the id, most significant first.
+//! Schema registry lookups, and the Confluent wire header: a zero byte followed by a four-byte
+//! big-endian schema ID.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
@@ -11,31 +11,32 @@ use tidegate_policy::{ContentProvider, Exchange, ResourceError, Resources, Servi
 
 /// Bytes of the header.
 const HEADER_BYTES: usize = 5;
-/// Schemas a step keeps: an id never changes its meaning, but clients choose ids.
+/// Maximum number of schemas cached per step. IDs are immutable, but clients choose them.
 const SCHEMAS_MAX: usize = 256;
-/// Most schemas that one refers to, those of others included.
+/// Maximum number of transitive references of a schema.
 const REFERENCED_MAX: usize = 64;
 
-/// What can be made of the text of a schema.
+/// A schema type that can be compiled from text.
 pub(crate) trait RegisteredSchema: Sized {
-    /// What the text is, for who configures it.
-    const FORM: &'static str;
+    /// Description of the expected text, for configuration errors.
+    const DESCRIPTION: &'static str;
 
     /// Compiles the text of a schema.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Returns a description of the problem.
     fn compile(text: &str) -> Result<Self, String> {
         Self::linked(text, &[])
     }
 
-    /// The same with the schemas that it refers to, each behind those that it refers to itself.
+    /// Compiles a schema with its references, which are listed in dependency order.
     ///
     /// # Errors
     /// See [`RegisteredSchema::compile`].
     fn linked(text: &str, others: &[Referenced]) -> Result<Self, String>;
 
-    /// The same in a language that the registry names, such as `JSON`. It does not name `AVRO`.
+    /// Compiles a schema whose language is given by the registry, such as `JSON`. The registry
+    /// omits it for `AVRO`.
     ///
     /// # Errors
     /// See [`RegisteredSchema::compile`].
@@ -51,19 +52,19 @@ pub(crate) trait RegisteredSchema: Sized {
 /// A schema that another one refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Referenced {
-    /// What the other one calls it: a type, a URI or the path of a file.
+    /// Name used by the referencing schema: a type, a URI or a file path.
     pub(crate) name: String,
     pub(crate) text: String,
 }
 
 impl RegisteredSchema for crate::support::avro::Schema {
-    const FORM: &'static str = "an Avro schema";
+    const DESCRIPTION: &'static str = "an Avro schema";
 
     fn linked(text: &str, others: &[Referenced]) -> Result<Self, String> {
         let texts = others.iter().map(|other| other.text.as_str());
         let schema = match others {
             [] => Self::compile(text),
-            _ => Self::compile_behind(texts, text),
+            _ => Self::compile_with_references(texts, text),
         };
         schema.map_err(|error| error.to_string())
     }
@@ -72,7 +73,7 @@ impl RegisteredSchema for crate::support::avro::Schema {
 /// A schema registry among the resources of an API, with the schemas that were fetched from it.
 pub(crate) struct SchemaRegistry<S> {
     resource: String,
-    known: Mutex<HashMap<u32, Arc<S>>>,
+    cache: Mutex<HashMap<u32, Arc<S>>>,
 }
 
 impl<S> fmt::Debug for SchemaRegistry<S> {
@@ -87,56 +88,56 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
     pub(crate) fn new(resource: &str) -> Self {
         Self {
             resource: resource.to_owned(),
-            known: Mutex::default(),
+            cache: Mutex::default(),
         }
     }
 
-    /// Returns the schema of an id, from the registry when it is met first.
+    /// Returns the schema with an ID, fetching it on first use.
     ///
     /// # Errors
-    /// Says why there is none.
+    /// Returns why it is unavailable.
     pub(crate) async fn schema(
         &self,
         id: u32,
         exchange: &Exchange,
         services: &Services,
     ) -> Result<Arc<S>, String> {
-        if let Some(known) = self.known.lock().get(&id) {
-            return Ok(Arc::clone(known));
+        if let Some(cache) = self.cache.lock().get(&id) {
+            return Ok(Arc::clone(cache));
         }
         let resources = &exchange.api.resources;
         let fetched = fetch(&self.resource, id, resources, services).await;
         let schema = Arc::new(fetched.map_err(|error| format!("schema {id}: {error}"))?);
-        let mut known = self.known.lock();
-        if known.len() >= SCHEMAS_MAX {
-            known.clear();
+        let mut cache = self.cache.lock();
+        if cache.len() >= SCHEMAS_MAX {
+            cache.clear();
         }
-        known.insert(id, Arc::clone(&schema));
+        cache.insert(id, Arc::clone(&schema));
         Ok(schema)
     }
 }
 
-/// Why there is no schema.
+/// Why a schema is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum NoSchema {
-    /// The registry gives none.
+pub(crate) enum SchemaFetchError {
+    /// The registry request failed.
     #[error(transparent)]
     Resource(#[from] ResourceError),
-    /// What it gives cannot be used.
+    /// The registry returned an unusable schema.
     #[error("{0}")]
     Unusable(String),
 }
 
-/// What a registry says of a schema.
+/// A registry's response for a schema.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Answer {
+struct SchemaResponse {
     schema: String,
     schema_type: Option<String>,
     references: Option<Vec<Reference>>,
 }
 
-/// The place of a schema that another one refers to.
+/// Location of a referenced schema.
 #[derive(Deserialize)]
 struct Reference {
     name: String,
@@ -144,60 +145,63 @@ struct Reference {
     version: i64,
 }
 
-/// Gets the schema of an id from the registry that is called `resource`.
+/// Fetches the schema with an ID from the registry named `resource`.
 ///
 /// # Errors
-/// Says why there is none.
+/// Fails if the schema is unavailable or unusable.
 pub(crate) async fn fetch<S: RegisteredSchema>(
     resource: &str,
     id: u32,
     resources: &Resources,
     services: &Services,
-) -> Result<S, NoSchema> {
+) -> Result<S, SchemaFetchError> {
     let provider = &**resources.content(resource)?;
-    let answer = ask(provider, &format!("schemas/ids/{id}"), services).await?;
-    let others = referenced(provider, answer.references, services).await?;
-    let language = answer.schema_type.as_deref();
-    S::registered(&answer.schema, language, &others).map_err(NoSchema::Unusable)
+    let response = fetch_response(provider, &format!("schemas/ids/{id}"), services).await?;
+    let others = referenced(provider, response.references, services).await?;
+    let language = response.schema_type.as_deref();
+    S::registered(&response.schema, language, &others).map_err(SchemaFetchError::Unusable)
 }
 
-/// Gets the subjects under which the schema of an id is registered.
+/// Fetches the subjects under which a schema ID is registered.
 ///
 /// # Errors
-/// The registry does not say.
+/// Fails if the registry does not return them.
 pub(crate) async fn subjects(
     resource: &str,
     id: u32,
     resources: &Resources,
     services: &Services,
-) -> Result<Vec<String>, NoSchema> {
+) -> Result<Vec<String>, SchemaFetchError> {
     let provider = resources.content(resource)?;
     let reference = format!("schemas/ids/{id}/subjects");
-    let unknown = || NoSchema::Unusable("the registry does not say where it belongs".to_owned());
-    let answer = provider.fetch(&reference, services).await;
-    let answer = answer.map_err(|error| match error {
+    let unknown = || {
+        SchemaFetchError::Unusable("the registry did not return the schema's subjects".to_owned())
+    };
+    let response = provider.fetch(&reference, services).await;
+    let response = response.map_err(|error| match error {
         ResourceError::Unexpected(_) => unknown(),
         other => other.into(),
     })?;
-    serde_json::from_slice(&answer).map_err(|_other| unknown())
+    serde_json::from_slice(&response).map_err(|_other| unknown())
 }
 
-async fn ask(
+async fn fetch_response(
     provider: &dyn ContentProvider,
     reference: &str,
     services: &Services,
-) -> Result<Answer, NoSchema> {
-    let answer = provider.fetch(reference, services).await?;
-    serde_json::from_slice(&answer)
-        .map_err(|_other| NoSchema::Unusable("the registry answers no schema".to_owned()))
+) -> Result<SchemaResponse, SchemaFetchError> {
+    let response = provider.fetch(reference, services).await?;
+    serde_json::from_slice(&response).map_err(|_other| {
+        SchemaFetchError::Unusable("the registry's response is not a schema".to_owned())
+    })
 }
 
-/// Gets what a schema refers to, and what that refers to. Each comes behind those that it refers to itself.
+/// Fetches a schema's transitive references, in dependency order.
 async fn referenced(
     provider: &dyn ContentProvider,
     references: Option<Vec<Reference>>,
     services: &Services,
-) -> Result<Vec<Referenced>, NoSchema> {
+) -> Result<Vec<Referenced>, SchemaFetchError> {
     enum Step {
         Fetch(Reference),
         Add(Referenced),
@@ -223,31 +227,31 @@ async fn referenced(
         }
         if seen.len() > REFERENCED_MAX {
             let reason = format!("it refers to more than {REFERENCED_MAX} schemas");
-            return Err(NoSchema::Unusable(reason));
+            return Err(SchemaFetchError::Unusable(reason));
         }
-        let place = crate::encode_url_component(&subject);
-        let place = format!("subjects/{place}/versions/{version}");
-        let answer = ask(provider, &place, services).await;
-        let answer = answer.map_err(|error| match error {
-            NoSchema::Resource(ResourceError::Unexpected(_)) => NoSchema::Unusable(format!(
-                "it refers to version {version} of {subject}, which is gone"
-            )),
+        let path = crate::encode_url_component(&subject);
+        let path = format!("subjects/{path}/versions/{version}");
+        let response = fetch_response(provider, &path, services).await;
+        let response = response.map_err(|error| match error {
+            SchemaFetchError::Resource(ResourceError::Unexpected(_)) => SchemaFetchError::Unusable(
+                format!("it refers to version {version} of {subject}, which is gone"),
+            ),
             other => other,
         })?;
         steps.push(Step::Add(Referenced {
             name,
-            text: answer.schema,
+            text: response.schema,
         }));
-        let references = answer.references.into_iter().flatten();
+        let references = response.references.into_iter().flatten();
         steps.extend(references.map(Step::Fetch));
     }
     Ok(found)
 }
 
-/// The id in the header before the data, and the data.
+/// Splits a body into its schema ID and data.
 ///
 /// # Errors
-/// There is no such header.
+/// Fails if the header is missing.
 pub(crate) fn unframed(body: &[u8]) -> Result<(u32, &[u8]), String> {
     match body.split_first_chunk::<HEADER_BYTES>() {
         Some(([0, id @ ..], data)) => Ok((u32::from_be_bytes(*id), data)),
@@ -255,7 +259,7 @@ pub(crate) fn unframed(body: &[u8]) -> Result<(u32, &[u8]), String> {
     }
 }
 
-/// A header for the id of a schema.
+/// A header for the ID of a schema.
 pub(crate) fn framed(id: u32) -> Vec<u8> {
     let mut header = vec![0];
     header.extend_from_slice(&id.to_be_bytes());

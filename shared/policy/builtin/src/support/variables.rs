@@ -1,4 +1,5 @@
-//! Attributes that a policy sets from what it received, and the variable by which expressions see it.
+//! Attributes that a policy sets from a response, and the variable that exposes the response to
+//! expressions.
 
 use std::sync::Arc;
 
@@ -20,7 +21,8 @@ pub struct VariableConfig {
     /// Value with expressions; null removes the attribute.
     #[serde(default)]
     pub value: Option<String>,
-    /// Whether the value is set as text; otherwise one that is a whole expression keeps its type. True if nothing is said.
+    /// Whether the value is set as text; otherwise one that is a whole expression keeps its type.
+    /// Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub evaluate_as_string: Option<bool>,
@@ -53,8 +55,8 @@ impl Variables {
             let value = match &variable.value {
                 None => None,
                 Some(source) => {
-                    let place = format!("{path}[{index}].value");
-                    let template = ConfigError::template(place, source)?;
+                    let value_path = format!("{path}[{index}].value");
+                    let template = ConfigError::template(value_path, source)?;
                     needs |= template.needs();
                     Some(template)
                 }
@@ -68,7 +70,7 @@ impl Variables {
         Ok((Self(compiled.into()), needs))
     }
 
-    /// Tells whether there is none.
+    /// Returns whether the list is empty.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -84,7 +86,7 @@ impl Variables {
             let value = match value {
                 None => Value::Null,
                 Some(template) => template
-                    .evaluate(&variable.beside(exchange))
+                    .evaluate(&variable.scope_with(exchange))
                     .map_err(|error| format!("variable {name}: {error}"))?,
             };
             let value = match is_text {
@@ -107,7 +109,7 @@ pub(crate) struct Variable {
 }
 
 impl Variable {
-    /// Names a value.
+    /// Creates a named variable.
     pub(crate) fn new(name: &'static str, value: impl Into<Value>) -> Self {
         Self {
             name,
@@ -115,7 +117,7 @@ impl Variable {
         }
     }
 
-    /// Names a response: `status`, `headers` and `content`.
+    /// Creates a variable for a response, with `status`, `headers` and `content`.
     pub(crate) fn response(name: &'static str, response: &http::Response<Bytes>) -> Self {
         let mut map = ValueMap::new();
         map.insert("status", response.status().as_u16());
@@ -124,9 +126,9 @@ impl Variable {
         Self::new(name, map)
     }
 
-    /// The scope of the exchange with this variable.
-    pub(crate) fn beside<'s>(&'s self, exchange: &'s Exchange) -> Beside<'s> {
-        Beside {
+    /// Returns the exchange's scope extended with this variable.
+    pub(crate) fn scope_with<'s>(&'s self, exchange: &'s Exchange) -> VariableScope<'s> {
+        VariableScope {
             variable: self,
             exchange,
         }
@@ -144,19 +146,19 @@ pub(crate) fn headers(headers: &HeaderMap) -> ValueMap {
     map
 }
 
-/// An exchange and one more variable.
+/// An exchange's scope with one additional variable.
 #[derive(Debug)]
-pub(crate) struct Beside<'s> {
+pub(crate) struct VariableScope<'s> {
     variable: &'s Variable,
     exchange: &'s Exchange,
 }
 
-impl Scope for Beside<'_> {
+impl Scope for VariableScope<'_> {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
         if variable != self.variable.name {
             return self.exchange.lookup(variable, path);
         }
-        // One member at a time, so that a long body is not walked for a status.
+        // Look up one field only, so that reading the status does not walk a large body.
         if let (Value::Map(map), Some(key)) =
             (&self.variable.value, path.first().and_then(Segment::as_key))
         {

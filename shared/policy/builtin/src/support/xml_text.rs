@@ -1,4 +1,5 @@
-//! The text of an XML body: its encoding is told by a byte order mark, the content type or the document itself.
+//! Decodes XML bodies. The encoding comes from the byte order mark, the content type or the XML
+//! declaration.
 
 use std::borrow::Cow;
 
@@ -10,12 +11,12 @@ const DECLARATION_BYTES_MAX: usize = 256;
 /// Decodes a body (RFC 7303 §3).
 ///
 /// # Errors
-/// It has bytes that its encoding does not have.
+/// Fails if it is not valid in its encoding.
 pub(crate) fn decode<'b>(
     body: &'b [u8],
     content_type: Option<&str>,
 ) -> Result<Cow<'b, str>, String> {
-    // A byte order mark goes before all others, which `decode` knows itself.
+    // A byte order mark takes precedence; `decode` handles that itself.
     let encoding = content_type
         .and_then(charset)
         .or_else(|| declared(body))
@@ -49,7 +50,7 @@ fn declared(body: &[u8]) -> Option<&'static Encoding> {
     let rest = rest.trim_start().strip_prefix('=')?.trim_start();
     let quote = rest.chars().next().filter(|quote| "\"'".contains(*quote))?;
     let (label, _) = rest[1..].split_once(quote)?;
-    // Whoever wrote this did so in ASCII, so that it is none of two bytes.
+    // The declaration was readable as ASCII, so the encoding cannot be a two-byte one.
     Encoding::for_label(label.as_bytes()).filter(|encoding| encoding.is_ascii_compatible())
 }
 
@@ -58,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mark_content_type_and_declaration_tell_the_encoding() {
+    fn detects_encoding_from_bom_content_type_and_declaration() {
         for (body, content_type, expected) in [
             (&b"<a>\xc3\xa9</a>"[..], None, Some("<a>é</a>")),
             (

@@ -31,8 +31,8 @@ pub(crate) fn chain(policy: &str, configuration: &Value, phase: Phase) -> Chain 
     Chain::new(vec![compile(policy, configuration, phase).unwrap()])
 }
 
-/// Compiles one step that must be refused.
-pub(crate) fn refusal(policy: &str, configuration: &Value) -> ConfigError {
+/// Compiles an invalid step and returns the error.
+pub(crate) fn compile_error(policy: &str, configuration: &Value) -> ConfigError {
     compile(policy, configuration, Phase::Request).unwrap_err()
 }
 

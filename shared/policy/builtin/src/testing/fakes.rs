@@ -1,4 +1,4 @@
-//! Small fakes of what policies find outside: systems to call, time, caches, endpoints.
+//! Test fakes for policy dependencies: HTTP client, tasks, cache and endpoint.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -13,42 +13,42 @@ use tidegate_policy::{
     Job, OutboundCall, Overloaded, Resource, ResourceError, Resources, Services, Tasks,
 };
 
-/// Notes calls and gives one answer to all.
+/// Records calls and returns the same response to each.
 #[derive(Debug)]
 pub(crate) struct FakeHttp {
     calls: RefCell<Vec<OutboundCall>>,
-    answer: Result<http::Response<Bytes>, CallError>,
+    reply: Result<http::Response<Bytes>, CallError>,
 }
 
 impl FakeHttp {
-    pub(crate) fn answering(status: u16, headers: &[(&str, &str)], body: &str) -> Rc<Self> {
-        let mut answer = http::Response::builder().status(status);
+    pub(crate) fn responding(status: u16, headers: &[(&str, &str)], body: &str) -> Rc<Self> {
+        let mut reply = http::Response::builder().status(status);
         for (name, value) in headers {
-            answer = answer.header(*name, *value);
+            reply = reply.header(*name, *value);
         }
-        let answer = answer.body(Bytes::copy_from_slice(body.as_bytes()));
+        let reply = reply.body(Bytes::copy_from_slice(body.as_bytes()));
         Rc::new(Self {
             calls: RefCell::default(),
-            answer: Ok(answer.unwrap()),
+            reply: Ok(reply.unwrap()),
         })
     }
 
-    /// Answers 200 with bytes, or fails.
-    pub(crate) fn giving(body: Result<Vec<u8>, CallError>) -> Rc<Self> {
+    /// Responds with 200 and the given body, or fails.
+    pub(crate) fn with_body(body: Result<Vec<u8>, CallError>) -> Rc<Self> {
         Rc::new(Self {
             calls: RefCell::default(),
-            answer: body.map(|body| http::Response::new(Bytes::from(body))),
+            reply: body.map(|body| http::Response::new(Bytes::from(body))),
         })
     }
 
     pub(crate) fn failing(error: CallError) -> Rc<Self> {
         Rc::new(Self {
             calls: RefCell::default(),
-            answer: Err(error),
+            reply: Err(error),
         })
     }
 
-    /// Takes the calls made until now.
+    /// Drains the recorded calls.
     pub(crate) fn calls(&self) -> Vec<OutboundCall> {
         self.calls.take()
     }
@@ -57,11 +57,11 @@ impl FakeHttp {
 impl HttpClient for FakeHttp {
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
         self.calls.borrow_mut().push(call);
-        Box::pin(std::future::ready(self.answer.clone()))
+        Box::pin(std::future::ready(self.reply.clone()))
     }
 }
 
-/// Keeps tasks until they are run, and notes how long was slept.
+/// Queues tasks until they are run, and records sleep durations.
 #[derive(Default)]
 pub(crate) struct FakeTasks {
     tasks: RefCell<Vec<BoxFuture<'static, ()>>>,
@@ -87,7 +87,7 @@ impl FakeTasks {
 }
 
 impl Tasks for FakeTasks {
-    /// Is over the second time it is looked at, so that what is ready at once wins.
+    /// Completes on the second poll, so that an immediately ready future wins the race.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         self.sleeps.borrow_mut().push(duration);
         Box::pin(yield_once())
@@ -99,7 +99,7 @@ impl Tasks for FakeTasks {
     }
 }
 
-/// Threads that take no more work.
+/// A thread pool that rejects all jobs.
 #[derive(Debug)]
 pub(crate) struct BusyThreads;
 
@@ -122,7 +122,7 @@ async fn yield_once() {
     .await;
 }
 
-/// A cache that keeps everything and notes times to live.
+/// A cache that never expires entries and records their TTLs.
 #[derive(Debug, Default)]
 pub(crate) struct FakeCache {
     pub(crate) entries: Mutex<BTreeMap<String, (Bytes, Option<Duration>)>>,
@@ -130,7 +130,7 @@ pub(crate) struct FakeCache {
 }
 
 impl FakeCache {
-    /// Gives the exchange's API this cache under a name.
+    /// Registers this cache as a named resource of the exchange's API.
     pub(crate) fn install(self: &Arc<Self>, name: &str, exchange: &mut Exchange) {
         let mut resources = Resources::default();
         resources.insert(name, Resource::Cache(Arc::<Self>::clone(self)));
@@ -139,7 +139,7 @@ impl FakeCache {
         exchange.api = Arc::new(api);
     }
 
-    fn answer<T: 'static>(&self, value: T) -> BoxFuture<'static, Result<T, ResourceError>> {
+    fn respond<T: 'static>(&self, value: T) -> BoxFuture<'static, Result<T, ResourceError>> {
         let result = if self.is_down {
             Err(ResourceError::Unavailable("down".to_owned()))
         } else {
@@ -156,7 +156,7 @@ impl Cache for FakeCache {
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Bytes>, ResourceError>> {
         let entries = self.entries.lock().unwrap();
-        self.answer(entries.get(key).map(|(value, _)| value.clone()))
+        self.respond(entries.get(key).map(|(value, _)| value.clone()))
     }
 
     fn put<'a>(
@@ -170,7 +170,7 @@ impl Cache for FakeCache {
             let mut entries = self.entries.lock().unwrap();
             entries.insert(key.to_owned(), (value, time_to_live));
         }
-        self.answer(())
+        self.respond(())
     }
 
     fn evict<'a>(
@@ -179,31 +179,31 @@ impl Cache for FakeCache {
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
         self.entries.lock().unwrap().remove(key);
-        self.answer(())
+        self.respond(())
     }
 }
 
-/// An endpoint that gives prepared answers and counts what is asked of it.
+/// An endpoint that returns scripted replies and counts calls.
 #[derive(Debug, Default)]
 pub(crate) struct FakeEndpoint {
-    pub(crate) answers: VecDeque<Answer>,
+    pub(crate) replies: VecDeque<FakeReply>,
     pub(crate) calls: usize,
     pub(crate) discarded: usize,
 }
 
-/// What a fake endpoint answers.
+/// A scripted reply of the fake endpoint.
 #[derive(Clone, Debug)]
-pub(crate) enum Answer {
+pub(crate) enum FakeReply {
     Response(u16, &'static [(&'static str, &'static str)], &'static str),
     Failure(u16),
-    /// Never.
-    Silence,
+    /// Never responds.
+    Hang,
 }
 
 impl FakeEndpoint {
-    pub(crate) fn new(answers: impl IntoIterator<Item = Answer>) -> Self {
+    pub(crate) fn new(replies: impl IntoIterator<Item = FakeReply>) -> Self {
         Self {
-            answers: answers.into_iter().collect(),
+            replies: replies.into_iter().collect(),
             ..Self::default()
         }
     }
@@ -226,18 +226,18 @@ impl Invocation for FakeEndpoint {
         exchange: &'a mut Exchange,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         self.calls += 1;
-        let answer = self
-            .answers
+        let reply = self
+            .replies
             .pop_front()
-            .unwrap_or(Answer::Response(200, &[], ""));
+            .unwrap_or(FakeReply::Response(200, &[], ""));
         Box::pin(async move {
-            match answer {
-                Answer::Silence => std::future::pending().await,
-                Answer::Failure(status) => {
+            match reply {
+                FakeReply::Hang => std::future::pending().await,
+                FakeReply::Failure(status) => {
                     let status = http::StatusCode::from_u16(status).unwrap();
                     Err(Box::new(Failure::new(status)))
                 }
-                Answer::Response(status, headers, body) => {
+                FakeReply::Response(status, headers, body) => {
                     exchange.response.status = http::StatusCode::from_u16(status).unwrap();
                     for (name, value) in headers {
                         let value = http::HeaderValue::from_static(value);
@@ -262,6 +262,6 @@ impl Invocation for FakeEndpoint {
 
     fn discard_response(&mut self, exchange: &mut Exchange) {
         self.discarded += 1;
-        exchange.response = tidegate_policy::ResponseFacts::default();
+        exchange.response = tidegate_policy::ExchangeResponse::default();
     }
 }

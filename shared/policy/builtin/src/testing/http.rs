@@ -8,7 +8,7 @@ use http::uri::PathAndQuery;
 use serde_json::Value;
 use tidegate_expression::{Ambient, ValueMap};
 use tidegate_policy::{
-    ApiFacts, Exchange, Failure, NodeFacts, Outcome, Phase, RequestFacts, Services,
+    ApiInfo, Exchange, ExchangeRequest, Failure, NodeInfo, Outcome, Phase, Services,
 };
 
 use super::compile::chain;
@@ -30,7 +30,7 @@ impl Ambient for FixedAmbient {
     }
 }
 
-/// Services without an outside; a test replaces single ones.
+/// Services without I/O; tests replace individual ones.
 pub(crate) fn services() -> Services {
     Services::isolated(Arc::new(FixedAmbient))
 }
@@ -38,9 +38,9 @@ pub(crate) fn services() -> Services {
 /// `GET /shop/items?page=2` of the API `shop`.
 pub(crate) fn exchange() -> Exchange {
     let target = PathAndQuery::from_static("/shop/items?page=2");
-    let mut request = RequestFacts::new(Method::GET, target, Arc::from("/shop/"));
+    let mut request = ExchangeRequest::new(Method::GET, target, Arc::from("/shop/"));
     request.headers.insert("x-tenant", "acme".parse().unwrap());
-    let api = ApiFacts {
+    let api = ApiInfo {
         id: "shop".into(),
         name: "Shop".into(),
         version: "1".into(),
@@ -52,7 +52,7 @@ pub(crate) fn exchange() -> Exchange {
         dictionaries: Arc::new(ValueMap::new()),
         resources: Arc::default(),
     };
-    let node = NodeFacts {
+    let node = NodeInfo {
         id: "edge-1".into(),
         version: "0".into(),
         tenant: None,
@@ -84,10 +84,10 @@ pub(crate) fn run_with(
     block_on(chain.run(phase, exchange, services))
 }
 
-/// The failure that an outcome must be.
+/// Unwraps a failed outcome.
 pub(crate) fn failure(outcome: Outcome) -> Failure {
     match outcome {
         Outcome::Fail(failure) => *failure,
-        other => panic!("no failure: {other:?}"),
+        other => panic!("expected a failure: {other:?}"),
     }
 }

@@ -5,22 +5,22 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_policy::{
-    KafkaConnection, KafkaHeader, KafkaNames, KafkaRecord, KafkaStep, KafkaVerdict, Phase,
-    PlanFacts, SubscriptionFacts, Unbound,
+    BindError, KafkaConnection, KafkaHeader, KafkaNames, KafkaRecord, KafkaStep, KafkaVerdict,
+    Phase, PlanInfo, SubscriptionInfo,
 };
 
 use super::compile::chain;
 use super::http::{exchange, services};
 
-/// A Kafka connection of the team `blue`, by the plan `gold`.
+/// A Kafka connection of team `blue` on plan `gold`.
 pub(crate) fn connection() -> KafkaConnection {
     let exchange = exchange();
     let mut connection = KafkaConnection::new(exchange.api, exchange.node, services().ambient);
-    connection.plan = Some(Arc::new(PlanFacts {
+    connection.plan = Some(Arc::new(PlanInfo {
         id: "gold".into(),
         name: "Gold".into(),
     }));
-    connection.subscription = Some(Arc::new(SubscriptionFacts {
+    connection.subscription = Some(Arc::new(SubscriptionInfo {
         id: "s-1".into(),
         application: "till".into(),
         client_id: None,
@@ -35,11 +35,11 @@ pub(crate) fn bind(
     configuration: &Value,
     phase: Phase,
     connection: KafkaConnection,
-) -> Result<Vec<KafkaStep>, Unbound> {
+) -> Result<Vec<KafkaStep>, BindError> {
     chain(policy, configuration, phase).bind(&Arc::new(connection))
 }
 
-/// The names and rights that one step gives a connection.
+/// Returns the name mapping and permissions that one step applies to a connection.
 pub(crate) fn names(
     policy: &str,
     configuration: &Value,
@@ -48,7 +48,7 @@ pub(crate) fn names(
     let bound = bind(policy, configuration, Phase::Interact, connection).unwrap();
     match bound.as_slice() {
         [KafkaStep::Names(names)] => Arc::clone(names),
-        other => panic!("not names alone: {other:?}"),
+        other => panic!("expected a single names step: {other:?}"),
     }
 }
 
@@ -70,12 +70,12 @@ pub(crate) fn record(key: &str, value: &str, headers: &[(&str, &str)]) -> KafkaR
     }
 }
 
-/// Shows a record to one step.
+/// Applies one step to a record.
 pub(crate) fn apply(policy: &str, configuration: &Value, record: &mut KafkaRecord) -> KafkaVerdict {
     let phase = Phase::MessageResponse;
     let bound = bind(policy, configuration, phase, connection()).unwrap();
     match bound.as_slice() {
         [KafkaStep::Records(records)] => records.apply(record),
-        other => panic!("not records alone: {other:?}"),
+        other => panic!("expected a single records step: {other:?}"),
     }
 }

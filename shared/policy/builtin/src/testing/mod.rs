@@ -1,10 +1,10 @@
-//! An exchange for tests, and running the examples of the READMEs.
+//! Test helpers: a sample exchange, and runners for steps and README examples.
 
 mod compile;
 pub(crate) mod fakes;
 mod http;
 mod kafka;
 
-pub(crate) use compile::{chain, compile, example, refusal};
+pub(crate) use compile::{chain, compile, compile_error, example};
 pub(crate) use http::{exchange, failure, run, run_with, services};
 pub(crate) use kafka::{apply, bind, connection, names, record};

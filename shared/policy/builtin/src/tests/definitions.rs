@@ -1,4 +1,4 @@
-//! Checks of whole definitions.
+//! Tests for validation of whole definitions.
 
 use std::fs;
 use std::path::Path;
@@ -69,7 +69,7 @@ fn every_wrong_configuration_is_reported_with_its_path() {
 }
 
 #[test]
-fn unknown_policies_and_members_are_notices_and_only_enabled_ones_keep_from_deploying() {
+fn unknown_policies_block_deployment_only_when_enabled() {
     let flows = json!([{
         "name": "f", "enabled": true,
         "request": [
@@ -103,15 +103,15 @@ fn unknown_policies_and_members_are_notices_and_only_enabled_ones_keep_from_depl
             ("unknown-field", "plans[1].security.configuration.a"),
         ]
     );
-    let refused: Vec<String> = undeployable(&api)
+    let rejected: Vec<String> = undeployable(&api)
         .into_iter()
         .map(|found| found.path)
         .collect();
-    assert_eq!(refused, ["flows[0].request[1].policy"]);
+    assert_eq!(rejected, ["flows[0].request[1].policy"]);
 }
 
 #[test]
-fn a_description_that_cannot_be_used_is_found_before_requests_need_it() {
+fn detects_unusable_openapi_spec_at_validation() {
     let step = step("oas-validation", &json!({"resourceName": "specification"}));
     let mut api = api(&json!([{"name": "f", "request": [step]}]), &json!([]));
     for (content, expected) in [
@@ -134,7 +134,7 @@ fn a_description_that_cannot_be_used_is_found_before_requests_need_it() {
 }
 
 #[test]
-fn a_resource_that_the_api_does_not_have_is_told_before_requests_miss_it() {
+fn reports_missing_resource_at_validation() {
     let flows = json!([{"name": "f", "request": [
         step("cache", &json!({"cacheName": "answers"})),
         step("cache", &json!({"cacheName": "anwsers"})),
@@ -154,12 +154,12 @@ fn a_resource_that_the_api_does_not_have_is_told_before_requests_miss_it() {
     }];
     let (violations, notices) = validate_api(&api);
     assert!(violations.is_empty(), "{violations:?}");
-    let told: Vec<(&str, &str)> = notices
+    let reported: Vec<(&str, &str)> = notices
         .iter()
         .map(|notice| (notice.path.as_str(), notice.message.as_str()))
         .collect();
     assert_eq!(
-        told,
+        reported,
         [
             (
                 "flows[0].request[1].configuration.cacheName",
@@ -178,7 +178,7 @@ fn a_resource_that_the_api_does_not_have_is_told_before_requests_miss_it() {
 }
 
 #[test]
-fn chains_have_the_enabled_steps_that_do_something() {
+fn chains_contain_only_active_steps() {
     let flows = json!([{"name": "f", "request": [
         {"policy": "mock", "name": "Answer", "configuration": {}, "condition": "{#request.content != ''}"},
         {"policy": "mock", "enabled": false}
@@ -201,7 +201,7 @@ fn chains_have_the_enabled_steps_that_do_something() {
 }
 
 #[test]
-fn names_are_unique_and_schemas_describe_every_member() {
+fn names_are_unique_and_schemas_describe_every_field() {
     let policies: Vec<&str> = POLICIES.iter().map(|policy| policy.name()).collect();
     let kinds: Vec<&str> = SECURITY_KINDS.iter().map(|kind| kind.name).collect();
     for mut names in [policies, kinds] {
@@ -213,34 +213,30 @@ fn names_are_unique_and_schemas_describe_every_member() {
     for policy in POLICIES {
         let schema = policy.schema();
         // A policy without a configuration has no properties.
-        let members = schema["properties"].as_object();
-        for (name, member) in members.into_iter().flatten() {
-            assert!(
-                member["description"].is_string(),
-                "{}.{name}",
-                policy.name()
-            );
+        let fields = schema["properties"].as_object();
+        for (name, field) in fields.into_iter().flatten() {
+            assert!(field["description"].is_string(), "{}.{name}", policy.name());
         }
     }
 }
 
-/// The member that a path such as `rules[].status` leads to, and whether it must be given.
-fn member<'s>(root: &'s Value, path: &str) -> Option<(&'s Value, bool)> {
+/// Returns the schema of the field at a path such as `rules[].status`, and whether it is required.
+fn field<'s>(root: &'s Value, path: &str) -> Option<(&'s Value, bool)> {
     let mut found = (root, false);
     for part in path.split('.') {
         let object = resolved(root, found.0);
         let object = resolved(root, object.get("items").unwrap_or(object));
         let name = part.trim_end_matches("[]");
-        let mut needed = object["required"].as_array().into_iter().flatten();
-        let is_needed = needed.any(|one| one == name);
-        found = (object["properties"].get(name)?, is_needed);
+        let mut required = object["required"].as_array().into_iter().flatten();
+        let is_required = required.any(|one| one == name);
+        found = (object["properties"].get(name)?, is_required);
     }
     Some(found)
 }
 
-/// Pages are for people and schemas for tools: both say what must be given, and what holds for what is not.
+/// READMEs and schemas must agree on required fields and defaults.
 #[test]
-fn pages_and_schemas_have_the_same_defaults() {
+fn readmes_and_schemas_have_same_defaults() {
     let categories = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).unwrap();
     let folders = categories
         .filter_map(|category| fs::read_dir(category.unwrap().path()).ok())
@@ -257,23 +253,23 @@ fn pages_and_schemas_have_the_same_defaults() {
             let &[option, default, _] = cells.as_slice() else {
                 continue;
             };
-            let Some((member, is_needed)) = member(&schema, option.trim_matches('`')) else {
+            let Some((field, is_required)) = field(&schema, option.trim_matches('`')) else {
                 continue;
             };
-            assert_eq!(default == "required", is_needed, "{name}: {option}");
+            assert_eq!(default == "required", is_required, "{name}: {option}");
             let code = default.trim_matches('`');
             let is_word = default.len() == code.len() + 2 && !code.contains('`');
-            let said: Option<Value> = serde_json::from_str(code).ok();
-            let said = said.or_else(|| is_word.then(|| code.into()));
-            // What a page says in a sentence, a schema does not say.
-            let Some(said) = said.filter(|said| !said.is_null()) else {
+            let documented: Option<Value> = serde_json::from_str(code).ok();
+            let documented = documented.or_else(|| is_word.then(|| code.into()));
+            // Defaults described in prose have no schema equivalent.
+            let Some(documented) = documented.filter(|documented| !documented.is_null()) else {
                 continue;
             };
-            let told = member.get("default");
-            let told = told.or_else(|| resolved(&schema, member).get("default"));
+            let reported = field.get("default");
+            let reported = reported.or_else(|| resolved(&schema, field).get("default"));
             assert_eq!(
-                told.unwrap_or(&Value::Bool(false)),
-                &said,
+                reported.unwrap_or(&Value::Bool(false)),
+                &documented,
                 "{name}: {option}"
             );
             compared += 1;
@@ -283,7 +279,7 @@ fn pages_and_schemas_have_the_same_defaults() {
 }
 
 #[test]
-fn a_step_that_cannot_be_deployed_is_kept_with_a_notice_and_refused_with_its_place() {
+fn undeployable_step_is_stored_with_notice_and_rejected_on_deploy() {
     let flows = json!([{"name": "f", "enabled": true, "request": [
         step("groovy", &json!({"script": "1"})),
         {"policy": "groovy", "enabled": false, "configuration": {"script": "2"}}
@@ -308,9 +304,9 @@ fn a_step_that_cannot_be_deployed_is_kept_with_a_notice_and_refused_with_its_pla
             ),
         ]
     );
-    let refused = undeployable(&api);
-    assert_eq!(refused.len(), 1);
-    assert_eq!(refused[0].path, "flows[0].request[0].configuration.script");
+    let rejected = undeployable(&api);
+    assert_eq!(rejected.len(), 1);
+    assert_eq!(rejected[0].path, "flows[0].request[0].configuration.script");
     let ctx = CompileContext {
         phase: Phase::Request,
         environment: "DEFAULT",
@@ -327,17 +323,17 @@ fn a_step_that_cannot_be_deployed_is_kept_with_a_notice_and_refused_with_its_pla
 }
 
 #[test]
-fn a_flow_that_nobody_can_select_is_not_deployed_for_an_api_nor_for_the_organisation() {
+fn rejects_unselectable_flow() {
     let selectors = json!([{"type": "http", "path": "/"}, {"type": "mcp"}]);
     let flow = |enabled: bool| json!({"name": "f", "enabled": enabled, "selectors": selectors});
     let flows = json!([flow(false), flow(true)]);
     let organization = json!({"id": "DEFAULT", "name": "Default", "flows": flows});
     let organization = Asset::from_canonical(AssetKind::Organization, &organization).unwrap();
-    for refused in [
+    for rejected in [
         undeployable(&api(&flows, &json!([]))),
         undeployable_asset(&organization),
     ] {
-        let paths: Vec<&str> = refused.iter().map(|found| found.path.as_str()).collect();
+        let paths: Vec<&str> = rejected.iter().map(|found| found.path.as_str()).collect();
         assert_eq!(paths, ["flows[1].selectors[1].type"]);
     }
 }
@@ -348,11 +344,11 @@ fn policies_of_another_protocol_cannot_be_deployed() {
     let flows =
         json!([{"name": "f", "enabled": true, "interact": [acl, step("mock", &json!({}))]}]);
     let mut api = api(&flows, &json!([]));
-    let refused = |api: &Api| -> Vec<String> {
-        let refused = undeployable(api).into_iter();
-        refused.map(|found| found.path).collect()
+    let rejected = |api: &Api| -> Vec<String> {
+        let rejected = undeployable(api).into_iter();
+        rejected.map(|found| found.path).collect()
     };
-    assert_eq!(refused(&api), ["flows[0].interact[0].policy"]);
+    assert_eq!(rejected(&api), ["flows[0].interact[0].policy"]);
     api.kind = ApiKind::Native;
-    assert_eq!(refused(&api), ["flows[0].interact[1].policy"]);
+    assert_eq!(rejected(&api), ["flows[0].interact[1].policy"]);
 }

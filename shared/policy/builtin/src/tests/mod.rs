@@ -1,4 +1,4 @@
 //! Tests that cover all policies.
 
 mod definitions;
-mod long_bodies;
+mod large_bodies;

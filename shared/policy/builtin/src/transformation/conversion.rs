@@ -6,36 +6,36 @@ use tidegate_policy::{Compiled, Effort, Exchange, Failure, Outcome, Phase, Progr
 
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Makes a new body, where that holds up nobody.
-pub(crate) type Making = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
+/// Deferred conversion that produces the new body; it may run on another thread.
+pub(crate) type ConversionJob = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
 /// A conversion of bodies.
 pub(crate) trait Conversion: Send + Sync {
-    /// Key of the failure when the body cannot be converted.
+    /// Error key used when the body cannot be converted.
     const FAILURE_KEY: &'static str;
-    /// What the client is told then.
+    /// Message of that failure.
     const FAILURE_MESSAGE: &'static str;
 
     /// Media type of the result.
     fn media_type(&self) -> &'static str;
 
-    /// Finds the schemas of a body, and says how the new one is made with them.
-    async fn making(
+    /// Resolves the schemas for a body and returns the job that converts it.
+    async fn prepare(
         &self,
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Making, String>;
+    ) -> Result<ConversionJob, String>;
 }
 
-/// Makes the step that converts the body of `phase`. An empty body stays as it is.
-pub(crate) fn converting(conversion: impl Conversion + 'static, phase: Phase) -> Compiled {
-    on_either_half(Converting(conversion), Half::needs_in(phase))
+/// Builds the step that converts the body of `phase`. An empty body is left unchanged.
+pub(crate) fn conversion_step(conversion: impl Conversion + 'static, phase: Phase) -> Compiled {
+    on_either_half(ConversionStep(conversion), Half::needs_in(phase))
 }
 
-struct Converting<C>(C);
+struct ConversionStep<C>(C);
 
-impl<C: Conversion> EitherHalf for Converting<C> {
+impl<C: Conversion> EitherHalf for ConversionStep<C> {
     fn run<'a>(
         &'a self,
         half: Half,
@@ -47,7 +47,7 @@ impl<C: Conversion> EitherHalf for Converting<C> {
         };
         let media_type = HeaderValue::from_static(self.0.media_type());
         Progress::waiting(async move {
-            let converted = self.converted(body, exchange, services).await;
+            let converted = self.convert(body, exchange, services).await;
             match converted.and_then(|body| half.convert_body(exchange, body, media_type)) {
                 Ok(()) => Outcome::Continue,
                 Err(cause) => Outcome::fail(
@@ -61,16 +61,16 @@ impl<C: Conversion> EitherHalf for Converting<C> {
     }
 }
 
-impl<C: Conversion> Converting<C> {
-    async fn converted(
+impl<C: Conversion> ConversionStep<C> {
+    async fn convert(
         &self,
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
     ) -> Result<Vec<u8>, String> {
-        let effort = Effort::on(body.len());
-        let making = self.0.making(body, exchange, services).await?;
-        let made = services.work(effort, &(), move |()| making()).await;
-        made.map_err(|unfinished| unfinished.to_string())?
+        let effort = Effort::for_bytes(body.len());
+        let job = self.0.prepare(body, exchange, services).await?;
+        let result = services.run_or_offload(effort, &(), move |()| job()).await;
+        result.map_err(|error| error.to_string())?
     }
 }

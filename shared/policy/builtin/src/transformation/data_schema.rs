@@ -1,5 +1,5 @@
-//! The schema of binary data, which `avro-json`, `protobuf-json` and `avro-protobuf` share: it stands in the configuration, or
-//! in a registry under the id that a header before the data names.
+//! Schema source shared by `avro-json`, `protobuf-json` and `avro-protobuf`: inline in the
+//! configuration, or in a registry under the ID in the data's header.
 
 use std::sync::Arc;
 
@@ -8,15 +8,15 @@ use tidegate_policy::{ConfigError, Exchange, Services};
 use crate::support::schema_registry::{RegisteredSchema, SchemaRegistry, framed, unframed};
 use crate::transformation::avro_json::SerializationFormat;
 
-/// The id in the header of data whose schema is in no registry.
+/// Schema ID written in the header when the schema is inline.
 const INLINE_SCHEMA_ID: u32 = 1;
 
-/// A schema, and what stands before data that follows it.
+/// A schema and the framing of its data.
 #[derive(Debug)]
 pub(crate) struct DataSchema<S> {
     source: Source<S>,
     is_framed: bool,
-    /// The id in the header of data that is made.
+    /// Schema ID for the header of output data.
     id: u32,
 }
 
@@ -27,20 +27,21 @@ enum Source<S> {
 }
 
 impl<S: RegisteredSchema> DataSchema<S> {
-    /// Compiles the schema whose text stands at `place` of the configuration.
+    /// Compiles the inline schema at `path` in the configuration.
     ///
     /// # Errors
-    /// There is no text, or it is no schema.
+    /// Fails if the text is missing or invalid.
     pub(crate) fn inline(
-        place: impl Into<String>,
+        path: impl Into<String>,
         text: Option<&str>,
         format: Option<SerializationFormat>,
     ) -> Result<Self, ConfigError> {
         let text = text.unwrap_or_default();
         if text.trim().is_empty() {
-            return Err(ConfigError::new(place, "nothing", S::FORM));
+            return Err(ConfigError::new(path, "nothing", S::DESCRIPTION));
         }
-        let schema = S::compile(text).map_err(|error| ConfigError::new(place, error, S::FORM))?;
+        let schema =
+            S::compile(text).map_err(|error| ConfigError::new(path, error, S::DESCRIPTION))?;
         Ok(Self {
             source: Source::Inline(Arc::new(schema)),
             is_framed: format.unwrap_or_default() == SerializationFormat::Confluent,
@@ -48,19 +49,19 @@ impl<S: RegisteredSchema> DataSchema<S> {
         })
     }
 
-    /// Takes schemas from the registry whose name stands at `place`; data that is made follows the one with `id`.
+    /// Uses the registry named at `path`. Output data uses the schema with `id`.
     ///
     /// # Errors
-    /// There is no name.
+    /// Fails if the name is missing.
     pub(crate) fn registered(
-        place: impl Into<String>,
+        path: impl Into<String>,
         resource: Option<&str>,
         id: Option<u32>,
     ) -> Result<Self, ConfigError> {
         let resource = resource.unwrap_or_default().trim();
         if resource.is_empty() {
             let expected = "the name of a schema registry";
-            return Err(ConfigError::new(place, "nothing", expected));
+            return Err(ConfigError::new(path, "nothing", expected));
         }
         Ok(Self {
             source: Source::Registry(SchemaRegistry::new(resource)),
@@ -69,8 +70,8 @@ impl<S: RegisteredSchema> DataSchema<S> {
         })
     }
 
-    /// The schema that `data` follows.
-    pub(crate) async fn of(
+    /// Returns the schema of input `data`.
+    pub(crate) async fn for_input(
         &self,
         data: &[u8],
         exchange: &Exchange,
@@ -84,8 +85,8 @@ impl<S: RegisteredSchema> DataSchema<S> {
         }
     }
 
-    /// The schema of data that is made.
-    pub(crate) async fn of_made(
+    /// Returns the schema for output data.
+    pub(crate) async fn for_output(
         &self,
         exchange: &Exchange,
         services: &Services,
@@ -104,17 +105,17 @@ impl<S: RegisteredSchema> DataSchema<S> {
         }
     }
 
-    /// What stands before data that is made.
+    /// Returns the header for output data.
     pub(crate) fn header(&self) -> Vec<u8> {
         self.header_id().map(framed).unwrap_or_default()
     }
 
-    /// Whether a header stands before the data.
+    /// Whether the data has a header.
     pub(crate) fn is_framed(&self) -> bool {
         self.is_framed
     }
 
-    /// The id in the header of data that is made, if it has one.
+    /// Returns the schema ID for the output header, if there is a header.
     pub(crate) fn header_id(&self) -> Option<u32> {
         self.is_framed.then_some(self.id)
     }

@@ -9,9 +9,10 @@ use super::findings::Findings;
 use super::flows::{flows, phases};
 use crate::validation::oas_validation;
 
-/// Checks the configuration of every step and plan, enabled or not, and compiles every expression.
+/// Validates the configuration of every step and plan, enabled or not, and compiles every
+/// expression.
 ///
-/// Unknown policies and members are notices: the definition is kept as it is.
+/// Unknown policies and fields produce notices; the definition is stored unchanged.
 #[must_use]
 pub fn validate_api(api: &Api) -> (Vec<Violation>, Vec<Notice>) {
     let mut findings = Findings {
@@ -37,7 +38,7 @@ pub fn validate_api(api: &Api) -> (Vec<Violation>, Vec<Notice>) {
     (findings.violations, findings.notices)
 }
 
-/// Names of the resources that steps have OpenAPI descriptions from.
+/// Returns the names of the resources from which steps load OpenAPI descriptions.
 fn descriptions(api: &Api) -> BTreeSet<&str> {
     let phases = flows(api).into_iter().flat_map(|(flow, _)| phases(flow));
     let steps = phases.flat_map(|(_, steps)| steps);

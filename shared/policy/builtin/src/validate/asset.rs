@@ -1,4 +1,4 @@
-//! Checks of what APIs share: the steps of groups and of the organisation's flows.
+//! Validation of assets: the steps of shared policy groups and of the organisation's flows.
 
 use tidegate_model::{Asset, Notice, Violation};
 

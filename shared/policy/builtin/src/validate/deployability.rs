@@ -9,15 +9,15 @@ use crate::configuration::unknown_security_settings;
 use crate::registry::{find, find_security};
 use crate::resources::find_resource;
 
-/// Lists what keeps a definition from being deployed: in enabled flows, selectors that are unknown and enabled steps
-/// whose policy is unknown or does not do what they ask for; and plans that would be served whose security is not
-/// implemented.
+/// Lists the violations that block deployment: unknown selectors in enabled flows, enabled steps in
+/// them whose policy is unknown or does not support their configuration, and served plans whose
+/// security is not implemented.
 #[must_use]
 pub fn undeployable(api: &Api) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (flow, path) in flows(api).into_iter().filter(|(flow, _)| flow.enabled) {
         undeployable_flow(flow, &path, &mut violations);
-        foreign_steps(flow, &path, api.kind == ApiKind::Native, &mut violations);
+        wrong_protocol_steps(flow, &path, api.kind == ApiKind::Native, &mut violations);
     }
     let resources = api.resources.iter().enumerate();
     for (index, resource) in resources.filter(|(_, resource)| resource.enabled) {
@@ -75,7 +75,7 @@ fn unusable_resource(resource: &Resource, index: usize) -> Violation {
 
 pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Violation>) {
     for (index, selector) in flow.selectors.iter().enumerate() {
-        // Nobody can evaluate it, so that the flow, and the policies in it, would never run.
+        // An unknown selector cannot be evaluated, so the flow and its policies would never run.
         if let Selector::Other(_) = selector {
             let path = format!("{path}.selectors[{index}].type");
             let expected = "http or condition (disable the flow to deploy without it)";
@@ -83,24 +83,24 @@ pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Vi
         }
     }
     for (phase, steps) in phases(flow) {
-        let path = format!("{path}.{}", phase.flow_member());
+        let path = format!("{path}.{}", phase.flow_field());
         undeployable_steps(steps, &path, violations);
     }
 }
 
-/// Steps of policies for another protocol: no edge could run them.
-fn foreign_steps(flow: &Flow, path: &str, is_kafka: bool, violations: &mut Vec<Violation>) {
+/// Reports steps whose policy is for another protocol, which no edge could run.
+fn wrong_protocol_steps(flow: &Flow, path: &str, is_kafka: bool, violations: &mut Vec<Violation>) {
     for (phase, steps) in phases(flow) {
         for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.enabled) {
             let is_group = step.shared_policy_group().is_some();
-            let is_foreign =
+            let is_wrong_protocol =
                 find(&step.policy).is_some_and(|policy| policy.is_for_kafka() != is_kafka);
-            if is_foreign && !is_group {
+            if is_wrong_protocol && !is_group {
                 let expected = match is_kafka {
                     true => "a policy for native Kafka APIs",
                     false => "a policy for HTTP: this one is for native Kafka APIs",
                 };
-                let path = format!("{path}.{}[{index}].policy", phase.flow_member());
+                let path = format!("{path}.{}[{index}].policy", phase.flow_field());
                 violations.push(Violation::new(path, &step.policy, expected));
             }
         }

@@ -4,7 +4,8 @@ use serde_json::Value;
 use tidegate_expression::{CompileError, Template};
 use tidegate_model::Violation;
 
-/// Checks every text of a configuration. What does not compile is reported by its policy, if it is an expression at all.
+/// Lints every string of a configuration. Compile errors are left to the policy, since the string
+/// may not be an expression.
 pub(super) fn lint(configuration: &Value, path: &str, violations: &mut Vec<Violation>) {
     match configuration {
         Value::String(text) if text.contains('{') => {
@@ -40,7 +41,7 @@ mod tests {
     use crate::validate_api;
 
     #[test]
-    fn what_fails_for_every_request_is_a_violation_at_its_path() {
+    fn reports_always_failing_expression_with_path() {
         let wrong = "{#request.id.getBytes('EBCDIC') != null}";
         let step = |enabled: bool| {
             json!({"policy": "transform-headers", "enabled": enabled, "condition": wrong,

@@ -9,7 +9,7 @@ use super::expressions;
 use super::flows::phases;
 use super::resources::find_missing;
 use crate::compile::{
-    compile_condition, configuration_violation, every_fault, step_faults, undeployable_step,
+    collect_errors, compile_condition, configuration_violation, step_violations, undeployable_step,
 };
 use crate::configuration::{check, normalized};
 use crate::limits::counting::exact_but_open;
@@ -19,7 +19,7 @@ use crate::validation::oas_validation;
 
 pub(super) struct Findings<'a> {
     pub(super) api: &'a str,
-    /// `None` where each API brings its own.
+    /// `None` for assets, whose resources depend on the API that uses them.
     pub(super) resources: Option<&'a [Resource]>,
     pub(super) violations: Vec<Violation>,
     pub(super) notices: Vec<Notice>,
@@ -33,7 +33,7 @@ impl Findings<'_> {
             }
         }
         for (phase, steps) in phases(flow) {
-            self.steps(steps, phase, &format!("{path}.{}", phase.flow_member()));
+            self.steps(steps, phase, &format!("{path}.{}", phase.flow_field()));
         }
     }
 
@@ -49,7 +49,7 @@ impl Findings<'_> {
         }
         let Some(policy) = find(&step.policy) else {
             let reason = if find_security(&step.policy).is_some() {
-                "kept, but this is the security of a plan and no step"
+                "kept, but this is a plan security type, not a step"
             } else {
                 "kept, but Tidegate has no such policy"
             };
@@ -59,9 +59,9 @@ impl Findings<'_> {
                 ""
             };
             let message = format!("{reason}{consequence}");
-            let meant = nearest(&step.policy).map(|name| format!(" (did you mean {name}?)"));
-            let meant = meant.unwrap_or_default();
-            let message = format!("'{}'{meant}: {message}", step.policy);
+            let suggestion = nearest(&step.policy).map(|name| format!(" (did you mean {name}?)"));
+            let suggestion = suggestion.unwrap_or_default();
+            let message = format!("'{}'{suggestion}: {message}", step.policy);
             self.notices.push(Notice::new(
                 "unknown-policy",
                 format!("{path}.policy"),
@@ -77,15 +77,18 @@ impl Findings<'_> {
             let message = format!("'{}' does nothing in this phase", step.policy);
             self.notices.push(Notice::new("unused-step", path, message));
         }
-        let place = format!("{path}.configuration");
+        let config_path = format!("{path}.configuration");
         if step.enabled {
-            self.named_resources(&step.configuration, &place);
-            self.notices
-                .extend(exact_but_open(&step.policy, &step.configuration, &place));
+            self.named_resources(&step.configuration, &config_path);
+            self.notices.extend(exact_but_open(
+                &step.policy,
+                &step.configuration,
+                &config_path,
+            ));
         }
-        let found = check(&step.configuration, &policy.schema(), &place);
-        // Nearly every definition carries `scope` from the second version; the phase says what it said.
-        let scope = format!("{place}.scope");
+        let found = check(&step.configuration, &policy.schema(), &config_path);
+        // Nearly every definition has a leftover `scope` from version 2, which the phase replaces.
+        let scope = format!("{config_path}.scope");
         let notices = found.notices.into_iter();
         self.notices
             .extend(notices.filter(|notice| notice.path != scope));
@@ -118,10 +121,10 @@ impl Findings<'_> {
             files: None,
         };
         self.violations
-            .extend(step_faults(step, policy, path, &ctx));
+            .extend(step_violations(step, policy, path, &ctx));
         if step.enabled {
             let configuration = normalized(&step.configuration).unwrap_or_default();
-            expressions::lint(&configuration, &place, &mut self.violations);
+            expressions::lint(&configuration, &config_path, &mut self.violations);
             let condition = step.condition.as_deref().unwrap_or_default();
             self.lint_condition(condition, &format!("{path}.condition"));
         }
@@ -144,18 +147,18 @@ impl Findings<'_> {
                 .push(Notice::new("unsupported-security", path, message));
             return;
         };
-        let place = format!("{path}.security.configuration");
-        self.named_resources(&security.configuration, &place);
-        let found = check(&security.configuration, &(kind.schema)(), &place);
+        let config_path = format!("{path}.security.configuration");
+        self.named_resources(&security.configuration, &config_path);
+        let found = check(&security.configuration, &(kind.schema)(), &config_path);
         self.notices.extend(found.notices);
         let is_well_formed = found.violations.is_empty();
         self.violations.extend(found.violations);
         if is_well_formed {
-            let faults = every_fault(&security.configuration, &kind.check);
-            let faults = faults
+            let errors = collect_errors(&security.configuration, &kind.check);
+            let errors = errors
                 .into_iter()
-                .map(|fault| configuration_violation(fault, &place));
-            self.violations.extend(faults);
+                .map(|error| configuration_violation(error, &config_path));
+            self.violations.extend(errors);
         }
     }
 
@@ -167,7 +170,7 @@ impl Findings<'_> {
 
     pub(super) fn resource(&mut self, resource: &Resource, path: &str) {
         let Some(kind) = find_resource(&resource.kind) else {
-            let (member, message) = match resource.kind.as_str() {
+            let (field, message) = match resource.kind.as_str() {
                 "" => (
                     "ref",
                     "kept, but its ApiResource manifest is not among the files".to_owned(),
@@ -177,31 +180,33 @@ impl Findings<'_> {
                     format!("'{kind}': kept, but Tidegate has no such resource"),
                 ),
             };
-            let path = format!("{path}.{member}");
+            let path = format!("{path}.{field}");
             self.notices
                 .push(Notice::new("unknown-resource", path, message));
             return;
         };
-        let place = format!("{path}.configuration");
-        let found = check(&resource.configuration, &(kind.schema)(), &place);
+        let config_path = format!("{path}.configuration");
+        let found = check(&resource.configuration, &(kind.schema)(), &config_path);
         self.notices.extend(found.notices);
         let is_well_formed = found.violations.is_empty();
         self.violations.extend(found.violations);
         if !is_well_formed {
             return;
         }
-        // What expressions give is known when the API is deployed.
+        // Expression values are not known until the API is deployed.
         let checked = match kind.has_expressions(&resource.configuration) {
             Ok(true) => Ok(()),
             Ok(false) => (kind.parse)(&resource.configuration).map(drop),
             Err(error) => Err(error),
         };
         if let Err(error) = checked {
-            self.violations.push(configuration_violation(error, &place));
+            self.violations
+                .push(configuration_violation(error, &config_path));
         }
     }
 
-    /// Checks a description in the definition: its step would find out with the first request only.
+    /// Validates an inline OpenAPI description, which its step would only load on the first
+    /// request.
     pub(super) fn description(&mut self, resource: &Resource, path: &str) {
         let content = resource.configuration.get("content");
         let content = content.and_then(Value::as_str);

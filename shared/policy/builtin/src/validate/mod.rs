@@ -1,4 +1,5 @@
-//! Checks of a whole definition: configurations when it is saved, support when it is deployed.
+//! Validation of a whole definition: its configurations when it is saved, and their support when it
+//! is deployed.
 
 mod api;
 mod asset;

@@ -1,12 +1,12 @@
-//! Resources that configurations name. One that an API does not have is missed by requests only, so it is said earlier.
+//! Reports references to missing resources, which would otherwise only fail at request time.
 
 use std::slice;
 
 use serde_json::Value;
 use tidegate_model::{Notice, api::Resource};
 
-/// Members with the name of a resource, or several.
-const MEMBERS: &[&str] = &[
+/// Fields that hold one or more resource names.
+const RESOURCE_FIELDS: &[&str] = &[
     "authenticationProviders",
     "cacheName",
     "oauthCacheResource",
@@ -15,17 +15,17 @@ const MEMBERS: &[&str] = &[
     "resourceName",
 ];
 
-/// Finds the names in the configuration at `path` that no enabled one of `resources` has.
+/// Adds a notice for each name in the configuration at `path` that matches no enabled resource.
 pub(super) fn find_missing(
     configuration: &Value,
     path: &str,
     resources: &[Resource],
     notices: &mut Vec<Notice>,
 ) {
-    let members = configuration.as_object();
-    for (member, value) in members.into_iter().flatten() {
-        let path = format!("{path}.{member}");
-        if !MEMBERS.contains(&member.as_str()) {
+    let fields = configuration.as_object();
+    for (field, value) in fields.into_iter().flatten() {
+        let path = format!("{path}.{field}");
+        if !RESOURCE_FIELDS.contains(&field.as_str()) {
             find_missing(value, &path, resources, notices);
             continue;
         }
@@ -40,9 +40,9 @@ pub(super) fn find_missing(
         };
         for name in names.iter().filter_map(Value::as_str).map(str::trim) {
             let mut enabled = resources.iter().filter(|resource| resource.enabled);
-            // What an expression names is known when it is evaluated.
-            let is_fine = name.is_empty() || name.contains('{');
-            if !is_fine && !enabled.any(|resource| resource.name == name) {
+            // A name with an expression is not known until it is evaluated.
+            let is_skipped = name.is_empty() || name.contains('{');
+            if !is_skipped && !enabled.any(|resource| resource.name == name) {
                 let message = format!("the API has no enabled resource '{name}'");
                 notices.push(Notice::new("missing-resource", &path, message));
             }

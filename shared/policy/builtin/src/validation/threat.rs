@@ -1,4 +1,5 @@
-//! What the threat protections answer: they tell a client nothing about what they found.
+//! Shared helpers of the threat protection policies, whose responses reveal nothing about what was
+//! found.
 
 use std::fmt::Display;
 
@@ -6,8 +7,8 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
 use tidegate_policy::{Failure, Outcome};
 
-/// Answers 400 with the key of the finding; the cause is for the log alone.
-pub(crate) fn refusal(key: &'static str, cause: impl Display) -> Outcome {
+/// Fails with 400 and the finding's error key. The cause is only logged.
+pub(crate) fn threat_rejection(key: &'static str, cause: impl Display) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::BAD_REQUEST)
             .with_key(key)
@@ -23,8 +24,8 @@ pub(crate) fn limit(configured: Option<i64>) -> usize {
         .unwrap_or(usize::MAX)
 }
 
-/// The types that a message names, in lower case and without parameters. It should name one; of several, an endpoint may
-/// read any.
+/// Returns a message's media types, in lower case and without parameters. If there are several, an
+/// endpoint may use any of them.
 pub(crate) fn media_types(headers: &HeaderMap) -> impl Iterator<Item = String> {
     headers.get_all(CONTENT_TYPE).into_iter().map(|value| {
         let value = String::from_utf8_lossy(value.as_bytes());
@@ -44,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn neither_a_second_type_nor_odd_parameters_hide_one() {
+    fn finds_all_types_despite_odd_parameters() {
         let mut headers = HeaderMap::new();
         for value in ["text/plain", "Application/JSON ; a=\"é\""] {
             let value = HeaderValue::from_bytes(value.as_bytes()).unwrap();

@@ -17,7 +17,7 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// Makes a chain of steps in order.
+    /// Creates a chain of steps in order.
     #[must_use]
     pub fn new(steps: Vec<CompiledStep>) -> Self {
         let needs = steps
@@ -35,29 +35,30 @@ impl Chain {
         &self.steps
     }
 
-    /// Tells whether there is no step.
+    /// Returns whether there is no step.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }
 
-    /// Tells which bodies the steps read.
+    /// Returns which bodies the steps read.
     #[must_use]
     pub fn needs(&self) -> Needs {
         self.needs
     }
 
-    /// Runs the steps until one ends the chain. Inline steps allocate no future unless they may take long.
+    /// Runs the steps until one stops the chain. Inline steps allocate no future unless they are
+    /// offloaded.
     ///
-    /// Phases other than request and response have no exchange to run on and continue at once.
-    /// Dropping the future stops the chain between two steps or inside of an asynchronous one.
+    /// Phases other than request and response have no exchange and continue immediately. Dropping
+    /// the future stops the chain between two steps or inside an asynchronous one.
     pub async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         for step in &self.steps {
             let outcome = if exchange.effort(step.needs) == Effort::Small {
                 step.run(phase, exchange, services).await
             } else {
-                // Boxed: its room would otherwise be part of every exchange.
-                Box::pin(step.run_long(phase, exchange, services)).await
+                // Boxed, so that this future's size is not added to every exchange.
+                Box::pin(step.run_offloaded(phase, exchange, services)).await
             };
             if !outcome.is_continue() {
                 return outcome;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use tidegate_expression::{Condition, Evaluation, Needs};
+use tidegate_expression::{Condition, EvalCost, Needs};
 
-use crate::compute::{Effort, run_in};
+use crate::compute::{Effort, run_in_lane};
 use crate::exchange::Exchange;
 use crate::kind::CompiledPolicy;
 use crate::outcome::Outcome;
@@ -16,7 +16,7 @@ use crate::services::Services;
 pub struct CompiledStep {
     /// Name for logs: the step's name, else the policy's.
     pub name: Arc<str>,
-    /// The policy.
+    /// The `oauth2` policy.
     pub policy: CompiledPolicy,
     /// The step is skipped unless this holds; one that fails to evaluate does not hold, and is recorded in the exchange.
     pub condition: Option<Condition>,
@@ -44,7 +44,7 @@ impl CompiledStep {
         }
     }
 
-    /// Runs a step that does not wait for anything outside.
+    /// Runs a step that does no I/O.
     fn run_inline(&self, phase: Phase, exchange: &mut Exchange) -> Outcome {
         if !self.applies(exchange) {
             return Outcome::Continue;
@@ -62,28 +62,31 @@ impl CompiledStep {
         condition.is_none_or(|condition| exchange.holds(condition))
     }
 
-    /// Runs a step that may take long on another thread, so that it does not block the worker.
+    /// Runs a potentially slow step on another thread, so that it does not block the worker.
     ///
-    /// An inline step goes to the compute threads. An asynchronous one waits for services, so it goes to the slow lane, and
-    /// only if it evaluates expressions: its policy hands any other long work to the compute threads by itself.
-    pub(super) async fn run_long(
+    /// An inline step goes to the compute threads. An asynchronous step waits for services, so it
+    /// goes to the slow lane, and only if it evaluates expressions; its policy offloads any other
+    /// long work itself.
+    pub(super) async fn run_offloaded(
         &self,
         phase: Phase,
         exchange: &mut Exchange,
         services: &Services,
     ) -> Outcome {
-        let evaluates = self.needs.evaluation != Evaluation::Instant;
+        let evaluates = self.needs.cost != EvalCost::Negligible;
         let done = match (&self.policy, &services.slow_lane) {
             (CompiledPolicy::Inline(_), _) => {
-                let running =
-                    exchange.work(services, Effort::Large, self, move |step, exchange| {
-                        step.run_inline(phase, exchange)
-                    });
+                let running = exchange.run_or_offload(
+                    services,
+                    Effort::Large,
+                    self,
+                    move |step, exchange| step.run_inline(phase, exchange),
+                );
                 running.await
             }
             (CompiledPolicy::Async(_), Some(lane)) if evaluates => {
                 let (step, mut copy) = (self.clone(), exchange.clone());
-                let running = run_in(&**lane, move |services| async move {
+                let running = run_in_lane(&**lane, move |services| async move {
                     let outcome = step.run(phase, &mut copy, &services).await;
                     (outcome, copy)
                 });
@@ -94,6 +97,6 @@ impl CompiledStep {
             }
             _ => Ok(self.run(phase, exchange, services).await),
         };
-        done.unwrap_or_else(|unfinished| Outcome::Fail(unfinished.into()))
+        done.unwrap_or_else(|error| Outcome::Fail(error.into()))
     }
 }

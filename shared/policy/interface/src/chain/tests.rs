@@ -1,4 +1,4 @@
-//! Order, conditions and ends of a chain.
+//! Tests for step order, conditions and early termination.
 
 use std::rc::Rc;
 use std::sync::{Arc, mpsc};
@@ -9,7 +9,7 @@ use futures::FutureExt as _;
 use futures::executor::block_on;
 use http::StatusCode;
 use parking_lot::Mutex;
-use tidegate_expression::{Condition, Evaluation, Needs};
+use tidegate_expression::{Condition, EvalCost, Needs};
 
 use super::{Chain, CompiledStep};
 use crate::testing::{exchange, services};
@@ -58,10 +58,10 @@ impl InlinePolicy for Stop {
     }
 }
 
-/// Tells whether it runs on the thread of the exchange.
-struct Place(ThreadId);
+/// Records whether it runs on the exchange's thread.
+struct ThreadProbe(ThreadId);
 
-impl InlinePolicy for Place {
+impl InlinePolicy for ThreadProbe {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         let is_own = thread::current().id() == self.0;
         trace(exchange, if is_own { "own" } else { "other" });
@@ -69,13 +69,13 @@ impl InlinePolicy for Place {
     }
 }
 
-impl AsyncPolicy for Place {
+impl AsyncPolicy for ThreadProbe {
     fn on_request<'a>(&'a self, exchange: &'a mut Exchange, _: &'a Services) -> Progress<'a> {
         Progress::Done(InlinePolicy::on_request(self, exchange))
     }
 }
 
-/// Waits for ever, with something that is gone when it is given up.
+/// Never finishes, and holds a sender that is dropped on cancellation.
 struct Endless(Mutex<Option<mpsc::Sender<()>>>);
 
 impl AsyncPolicy for Endless {
@@ -181,11 +181,11 @@ fn a_chain_needs_what_its_steps_need() {
 }
 
 #[test]
-fn what_never_waits_reads_long_bodies_on_another_thread() {
+fn inline_step_offloads_large_bodies() {
     let mut services = services();
     services.compute = Arc::new(Threads);
     for (length, expected) in [(1_000, "own"), (100_000, "other")] {
-        let policy = inline(Place(thread::current().id()));
+        let policy = inline(ThreadProbe(thread::current().id()));
         let mut reader = step(policy, Some("{#request.content != ''}"));
         reader.needs.request_content = true;
         let mut exchange = exchange("/shop/");
@@ -198,41 +198,41 @@ fn what_never_waits_reads_long_bodies_on_another_thread() {
 }
 
 #[test]
-fn what_waits_evaluates_long_texts_on_another_thread() {
+fn async_step_uses_slow_lane_for_large_input() {
     let mut services = services();
     services.slow_lane = Some(Rc::new(Threads));
     for (length, evaluation, expected) in [
-        (1_000, Evaluation::Linear, "own"),
-        (100_000, Evaluation::Instant, "own"),
-        (100_000, Evaluation::Linear, "other"),
-        (0, Evaluation::Searching, "other"),
+        (1_000, EvalCost::Linear, "own"),
+        (100_000, EvalCost::Negligible, "own"),
+        (100_000, EvalCost::Linear, "other"),
+        (0, EvalCost::Superlinear, "other"),
     ] {
-        let place = Place(thread::current().id());
-        let mut reader = step(CompiledPolicy::Async(Arc::new(place)), None);
+        let probe = ThreadProbe(thread::current().id());
+        let mut reader = step(CompiledPolicy::Async(Arc::new(probe)), None);
         reader.needs.request_content = true;
-        reader.needs.evaluation = evaluation;
+        reader.needs.cost = evaluation;
         let mut exchange = exchange("/shop/");
         exchange.request.content.set(vec![b'x'; length].into());
         let chain = Chain::new(vec![reader]);
         let outcome = block_on(chain.run(Phase::Request, &mut exchange, &services));
         assert!(outcome.is_continue(), "{outcome:?}");
-        let place = &exchange.request.headers["trace"];
-        assert_eq!(place, expected, "{length} {evaluation:?}");
+        let probe = &exchange.request.headers["trace"];
+        assert_eq!(probe, expected, "{length} {evaluation:?}");
     }
 }
 
 #[test]
-fn what_takes_long_ends_when_nobody_waits_for_it() {
+fn dropping_future_cancels_offloaded_step() {
     let mut services = services();
     services.slow_lane = Some(Rc::new(Threads));
-    let (held, hears) = mpsc::channel();
+    let (held, sender) = mpsc::channel();
     let endless = Endless(Mutex::new(Some(held)));
     let mut endless = step(CompiledPolicy::Async(Arc::new(endless)), None);
-    endless.needs.evaluation = Evaluation::Searching;
+    endless.needs.cost = EvalCost::Superlinear;
     let chain = Chain::new(vec![endless]);
     let mut exchange = exchange("/shop/");
     let running = chain.run(Phase::Request, &mut exchange, &services);
     assert!(running.now_or_never().is_none());
-    let heard = hears.recv_timeout(Duration::from_secs(60));
-    assert_eq!(heard, Err(mpsc::RecvTimeoutError::Disconnected));
+    let receiver = sender.recv_timeout(Duration::from_secs(60));
+    assert_eq!(receiver, Err(mpsc::RecvTimeoutError::Disconnected));
 }

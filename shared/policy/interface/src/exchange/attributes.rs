@@ -8,7 +8,7 @@ use tidegate_expression::{Text, Value};
 /// Prefix of the platform's own attributes.
 const PREFIX: &str = "gravitee.attribute.";
 
-/// Most attributes of one exchange: far above any real chain, far below harm.
+/// Maximum number of attributes per exchange: far above any real chain's needs, and still harmless.
 const ATTRIBUTES_MAX: usize = 1024;
 
 /// Attributes of an exchange, few enough to scan.
@@ -28,7 +28,7 @@ struct Entry {
 impl Attributes {
     /// Sets an attribute under the name as given; null removes it.
     ///
-    /// Returns `false` if the exchange already has the most attributes allowed.
+    /// Returns `false` if the exchange already has the maximum number of attributes.
     pub fn set(&mut self, name: &Text, value: Value) -> bool {
         match name.strip_prefix(PREFIX) {
             Some(short) => self.put(true, &Text::from(short), value),

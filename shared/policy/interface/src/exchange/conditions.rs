@@ -6,7 +6,7 @@ use tidegate_expression::{Condition, EvalError};
 
 use super::Exchange;
 
-/// Most failed conditions of one exchange that are listed; further ones are only counted.
+/// Maximum number of failed conditions listed per exchange; further ones are only counted.
 const LISTED_MAX: usize = 16;
 
 /// The conditions of an exchange that failed to evaluate.
@@ -36,7 +36,8 @@ impl FailedConditions {
 }
 
 impl Exchange {
-    /// Tells whether a condition holds. One that fails to evaluate does not, and is recorded if it has a path.
+    /// Returns whether a condition holds. One that fails to evaluate does not, and is recorded if
+    /// it has a path.
     #[must_use]
     pub fn holds(&self, condition: &Condition) -> bool {
         condition.evaluate(self).unwrap_or_else(|error| {

@@ -1,4 +1,4 @@
-//! A buffered body with the forms expressions ask for, made at most once.
+//! A buffered body, with its text, JSON and XML forms computed lazily and at most once.
 
 use std::cell::OnceCell;
 
@@ -55,13 +55,13 @@ impl Content {
         or_empty(self.parsed_xml())
     }
 
-    /// Tells whether there is a body that is not JSON.
+    /// Returns whether there is a body that is not JSON.
     #[must_use]
     pub fn is_invalid_json(&self) -> bool {
         self.parsed_json().is_none() && !self.is_blank()
     }
 
-    /// Tells whether there is a body that is not XML.
+    /// Returns whether there is a body that is not XML.
     #[must_use]
     pub fn is_invalid_xml(&self) -> bool {
         // Text without any element parses as an empty map.
@@ -76,7 +76,7 @@ impl Content {
 
     fn parsed_json(&self) -> Option<&Value> {
         let parse = || {
-            // As the text is: a byte that is no UTF-8 must not hide a body from conditions.
+            // Decode lossily, as for text: invalid UTF-8 must not hide a body from conditions.
             let text = String::from_utf8_lossy(self.bytes.as_deref().unwrap_or_default());
             parse_json(text.as_bytes()).ok()
         };

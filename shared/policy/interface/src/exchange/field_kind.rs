@@ -1,6 +1,6 @@
-//! What a field means to the connection it came over (RFC 9110 §7.6).
+//! Classification of header fields by their meaning for the connection (RFC 9110 §7.6).
 
-/// Fields that mean something to this hop, apart from all others.
+/// Distinguishes the fields that matter to this hop from all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldKind {
     /// Any other field.
@@ -15,7 +15,7 @@ pub enum FieldKind {
     Expect,
     /// `Host`.
     Host,
-    /// Ends at this hop whatever `Connection` says, and means nothing here.
+    /// Always hop-by-hop, regardless of `Connection`, and otherwise ignored here.
     HopByHop,
     /// `TE`.
     Te,
@@ -26,32 +26,32 @@ pub enum FieldKind {
 }
 
 impl FieldKind {
-    /// What a field is by its name, a token in any case. The length tells most names apart.
+    /// Classifies a field by its name, case-insensitively. The length alone separates most names.
     #[must_use]
     pub fn of(name: &[u8]) -> Self {
         match name.len() {
-            2 if is(name, b"te") => Self::Te,
-            4 if is(name, b"host") => Self::Host,
-            4 if is(name, b"date") => Self::Date,
-            6 if is(name, b"expect") => Self::Expect,
-            7 if is(name, b"upgrade") => Self::Upgrade,
-            10 if is(name, b"connection") => Self::Connection,
-            10 if is(name, b"keep-alive") => Self::HopByHop,
-            14 if is(name, b"content-length") => Self::ContentLength,
-            14 if is(name, b"http2-settings") => Self::HopByHop,
-            16 if is(name, b"proxy-connection") => Self::HopByHop,
-            17 if is(name, b"transfer-encoding") => Self::TransferEncoding,
+            2 if eq_token(name, b"te") => Self::Te,
+            4 if eq_token(name, b"host") => Self::Host,
+            4 if eq_token(name, b"date") => Self::Date,
+            6 if eq_token(name, b"expect") => Self::Expect,
+            7 if eq_token(name, b"upgrade") => Self::Upgrade,
+            10 if eq_token(name, b"connection") => Self::Connection,
+            10 if eq_token(name, b"keep-alive") => Self::HopByHop,
+            14 if eq_token(name, b"content-length") => Self::ContentLength,
+            14 if eq_token(name, b"http2-settings") => Self::HopByHop,
+            16 if eq_token(name, b"proxy-connection") => Self::HopByHop,
+            17 if eq_token(name, b"transfer-encoding") => Self::TransferEncoding,
             _ => Self::Other,
         }
     }
 
     /// Whether all fields of this kind have one name.
     #[inline]
-    pub(super) fn is_one_name(self) -> bool {
+    pub(super) fn has_single_name(self) -> bool {
         !matches!(self, Self::Other | Self::HopByHop)
     }
 
-    /// Whether the field ends at this hop.
+    /// Whether the field is hop-by-hop.
     #[must_use]
     pub fn is_hop_by_hop(self) -> bool {
         matches!(
@@ -61,13 +61,14 @@ impl FieldKind {
     }
 }
 
-/// Whether the token `name` is `wanted` in any case, without a branch per byte. Setting the bit 0x20 makes a letter
-/// small, and no other character of a token becomes a letter, a digit or a hyphen by it.
+/// Whether the token `name` equals `expected` case-insensitively, without a branch per byte.
+/// Setting bit 0x20 lower-cases a letter, and turns no other token character into a letter, digit
+/// or hyphen.
 #[inline]
-fn is<const LENGTH: usize>(name: &[u8], wanted: &[u8; LENGTH]) -> bool {
+fn eq_token<const LENGTH: usize>(name: &[u8], expected: &[u8; LENGTH]) -> bool {
     let Some((name, [])) = name.split_first_chunk::<LENGTH>() else {
         return false;
     };
-    let differences = name.iter().zip(wanted);
-    differences.fold(0, |all, (byte, wanted)| all | (byte | 0x20) ^ wanted) == 0
+    let differences = name.iter().zip(expected);
+    differences.fold(0, |all, (byte, expected)| all | (byte | 0x20) ^ expected) == 0
 }

@@ -1,6 +1,7 @@
-//! Header names that differ in HTTP, but that some upstreams cannot tell apart.
+//! Header names that differ in HTTP, but that some upstreams cannot distinguish.
 //!
-//! CGI and the interfaces derived from it (WSGI, Rack, PHP) map `X-User`, `X_User` and `X.User` to one variable.
+//! CGI and the interfaces derived from it (WSGI, Rack, PHP) map `X-User`, `X_User` and `X.User` to
+//! one variable.
 
 /// Whether a header name has a character other than letters, digits and `-`.
 #[must_use]

@@ -1,7 +1,7 @@
-//! The fields of a message: as lines of text, and as a map once somebody needs one.
+//! Header fields of a message, kept as raw lines until a map is needed.
 //!
-//! Most requests pass through with few fields touched. Lines cost a scan each; a map costs a hash and a move of
-//! every field. Reading through [`Deref`] makes the map when it is first asked for.
+//! Most requests touch few fields. With lines, each lookup is a scan; a map costs a hash and a move
+//! for every field. Reading through [`Deref`] builds the map on first use.
 
 use std::cell::OnceCell;
 use std::fmt;
@@ -16,15 +16,16 @@ use super::lines::{FieldLine, Lines, write_line};
 /// The fields of a message.
 #[derive(Clone, Default)]
 pub struct Headers {
-    /// The truth as long as there is no map.
+    /// Authoritative while there is no map.
     lines: Lines,
-    /// The same fields, or the truth once `lines` is empty.
+    /// A copy of the same fields, authoritative once `lines` is empty.
     map: OnceCell<Box<HeaderMap>>,
 }
 
 impl Headers {
-    /// Takes the lines of a head that was checked: names are tokens, values hold no control characters (RFC 9110
-    /// §5.1, §5.5), and every place lies in `head`. A line that breaks this is missing from the map.
+    /// Creates headers from the lines of a validated head: names are tokens, values have no control
+    /// characters (RFC 9110 §5.1, §5.5), and all offsets lie within `head`. A line that violates
+    /// this is omitted from the map.
     #[must_use]
     pub fn from_lines(head: Bytes, lines: Vec<FieldLine>) -> Self {
         Self {
@@ -33,17 +34,17 @@ impl Headers {
         }
     }
 
-    /// A quick check whether a field is certainly missing, as most fields that are looked up are.
+    /// Fast check that a field is definitely absent, as most looked-up fields are.
     #[inline]
-    fn lack(&self, name: &HeaderName) -> bool {
-        self.map.get().is_none() && self.lines.lack(name)
+    fn is_absent(&self, name: &HeaderName) -> bool {
+        self.map.get().is_none() && self.lines.is_absent(name)
     }
 
-    /// The first value of a field; makes no map.
+    /// Returns the first value of a field, without building the map.
     #[must_use]
     #[inline]
     pub fn find(&self, name: &HeaderName) -> Option<&[u8]> {
-        if self.lack(name) {
+        if self.is_absent(name) {
             return None;
         }
         self.look_up(name)
@@ -56,15 +57,15 @@ impl Headers {
         }
     }
 
-    /// The first value of a field as text of visible ASCII; makes no map.
+    /// Returns the first value of a field as visible ASCII text, without building the map.
     #[must_use]
     pub fn find_text(&self, name: &HeaderName) -> Option<&str> {
-        // No value has control characters, so that all of it is visible if it is ASCII.
+        // Values have no control characters, so ASCII implies visible.
         let value = self.find(name).filter(|value| value.is_ascii())?;
         std::str::from_utf8(value).ok()
     }
 
-    /// The first value of a field, to keep; makes no map.
+    /// Returns an owned first value of a field, without building the map.
     #[must_use]
     pub fn find_value(&self, name: &HeaderName) -> Option<HeaderValue> {
         match self.map.get() {
@@ -73,7 +74,7 @@ impl Headers {
         }
     }
 
-    /// Every value of a field; makes no map.
+    /// Returns all values of a field, without building the map.
     pub fn find_all<'h>(&'h self, name: &'h HeaderName) -> impl Iterator<Item = &'h [u8]> {
         let map = self.map.get();
         let lines = map.is_none().then_some(&self.lines);
@@ -82,7 +83,8 @@ impl Headers {
         of_map.map(HeaderValue::as_bytes).chain(of_lines)
     }
 
-    /// The names of all fields, in any case and perhaps repeated; makes no map.
+    /// Returns the names of all fields, in any case and possibly repeated, without building the
+    /// map.
     #[inline]
     pub fn names(&self) -> impl Iterator<Item = &[u8]> {
         self.select_names(false)
@@ -103,7 +105,7 @@ impl Headers {
         of_map.chain(of_lines.into_iter().flatten())
     }
 
-    /// Replaces all values of a field by one; seldom makes a map.
+    /// Replaces all values of a field with one. Rarely builds the map.
     pub fn set(&mut self, name: HeaderName, value: HeaderValue) {
         if self.map.get().is_none() && self.lines.can_add(&value) {
             self.lines.set(&name, &value);
@@ -112,7 +114,7 @@ impl Headers {
         }
     }
 
-    /// As [`Headers::set`], of a name and a value that somebody keeps.
+    /// Like [`Headers::set`], but borrows the name and value.
     pub fn put(&mut self, name: &HeaderName, value: &HeaderValue) {
         if self.map.get().is_none() && self.lines.can_add(value) {
             self.lines.set(name, value);
@@ -121,15 +123,15 @@ impl Headers {
         }
     }
 
-    /// Removes all values of a field; makes no map.
+    /// Removes all values of a field, without building the map.
     #[inline]
     pub fn discard(&mut self, name: &HeaderName) {
-        if !self.lack(name) {
-            self.take_out(name);
+        if !self.is_absent(name) {
+            self.remove_all(name);
         }
     }
 
-    fn take_out(&mut self, name: &HeaderName) {
+    fn remove_all(&mut self, name: &HeaderName) {
         match self.map.get_mut() {
             Some(map) => {
                 self.lines.clear();
@@ -139,16 +141,16 @@ impl Headers {
         }
     }
 
-    /// Adds the fields of `later`: of a name that both have, its values stand behind these. Makes no map if all names
-    /// differ, the usual case.
-    pub fn join(&mut self, mut later: Self) {
-        if self.has_none() {
+    /// Appends the fields of `later`; for a name in both, its values come last. Does not build the
+    /// map if all names differ, which is the usual case.
+    pub fn merge(&mut self, mut later: Self) {
+        if self.has_no_fields() {
             *self = later;
             return;
         }
         let is_map = self.map.get().is_some() || later.map.get().is_some();
-        if !is_map && self.lines.has_only_others(&later.lines) {
-            // The order of fields with different names says nothing (RFC 9110 §5.3).
+        if !is_map && self.lines.is_added_and_disjoint(&later.lines) {
+            // The order of fields with different names is not significant (RFC 9110 §5.3).
             later.lines.append(&self.lines);
             *self = later;
             return;
@@ -162,35 +164,36 @@ impl Headers {
         }
     }
 
-    /// Removes a field and returns its first value as shared bytes; makes no map.
+    /// Removes a field and returns its first value as shared bytes, without building the map.
     pub fn take_shared(&mut self, name: &HeaderName) -> Option<Bytes> {
         let value = match self.map.get() {
             Some(map) => Bytes::copy_from_slice(map.get(name)?.as_bytes()),
             None => self.lines.shared(self.lines.line(name)?),
         };
-        self.take_out(name);
+        self.remove_all(name);
         Some(value)
     }
 
-    /// Removes a field and returns its first value; makes no map.
+    /// Removes a field and returns its first value, without building the map.
     pub fn take_value(&mut self, name: &HeaderName) -> Option<HeaderValue> {
         let value = self.find_value(name)?;
         self.discard(name);
         Some(value)
     }
 
-    /// Whether there is no field; makes no map.
+    /// Whether there are no fields. Does not build the map.
     #[must_use]
-    pub fn has_none(&self) -> bool {
+    pub fn has_no_fields(&self) -> bool {
         match self.map.get() {
             Some(map) => map.is_empty(),
             None => self.lines.is_empty(),
         }
     }
 
-    /// Appends those fields whose kind `keep` wants, as lines of an HTTP/1 head; makes no map.
+    /// Appends the fields whose kind `keep` accepts as HTTP/1 header lines, without building the
+    /// map.
     ///
-    /// Lines that stand together in the head they came in are copied together, as they are.
+    /// Lines that were adjacent in the original head are copied verbatim in one piece.
     pub fn write_lines(&self, out: &mut Vec<u8>, mut keep: impl FnMut(FieldKind) -> bool) {
         match self.map.get() {
             Some(map) => {
@@ -302,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_and_map_say_the_same() {
+    fn lines_and_map_agree() {
         let headers = headers();
         assert_eq!(headers.find(&HOST), Some(&b"a"[..]));
         assert_eq!(headers.find_text(&tenant()), Some("acme"));
@@ -314,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_written_as_they_came_but_for_stray_space() {
+    fn writes_lines_verbatim_except_extra_whitespace() {
         let head = Bytes::from_static(b"Host: a\r\nX-A: 1\r\nX-B:2 \r\nTE: 3\r\nX-D: 4\r\n\r\n");
         let lines = vec![
             line(&head, 0..4, 6..7),
@@ -351,7 +354,7 @@ mod tests {
             headers.set(HOST, HeaderValue::from_static("b"));
             assert_eq!(headers.take_shared(&HOST).unwrap(), "b");
             assert_eq!(headers.take_shared(&HOST), None);
-            assert!(headers.has_none());
+            assert!(headers.has_no_fields());
             assert!(headers.is_empty());
         }
     }
@@ -359,7 +362,7 @@ mod tests {
     #[test]
     fn a_field_is_found_after_others_were_removed() {
         let mut headers = headers();
-        // Two names with one mark.
+        // Two names with the same filter bit.
         headers.set(ALLOW, HeaderValue::from_static("GET"));
         headers.set(LINK, HeaderValue::from_static("</>"));
         for removed in [HOST, ALLOW] {
@@ -386,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_two_messages_stand_one_behind_the_other() {
+    fn merge_appends_fields() {
         for is_map in [false, true] {
             for (name, expected) in [(ACCEPT, "*/*"), (tenant(), "*/*acmeother")] {
                 let mut own = Headers::default();
@@ -395,7 +398,7 @@ mod tests {
                     assert_eq!(std::mem::take(&mut *own).len(), 1);
                     own.insert(name.clone(), HeaderValue::from_static("*/*"));
                 }
-                own.join(headers());
+                own.merge(headers());
                 let values = own
                     .find_all(&name)
                     .map(|value| String::from_utf8_lossy(value));
@@ -414,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_added_is_found_and_replaced() {
+    fn added_fields_are_found_and_replaced() {
         let mut headers = headers();
         for value in ["first", "second"] {
             let value = HeaderValue::from_static(value);
@@ -428,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_no_line_can_keep_are_kept_by_a_map() {
+    fn falls_back_to_map_for_large_or_sensitive_values() {
         let long = HeaderValue::from_str(&"a".repeat(ADDED_BYTES_MAX + 1)).unwrap();
         let mut secret = HeaderValue::from_static("secret");
         secret.set_sensitive(true);

@@ -1,4 +1,4 @@
-//! Fields as lines of text: those of the head that a message came with, and lines that were added since.
+//! Header fields as raw lines: those of the received head, and those added since.
 
 use std::ops::Range;
 
@@ -7,58 +7,59 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::FieldKind;
 
-/// Most bytes of added lines: one that is replaced leaves its text behind.
+/// Maximum total size of added lines. Replaced lines are not reclaimed.
 pub(super) const ADDED_BYTES_MAX: usize = 64 * 1024;
 
-/// Room for what is usually added, so that it is allocated once.
+/// Initial capacity for added lines, usually enough for a single allocation.
 const ADDED_BYTES: usize = 256;
 
-/// Where name and value of a field line lie in their text, and what the name says.
+/// Offsets of a field line's name and value, and the name's classification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FieldLine {
     start: u32,
     value: u32,
     value_len: u32,
     name_len: u16,
-    /// Which bit of [`mark`] the name has: names that differ in it are not compared.
-    mark: u8,
+    /// The name's [`filter_bit`]. Names with different bits are not compared.
+    filter_bit: u8,
     kind: FieldKind,
-    /// Whether there is one space before the value and none after it: such a line is sent on without a change.
-    is_usual: bool,
+    /// Whether there is one space before the value and none after it. Such a line is forwarded
+    /// verbatim.
+    is_canonical: bool,
 }
 
 /// Fields, one line each.
 #[derive(Clone, Default)]
 pub(super) struct Lines {
-    /// What the message came with.
+    /// The head as received.
     head: Bytes,
     /// Lines that were written since.
     added: Vec<u8>,
-    /// The fields. Places behind the end of `head` lie in `added`.
+    /// The fields. Offsets past the end of `head` refer to `added`.
     fields: Vec<FieldLine>,
     /// A small Bloom filter of all names: most lookups are for fields that are not there.
-    marks: u64,
+    filter: u64,
 }
 
-/// The text that lines lie in.
+/// The buffers that line offsets refer to.
 #[derive(Clone, Copy)]
 struct Source<'t> {
     head: &'t [u8],
     added: &'t [u8],
 }
 
-/// A name, with what is compared before its text because it is cheaper.
+/// A name with its filter bit and kind, which are cheaper to compare than its text.
 #[derive(Clone, Copy)]
 struct Name<'n> {
     text: &'n [u8],
-    mark: u8,
+    filter_bit: u8,
     kind: FieldKind,
 }
 
-/// The bit of a name in the filter, from 0 to 63, the same in upper and lower case. Different names may share a bit, but no name
-/// that is looked up in every request shares one with a name that most messages have.
+/// Returns a name's bit in the filter, from 0 to 63, ignoring case. Different names may share a
+/// bit, but no name that every request looks up shares one with a name that most messages have.
 #[inline]
-fn mark(name: &[u8]) -> u8 {
+fn filter_bit(name: &[u8]) -> u8 {
     let last = name.last().map_or(0, |last| last | 0x20);
     let [length, ..] = name.len().to_le_bytes();
     last.wrapping_mul(5).wrapping_add(length.wrapping_mul(4)) % 64
@@ -70,21 +71,21 @@ impl<'n> Name<'n> {
         let text = name.as_str().as_bytes();
         Self {
             text,
-            mark: mark(text),
+            filter_bit: filter_bit(text),
             kind: FieldKind::of(text),
         }
     }
 }
 
 impl<'t> Source<'t> {
-    /// Appends the bytes at a place.
-    fn copy(self, place: &Range<usize>, out: &mut Vec<u8>) {
-        if !place.is_empty() {
-            out.extend_from_slice(self.at(place.start, place.len()));
+    /// Appends the bytes in `range`.
+    fn copy(self, range: &Range<usize>, out: &mut Vec<u8>) {
+        if !range.is_empty() {
+            out.extend_from_slice(self.at(range.start, range.len()));
         }
     }
 
-    /// So many bytes at a place.
+    /// Returns `length` bytes at `start`.
     #[inline]
     fn at(self, start: usize, length: usize) -> &'t [u8] {
         let (text, start) = match start.checked_sub(self.head.len()) {
@@ -99,8 +100,8 @@ impl FieldLine {
     /// Longest name that a line may have, in bytes.
     pub const NAME_BYTES_MAX: usize = u16::MAX as usize;
 
-    /// Describes a checked line, including CR LF, that begins at `start` of a text of less than 4 GiB. `value` is the place of
-    /// the value in the line; the name is its first `name_len` bytes.
+    /// Describes a validated line, including CR LF, that starts at `start` in a buffer of less than
+    /// 4 GiB. `value` is the value's range within the line; the name is its first `name_len` bytes.
     #[must_use]
     #[inline]
     pub fn new(
@@ -113,14 +114,14 @@ impl FieldLine {
         let text = &line[..name_len];
         let name = Name {
             text,
-            mark: mark(text),
+            filter_bit: filter_bit(text),
             kind,
         };
-        let is_usual = value.start == name_len + 2
+        let is_canonical = value.start == name_len + 2
             && line[name_len + 1] == b' '
             && value.end + 2 == line.len();
         let value = start + value.start..start + value.end;
-        Self::placed(name, start, value, is_usual)
+        Self::from_offsets(name, start, value, is_canonical)
     }
 
     #[inline]
@@ -128,15 +129,15 @@ impl FieldLine {
         clippy::cast_possible_truncation,
         reason = "the bounds on text and name are the caller's to keep"
     )]
-    fn placed(name: Name<'_>, start: usize, value: Range<usize>, is_usual: bool) -> Self {
+    fn from_offsets(name: Name<'_>, start: usize, value: Range<usize>, is_canonical: bool) -> Self {
         Self {
             start: start as u32,
             value: value.start as u32,
             value_len: value.len() as u32,
             name_len: name.text.len() as u16,
-            mark: name.mark,
+            filter_bit: name.filter_bit,
             kind: name.kind,
-            is_usual,
+            is_canonical,
         }
     }
 
@@ -144,7 +145,7 @@ impl FieldLine {
     fn name(self, source: Source<'_>) -> Name<'_> {
         Name {
             text: source.at(self.start as usize, self.name_len as usize),
-            mark: self.mark,
+            filter_bit: self.filter_bit,
             kind: self.kind,
         }
     }
@@ -156,28 +157,31 @@ impl FieldLine {
 
     #[inline]
     fn is_named(self, name: Name<'_>, source: Source<'_>) -> bool {
-        self.mark == name.mark
+        self.filter_bit == name.filter_bit
             && self.kind == name.kind
-            && (self.kind.is_one_name() || self.name(source).text.eq_ignore_ascii_case(name.text))
+            && (self.kind.has_single_name()
+                || self.name(source).text.eq_ignore_ascii_case(name.text))
     }
 
-    /// The place of the line, including CR LF, if it is written the usual way.
+    /// Returns the line's range, including CR LF, if it is in canonical form.
     #[inline]
-    fn written(self) -> Option<Range<usize>> {
+    fn verbatim_range(self) -> Option<Range<usize>> {
         let end = self.value as usize + self.value_len as usize + 2;
-        self.is_usual.then_some(self.start as usize..end)
+        self.is_canonical.then_some(self.start as usize..end)
     }
 }
 
 impl Lines {
     /// The lines of a head.
     pub(super) fn new(head: Bytes, fields: Vec<FieldLine>) -> Self {
-        let marks = fields.iter().fold(0, |marks, line| marks | 1 << line.mark);
+        let filter = fields
+            .iter()
+            .fold(0, |filter, line| filter | 1 << line.filter_bit);
         Self {
             head,
             added: Vec::new(),
             fields,
-            marks,
+            filter,
         }
     }
 
@@ -185,7 +189,8 @@ impl Lines {
         self.fields.is_empty()
     }
 
-    /// Whether a value can be added. One that is marked as sensitive would lose its mark.
+    /// Whether a value can be added as a line. A sensitive value cannot, because it would lose that
+    /// flag.
     pub(super) fn can_add(&self, value: &HeaderValue) -> bool {
         self.added.len() + value.len() <= ADDED_BYTES_MAX && !value.is_sensitive()
     }
@@ -205,23 +210,23 @@ impl Lines {
 
     /// Whether a field is certainly missing. For a constant name this tests one bit.
     #[inline]
-    pub(super) fn lack(&self, name: &HeaderName) -> bool {
-        self.marks & 1 << mark(name.as_str().as_bytes()) == 0
+    pub(super) fn is_absent(&self, name: &HeaderName) -> bool {
+        self.filter & 1 << filter_bit(name.as_str().as_bytes()) == 0
     }
 
-    /// What to look for to find a field; `None` if it is certainly not there.
+    /// Returns the search key for a field, or `None` if it is definitely absent.
     #[inline]
-    fn wanted<'n>(&self, name: &'n HeaderName) -> Option<Name<'n>> {
-        (!self.lack(name)).then(|| Name::of(name))
+    fn search_key<'n>(&self, name: &'n HeaderName) -> Option<Name<'n>> {
+        (!self.is_absent(name)).then(|| Name::of(name))
     }
 
     /// The first line of a field.
     #[inline]
     pub(super) fn line(&self, name: &HeaderName) -> Option<FieldLine> {
-        let wanted = self.wanted(name)?;
+        let key = self.search_key(name)?;
         let source = self.source();
         let mut fields = self.fields.iter();
-        fields.find(|line| line.is_named(wanted, source)).copied()
+        fields.find(|line| line.is_named(key, source)).copied()
     }
 
     pub(super) fn find(&self, name: &HeaderName) -> Option<&[u8]> {
@@ -230,10 +235,10 @@ impl Lines {
 
     pub(super) fn values<'l>(&'l self, name: &'l HeaderName) -> impl Iterator<Item = &'l [u8]> {
         let source = self.source();
-        let wanted = self.wanted(name).into_iter();
-        wanted.flat_map(move |wanted| {
+        let key = self.search_key(name).into_iter();
+        key.flat_map(move |key| {
             let fields = self.fields.iter();
-            let named = fields.filter(move |line| line.is_named(wanted, source));
+            let named = fields.filter(move |line| line.is_named(key, source));
             named.map(move |line| line.value(source))
         })
     }
@@ -249,7 +254,7 @@ impl Lines {
         lines.map(|line| line.name(self.source()).text)
     }
 
-    /// The value of a line as bytes to keep; those of the head are shared.
+    /// Returns a line's value as owned bytes, sharing the buffer if it is in the head.
     pub(super) fn shared(&self, line: FieldLine) -> Bytes {
         let value = line.value(self.source());
         if (line.value as usize) < self.head.len() {
@@ -269,7 +274,7 @@ impl Lines {
 
     pub(super) fn set(&mut self, name: &HeaderName, value: &HeaderValue) {
         let name = Name::of(name);
-        if self.marks & 1 << name.mark != 0 {
+        if self.filter & 1 << name.filter_bit != 0 {
             self.remove(name);
         }
         self.push(name, value.as_bytes());
@@ -280,16 +285,16 @@ impl Lines {
             head: &self.head,
             added: &self.added,
         };
-        let mut marks = 0;
+        let mut filter = 0;
         self.fields.retain(|line| {
-            let stays = !line.is_named(name, source);
-            marks |= u64::from(stays) << line.mark;
-            stays
+            let is_kept = !line.is_named(name, source);
+            filter |= u64::from(is_kept) << line.filter_bit;
+            is_kept
         });
-        self.marks = marks;
+        self.filter = filter;
     }
 
-    /// Adds a line behind all others.
+    /// Appends a line.
     fn push(&mut self, name: Name<'_>, value: &[u8]) {
         let start = self.head.len() + self.added.len();
         if self.added.is_empty() {
@@ -298,8 +303,8 @@ impl Lines {
         write_line(name.text, value, &mut self.added);
         let value_start = start + name.text.len() + 2;
         let value = value_start..value_start + value.len();
-        let line = FieldLine::placed(name, start, value, true);
-        self.marks |= 1 << line.mark;
+        let line = FieldLine::from_offsets(name, start, value, true);
+        self.filter |= 1 << line.filter_bit;
         self.fields.push(line);
     }
 
@@ -312,7 +317,7 @@ impl Lines {
     }
 
     /// Whether all fields were added, under names that `other` does not have.
-    pub(super) fn has_only_others(&self, other: &Self) -> bool {
+    pub(super) fn is_added_and_disjoint(&self, other: &Self) -> bool {
         let (source, theirs) = (self.source(), other.source());
         self.fields.iter().all(|line| {
             let name = line.name(source);
@@ -324,30 +329,28 @@ impl Lines {
 
     pub(super) fn write(&self, out: &mut Vec<u8>, mut keep: impl FnMut(FieldKind) -> bool) {
         let source = self.source();
-        let mut together = 0..0;
+        let mut run = 0..0;
         for line in &self.fields {
             if !keep(line.kind) {
                 continue;
             }
-            match line.written() {
-                // What was added is a text of its own.
-                Some(written)
-                    if written.start == together.end && written.start != self.head.len() =>
-                {
-                    together.end = written.end;
+            match line.verbatim_range() {
+                // Added lines are in a separate buffer, so a run cannot cross that boundary.
+                Some(range) if range.start == run.end && range.start != self.head.len() => {
+                    run.end = range.end;
                 }
-                Some(written) => {
-                    source.copy(&together, out);
-                    together = written;
+                Some(range) => {
+                    source.copy(&run, out);
+                    run = range;
                 }
                 None => {
-                    source.copy(&together, out);
-                    together = 0..0;
+                    source.copy(&run, out);
+                    run = 0..0;
                     write_line(line.name(source).text, line.value(source), out);
                 }
             }
         }
-        source.copy(&together, out);
+        source.copy(&run, out);
     }
 
     pub(super) fn to_map(&self) -> HeaderMap {
@@ -375,19 +378,20 @@ pub(super) fn write_line(name: &[u8], value: &[u8], out: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
-    use super::mark;
+    use super::filter_bit;
 
     #[test]
-    fn what_is_searched_for_is_not_taken_for_what_is_there() {
+    fn common_lookups_do_not_collide_in_filter() {
         let there = "host user-agent accept accept-language cache-control cookie content-type origin authorization \
             server date etag last-modified vary set-cookie location x-request-id traceparent";
-        let wanted = "upgrade connection trailer proxy-authorization proxy-authenticate sec-fetch-mode x-forwarded-for \
+        let key = "upgrade connection trailer proxy-authorization proxy-authenticate sec-fetch-mode x-forwarded-for \
             x-gravitee-request-id x-gravitee-transaction-id x-gravitee-client-identifier";
-        for wanted in wanted.split_whitespace() {
+        for key in key.split_whitespace() {
             let mut names = there.split_whitespace();
-            let taken = names.find(|name| mark(name.as_bytes()) == mark(wanted.as_bytes()));
-            assert_eq!(taken, None, "{wanted}");
+            let taken =
+                names.find(|name| filter_bit(name.as_bytes()) == filter_bit(key.as_bytes()));
+            assert_eq!(taken, None, "{key}");
         }
-        assert_eq!(mark(b"Content-Type"), mark(b"content-type"));
+        assert_eq!(filter_bit(b"Content-Type"), filter_bit(b"content-type"));
     }
 }

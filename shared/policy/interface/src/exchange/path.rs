@@ -1,11 +1,11 @@
-//! The request path and its two halves.
+//! The request path, split into the context path and the rest.
 
 use std::iter;
 use std::sync::Arc;
 
 use http::uri::PathAndQuery;
 
-use super::readings::other_readings;
+use super::path_interpretations::alternative_interpretations;
 
 /// The raw request path, split at the context path of the API.
 #[derive(Clone, Debug)]
@@ -15,8 +15,8 @@ pub struct RequestPath {
     pub(super) raw_target: Option<Box<str>>,
     context_path: Arc<str>,
     info_start: usize,
-    /// What endpoints may take the rest for; nothing for most paths.
-    others: Vec<String>,
+    /// Other ways in which endpoints may interpret the rest; empty for most paths.
+    alternatives: Vec<String>,
 }
 
 impl RequestPath {
@@ -30,13 +30,13 @@ impl RequestPath {
         } else {
             target.path().len()
         };
-        let others = other_readings(&target.path()[info_start..]);
+        let alternatives = alternative_interpretations(&target.path()[info_start..]);
         Self {
             target,
             raw_target: None,
             context_path,
             info_start,
-            others,
+            alternatives,
         }
     }
 
@@ -70,8 +70,8 @@ impl RequestPath {
         &self.raw()[self.info_start..]
     }
 
-    /// Returns what follows the context path, then all that endpoints may take it for.
-    pub fn readings(&self) -> impl Iterator<Item = &str> {
-        iter::once(self.info()).chain(self.others.iter().map(String::as_str))
+    /// Returns the path after the context path, followed by its other possible interpretations.
+    pub fn interpretations(&self) -> impl Iterator<Item = &str> {
+        iter::once(self.info()).chain(self.alternatives.iter().map(String::as_str))
     }
 }

@@ -1,7 +1,8 @@
-//! Query parameters in order, raw: values are neither decoded on reading nor encoded on writing.
+//! Query parameters, in order and raw: values are neither decoded when read nor encoded when
+//! written.
 //!
-//! `&` and `;` separate parameters; a name without `=` has no value, which differs from an empty one.
-//! A query that nobody changes is sent as it was received.
+//! `&` and `;` separate parameters. A name without `=` has no value, which differs from an empty
+//! one. An unmodified query is sent as received.
 
 use std::cell::OnceCell;
 
@@ -18,7 +19,7 @@ pub struct Query {
     is_changed: bool,
 }
 
-/// One parameter as it stands in the query.
+/// One parameter as it appears in the query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueryParameter {
     /// Name, raw.
@@ -28,7 +29,7 @@ pub struct QueryParameter {
 }
 
 impl Query {
-    /// Keeps the text after `?`; it is parsed when first asked for.
+    /// Stores the text after `?`, which is parsed on first use.
     #[must_use]
     pub fn new(raw: Option<&str>) -> Self {
         Self {
@@ -44,7 +45,7 @@ impl Query {
         self.parameters.get_or_init(|| self.received())
     }
 
-    /// Walks the values of `name`; a parameter without `=` gives `None`.
+    /// Iterates over the values of `name`; a parameter without `=` yields `None`.
     pub fn values<'q>(&'q self, name: &'q str) -> impl Iterator<Item = Option<&'q Text>> {
         self.parameters()
             .iter()
@@ -69,7 +70,7 @@ impl Query {
             name: name.clone(),
             value,
         };
-        let parameters = self.change();
+        let parameters = self.parameters_mut();
         match parameters.iter().position(|known| known.name == *name) {
             Some(position) => {
                 parameters[position] = parameter;
@@ -85,15 +86,16 @@ impl Query {
 
     /// Adds a parameter at the end.
     pub fn append(&mut self, name: Text, value: Option<Text>) {
-        self.change().push(QueryParameter { name, value });
+        self.parameters_mut().push(QueryParameter { name, value });
     }
 
-    /// Removes all values of `name`; tells whether there was one.
+    /// Removes all values of `name`. Returns whether there were any.
     pub fn remove(&mut self, name: &str) -> bool {
         if self.values(name).next().is_none() {
             return false;
         }
-        self.change().retain(|known| known.name.as_str() != name);
+        self.parameters_mut()
+            .retain(|known| known.name.as_str() != name);
         true
     }
 
@@ -106,7 +108,7 @@ impl Query {
 
     /// Removes all parameters.
     pub fn clear(&mut self) {
-        self.change().clear();
+        self.parameters_mut().clear();
     }
 
     /// Returns the text to send after `?`, or `None` if there is no query.
@@ -138,7 +140,7 @@ impl Query {
         raw.map(|raw| parse(raw, &SEPARATORS)).unwrap_or_default()
     }
 
-    fn change(&mut self) -> &mut Vec<QueryParameter> {
+    fn parameters_mut(&mut self) -> &mut Vec<QueryParameter> {
         self.is_changed = true;
         let parameters = self.parameters.take().unwrap_or_else(|| self.received());
         self.parameters = OnceCell::from(parameters);

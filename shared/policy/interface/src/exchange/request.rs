@@ -19,10 +19,10 @@ use crate::outcome::Failure;
 
 /// The request half of an exchange.
 #[derive(Clone, Debug)]
-pub struct RequestFacts {
-    /// Id of this request.
+pub struct ExchangeRequest {
+    /// ID of this request.
     pub id: Text,
-    /// Id that the client may have given to a chain of requests.
+    /// ID that the client may have given to a chain of requests.
     pub transaction_id: Text,
     /// Method as received.
     pub method: Method,
@@ -44,7 +44,7 @@ pub struct RequestFacts {
     pub unusual_names: Vec<HeaderName>,
     /// Address of the client, from `X-Forwarded-For` where that is trusted.
     pub remote_address: IpAddr,
-    /// Whether a proxy that the edge trusts has sent the request, so that its word on who the client is counts.
+    /// Whether the request came from a trusted proxy, whose claims about the client are accepted.
     pub is_from_trusted_proxy: bool,
     /// Address the request arrived at.
     pub local_address: SocketAddr,
@@ -52,22 +52,23 @@ pub struct RequestFacts {
     pub timestamp_ms: u64,
     /// Path parameters of the flows' selectors.
     pub path_parameters: Vec<PathParameter>,
-    /// TLS facts for `#request.ssl`, built once per connection.
+    /// TLS details for `#request.ssl`, built once per connection.
     pub ssl: Option<Value>,
-    /// What TLS says of the client, built once per connection.
-    pub tls: Option<Arc<TlsFacts>>,
-    /// Whether an mTLS plan has accepted the connection's [pinned certificate](TlsFacts::pinned_certificate).
+    /// TLS details of the client, built once per connection.
+    pub tls: Option<Arc<TlsInfo>>,
+    /// Whether an mTLS plan has accepted the connection's [pinned
+    /// certificate](TlsInfo::pinned_certificate).
     pub is_pinned_subscriber: bool,
-    /// Whether a body follows whose length the client has not said.
-    pub has_unmeasured_body: bool,
+    /// Whether the request has a body of unknown length.
+    pub has_unsized_body: bool,
     /// Limit of a body that streams, set by a policy.
     pub body_limit: Option<Box<BodyLimit>>,
     /// The body if a step needs it.
     pub content: Content,
 }
 
-impl RequestFacts {
-    /// Makes a request for `target` below `context_path`, all else at its least.
+impl ExchangeRequest {
+    /// Creates a request for `target` below `context_path`, with defaults for everything else.
     #[must_use]
     pub fn new(method: Method, target: PathAndQuery, context_path: Arc<str>) -> Self {
         let query = Query::new(target.query());
@@ -90,7 +91,7 @@ impl RequestFacts {
             ssl: None,
             tls: None,
             is_pinned_subscriber: false,
-            has_unmeasured_body: false,
+            has_unsized_body: false,
             body_limit: None,
             content: Content::default(),
         }
@@ -122,9 +123,9 @@ impl RequestFacts {
     }
 }
 
-/// What TLS says of the client.
+/// TLS details of the client.
 #[derive(Clone, Debug, Default)]
-pub struct TlsFacts {
+pub struct TlsInfo {
     /// The client's verified certificate and its chain in DER, its own first; empty without one.
     pub client_certificates: Vec<Bytes>,
     /// The client's certificate in DER, if it is trusted only because a subscription has it. No authority has verified
@@ -132,7 +133,7 @@ pub struct TlsFacts {
     pub pinned_certificate: Option<Bytes>,
     /// Whether the listener requires a certificate and the client's is pinned: only its mTLS subscriptions admit it.
     pub is_restricted: bool,
-    /// Name the client asked for.
+    /// Server name that the client requested (SNI).
     pub server_name: Option<Text>,
     /// Protocol version, such as `TLSv1.3`.
     pub version: &'static str,
@@ -140,7 +141,7 @@ pub struct TlsFacts {
     pub cipher_suite: &'static str,
 }
 
-impl TlsFacts {
+impl TlsInfo {
     /// Returns the certificate that mTLS plans look up.
     #[must_use]
     pub fn plan_certificate(&self) -> Option<&Bytes> {
@@ -149,10 +150,10 @@ impl TlsFacts {
     }
 }
 
-/// Most bytes of a request body whose length is not known before, and what exceeding it means.
+/// Size limit for a request body of unknown length, and the failure for exceeding it.
 #[derive(Clone, Debug)]
 pub struct BodyLimit {
-    /// Most bytes.
+    /// Maximum size in bytes.
     pub bytes_max: u64,
     /// The failure of a longer body.
     pub failure: Failure,

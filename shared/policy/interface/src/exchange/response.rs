@@ -14,7 +14,7 @@ use crate::outcome::Failure;
 
 /// The response half of an exchange.
 #[derive(Clone, Debug, Default)]
-pub struct ResponseFacts {
+pub struct ExchangeResponse {
     /// Status of the response.
     pub status: StatusCode,
     /// Headers of the response.
@@ -23,13 +23,13 @@ pub struct ResponseFacts {
     pub content: Content,
 }
 
-/// What answers the request.
+/// What produces the response.
 #[derive(Clone, Debug, Default)]
 pub enum Invoker {
     /// The endpoint chosen by routing and load balancing.
     #[default]
     Endpoint,
-    /// A fixed answer; request steps after the mock still ran, response steps run on it.
+    /// A fixed response. Request steps after the mock still run, and response steps run on it.
     Mock(Box<MockResponse>),
     /// The same, but computed when the endpoint would be called, so that it sees what all request steps have done.
     Computed(Arc<dyn Responder>),
@@ -37,7 +37,7 @@ pub enum Invoker {
 
 /// Computes a response in place of the endpoint.
 pub trait Responder: Send + Sync + std::fmt::Debug {
-    /// Tells what computing the response reads, and how long it may take.
+    /// Returns what computing the response reads, and how long it may take.
     fn needs(&self) -> Needs;
 
     /// Computes the response.
@@ -47,23 +47,23 @@ pub trait Responder: Send + Sync + std::fmt::Debug {
     fn respond(&self, exchange: &Exchange) -> Result<MockResponse, Box<Failure>>;
 }
 
-/// The answer of a mock.
+/// A mocked response.
 #[derive(Clone, Debug)]
 pub struct MockResponse {
-    /// Status of the answer.
+    /// Status of the response.
     pub status: StatusCode,
-    /// Headers of the answer, content type included.
+    /// Headers of the response, including the content type.
     pub headers: HeaderMap,
-    /// Body of the answer.
+    /// Body of the response.
     pub content: Bytes,
 }
 
 /// A failure as response templates see it.
 #[derive(Clone, Debug)]
-pub struct ErrorFacts {
-    /// Status the failure asked for.
+pub struct ErrorInfo {
+    /// Status of the failure.
     pub status: StatusCode,
-    /// Key of the failure.
+    /// Error key of this policy.
     pub key: Option<Text>,
     /// Message of the failure.
     pub message: Option<Text>,

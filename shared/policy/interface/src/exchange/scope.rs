@@ -1,12 +1,12 @@
-//! The variables that expressions see, answered from the facts of the exchange without building maps.
+//! Expression variables, resolved directly from the exchange without building maps.
 
 use http::{HeaderMap, HeaderValue};
 use indexmap::IndexMap;
 use tidegate_expression::{Ambient, Key, Lookup, Scope, Segment, Text, Value, ValueMap};
 
 use super::attributes::without_prefix;
-use super::{Content, ErrorFacts, Exchange, Headers, RequestFacts};
-use crate::facts::{fact, in_map};
+use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers};
+use crate::info::{in_map, metadata_attribute};
 
 impl Scope for Exchange {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
@@ -34,7 +34,7 @@ impl Scope for Exchange {
     }
 }
 
-fn request(request: &RequestFacts, path: &[Segment]) -> Lookup {
+fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
     let Some(name) = path.first().and_then(Segment::as_key) else {
         return Lookup::NoProperty(0);
     };
@@ -94,13 +94,13 @@ fn context(exchange: &Exchange, path: &[Segment]) -> Lookup {
             }
             Lookup::found(map, 1)
         }
-        // Templates have no variables but this one for them.
+        // Templates can reach dictionaries only through this variable.
         (Some("dictionaries"), _) => in_map(&exchange.api.dictionaries, path, 1),
         _ => Lookup::NoProperty(0),
     }
 }
 
-/// Returns a set attribute, else the fact of the exchange that the name stands for, else null.
+/// Returns a set attribute, or else the exchange metadata with that name, or else null.
 pub(super) fn attribute(exchange: &Exchange, name: &str) -> Value {
     if let Some(value) = exchange.attributes.get(name) {
         return value.clone();
@@ -108,11 +108,11 @@ pub(super) fn attribute(exchange: &Exchange, name: &str) -> Value {
     let subscription = exchange.subscription.as_deref();
     match without_prefix(name) {
         "context-path" => exchange.request.path.shared_context_path().into(),
-        name => fact(&exchange.api, exchange.plan.as_deref(), subscription, name),
+        name => metadata_attribute(&exchange.api, exchange.plan.as_deref(), subscription, name),
     }
 }
 
-fn error(error: Option<&ErrorFacts>, path: &[Segment]) -> Lookup {
+fn error(error: Option<&ErrorInfo>, path: &[Segment]) -> Lookup {
     let Some(error) = error else {
         return Lookup::Undefined;
     };
@@ -124,7 +124,7 @@ fn error(error: Option<&ErrorFacts>, path: &[Segment]) -> Lookup {
     }
 }
 
-fn parameters(error: Option<&ErrorFacts>, path: &[Segment]) -> Lookup {
+fn parameters(error: Option<&ErrorInfo>, path: &[Segment]) -> Lookup {
     let parameters = error.map_or(&[][..], |error| &error.parameters);
     match path.first().and_then(Segment::as_key) {
         Some(name) => {
@@ -135,7 +135,8 @@ fn parameters(error: Option<&ErrorFacts>, path: &[Segment]) -> Lookup {
     }
 }
 
-/// What `#request.ssl` is without TLS: both sides exist and are empty, as the reference engine has it.
+/// Returns `#request.ssl` for a request without TLS. As in the reference engine, both sides exist
+/// and are empty.
 fn no_tls() -> Value {
     let side = || {
         let mut side = ValueMap::new();
@@ -148,7 +149,7 @@ fn no_tls() -> Value {
     ValueMap::from_iter([("client", side()), ("server", side())]).into()
 }
 
-fn method(request: &RequestFacts) -> Text {
+fn method(request: &ExchangeRequest) -> Text {
     match request.method.as_str() {
         "GET" => Text::constant("GET"),
         "POST" => Text::constant("POST"),
@@ -166,7 +167,7 @@ fn segments(path: &str) -> Value {
     Value::list(path.split('/').map(Value::from))
 }
 
-fn params(request: &RequestFacts, path: &[Segment]) -> Lookup {
+fn params(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
     if let Some(Segment::Key(key)) = path.get(1) {
         let values = request.query.values(key.as_str());
         return values_of(values.map(|value| value.cloned().into()), path);
@@ -181,7 +182,7 @@ fn params(request: &RequestFacts, path: &[Segment]) -> Lookup {
     Lookup::found(grouped, 1)
 }
 
-fn path_params(request: &RequestFacts, path: &[Segment]) -> Lookup {
+fn path_params(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
     let parameters = request.path_parameters.iter();
     if let Some(Segment::Key(key)) = path.get(1) {
         let values = parameters.filter(|parameter| *parameter.name == *key.as_str());
@@ -193,7 +194,7 @@ fn path_params(request: &RequestFacts, path: &[Segment]) -> Lookup {
 }
 
 /// The `Host` header stays out of the header map until a policy sets it; expressions still see it.
-fn request_headers(request: &RequestFacts, path: &[Segment]) -> Lookup {
+fn request_headers(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
     let is_host = |key: &Key| key.header() == Some(&http::header::HOST);
     match path.get(1) {
         Some(Segment::Key(key)) if is_host(key) && !request.host().is_empty() => {
@@ -210,7 +211,7 @@ fn request_headers(request: &RequestFacts, path: &[Segment]) -> Lookup {
     }
 }
 
-/// Answers `headers`, `headers['X']` and `headers['X'][n]`.
+/// Resolves `headers`, `headers['X']` and `headers['X'][n]`.
 fn headers(headers: &Headers, path: &[Segment]) -> Lookup {
     match path.get(1) {
         Some(Segment::Key(key)) => match key.header() {
@@ -235,9 +236,9 @@ fn header_text(value: &[u8]) -> Value {
     Value::from(&*String::from_utf8_lossy(value))
 }
 
-/// Answers `['name']` (a list, or null if there is none) and `['name'][n]` at once.
+/// Resolves `['name']` (a list, or null if there are no values) and `['name'][n]` in one step.
 ///
-/// A position outside of the list is left to the evaluator, which reports it.
+/// An out-of-range index is left to the evaluator, which reports it.
 fn values_of(mut values: impl Iterator<Item = Value>, path: &[Segment]) -> Lookup {
     let position = path.get(2).and_then(Segment::as_index);
     if position == Some(0) {

@@ -4,16 +4,16 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tidegate_expression::{Ambient, Condition, Evaluation, Needs, Value};
+use tidegate_expression::{Ambient, Condition, EvalCost, Needs, Value};
 
 use super::attributes::Attributes;
 use super::conditions::FailedConditions;
 use super::content::Content;
-use super::request::RequestFacts;
-use super::response::{ErrorFacts, Invoker, ResponseFacts};
+use super::request::ExchangeRequest;
+use super::response::{ErrorInfo, ExchangeResponse, Invoker};
 use super::scope;
-use crate::compute::{Effort, Unfinished};
-use crate::facts::{ApiFacts, NodeFacts, PlanFacts, SubscriptionFacts};
+use crate::compute::{Effort, OffloadError};
+use crate::info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
 use crate::interceptor::{Interceptor, Reporting};
 use crate::services::Services;
 
@@ -23,50 +23,51 @@ use crate::services::Services;
 /// expressions.
 #[derive(Clone, Debug)]
 pub struct Exchange {
-    /// The request as it stands now.
-    pub request: RequestFacts,
-    /// The response as it stands now.
-    pub response: ResponseFacts,
+    /// The current state of the request.
+    pub request: ExchangeRequest,
+    /// The current state of the response.
+    pub response: ExchangeResponse,
     /// What policies have set.
     pub attributes: Attributes,
     /// The API the exchange belongs to.
-    pub api: Arc<ApiFacts>,
+    pub api: Arc<ApiInfo>,
     /// The node that serves the exchange.
-    pub node: Arc<NodeFacts>,
+    pub node: Arc<NodeInfo>,
     /// The plan, once the security chain has chosen it.
-    pub plan: Option<Arc<PlanFacts>>,
+    pub plan: Option<Arc<PlanInfo>>,
     /// The subscription, once the security chain has found it.
-    pub subscription: Option<Arc<SubscriptionFacts>>,
-    /// What answers the request.
+    pub subscription: Option<Arc<SubscriptionInfo>>,
+    /// What produces the response.
     pub invoker: Invoker,
-    /// What stands around the invoker, the last one outermost.
+    /// Interceptors around the invoker; the last one is outermost.
     pub interceptors: Vec<Arc<dyn Interceptor>>,
-    /// What policies add to the exchange's record; see [`Exchange::reporting_mut`].
+    /// What policies add to the access-log record; see [`Exchange::reporting_mut`].
     pub reporting: Option<Box<Reporting>>,
     /// The failure being rendered, for response templates.
-    pub error: Option<Box<ErrorFacts>>,
-    /// The subscription of a client that does not identify itself, if the worker knows it already.
-    pub anonymous: Option<Arc<SubscriptionFacts>>,
-    /// When the client's token ends, in milliseconds since 1970, if it says so: connections may outlive it.
-    pub token_ends_ms: Option<u64>,
+    pub error: Option<Box<ErrorInfo>>,
+    /// Subscription for an anonymous client, if the worker has already built it.
+    pub anonymous: Option<Arc<SubscriptionInfo>>,
+    /// Expiry of the client's token in milliseconds since the Unix epoch, if it has one.
+    /// Connections may outlive it.
+    pub token_expiry_ms: Option<u64>,
     /// In a cell, because flows are chosen while parts of the exchange are borrowed.
     pub(super) failed_conditions: RefCell<Option<Box<FailedConditions>>>,
     pub(super) ambient: Arc<dyn Ambient>,
 }
 
 impl Exchange {
-    /// Begins an exchange: no plan, no attributes, the endpoint as invoker.
+    /// Creates an exchange with no plan, no attributes, and the endpoint as invoker.
     #[must_use]
     #[inline]
     pub fn new(
-        request: RequestFacts,
-        api: Arc<ApiFacts>,
-        node: Arc<NodeFacts>,
+        request: ExchangeRequest,
+        api: Arc<ApiInfo>,
+        node: Arc<NodeInfo>,
         services: &Services,
     ) -> Self {
         Self {
             request,
-            response: ResponseFacts::default(),
+            response: ExchangeResponse::default(),
             attributes: Attributes::default(),
             api,
             node,
@@ -77,25 +78,25 @@ impl Exchange {
             reporting: None,
             error: None,
             anonymous: None,
-            token_ends_ms: None,
+            token_expiry_ms: None,
             failed_conditions: RefCell::default(),
             ambient: Arc::clone(&services.ambient),
         }
     }
 
-    /// Returns what policies add to the exchange's record, to add more.
+    /// Returns the data that policies add to the access-log record, creating it if needed.
     pub fn reporting_mut(&mut self) -> &mut Reporting {
         self.reporting.get_or_insert_default()
     }
 
-    /// Returns an attribute as expressions see it: set by a policy under this name, then set with
-    /// the platform prefix, then a fact of the exchange such as `plan` or `api.name`.
+    /// Returns an attribute as expressions see it. Tries the name as given, then with the platform
+    /// prefix, then exchange metadata such as `plan` or `api.name`.
     #[must_use]
     pub fn attribute(&self, name: &str) -> Value {
         scope::attribute(self, name)
     }
 
-    /// How much work it is to read the bodies in `needs`, and to evaluate the expressions on them.
+    /// Estimates the cost of reading the bodies in `needs` and evaluating expressions on them.
     #[must_use]
     pub fn effort(&self, needs: Needs) -> Effort {
         let length = |is_read: bool, content: &Content| {
@@ -104,47 +105,49 @@ impl Exchange {
         };
         let request = length(needs.request_content, &self.request.content);
         let response = length(needs.response_content, &self.response.content);
-        let attributes = match needs.evaluation {
-            Evaluation::Instant => 0,
-            Evaluation::Linear | Evaluation::Searching => self.attributes.text_bytes(),
+        let attributes = match needs.cost {
+            EvalCost::Negligible => 0,
+            EvalCost::Linear | EvalCost::Superlinear => self.attributes.text_bytes(),
         };
-        Effort::of(needs, request + response + attributes)
+        Effort::for_expressions(needs, request + response + attributes)
     }
 
-    /// Whether a condition holds. It is evaluated on another thread if that may take long.
+    /// Evaluates a condition, offloading it if it may be slow.
     ///
     /// # Errors
-    /// [`Unfinished`] if it could not be evaluated there.
-    pub async fn meets(
+    /// Returns [`OffloadError`] if offloading failed.
+    pub async fn evaluate_condition(
         &mut self,
         condition: &Condition,
         services: &Services,
-    ) -> Result<bool, Unfinished> {
+    ) -> Result<bool, OffloadError> {
         let effort = self.effort(condition.needs());
-        let evaluating = self.work(services, effort, condition, |condition, exchange| {
+        let evaluating = self.run_or_offload(services, effort, condition, |condition, exchange| {
             exchange.holds(condition)
         });
         evaluating.await
     }
 
-    /// Does small work at once and large work on another thread, on a copy that replaces the exchange when it is done.
+    /// Runs small work inline, and large work on another thread with a copy that then replaces the
+    /// exchange.
     ///
-    /// `shared` is what the work uses, such as a template. It is cloned only for another thread.
+    /// `shared` is data that the work uses, such as a template. It is cloned only when offloading.
     ///
     /// # Errors
-    /// [`Unfinished`] if there is no result; the exchange is unchanged.
-    pub async fn work<S: Clone + Send + 'static, T: Send + 'static>(
+    /// Returns [`OffloadError`] if the work was rejected or panicked; the exchange is then
+    /// unchanged.
+    pub async fn run_or_offload<S: Clone + Send + 'static, T: Send + 'static>(
         &mut self,
         services: &Services,
         effort: Effort,
         shared: &S,
         work: impl FnOnce(&S, &mut Self) -> T + Send + 'static,
-    ) -> Result<T, Unfinished> {
+    ) -> Result<T, OffloadError> {
         if effort == Effort::Small {
             return Ok(work(shared, self));
         }
         let (shared, mut copy) = (shared.clone(), self.clone());
-        // Boxed: its room would otherwise be part of every exchange.
+        // Boxed, so that this future's size is not added to every exchange.
         let working = Box::pin(services.compute(move || {
             let value = work(&shared, &mut copy);
             (value, copy)

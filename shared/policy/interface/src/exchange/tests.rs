@@ -4,9 +4,9 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use tidegate_expression::{Condition, EvalErrorKind, Template, Text, Value};
 
-use super::{ErrorFacts, Exchange, PathParameter, Query};
+use super::{ErrorInfo, Exchange, PathParameter, Query};
 use crate::testing::exchange;
-use crate::{PlanFacts, SubscriptionFacts};
+use crate::{PlanInfo, SubscriptionInfo};
 
 fn full() -> Exchange {
     let mut exchange = exchange("/shop/a/b?x=1&y&x=2;z=%20");
@@ -24,14 +24,14 @@ fn full() -> Exchange {
         .content
         .set(Bytes::from_static(br#"{"a": {"b": [1, 2]}}"#));
     exchange.plan = Some(
-        PlanFacts {
+        PlanInfo {
             id: "p".into(),
             name: "Plan".into(),
         }
         .into(),
     );
     exchange.subscription = Some(
-        SubscriptionFacts {
+        SubscriptionInfo {
             id: "s".into(),
             application: "app".into(),
             client_id: None,
@@ -48,7 +48,7 @@ fn eval(exchange: &Exchange, source: &str) -> Result<Value, EvalErrorKind> {
 }
 
 #[test]
-fn variables_answer_as_documented() {
+fn variables_resolve_as_documented() {
     let exchange = full();
     for (source, expected) in [
         ("{#request.id}", Value::from("r1")),
@@ -111,7 +111,7 @@ fn variables_answer_as_documented() {
 }
 
 #[test]
-fn a_missing_header_is_null_and_its_first_value_fails_so_that_conditions_do_not_hold() {
+fn missing_header_is_null_and_indexing_it_fails() {
     let exchange = full();
     assert_eq!(
         eval(&exchange, "{#request.headers['none']}"),
@@ -150,7 +150,7 @@ fn changed_content_is_seen_and_invalid_json_is_an_empty_map() {
 }
 
 #[test]
-fn odd_bytes_hide_no_body_from_conditions() {
+fn invalid_utf8_does_not_hide_body() {
     let mut exchange = full();
     for body in [
         &b"{\"role\": \"admin\", \"name\": \"\xff\"}"[..],
@@ -169,7 +169,7 @@ fn odd_bytes_hide_no_body_from_conditions() {
 #[test]
 fn failures_being_rendered_are_visible() {
     let mut exchange = full();
-    exchange.error = Some(Box::new(ErrorFacts {
+    exchange.error = Some(Box::new(ErrorInfo {
         status: http::StatusCode::UNAUTHORIZED,
         key: Some("KEY".into()),
         message: None,
@@ -205,8 +205,8 @@ fn attributes_are_found_as_given_and_then_by_prefix() {
 #[test]
 fn attributes_are_bounded() {
     let mut attributes = super::Attributes::default();
-    let refused = (0..2000).filter(|i| !attributes.set(&Text::from(i.to_string()), 1.into()));
-    assert_eq!(refused.count(), 2000 - 1024);
+    let rejected = (0..2000).filter(|i| !attributes.set(&Text::from(i.to_string()), 1.into()));
+    assert_eq!(rejected.count(), 2000 - 1024);
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn a_query_can_be_read_with_ampersands_alone() {
 
 proptest! {
     #[test]
-    fn a_query_that_nobody_changes_is_sent_as_received(raw in "[ -~]{0,40}") {
+    fn unmodified_query_is_sent_as_received(raw in "[ -~]{0,40}") {
         let query = Query::new(Some(&raw));
         let _ = query.parameters();
         let text = query.to_text();

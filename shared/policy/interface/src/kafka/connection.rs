@@ -6,40 +6,40 @@ use std::sync::Arc;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, Value, ValueMap};
 
 use crate::exchange::{Attributes, without_prefix};
-use crate::facts::{ApiFacts, NodeFacts, PlanFacts, SubscriptionFacts, fact, in_map};
+use crate::info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo, in_map, metadata_attribute};
 
-/// What is known of a connection when its steps are bound.
+/// Context of a connection at the time its steps are bound.
 #[derive(Debug)]
 pub struct KafkaConnection {
-    /// Its id in logs.
+    /// Its ID in logs.
     pub id: Text,
     /// The API it belongs to.
-    pub api: Arc<ApiFacts>,
+    pub api: Arc<ApiInfo>,
     /// The node that serves it.
-    pub node: Arc<NodeFacts>,
-    /// The plan by which it was let in.
-    pub plan: Option<Arc<PlanFacts>>,
-    /// The subscription behind it; for a key-less plan the one that stands for its address.
-    pub subscription: Option<Arc<SubscriptionFacts>>,
-    /// What authentication found out, such as `jwt.claims`.
+    pub node: Arc<NodeInfo>,
+    /// The plan that admitted it.
+    pub plan: Option<Arc<PlanInfo>>,
+    /// Its subscription; for a key-less plan, the one derived from its address.
+    pub subscription: Option<Arc<SubscriptionInfo>>,
+    /// Attributes set by authentication, such as `jwt.claims`.
     pub attributes: Attributes,
-    /// Who the client is: the name that authentication found.
+    /// The authenticated name of the client.
     pub principal: Option<Text>,
-    /// The program at the other end.
+    /// The client software.
     pub client: KafkaClient,
     /// Address of the client.
     pub remote_address: IpAddr,
     /// Address it connected to.
     pub local_address: SocketAddr,
-    /// TLS facts for `#context.ssl`.
+    /// TLS details for `#context.ssl`.
     pub ssl: Option<Value>,
     ambient: Arc<dyn Ambient>,
 }
 
-/// What a client says of itself. Nothing of it is proven.
+/// What a client reports about itself. None of it is verified.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KafkaClient {
-    /// Its client id.
+    /// Its client ID.
     pub id: Option<Text>,
     /// Name of the library, such as `librdkafka` (KIP-511).
     pub software_name: Option<Text>,
@@ -48,9 +48,9 @@ pub struct KafkaClient {
 }
 
 impl KafkaConnection {
-    /// A connection of which only the API is known.
+    /// Creates a connection for which only the API is known.
     #[must_use]
-    pub fn new(api: Arc<ApiFacts>, node: Arc<NodeFacts>, ambient: Arc<dyn Ambient>) -> Self {
+    pub fn new(api: Arc<ApiInfo>, node: Arc<NodeInfo>, ambient: Arc<dyn Ambient>) -> Self {
         Self {
             id: Text::default(),
             api,
@@ -67,8 +67,8 @@ impl KafkaConnection {
         }
     }
 
-    /// The facts of the connection itself, which expressions find at several places.
-    fn fact(&self, name: &str) -> Option<Value> {
+    /// Returns a property of the connection, which expressions can reach through several variables.
+    fn property(&self, name: &str) -> Option<Value> {
         Some(match name {
             "id" => self.id.clone().into(),
             "principal" => self.principal.clone().into(),
@@ -82,8 +82,8 @@ impl KafkaConnection {
     fn context(&self, path: &[Segment]) -> Lookup {
         match path.first().and_then(Segment::as_key) {
             Some("attributes") => self.attributes(path),
-            Some(name) => match self.fact(name) {
-                Some(fact) => Lookup::found(fact, 1),
+            Some(name) => match self.property(name) {
+                Some(property) => Lookup::found(property, 1),
                 None => Lookup::NoProperty(0),
             },
             None => Lookup::NoProperty(0),
@@ -101,14 +101,15 @@ impl KafkaConnection {
         }
     }
 
-    /// Returns an attribute as expressions see it: what authentication found under this name, else a fact such as `plan`.
+    /// Returns an attribute as expressions see it: one set by authentication, or else metadata such
+    /// as `plan`.
     #[must_use]
     pub fn attribute(&self, name: &str) -> Value {
         match self.attributes.get(name) {
             Some(value) => value.clone(),
             None => {
                 let (plan, subscription) = (self.plan.as_deref(), self.subscription.as_deref());
-                fact(&self.api, plan, subscription, without_prefix(name))
+                metadata_attribute(&self.api, plan, subscription, without_prefix(name))
             }
         }
     }
@@ -130,7 +131,7 @@ impl Scope for KafkaConnection {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
         match variable {
             "context" | "connection" => self.context(path),
-            "principal" | "ssl" => Lookup::found(self.fact(variable), 0),
+            "principal" | "ssl" => Lookup::found(self.property(variable), 0),
             "client" => self.client.lookup(path),
             "api" => self.api.lookup(path),
             "properties" => in_map(&self.api.properties, path, 0),

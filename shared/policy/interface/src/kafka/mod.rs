@@ -1,8 +1,9 @@
-//! What policies decide about a Kafka connection: names, rights, records, rates.
+//! Policy interface for Kafka connections: name mapping, permissions, records and rate limits.
 //!
-//! A connection lives for days and carries thousands of requests a second, so a step is asked once per connection, when it
-//! is known who the client is. Expressions are evaluated then, and what they gave holds for that connection alone: two
-//! clients of one API never see each other's names. Only what looks at records evaluates expressions for each of them.
+//! A connection lives for days and carries thousands of requests a second, so each step is bound
+//! once per connection, after the client is identified. Expressions are evaluated at that point,
+//! and their values apply only to that connection: two clients of one API never see each other's
+//! names. Only record steps evaluate expressions per record.
 
 mod connection;
 mod names;
@@ -15,7 +16,7 @@ mod tests;
 
 pub use connection::{KafkaClient, KafkaConnection};
 pub use names::{KafkaNames, KafkaOperation, KafkaResource};
-pub use policy::{KafkaPolicy, KafkaStep, Unbound};
+pub use policy::{BindError, KafkaPolicy, KafkaStep};
 pub use producing::{KafkaBatch, KafkaProducing};
 pub use rate::{KafkaMeasure, KafkaRate};
 pub use records::{KafkaHeader, KafkaRecord, KafkaRecords, KafkaVerdict};

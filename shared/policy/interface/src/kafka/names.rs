@@ -1,16 +1,16 @@
-//! Names and rights.
+//! Name mapping and permissions.
 
 use std::borrow::Cow;
 use std::fmt;
 
-/// What a cluster has and clients name.
+/// A type of Kafka resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum KafkaResource {
     /// A topic.
     Topic,
     /// A group of consumers, of whatever kind.
     Group,
-    /// A transactional id.
+    /// A transactional ID.
     TransactionalId,
     /// The cluster itself, which has no name.
     Cluster,
@@ -18,7 +18,7 @@ pub enum KafkaResource {
     DelegationToken,
 }
 
-/// What clients do to a resource, as Kafka's authorizer tells operations apart.
+/// An operation on a resource, as Kafka's authorizer defines it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum KafkaOperation {
     /// Consuming; joining a group.
@@ -31,48 +31,50 @@ pub enum KafkaOperation {
     Delete,
     /// Changing it.
     Alter,
-    /// Seeing that it exists, and what it is like.
+    /// Describing it.
     Describe,
-    /// What brokers do among themselves.
+    /// Inter-broker operations.
     ClusterAction,
     /// Reading its configuration.
     DescribeConfigs,
     /// Changing its configuration.
     AlterConfigs,
-    /// Producing with a producer id.
+    /// Producing with a producer ID.
     IdempotentWrite,
 }
 
-/// Names and rights of one connection. Steps run in order: one behind a renaming step sees the names of the broker.
+/// Name mapping and permissions of one connection. Steps run in order, so a step after a renaming
+/// step sees the broker's names.
 pub trait KafkaNames: fmt::Debug + Send + Sync {
     /// Whether the client may do this. The cluster's name is empty.
     fn allows(&self, _resource: KafkaResource, _name: &str, _operation: KafkaOperation) -> bool {
         true
     }
 
-    /// Whether there is a name for which the client may do this. Whoever may write to some topic may have a producer id.
+    /// Whether the client may do this on at least one resource. A client that may write to any
+    /// topic may obtain a producer ID.
     fn allows_some(&self, _resource: KafkaResource, _operation: KafkaOperation) -> bool {
         true
     }
 
-    /// Whether it gives the client this right on the cluster as a whole. What decides on no rights objects to nothing, and
-    /// gives none.
+    /// Whether this step grants the client the operation on the whole cluster. A step that does not
+    /// handle permissions neither denies nor grants any.
     fn grants(&self, _operation: KafkaOperation) -> bool {
         false
     }
 
-    /// What the next step, and in the end the broker, calls what the client calls `name`; `None` if the client cannot
-    /// reach anything by that name.
-    fn inward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    /// Maps the client's `name` to the name used by the next step and finally the broker. Returns
+    /// `None` if the client cannot reach anything by that name.
+    fn to_broker<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         Some(Cow::Borrowed(name))
     }
 
-    /// The way back; `None` for what the client does not know of.
-    fn outward<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    /// Maps a broker's name back to the client's. Returns `None` if it is hidden from the client.
+    fn to_client<'a>(&self, _resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         Some(Cow::Borrowed(name))
     }
 
-    /// Whether it changes names. Without renaming, ids of topics need no second look.
+    /// Whether it changes names. Without renaming, topic IDs need no further check.
     fn renames(&self) -> bool {
         false
     }

@@ -13,36 +13,37 @@ use crate::kind::CompiledPolicy;
 
 /// A policy of native Kafka APIs, ready to run.
 pub trait KafkaPolicy: fmt::Debug + Send + Sync {
-    /// Says what the step does on one connection; nothing, if it has nothing to do there. Expressions about client, plan and
-    /// subscription are asked of `connection`, which steps that look at records keep.
+    /// Binds the step to a connection; returns no steps if it does not apply. Expressions about the
+    /// client, plan and subscription are evaluated against `connection`, which record steps retain.
     ///
     /// # Errors
-    /// An expression gave nothing that can be used: the connection is refused rather than served without the step.
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound>;
+    /// Fails if an expression has no usable value. The connection is then rejected rather than
+    /// served without the step.
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError>;
 }
 
 /// A step that cannot be applied to a connection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{member}: found {found}, expected {expected}")]
-pub struct Unbound {
-    /// The member of the configuration.
-    pub member: String,
+#[error("{field}: found {found}, expected {expected}")]
+pub struct BindError {
+    /// The configuration field.
+    pub field: String,
     /// What it evaluated to.
     pub found: String,
-    /// What could have stood there.
+    /// What was expected.
     pub expected: String,
 }
 
-impl Unbound {
-    /// Makes an error for the member at `member`.
+impl BindError {
+    /// Creates an error for `field`.
     #[must_use]
     pub fn new(
-        member: impl Into<String>,
+        field: impl Into<String>,
         found: impl Into<String>,
         expected: impl Into<String>,
     ) -> Self {
         Self {
-            member: member.into(),
+            field: field.into(),
             found: found.into(),
             expected: expected.into(),
         }
@@ -52,29 +53,30 @@ impl Unbound {
 /// What a step does on one connection.
 #[derive(Clone, Debug)]
 pub enum KafkaStep {
-    /// Decides on names and rights (`interact`).
+    /// Maps names and checks permissions (`interact`).
     Names(Arc<dyn KafkaNames>),
     /// Sees every record (`publish`, `subscribe`).
     Records(Arc<dyn KafkaRecords>),
     /// Limits a rate (all phases).
     Rate(KafkaRate),
-    /// Demands something of how a client produces (`publish`).
+    /// Checks how a client produces (`publish`).
     Producing(Arc<dyn KafkaProducing>),
-    /// Ends the connection, for this reason (`connect`). The reason is for logs; Kafka has no way to tell the client.
-    Refuse(String),
+    /// Closes the connection with this reason (`connect`). The reason is only logged, because Kafka
+    /// cannot send it to the client.
+    Reject(String),
 }
 
 impl Chain {
-    /// Says what the steps do on one connection, in order. Steps whose condition does not hold are left out.
+    /// Binds the steps to a connection, in order, omitting those whose condition is false.
     ///
     /// # Errors
-    /// A step cannot be applied, or its condition cannot be evaluated: a connection is never served without a step that it
-    /// may need, such as the one that says what it may not do.
-    pub fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    /// Fails if a step cannot be bound or its condition cannot be evaluated. A connection is never
+    /// served without a step that it may need, such as an ACL.
+    pub fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let mut bound = Vec::new();
         for step in self.steps() {
-            let steps = step.bind(connection).map_err(|error| Unbound {
-                member: format!("{}: {}", step.name, error.member),
+            let steps = step.bind(connection).map_err(|error| BindError {
+                field: format!("{}: {}", step.name, error.field),
                 ..error
             })?;
             bound.extend(steps);
@@ -84,18 +86,18 @@ impl Chain {
 }
 
 impl CompiledStep {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         if let Some(condition) = &self.condition {
-            let holds = condition
+            let is_met = condition
                 .evaluate(&**connection)
-                .map_err(|error| Unbound::new("condition", error.to_string(), "true or false"))?;
-            if !holds {
+                .map_err(|error| BindError::new("condition", error.to_string(), "true or false"))?;
+            if !is_met {
                 return Ok(Vec::new());
             }
         }
         match &self.policy {
             CompiledPolicy::Kafka(policy) => policy.bind(connection),
-            CompiledPolicy::Inline(_) | CompiledPolicy::Async(_) => Err(Unbound::new(
+            CompiledPolicy::Inline(_) | CompiledPolicy::Async(_) => Err(BindError::new(
                 "policy",
                 "one for HTTP",
                 "a policy for native Kafka APIs",

@@ -1,8 +1,8 @@
-//! How clients produce.
+//! Checks on how clients produce.
 
 use std::fmt;
 
-/// How a client produces one batch.
+/// Properties of one produced batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KafkaBatch<'a> {
     /// Topic, as the client calls it.
@@ -13,19 +13,19 @@ pub struct KafkaBatch<'a> {
     pub compression: &'static str,
     /// Bytes of the batch, as it is sent.
     pub bytes: usize,
-    /// Records in it, as it says.
+    /// Number of records, as declared by the batch.
     pub records: u32,
-    /// Whether the producer has an id, by which the broker drops what was sent twice.
+    /// Whether the producer has an ID, which the broker uses to drop duplicates.
     pub is_idempotent: bool,
     /// Whether it belongs to a transaction.
     pub is_transactional: bool,
 }
 
-/// Demands something of how a client produces.
+/// A check on how a client produces.
 pub trait KafkaProducing: fmt::Debug + Send + Sync {
-    /// Says why a batch may not be produced like this.
+    /// Checks whether a batch may be produced.
     ///
     /// # Errors
-    /// The reason, for the client.
+    /// Returns the reason for the client.
     fn check(&self, batch: &KafkaBatch<'_>) -> Result<(), String>;
 }

@@ -1,4 +1,4 @@
-//! Limits on how much, and how often.
+//! Rate limits for Kafka connections.
 
 use std::sync::Arc;
 
@@ -6,10 +6,10 @@ use tidegate_quota::mode::{Mode, Unreachable};
 
 use crate::limiter::{LimitRequest, Window};
 
-/// What a rate is of.
+/// What a rate limit counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum KafkaMeasure {
-    /// Connections that are let in.
+    /// Admitted connections.
     Connections,
     /// Requests of any kind.
     Requests,
@@ -19,23 +19,24 @@ pub enum KafkaMeasure {
     Fetched,
 }
 
-/// A limit on what all connections with its key do together.
+/// A rate limit shared by all connections with the same key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KafkaRate {
     /// What it counts.
     pub measure: KafkaMeasure,
-    /// Key of the counter. It says what is counted and how much of it is allowed.
+    /// Key of the counter, which includes the measure and the limit.
     pub key: Arc<str>,
-    /// Most that may pass in a second.
+    /// Maximum amount per second.
     pub per_second: u64,
     /// How edges share the limit.
     pub mode: Mode,
-    /// What happens while nobody can count.
+    /// What happens while the counter's owner is unreachable.
     pub unreachable: Unreachable,
 }
 
 impl KafkaRate {
-    /// What to charge a limiter with. `tenant` is the API; `amount` may be more than a second allows.
+    /// Builds the limiter request for `amount`, which may exceed one second's limit. `tenant` is
+    /// the API.
     #[must_use]
     pub fn charge<'a>(&'a self, tenant: &'a str, amount: u64, now_ms: u64) -> LimitRequest<'a> {
         LimitRequest {

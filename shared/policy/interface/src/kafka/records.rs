@@ -8,7 +8,8 @@ use bytes::Bytes;
 use crate::kind::BoxFuture;
 use crate::services::Services;
 
-/// A record on its way, with the topic as the client calls it. Its bytes are slices of the batch it came in.
+/// A record in transit, with the client's name for its topic. Its bytes are slices of the original
+/// batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KafkaRecord {
     /// Topic it belongs to.
@@ -17,11 +18,11 @@ pub struct KafkaRecord {
     pub partition: i32,
     /// Its offset; `None` while it is being produced.
     pub offset: Option<i64>,
-    /// Its time in milliseconds since 1970.
+    /// Its time in milliseconds since the Unix epoch.
     pub timestamp_ms: i64,
     /// Its key.
     pub key: Option<Bytes>,
-    /// Its value; `None` deletes what has the key.
+    /// Its value; `None` is a tombstone.
     pub value: Option<Bytes>,
     /// Its headers, in order; names may repeat.
     pub headers: Vec<KafkaHeader>,
@@ -36,28 +37,29 @@ pub struct KafkaHeader {
     pub value: Option<Bytes>,
 }
 
-/// What becomes of a record.
+/// A step's decision about a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KafkaVerdict {
-    /// It goes on as it came.
+    /// Forward it unchanged.
     Keep,
-    /// It goes on with the key, value and headers that it has now.
+    /// Forward it with its modified key, value and headers.
     Change,
-    /// A consumer does not get it. On the way in this refuses it: a batch cannot lose records.
+    /// Withhold it from the consumer. When producing, this rejects it, because a batch cannot lose
+    /// records.
     Drop,
-    /// The batch it is in is refused, with this reason.
-    Refuse(String),
-    /// The step is missing something: it [prepares](KafkaRecords::prepare) and sees the batch again. If it still cannot tell, the
-    /// client has to come again.
+    /// Reject its batch with this reason.
+    Reject(String),
+    /// The step lacks data: it [prepares](KafkaRecords::prepare) and sees the batch again. If it is
+    /// still undecided, the client must retry.
     Undecided,
 }
 
 /// Sees every record of a connection in one direction.
 pub trait KafkaRecords: fmt::Debug + Send + Sync {
-    /// Looks at a record. Its key, value and headers may be changed if the verdict says so.
+    /// Inspects a record. It may modify the key, value and headers if it returns `Change`.
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict;
 
-    /// Gets what was missing, such as a schema. The connection waits for it.
+    /// Fetches missing data, such as a schema. The connection waits for it.
     fn prepare<'a>(&'a self, _services: &'a Services) -> BoxFuture<'a, ()> {
         Box::pin(std::future::ready(()))
     }

@@ -5,20 +5,20 @@ use std::sync::Arc;
 use tidegate_expression::{Condition, Template, Value};
 
 use super::connection::KafkaConnection;
-use super::policy::{KafkaPolicy, KafkaStep, Unbound};
+use super::policy::{BindError, KafkaPolicy, KafkaStep};
 use crate::chain::{Chain, CompiledStep};
 use crate::kind::CompiledPolicy;
 use crate::testing::{exchange, services};
-use crate::{Needs, PlanFacts, SubscriptionFacts};
+use crate::{Needs, PlanInfo, SubscriptionInfo};
 
 fn connection() -> KafkaConnection {
     let exchange = exchange("/shop/");
     let mut connection = KafkaConnection::new(exchange.api, exchange.node, services().ambient);
-    connection.plan = Some(Arc::new(PlanFacts {
+    connection.plan = Some(Arc::new(PlanInfo {
         id: "gold".into(),
         name: "Gold".into(),
     }));
-    connection.subscription = Some(Arc::new(SubscriptionFacts {
+    connection.subscription = Some(Arc::new(SubscriptionInfo {
         id: "s-1".into(),
         application: "till".into(),
         client_id: None,
@@ -29,7 +29,7 @@ fn connection() -> KafkaConnection {
 }
 
 #[test]
-fn expressions_see_who_is_connected() {
+fn expressions_see_connection_context() {
     let mut connection = connection();
     connection.attributes.set(&"user".into(), "ada".into());
     connection.principal = Some("ada".into());
@@ -55,18 +55,18 @@ fn expressions_see_who_is_connected() {
 }
 
 #[derive(Debug)]
-struct Refusing;
+struct Rejecting;
 
-impl KafkaPolicy for Refusing {
-    fn bind(&self, _connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
-        Ok(vec![KafkaStep::Refuse("closed".to_owned())])
+impl KafkaPolicy for Rejecting {
+    fn bind(&self, _connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
+        Ok(vec![KafkaStep::Reject("closed".to_owned())])
     }
 }
 
 fn chain(condition: &str) -> Chain {
     Chain::new(vec![CompiledStep {
         name: "Gate".into(),
-        policy: CompiledPolicy::Kafka(Arc::new(Refusing)),
+        policy: CompiledPolicy::Kafka(Arc::new(Rejecting)),
         condition: Some(Condition::compile(condition).unwrap()),
         needs: Needs::NONE,
     }])
@@ -85,7 +85,7 @@ fn steps_apply_where_their_condition_holds() {
 }
 
 #[test]
-fn a_condition_that_fails_refuses_the_connection() {
+fn failing_condition_rejects_connection() {
     let error = chain("{#context.attributes['plan'] < 5}").bind(&Arc::new(connection()));
-    assert_eq!(error.unwrap_err().member, "Gate: condition");
+    assert_eq!(error.unwrap_err().field, "Gate: condition");
 }

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use tidegate_quota::edge::ALONE_PAUSE_MS;
 #[cfg(doc)]
 use tidegate_quota::edge::DEBT_WINDOWS_MAX;
+use tidegate_quota::edge::DEGRADED_PAUSE_MS;
 use tidegate_quota::mode::{Mode, Unreachable};
 
 use super::window::Window;
@@ -13,33 +13,34 @@ use crate::kind::BoxFuture;
 
 /// Counts against limits. One per node: its workers share the counters.
 pub trait Limiter: Send + Sync + fmt::Debug {
-    /// Adds `weight` to the counter of a key if the limit allows it, opening the window if there is none.
+    /// Adds `weight` to a key's counter if the limit allows it, opening a window if there is none.
     ///
-    /// What is refused does not count.
+    /// Rejected requests are not counted.
     fn take(&self, request: &LimitRequest<'_>) -> Take;
 
-    /// Adds `weight` to the counter of a key in any case, because it was used already, and returns how long whoever used
-    /// it should pause: zero while the limit allows it, otherwise until later windows have made up for it, at most
-    /// [`DEBT_WINDOWS_MAX`].
+    /// Unconditionally adds `weight`, which has already been used, to a key's counter. Returns how
+    /// long the client should pause: zero while within the limit, otherwise until later windows
+    /// have repaid the excess, at most [`DEBT_WINDOWS_MAX`].
     ///
-    /// This is for what is known only afterwards, such as the bytes of a message. `weight` may be more than a whole
-    /// window allows. A key is for [`Limiter::take`] or for this, never for both; one that contains the limit begins anew when
-    /// that is changed.
+    /// This is for usage that is known only afterwards, such as message bytes. `weight` may exceed
+    /// a whole window's limit. A key is used with [`Limiter::take`] or with this, never both. A key
+    /// that contains the limit starts from zero when the limit changes.
     fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration>;
 }
 
-/// How long whoever was charged pauses while nobody can count and the limit shall hold: as long as it may take until
-/// somebody can.
-pub const UNCOUNTED_PAUSE: Duration = Duration::from_millis(ALONE_PAUSE_MS);
+/// Pause for a charged client while the counter is unreachable and the limit must hold. It is as
+/// long as the counter may take to become reachable.
+pub const UNCOUNTED_PAUSE: Duration = Duration::from_millis(DEGRADED_PAUSE_MS);
 
-/// What is counted and compared.
+/// A request to count usage against a limit.
 #[derive(Clone, Copy, Debug)]
 pub struct LimitRequest<'a> {
     /// Key of the counter, its kind included.
     pub key: &'a str,
-    /// Who shares a bound on the number of counters with it: a flood of keys at one leaves the others alone.
+    /// Group that shares a bound on the number of counters, so that a flood of keys in one tenant
+    /// does not affect others.
     pub tenant: &'a str,
-    /// Most that fits in a window.
+    /// Maximum count per window.
     pub limit: u64,
     /// Length of the window, which the first take opens.
     pub window: Window,
@@ -49,24 +50,24 @@ pub struct LimitRequest<'a> {
     pub now_ms: u64,
     /// How nodes share the limit.
     pub mode: Mode,
-    /// What happens if nobody who knows the counter answers.
+    /// What happens if the counter's owner does not respond.
     pub unreachable: Unreachable,
 }
 
-/// The answer of a limiter: at once, or when an owner elsewhere has decided.
+/// A limiter's result: immediate, or pending a remote owner's decision.
 pub enum Take<T = Decision> {
-    /// Decided here.
+    /// Decided locally.
     Decided(T),
-    /// Decided elsewhere.
+    /// Waiting for a remote decision.
     Waiting(BoxFuture<'static, T>),
 }
 
 impl<T> Take<T> {
-    /// Waits for the answer, if need be.
-    pub async fn answer(self) -> T {
+    /// Returns the result, waiting if necessary.
+    pub async fn result(self) -> T {
         match self {
-            Self::Decided(answer) => answer,
-            Self::Waiting(answer) => answer.await,
+            Self::Decided(result) => result,
+            Self::Waiting(result) => result.await,
         }
     }
 }
@@ -74,24 +75,25 @@ impl<T> Take<T> {
 impl<T: fmt::Debug> fmt::Debug for Take<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Decided(answer) => f.debug_tuple("Decided").field(answer).finish(),
+            Self::Decided(result) => f.debug_tuple("Decided").field(result).finish(),
             Self::Waiting(_) => f.write_str("Waiting(..)"),
         }
     }
 }
 
-/// What became of a take.
+/// Result of a take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Decision {
-    /// Whether the request may go on.
+    /// Whether the request is allowed.
     pub is_allowed: bool,
-    /// Where the counter stands; `None` if nobody could count and [`LimitRequest::unreachable`] decided.
-    pub standing: Option<Standing>,
+    /// Status of the counter; `None` if it was unreachable and [`LimitRequest::unreachable`]
+    /// decided.
+    pub status: Option<RateLimitStatus>,
 }
 
-/// Where a counter stands after a take.
+/// Status of a counter after a take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct RateLimitStatus {
     /// What was taken in this window.
     pub count: u64,
     /// The end of the window in milliseconds since the Unix epoch.

@@ -1,9 +1,9 @@
-//! Counters in the memory of one node, shared by its workers.
+//! In-memory counters of one node, shared by its workers.
 //!
-//! Keys spread over shards by their hash. A take hashes once, holds one shard's lock for one lookup and, if
-//! the key is known, allocates nothing. The number of keys is bounded: a shard that grew drops windows that
-//! have ended, and one that is full gives up a window, of a few it looks at: one that has ended, else one of the tenant that
-//! brings the new key, and of several the one that ends soonest.
+//! Keys are sharded by hash. A take hashes once, holds one shard's lock for one lookup, and
+//! allocates nothing for a known key. The number of keys is bounded. A growing shard sweeps expired
+//! windows. A full shard samples a few windows and evicts one, preferring an expired one, then one
+//! of the new key's tenant, then the one that expires soonest.
 
 use std::fmt;
 use std::time::Duration;
@@ -13,21 +13,21 @@ use indexmap::IndexMap;
 use indexmap::map::raw_entry_v1::{RawEntryApiV1, RawEntryMut};
 use parking_lot::Mutex;
 
-use super::{DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, Standing, Take};
+use super::{DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, RateLimitStatus, Take};
 
-/// Shards of a limiter: many more than worker threads, so that two rarely meet.
+/// Number of shards: many more than worker threads, so that contention is rare.
 const SHARDS: usize = 64;
 
-/// Most keys of [`LocalLimiter::default`]: about 150 MiB if all are used.
+/// Maximum number of keys of [`LocalLimiter::default`]: about 150 MiB if all are used.
 const KEYS_MAX: usize = 1 << 20;
 
-/// Fewest new keys after which a shard looks for windows that have ended.
+/// Minimum number of new keys between sweeps of expired windows.
 const SWEEP_KEYS_MIN: usize = 64;
 
-/// Windows a full shard looks at to find the one it gives up.
+/// Number of windows that a full shard samples for eviction.
 const CANDIDATES: usize = 8;
 
-/// Counters in one place, for single nodes and as the node's own part of distributed ones.
+/// In-memory limiter, used on single nodes and as the local part of distributed limiters.
 pub struct LocalLimiter {
     hasher: RandomState,
     shards: Box<[Mutex<Shard>]>,
@@ -39,7 +39,7 @@ struct Shard {
     counters: IndexMap<Box<str>, Counter, RandomState>,
     /// New keys until the next sweep.
     until_sweep: usize,
-    /// Where the search for a window to give up goes on.
+    /// Position at which the next eviction sample starts.
     cursor: usize,
 }
 
@@ -47,12 +47,12 @@ struct Shard {
 struct Counter {
     count: u64,
     reset_ms: u64,
-    /// Hash of who shares the room.
+    /// Hash of the tenant.
     tenant: u64,
 }
 
 impl LocalLimiter {
-    /// Makes a limiter that keeps about `keys_max` counters at most.
+    /// Creates a limiter that keeps about `keys_max` counters at most.
     #[must_use]
     pub fn new(keys_max: usize) -> Self {
         Self {
@@ -62,7 +62,7 @@ impl LocalLimiter {
         }
     }
 
-    /// Tells how many counters there are, those of ended windows included until they are swept.
+    /// Returns the number of counters, including expired ones that have not been swept.
     #[must_use]
     pub fn len(&self) -> usize {
         self.shards
@@ -71,7 +71,7 @@ impl LocalLimiter {
             .sum()
     }
 
-    /// Tells whether nothing was ever counted.
+    /// Returns whether nothing was ever counted.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
@@ -87,7 +87,7 @@ impl LocalLimiter {
         Duration::from_millis(self.with_counter(request, Counter::charge))
     }
 
-    /// Lets `count` work on the counter of a request, whose window is open.
+    /// Calls `count` on the request's counter, after opening its window if needed.
     fn with_counter<T>(
         &self,
         request: &LimitRequest<'_>,
@@ -97,17 +97,17 @@ impl LocalLimiter {
         // The high bits: the map inside of the shard uses the low ones.
         let shard = &self.shards[((hash >> 48) % SHARDS as u64) as usize];
         let mut shard = shard.lock();
-        if let Some(known) = shard.find(hash, request.key) {
-            if known.reset_ms <= request.now_ms {
-                *known = Counter::open(request, known.tenant);
+        if let Some(existing) = shard.find(hash, request.key) {
+            if existing.reset_ms <= request.now_ms {
+                *existing = Counter::open(request, existing.tenant);
             }
-            return count(known, request);
+            return count(existing, request);
         }
         let mut counter = Counter::open(request, self.hasher.hash_one(request.tenant));
-        let answer = count(&mut counter, request);
+        let result = count(&mut counter, request);
         shard.make_room(self.shard_keys_max, request.now_ms, counter.tenant);
         shard.insert(hash, request.key, counter);
-        answer
+        result
     }
 }
 
@@ -139,7 +139,7 @@ impl Shard {
     fn find(&mut self, hash: u64, key: &str) -> Option<&mut Counter> {
         let entries = self.counters.raw_entry_mut_v1();
         match entries.from_key_hashed_nocheck(hash, key) {
-            RawEntryMut::Occupied(known) => Some(known.into_mut()),
+            RawEntryMut::Occupied(existing) => Some(existing.into_mut()),
             RawEntryMut::Vacant(_) => None,
         }
     }
@@ -147,8 +147,8 @@ impl Shard {
     /// Adds a key that is not there.
     fn insert(&mut self, hash: u64, key: &str, counter: Counter) {
         let entries = self.counters.raw_entry_mut_v1();
-        if let RawEntryMut::Vacant(place) = entries.from_key_hashed_nocheck(hash, key) {
-            place.insert_hashed_nocheck(hash, key.into(), counter);
+        if let RawEntryMut::Vacant(slot) = entries.from_key_hashed_nocheck(hash, key) {
+            slot.insert_hashed_nocheck(hash, key.into(), counter);
         }
     }
 
@@ -156,19 +156,20 @@ impl Shard {
     fn make_room(&mut self, keys_max: usize, now_ms: u64, tenant: u64) {
         if self.until_sweep == 0 {
             self.counters.retain(|_, counter| counter.reset_ms > now_ms);
-            // As many as are alive: sweeping costs a constant amount per new key, also during a flood.
+            // Wait for as many new keys as are live, so that sweeping is amortised constant time
+            // even during a flood.
             self.until_sweep = self.counters.len().max(SWEEP_KEYS_MIN);
         }
         self.until_sweep -= 1;
         if self.counters.len() >= keys_max {
-            self.give_up_one(now_ms, tenant);
+            self.evict_one(now_ms, tenant);
         }
     }
 
-    fn give_up_one(&mut self, now_ms: u64, tenant: u64) {
+    fn evict_one(&mut self, now_ms: u64, tenant: u64) {
         let len = self.counters.len();
         let candidates = (0..CANDIDATES.min(len)).map(|step| (self.cursor + step) % len);
-        let given_up = candidates.min_by_key(|index| {
+        let victim = candidates.min_by_key(|index| {
             let counter = self.counters.get_index(*index);
             counter.map(|(_, counter)| {
                 let is_open = counter.reset_ms > now_ms;
@@ -176,7 +177,7 @@ impl Shard {
             })
         });
         self.cursor = (self.cursor + CANDIDATES) % len.max(1);
-        if let Some(index) = given_up {
+        if let Some(index) = victim {
             self.counters.swap_remove_index(index);
         }
     }
@@ -197,15 +198,15 @@ impl Counter {
         self.count = count.unwrap_or(self.count);
         Decision {
             is_allowed: count.is_some(),
-            standing: Some(Standing {
+            status: Some(RateLimitStatus {
                 count: self.count,
                 reset_ms: self.reset_ms,
             }),
         }
     }
 
-    /// What the window has no room for fills those that follow; the counter then is the one of the last of them. Returns
-    /// the time until that opens.
+    /// Carries any excess into the following windows, and advances the counter to the last of them.
+    /// Returns the time until that window opens.
     fn charge(&mut self, request: &LimitRequest<'_>) -> u64 {
         let limit = request.limit.max(1);
         let length_ms = request.window.length_ms(request.now_ms);
@@ -213,9 +214,9 @@ impl Counter {
         let following = count.saturating_sub(1) / limit;
         self.count = count - following * limit;
         let later_ms = following.saturating_mul(length_ms);
-        let most_ms = length_ms.saturating_mul(1 + DEBT_WINDOWS_MAX);
+        let max_ms = length_ms.saturating_mul(1 + DEBT_WINDOWS_MAX);
         let reset_ms = self.reset_ms.saturating_add(later_ms);
-        self.reset_ms = reset_ms.min(request.now_ms.saturating_add(most_ms));
+        self.reset_ms = reset_ms.min(request.now_ms.saturating_add(max_ms));
         let opens_ms = self.reset_ms.saturating_sub(length_ms);
         opens_ms.saturating_sub(request.now_ms)
     }

@@ -1,15 +1,15 @@
-//! Counting what a client may do in a window of time. Source: Gravitee APIM 4.6.
+//! Counting of client usage against limits in time windows. Source: Gravitee APIM 4.6.
 
+mod backoff;
 mod interface;
 mod local;
-mod rest;
 #[cfg(test)]
 mod tests;
 mod window;
 
-pub use interface::{Decision, LimitRequest, Limiter, Standing, Take, UNCOUNTED_PAUSE};
+pub use backoff::OwnerBackoff;
+pub use interface::{Decision, LimitRequest, Limiter, RateLimitStatus, Take, UNCOUNTED_PAUSE};
 pub use local::LocalLimiter;
-pub use rest::Rest;
 pub use tidegate_quota::{
     edge::DEBT_WINDOWS_MAX,
     mode::{Mode, Unreachable},

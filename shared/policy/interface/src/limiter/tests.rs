@@ -8,11 +8,11 @@ use proptest::prelude::*;
 use tidegate_quota::edge::DEBT_WINDOWS_MAX;
 use tidegate_quota::mode::{Mode, Unreachable};
 
-use super::interface::{Decision, LimitRequest, Limiter, Standing, Take};
+use super::interface::{Decision, LimitRequest, Limiter, RateLimitStatus, Take};
 use super::local::LocalLimiter;
 use super::window::Window;
 
-/// Whether the request may go on, the counter and the end of its window.
+/// Returns whether the request is allowed, the count, and the window's reset time.
 fn take(limiter: &LocalLimiter, key: &str, limit: u64, now_ms: u64) -> (bool, u64, u64) {
     weighed(limiter, key, limit, now_ms, 1)
 }
@@ -40,7 +40,7 @@ fn weighed(
     match limiter.take(&request(key, limit, now_ms, weight)) {
         Take::Decided(Decision {
             is_allowed,
-            standing: Some(Standing { count, reset_ms }),
+            status: Some(RateLimitStatus { count, reset_ms }),
         }) => (is_allowed, count, reset_ms),
         other => panic!("a local limiter counts at once: {other:?}"),
     }
@@ -71,7 +71,7 @@ fn keys_are_counted_apart_and_a_new_limit_holds_at_once() {
 }
 
 #[test]
-fn weights_add_up_and_what_is_refused_does_not_count() {
+fn weights_add_up_and_rejections_do_not_count() {
     let limiter = LocalLimiter::default();
     assert_eq!(weighed(&limiter, "k", 10, 0, 7), (true, 7, 1000));
     assert_eq!(weighed(&limiter, "k", 10, 0, 4), (false, 7, 1000));
@@ -84,7 +84,7 @@ fn weights_add_up_and_what_is_refused_does_not_count() {
 }
 
 #[test]
-fn what_is_charged_beyond_the_limit_fills_later_windows() {
+fn excess_charge_fills_later_windows() {
     let limiter = LocalLimiter::default();
     for (now_ms, weight, pause_ms) in [
         (5_000, 60, 0),
@@ -102,12 +102,12 @@ fn what_is_charged_beyond_the_limit_fills_later_windows() {
         let pause = limiter.charge_now(&request("k", 100, now_ms, weight));
         assert_eq!(pause, Duration::from_millis(pause_ms), "at {now_ms}");
     }
-    let most = limiter.charge_now(&request("k", 0, 60_000, u64::MAX));
-    assert_eq!(most, Duration::from_secs(DEBT_WINDOWS_MAX));
+    let max = limiter.charge_now(&request("k", 0, 60_000, u64::MAX));
+    assert_eq!(max, Duration::from_secs(DEBT_WINDOWS_MAX));
 }
 
 #[test]
-fn nobody_pays_long_for_a_flood() {
+fn debt_is_capped() {
     let limiter = LocalLimiter::default();
     let charge = |now_ms| limiter.charge_now(&request("k", 100, now_ms, 100));
     for _ in 0..1000 {
@@ -119,7 +119,7 @@ fn nobody_pays_long_for_a_flood() {
 
 proptest! {
     #[test]
-    fn whoever_pauses_as_told_keeps_the_limit(
+    fn honouring_pauses_keeps_the_limit(
         limit in 1..1000_u64,
         shares in prop::collection::vec((1..DEBT_WINDOWS_MAX * 1000, 0..500_u64), 1..200),
     ) {
@@ -138,7 +138,7 @@ proptest! {
 }
 
 #[test]
-fn ended_windows_make_room_and_the_number_of_keys_stays_bounded() {
+fn sweeps_expired_windows_and_bounds_keys() {
     let limiter = LocalLimiter::new(4096);
     for index in 0..20_000_u64 {
         take(&limiter, &format!("key-{index}"), 1, 0);
@@ -247,7 +247,7 @@ fn a_window_beyond_the_calendar_has_no_end() {
 }
 
 proptest! {
-    /// Against the plainest model: one map from keys to windows.
+    /// Compares against the simplest model: one map from keys to windows.
     #[test]
     fn takes_agree_with_a_plain_model(
         takes in prop::collection::vec((0..20_u8, 0..300_u64, 0..4_u64), 1..400),

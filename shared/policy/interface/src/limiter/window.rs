@@ -1,4 +1,4 @@
-//! How long a window is open.
+//! Lengths of rate-limit windows.
 
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
@@ -15,8 +15,8 @@ pub enum Window {
 }
 
 impl Window {
-    /// Returns the end of a window that opens at `now_ms`, in milliseconds since the Unix epoch, or `None`
-    /// if it lies beyond what a calendar can say.
+    /// Returns the end of a window that opens at `now_ms`, in milliseconds since the Unix epoch, or
+    /// `None` on overflow.
     #[must_use]
     pub fn end_ms(self, now_ms: u64) -> Option<u64> {
         match self {

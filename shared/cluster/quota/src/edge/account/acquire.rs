@@ -1,214 +1,237 @@
 //! Decides requests for tokens and charges.
 
 use super::state::Account;
-use crate::edge::hand::{Draw, Hand};
-use crate::edge::lot::Lot;
-use crate::edge::tokens::AGAIN_MS;
-use crate::edge::{ALONE_PAUSE_MS, Answer, Standing, Terms, Turn};
+use crate::edge::lease::Lease;
+use crate::edge::local_tokens::{AcquireResult, LocalTokens};
+use crate::edge::tokens::RETRY_MS;
+use crate::edge::{AcquireAttempt, DEGRADED_PAUSE_MS, LimitSpec, QuotaDecision, RateLimitStatus};
 use crate::mode::Mode;
 use crate::time::RATE_MS;
 
 impl Account {
-    /// Decides a request for which the tokens in hand were not enough, or not certainly good.
-    pub(in crate::edge) fn ask(
+    /// Decides a request for which the leased tokens were insufficient or possibly expired.
+    pub(in crate::edge) fn acquire(
         &mut self,
-        hand: &Hand,
-        terms: &Terms,
+        local_tokens: &LocalTokens,
+        spec: &LimitSpec,
         weight: u64,
-        turn: Turn,
+        attempt: AcquireAttempt,
         now_ms: u64,
-    ) -> Answer {
-        if !matches!(turn, Turn::First | Turn::Only) {
+    ) -> QuotaDecision {
+        if !matches!(attempt, AcquireAttempt::First | AcquireAttempt::NoWait) {
             self.waiting.leave(weight);
         }
-        self.follow(hand, now_ms);
-        self.agree(hand, terms, now_ms);
-        if let Some(answer) = self.decide(hand, weight, now_ms) {
-            return answer;
+        self.advance(local_tokens, now_ms);
+        self.adopt_spec(local_tokens, spec, now_ms);
+        if let Some(decision) = self.try_decide(local_tokens, weight, now_ms) {
+            return decision;
         }
         match weight {
-            0 => return Answer::Yes(self.standing(hand, 0, now_ms)),
-            _ if weight > terms.limit => return Answer::No(self.standing(hand, 0, now_ms)),
+            0 => return QuotaDecision::Allowed(self.status(local_tokens, 0, now_ms)),
+            _ if weight > spec.limit => {
+                return QuotaDecision::Denied(self.status(local_tokens, 0, now_ms));
+            }
             _ => {}
         }
-        if self.is_refused(turn) {
-            return Answer::No(self.standing(hand, terms.limit, now_ms));
+        if self.is_denied(attempt) {
+            return QuotaDecision::Denied(self.status(local_tokens, spec.limit, now_ms));
         }
-        if self.is_crowded_out(now_ms) {
-            return Answer::Crowded;
+        if self.owner_is_full(now_ms) {
+            return QuotaDecision::OverCapacity;
         }
-        let can_wait = matches!(turn, Turn::First | Turn::Again { .. });
+        let can_wait = matches!(
+            attempt,
+            AcquireAttempt::First | AcquireAttempt::Retry { .. }
+        );
         if !can_wait || now_ms < self.undecided_until_ms {
-            return self.decide_alone(hand, weight, now_ms);
+            return self.decide_degraded(local_tokens, weight, now_ms);
         }
         self.waiting.join(weight, now_ms);
-        let mut until_ms = now_ms + AGAIN_MS;
+        let mut until_ms = now_ms + RETRY_MS;
         if let Some(next) = &self.next {
             until_ms = until_ms.min(next.from_ms);
         }
         if now_ms < self.resume_ms {
             until_ms = until_ms.min(self.resume_ms);
         }
-        Answer::Wait { until_ms }
+        QuotaDecision::Wait { until_ms }
     }
 
-    /// Whether the owner has heard of a request that waits, and has nothing for it. As long as it can wait, others may give
-    /// something back; but of a rate, the window would be over before an edge far away has it.
-    fn is_refused(&self, turn: Turn) -> bool {
-        let since_ms = match turn {
-            Turn::Again { since_ms } if self.is_rate() && self.resume_ms == 0 => since_ms,
-            Turn::Last { since_ms } => since_ms,
-            Turn::First | Turn::Again { .. } | Turn::Lost | Turn::Only => return false,
+    /// Returns whether the owner has seen a waiting request and has no tokens for it. While the
+    /// request can still wait, other edges may return some; but a rate's window would expire before
+    /// they reach a distant edge.
+    fn is_denied(&self, attempt: AcquireAttempt) -> bool {
+        let since_ms = match attempt {
+            AcquireAttempt::Retry { since_ms } if self.is_rate() && self.resume_ms == 0 => since_ms,
+            AcquireAttempt::Last { since_ms } => since_ms,
+            AcquireAttempt::First
+            | AcquireAttempt::Retry { .. }
+            | AcquireAttempt::Disconnected
+            | AcquireAttempt::NoWait => return false,
         };
-        self.refused_ms.is_some_and(|sent_ms| sent_ms >= since_ms)
+        self.denied_ms.is_some_and(|sent_ms| sent_ms >= since_ms)
     }
 
-    /// Whether the owner has no room for the counter.
-    fn is_crowded_out(&self, now_ms: u64) -> bool {
-        self.is_crowded && now_ms < self.undecided_until_ms
+    /// Returns whether the owner has no capacity for the counter.
+    fn owner_is_full(&self, now_ms: u64) -> bool {
+        self.is_over_capacity && now_ms < self.undecided_until_ms
     }
 
-    /// Where the counter stands; as if a window opened now, with `count` used, if none is open.
-    fn standing(&self, hand: &Hand, count: u64, now_ms: u64) -> Standing {
+    /// Returns the counter's status. Without an open window, it is as if one opened now with
+    /// `count` used.
+    fn status(&self, local_tokens: &LocalTokens, count: u64, now_ms: u64) -> RateLimitStatus {
         match self.running {
-            Some(_) => hand.standing(hand.tokens()),
-            None => Standing {
+            Some(_) => local_tokens.status(local_tokens.tokens()),
+            None => RateLimitStatus {
                 count,
-                reset_ms: now_ms.saturating_add(self.terms.length_ms),
+                reset_ms: now_ms.saturating_add(self.spec.length_ms),
             },
         }
     }
 
     pub(super) fn is_async(&self) -> bool {
-        matches!(self.terms.mode, Mode::Async { .. })
+        matches!(self.spec.mode, Mode::Async { .. })
     }
 
     pub(super) fn is_rate(&self) -> bool {
-        self.terms.length_ms <= RATE_MS
+        self.spec.length_ms <= RATE_MS
     }
 
-    /// Books what was used already, with tokens in hand or as a debt. Returns for how many milliseconds its user should
-    /// pause, or nothing if the owner has no room for the counter.
+    /// Charges past usage against leased tokens or as debt. Returns how many milliseconds the
+    /// caller should pause, or `None` if the owner has no capacity for the counter.
     pub(in crate::edge) fn charge(
         &mut self,
-        hand: &Hand,
-        terms: &Terms,
+        local_tokens: &LocalTokens,
+        spec: &LimitSpec,
         weight: u64,
         is_lost: bool,
         now_ms: u64,
     ) -> Option<u64> {
-        self.follow(hand, now_ms);
-        self.agree(hand, terms, now_ms);
-        self.debt.add(weight, terms);
-        self.pay(hand, now_ms);
+        self.advance(local_tokens, now_ms);
+        self.adopt_spec(local_tokens, spec, now_ms);
+        self.debt.add(weight, spec);
+        self.pay(local_tokens, now_ms);
         if self.debt.weight() == 0 {
             return Some(0);
         }
-        let length_ms = self.debt.length_ms(terms);
-        let refused_until_ms = hand.refused_until_ms().max(self.resume_ms);
-        if now_ms < refused_until_ms {
-            return Some(length_ms.max(refused_until_ms - now_ms));
+        let length_ms = self.debt.length_ms(spec);
+        let denied_until_ms = local_tokens.denied_until_ms().max(self.resume_ms);
+        if now_ms < denied_until_ms {
+            return Some(length_ms.max(denied_until_ms - now_ms));
         }
-        if self.is_crowded_out(now_ms) {
+        if self.owner_is_full(now_ms) {
             self.debt.forgive();
             return None;
         }
-        if !is_lost && now_ms >= self.undecided_until_ms && !self.debt.is_unheard(now_ms) {
-            self.debt.ask(now_ms);
-            // The owner may have enough, but not more than there is in a window.
-            return Some(match self.debt.weight() <= terms.limit {
+        if !is_lost && now_ms >= self.undecided_until_ms && !self.debt.is_overdue(now_ms) {
+            self.debt.mark_requested(now_ms);
+            // The owner may have enough tokens, but never more than one window's worth.
+            return Some(match self.debt.weight() <= spec.limit {
                 true => 0,
                 false => length_ms,
             });
         }
-        Some(match self.decide_alone(hand, self.debt.weight(), now_ms) {
-            Answer::Alone { is_allowed: true } => {
-                self.debt.forgive();
-                0
-            }
-            _ => length_ms.max(ALONE_PAUSE_MS),
-        })
+        Some(
+            match self.decide_degraded(local_tokens, self.debt.weight(), now_ms) {
+                QuotaDecision::Degraded { is_allowed: true } => {
+                    self.debt.forgive();
+                    0
+                }
+                _ => length_ms.max(DEGRADED_PAUSE_MS),
+            },
+        )
     }
 
-    /// Whether there is something to ask the owner for a debt.
+    /// Returns whether there is debt to request tokens for.
     pub(in crate::edge) fn is_in_debt(&self) -> bool {
         self.debt.weight() > 0
     }
 
-    /// Pays debts with the tokens in hand.
-    pub(super) fn pay(&mut self, hand: &Hand, now_ms: u64) {
-        if self.running.is_some_and(|lot| now_ms < lot.until_ms) {
-            self.debt.pay(hand);
+    /// Repays debt from the leased tokens.
+    pub(super) fn pay(&mut self, local_tokens: &LocalTokens, now_ms: u64) {
+        if self.running.is_some_and(|lease| now_ms < lease.until_ms) {
+            self.debt.pay(local_tokens);
         }
     }
 
-    /// Whether a question now would bring nothing new: a moment must pass first, or an answer is on its way that
-    /// brings enough.
-    pub(in crate::edge) fn is_resting(&self, hand: &Hand, now_ms: u64) -> bool {
-        let is_told = self.sent.is_some_and(|sent| {
-            let used = self.running.map_or(0, |lot| lot.used(hand.tokens()));
-            let window = self.running.map_or(0, |lot| lot.window);
+    /// Returns whether a report now would be redundant: the retry time has not come, or a
+    /// sufficient grant is on its way.
+    pub(in crate::edge) fn is_report_redundant(
+        &self,
+        local_tokens: &LocalTokens,
+        now_ms: u64,
+    ) -> bool {
+        let is_reported = self.sent.is_some_and(|sent| {
+            let used = self
+                .running
+                .map_or(0, |lease| lease.used(local_tokens.tokens()));
+            let window = self.running.map_or(0, |lease| lease.window);
             let waiting = self.waiting.weight().saturating_add(self.debt.weight());
             let due = used.saturating_add(waiting);
             sent.window == window
-                && sent.sent_ms > self.answered_ms
-                && now_ms < sent.sent_ms + AGAIN_MS
+                && sent.sent_ms > self.acked_ms
+                && now_ms < sent.sent_ms + RETRY_MS
                 && due <= sent.used.saturating_add(sent.needed)
         });
-        now_ms < self.resume_ms || is_told
+        now_ms < self.resume_ms || is_reported
     }
 
-    /// Takes over the terms of the newest request.
-    fn agree(&mut self, hand: &Hand, terms: &Terms, now_ms: u64) {
-        if self.terms.limit != terms.limit {
-            hand.set_limit(terms.limit);
-            hand.set_refused_until(0);
-            self.refused_ms = None;
+    /// Adopts the parameters of the latest request.
+    fn adopt_spec(&mut self, local_tokens: &LocalTokens, spec: &LimitSpec, now_ms: u64) {
+        if self.spec.limit != spec.limit {
+            local_tokens.set_limit(spec.limit);
+            local_tokens.set_denied_until(0);
+            self.denied_ms = None;
         }
-        let is_news = self.terms != *terms;
-        self.terms = *terms;
-        self.renew(hand, is_news, now_ms);
-        if is_news {
-            self.keep_limit(hand);
+        let changed = self.spec != *spec;
+        self.spec = *spec;
+        self.renew_async(local_tokens, changed, now_ms);
+        if changed {
+            self.enforce_limit(local_tokens);
         }
     }
 
-    /// Gives back what was given beyond the limit, because it was higher then.
-    pub(super) fn keep_limit(&mut self, hand: &Hand) {
+    /// Returns tokens that were granted under a higher limit.
+    pub(super) fn enforce_limit(&mut self, local_tokens: &LocalTokens) {
         if !self.is_async() {
-            let held = self.running.map_or(0, |lot| lot.held());
-            self.give_back(hand, held.saturating_sub(self.terms.limit));
+            let held = self.running.map_or(0, |lease| lease.held());
+            self.return_tokens(local_tokens, held.saturating_sub(self.spec.limit));
         }
     }
 
-    /// Without leases, an edge opens windows itself.
-    pub(super) fn renew(&mut self, hand: &Hand, is_news: bool, now_ms: u64) {
+    /// In async mode, the edge opens windows itself.
+    pub(super) fn renew_async(&mut self, local_tokens: &LocalTokens, changed: bool, now_ms: u64) {
         if !self.is_async() {
             return;
         }
-        let is_over = self.running.is_none_or(|lot| lot.until_ms <= now_ms);
+        let is_over = self.running.is_none_or(|lease| lease.until_ms <= now_ms);
         if is_over {
-            self.open(hand, Lot::own(now_ms, self.terms.length_ms));
+            self.open(local_tokens, Lease::local(now_ms, self.spec.length_ms));
         }
-        if is_over || is_news {
-            self.balance(hand);
+        if is_over || changed {
+            self.rebalance_async(local_tokens);
         }
     }
 
-    fn decide(&mut self, hand: &Hand, weight: u64, now_ms: u64) -> Option<Answer> {
-        match hand.draw_own(self.terms.limit, weight, now_ms) {
-            Draw::Taken { standing, .. } => return Some(Answer::Yes(standing)),
-            Draw::Refused(standing) => return Some(Answer::No(standing)),
-            Draw::Unclear => {}
+    fn try_decide(
+        &mut self,
+        local_tokens: &LocalTokens,
+        weight: u64,
+        now_ms: u64,
+    ) -> Option<QuotaDecision> {
+        match local_tokens.try_acquire_current(self.spec.limit, weight, now_ms) {
+            AcquireResult::Acquired { status, .. } => return Some(QuotaDecision::Allowed(status)),
+            AcquireResult::Denied(status) => return Some(QuotaDecision::Denied(status)),
+            AcquireResult::Undecided => {}
         }
-        // Between two windows a request takes tokens of both: it lies in one of them.
+        // Between two windows a request takes tokens from both, since it falls in one of them.
         let (running, next) = (self.running.as_ref()?, self.next.as_mut()?);
         let is_between = running.until_ms <= now_ms && now_ms < next.until_ms;
         if !is_between || next.left() < weight {
             return None;
         }
-        let left = hand.remove(weight)?;
+        let left = local_tokens.remove(weight)?;
         next.drawn += weight;
-        Some(Answer::Yes(hand.standing(left)))
+        Some(QuotaDecision::Allowed(local_tokens.status(left)))
     }
 }

@@ -1,13 +1,18 @@
 //! Applies the owner's grants.
 
-use super::state::{Account, PATIENCE_MS};
+use super::state::{Account, SHORT_DENIAL_MS};
 use crate::Grant;
-use crate::edge::hand::{Hand, TOKENS_MAX};
-use crate::edge::lot::Lot;
+use crate::edge::lease::Lease;
+use crate::edge::local_tokens::{LocalTokens, TOKENS_MAX};
 
 impl Account {
-    /// Takes what the owner gave. Returns whether requests that wait should ask again.
-    pub(in crate::edge) fn granted(&mut self, hand: &Hand, grant: &Grant, now_ms: u64) -> bool {
+    /// Applies a grant. Returns whether waiting requests should retry.
+    pub(in crate::edge) fn apply_grant(
+        &mut self,
+        local_tokens: &LocalTokens,
+        grant: &Grant,
+        now_ms: u64,
+    ) -> bool {
         if grant.account != self.number {
             return false;
         }
@@ -15,131 +20,131 @@ impl Account {
             granted: grant.granted.min(TOKENS_MAX),
             ..*grant
         };
-        self.follow(hand, now_ms);
-        self.answered_ms = self.answered_ms.max(grant.sent_ms);
-        self.debt.answered();
+        self.advance(local_tokens, now_ms);
+        self.acked_ms = self.acked_ms.max(grant.sent_ms);
+        self.debt.mark_granted();
         if grant.window == 0 {
-            self.refused_ms = None;
+            self.denied_ms = None;
             self.undecided_until_ms = now_ms.saturating_add(grant.retry_ms);
-            self.is_crowded = grant.is_crowded;
+            self.is_over_capacity = grant.is_over_capacity;
             return true;
         }
-        if grant.window <= self.ended {
+        if grant.window <= self.expired_window {
             return false;
         }
-        // Tokens of a window to come decide nothing yet.
+        // Tokens of a future window do not decide anything yet.
         if grant.opens_ms == 0 {
             self.undecided_until_ms = 0;
-            self.alone = None;
+            self.degraded = None;
         }
-        // The answer was written after the question was sent, and before it arrived.
+        // The grant was created after the report was sent, and before it arrived.
         let since_ms = if self.is_rate() {
             now_ms
         } else {
             grant.sent_ms
         };
-        let told = Lot::of(grant, since_ms, now_ms);
-        let running = self.running.map(|lot| lot.window);
+        let offered = Lease::of(grant, since_ms, now_ms);
+        let running = self.running.map(|lease| lease.window);
         if running.is_some_and(|running| running > grant.window) {
             return false;
         }
         let is_new = running != Some(grant.window);
         if is_new {
             if grant.opens_ms > 0 {
-                self.prepare(grant, told);
+                self.store_next(grant, offered);
                 return false;
             }
-            self.enter(hand, told, now_ms);
+            self.enter(local_tokens, offered, now_ms);
         }
-        let is_news = self.receive(hand, grant, &told);
-        // Tokens that come after the end of their window are nothing either.
-        if grant.retry_ms > 0 || told.until_ms <= now_ms {
-            self.refused_ms = self.refused_ms.max(Some(grant.sent_ms));
+        let changed = self.receive(local_tokens, grant, &offered);
+        // Tokens that arrive after their window has expired also count as a denial.
+        if grant.retry_ms > 0 || offered.until_ms <= now_ms {
+            self.denied_ms = self.denied_ms.max(Some(grant.sent_ms));
         }
-        self.pay(hand, now_ms);
-        is_news || is_new
+        self.pay(local_tokens, now_ms);
+        changed || is_new
     }
 
-    /// Follows the owner into a window that is open now.
-    fn enter(&mut self, hand: &Hand, told: Lot, now_ms: u64) {
-        let next = self.next.take_if(|next| next.window <= told.window);
-        let next = next.filter(|next| next.window == told.window);
-        // Tokens of a rate may be used late, so that its windows overlap here.
+    /// Switches to the owner's currently open window.
+    fn enter(&mut self, local_tokens: &LocalTokens, offered: Lease, now_ms: u64) {
+        let next = self.next.take_if(|next| next.window <= offered.window);
+        let next = next.filter(|next| next.window == offered.window);
+        // Tokens of a rate may be used late, so its windows overlap here.
         if next.is_none() && !self.is_rate() {
-            self.change_owner(hand, now_ms);
+            self.change_owner(local_tokens, now_ms);
         }
         match &mut self.running {
-            // What was used without an owner belongs to the window that the owner has open.
-            Some(lot) if lot.window == 0 => {
-                *lot = Lot {
-                    granted: lot.granted,
-                    returned: lot.returned,
-                    overdrawn: lot.overdrawn,
-                    reset_ms: lot.reset_within(&told, self.terms.length_ms),
-                    ..told
+            // Usage without an owner belongs to the owner's open window.
+            Some(lease) if lease.window == 0 => {
+                *lease = Lease {
+                    granted: lease.granted,
+                    returned: lease.returned,
+                    overdrawn: lease.overdrawn,
+                    reset_ms: lease.reset_within(&offered, self.spec.length_ms),
+                    ..offered
                 }
             }
-            _ => self.open(hand, next.unwrap_or(told)),
+            _ => self.open(local_tokens, next.unwrap_or(offered)),
         }
     }
 
-    /// Keeps tokens of a window that is not open yet.
-    fn prepare(&mut self, grant: &Grant, told: Lot) {
+    /// Stores the tokens of a window that is not open yet.
+    fn store_next(&mut self, grant: &Grant, offered: Lease) {
         let next = match &mut self.next {
             Some(next) if next.window > grant.window => return,
             Some(next) if next.window == grant.window => {
-                next.narrow(&told);
+                next.narrow(&offered);
                 next
             }
-            next => next.insert(told),
+            next => next.insert(offered),
         };
-        self.moved.granted += grant.granted.saturating_sub(next.granted);
+        self.transfers.granted += grant.granted.saturating_sub(next.granted);
         next.granted = next.granted.max(grant.granted);
     }
 
-    /// Puts new tokens of the running window into the hand. Returns whether that changes anything for requests that
-    /// wait.
-    fn receive(&mut self, hand: &Hand, grant: &Grant, told: &Lot) -> bool {
+    /// Adds newly granted tokens of the running window. Returns whether that affects waiting
+    /// requests.
+    fn receive(&mut self, local_tokens: &LocalTokens, grant: &Grant, offered: &Lease) -> bool {
         let is_async = self.is_async();
-        let Some(lot) = &mut self.running else {
+        let Some(lease) = &mut self.running else {
             return false;
         };
-        lot.narrow(told);
-        hand.set_end(lot.until_ms, lot.reset_ms);
+        lease.narrow(offered);
+        local_tokens.set_end(lease.until_ms, lease.reset_ms);
         if let Some(sent) = self.sent.filter(|sent| sent.sent_ms == grant.sent_ms)
             && [0, grant.window].contains(&sent.window)
         {
-            lot.told = lot.told.max(sent.used);
+            lease.acked = lease.acked.max(sent.used);
         }
         if is_async {
-            self.balance(hand);
+            self.rebalance_async(local_tokens);
             return true;
         }
-        let more = grant.granted.saturating_sub(lot.granted);
-        lot.granted += more;
-        self.moved.granted += more;
-        hand.set_held(lot.held());
-        hand.add(more);
+        let more = grant.granted.saturating_sub(lease.granted);
+        lease.granted += more;
+        self.transfers.granted += more;
+        local_tokens.set_held(lease.held());
+        local_tokens.add(more);
         let retry_at_ms = grant.sent_ms.saturating_add(grant.retry_ms);
-        let is_long = grant.retry_ms > PATIENCE_MS;
-        hand.set_refused_until(if is_long { retry_at_ms } else { 0 });
+        let is_long = grant.retry_ms > SHORT_DENIAL_MS;
+        local_tokens.set_denied_until(if is_long { retry_at_ms } else { 0 });
         self.resume_ms = if is_long { 0 } else { retry_at_ms };
         more > 0 || grant.retry_ms > 0
     }
 
-    /// Without leases, an edge gives itself what the others have not used.
-    pub(super) fn balance(&mut self, hand: &Hand) {
-        let Some(lot) = &mut self.running else {
+    /// In async mode, the edge grants itself whatever the others have not used.
+    pub(super) fn rebalance_async(&mut self, local_tokens: &LocalTokens) {
+        let Some(lease) = &mut self.running else {
             return;
         };
-        let due = self.terms.limit.saturating_sub(lot.others).min(TOKENS_MAX);
-        if due >= lot.granted {
-            hand.add(due - lot.granted);
-            lot.granted = due;
+        let due = self.spec.limit.saturating_sub(lease.others).min(TOKENS_MAX);
+        if due >= lease.granted {
+            local_tokens.add(due - lease.granted);
+            lease.granted = due;
         } else {
-            lot.granted -= hand.remove_some(lot.granted - due);
+            lease.granted -= local_tokens.remove_up_to(lease.granted - due);
         }
-        hand.set_held(lot.held());
-        hand.set_refused_until(lot.until_ms);
+        local_tokens.set_held(lease.held());
+        local_tokens.set_denied_until(lease.until_ms);
     }
 }

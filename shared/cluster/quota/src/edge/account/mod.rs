@@ -1,11 +1,11 @@
-//! One counter on an edge: what its lock protects.
+//! The lock-protected state of one counter on an edge.
 
 mod acquire;
-mod alone;
+mod degraded;
 mod grant;
+mod owner_reset;
 mod report;
-mod silence;
 mod state;
 
-pub(super) use report::Look;
+pub(super) use report::PollOutcome;
 pub(super) use state::Account;

@@ -1,127 +1,127 @@
 //! The state of one counter and its transitions between windows.
 
-use super::alone::Alone;
+use super::degraded::Degraded;
 use crate::edge::debt::Debt;
 use crate::edge::demand::Demand;
-use crate::edge::hand::Hand;
-use crate::edge::lot::Lot;
+use crate::edge::lease::Lease;
+use crate::edge::local_tokens::LocalTokens;
 use crate::edge::waiting::Waiting;
-use crate::edge::{Moved, Terms};
+use crate::edge::{LimitSpec, TokenTransfers};
 use crate::{Report, TenantId};
 
-/// A limit that is reached for less than this is worth waiting for.
-pub(super) const PATIENCE_MS: u64 = 20;
+/// If the limit is exhausted for less than this, requests wait instead of being denied.
+pub(super) const SHORT_DENIAL_MS: u64 = 20;
 
-/// Longest time between two looks at a counter: the limit may be raised long before a refusal ends.
-pub(super) const LOOK_MS_MAX: u64 = 10_000;
+/// Maximum poll interval, since the limit may be raised long before a denial expires.
+pub(super) const POLL_INTERVAL_MS_MAX: u64 = 10_000;
 
 /// The account of one counter.
 ///
 /// ```text
 ///            grant                     grant, ahead of time
 ///  (nothing) ─────► running ◄───────┐ ─────► next
-///      ▲               │ its end    └──────────┘ opens
+///      ▲               │ expires    └──────────┘ opens
 ///      └───────────────┘
 /// ```
 #[derive(Debug)]
 pub(in crate::edge) struct Account {
     /// Distinguishes it from earlier accounts of the same counter.
     pub(in crate::edge) number: u64,
-    pub(in crate::edge) terms: Terms,
-    /// Who was charged for the room of the counter.
+    pub(in crate::edge) spec: LimitSpec,
+    /// Tenant whose capacity the counter counts against.
     pub(in crate::edge) charged: TenantId,
-    /// Whether the owner knows all, and nothing is in hand or missing.
+    /// Whether the owner is up to date, and no tokens are held or needed.
     pub(super) is_settled: bool,
-    /// Tokens received and given back since somebody looked.
-    pub(in crate::edge) moved: Moved,
-    /// Whether a report is due at once.
+    /// Tokens received and returned since they were last collected.
+    pub(in crate::edge) transfers: TokenTransfers,
+    /// Whether an immediate report is queued.
     pub(in crate::edge) is_queued: bool,
-    pub(super) running: Option<Lot>,
-    pub(super) next: Option<Lot>,
-    /// Number of the last window that ended.
-    pub(super) ended: u64,
-    /// Tokens used in windows that ended.
+    pub(super) running: Option<Lease>,
+    pub(super) next: Option<Lease>,
+    /// Number of the last expired window.
+    pub(super) expired_window: u64,
+    /// Tokens used in expired windows.
     pub(super) used_before: u64,
     pub(super) demand: Demand,
     pub(super) waiting: Waiting,
     pub(super) debt: Debt,
-    /// What the owner was told last.
+    /// The last report sent.
     pub(super) sent: Option<Report>,
-    pub(super) answered_ms: u64,
-    /// When the newest question was sent to which the owner had nothing to give.
-    pub(super) refused_ms: Option<u64>,
-    /// When it makes sense to ask again, if that is soon.
+    pub(super) acked_ms: u64,
+    /// Send time of the latest report for which the owner had no tokens.
+    pub(super) denied_ms: Option<u64>,
+    /// When to report again, if that is soon.
     pub(super) resume_ms: u64,
     /// Until when the owner cannot decide.
     pub(super) undecided_until_ms: u64,
-    /// Whether that is for want of room.
-    pub(super) is_crowded: bool,
-    /// Tokens of the last window, to go on with for a while without an owner.
+    /// Whether that is for lack of capacity.
+    pub(super) is_over_capacity: bool,
+    /// Tokens of the last window, which set the rate while there is no owner.
     pub(super) share: u64,
-    pub(super) alone: Option<Alone>,
+    pub(super) degraded: Option<Degraded>,
 }
 
 impl Account {
-    pub(in crate::edge) fn new(number: u64, terms: Terms) -> Self {
+    pub(in crate::edge) fn new(number: u64, spec: LimitSpec) -> Self {
         Self {
             number,
-            terms,
-            charged: terms.tenant,
-            moved: Moved::default(),
+            spec,
+            charged: spec.tenant,
+            transfers: TokenTransfers::default(),
             is_queued: false,
             is_settled: false,
             running: None,
             next: None,
-            ended: 0,
+            expired_window: 0,
             used_before: 0,
             demand: Demand::default(),
             waiting: Waiting::default(),
             debt: Debt::default(),
             sent: None,
-            answered_ms: 0,
-            refused_ms: None,
+            acked_ms: 0,
+            denied_ms: None,
             resume_ms: 0,
             undecided_until_ms: 0,
-            is_crowded: false,
+            is_over_capacity: false,
             share: 0,
-            alone: None,
+            degraded: None,
         }
     }
 
-    /// Begins from nothing, in the same room.
-    pub(in crate::edge) fn restart(&mut self, number: u64, terms: Terms) {
+    /// Resets the account, keeping its capacity charge.
+    pub(in crate::edge) fn restart(&mut self, number: u64, spec: LimitSpec) {
         *self = Self {
             charged: self.charged,
-            ..Self::new(number, terms)
+            ..Self::new(number, spec)
         };
     }
 
-    /// Follows the clock into the window that is open now.
-    pub(super) fn follow(&mut self, hand: &Hand, now_ms: u64) {
+    /// Advances to the window that is open now.
+    pub(super) fn advance(&mut self, local_tokens: &LocalTokens, now_ms: u64) {
         while let Some(next) = self.next.take_if(|next| next.from_ms <= now_ms) {
-            self.open(hand, next);
+            self.open(local_tokens, next);
         }
-        if self.running.is_some_and(|lot| lot.latest_ms <= now_ms) {
-            self.close(hand);
+        if self.running.is_some_and(|lease| lease.latest_ms <= now_ms) {
+            self.close(local_tokens);
         }
     }
 
-    pub(super) fn open(&mut self, hand: &Hand, lot: Lot) {
-        self.close(hand);
-        hand.set_held(lot.held());
-        hand.set_end(lot.until_ms, lot.reset_ms);
-        hand.add(lot.left());
-        self.running = Some(lot);
-        self.keep_limit(hand);
+    pub(super) fn open(&mut self, local_tokens: &LocalTokens, lease: Lease) {
+        self.close(local_tokens);
+        local_tokens.set_held(lease.held());
+        local_tokens.set_end(lease.until_ms, lease.reset_ms);
+        local_tokens.add(lease.left());
+        self.running = Some(lease);
+        self.enforce_limit(local_tokens);
     }
 
-    fn close(&mut self, hand: &Hand) {
-        let left = hand.close();
-        if let Some(lot) = self.running.take() {
-            self.used_before = self.used_before.saturating_add(lot.used(left));
-            self.ended = self.ended.max(lot.window);
-            if self.alone.is_none() {
-                self.share = lot.granted - lot.returned;
+    fn close(&mut self, local_tokens: &LocalTokens) {
+        let left = local_tokens.close();
+        if let Some(lease) = self.running.take() {
+            self.used_before = self.used_before.saturating_add(lease.used(left));
+            self.expired_window = self.expired_window.max(lease.window);
+            if self.degraded.is_none() {
+                self.share = lease.granted - lease.returned;
             }
         }
     }

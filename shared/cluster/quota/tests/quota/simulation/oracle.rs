@@ -1,4 +1,4 @@
-//! Counts what every window let through, by real time.
+//! Counts the requests admitted in each window, in real time.
 
 use std::collections::BTreeMap;
 
@@ -16,17 +16,18 @@ pub(crate) struct Oracle {
     pub(crate) windows: BTreeMap<u64, Window>,
     /// Instant and weight of each admitted request.
     pub(crate) admitted: Vec<(u64, u64)>,
-    /// From when each limit was in force.
+    /// Start time and value of each limit.
     pub(crate) limits: Vec<(u64, u64)>,
 }
 
 impl Oracle {
-    /// An owner gave tokens of a window. The first to do so has defined it.
-    pub(crate) fn saw(&mut self, number: u64, window: Window) {
+    /// Records that an owner granted tokens of a window. The first grant defines the window.
+    pub(crate) fn observe(&mut self, number: u64, window: Window) {
         self.windows.entry(number).or_insert(window);
     }
 
-    /// The highest limit that a report could have carried in a window. Reports travel up to `late_us`.
+    /// Returns the highest limit that a report could have carried in a window. Reports are delayed
+    /// by up to `late_us`.
     fn bound(&self, window: &Window, late_us: u64) -> u64 {
         let mut bound = 0;
         for (index, (from_us, limit)) in self.limits.iter().enumerate() {
@@ -38,7 +39,8 @@ impl Oracle {
         bound
     }
 
-    /// Returns how many each window let through, with its bound, or who passed while no window was open.
+    /// Returns each window's admitted count and bound, or an error for a request admitted outside
+    /// all windows.
     pub(crate) fn counts(&self, late_us: u64) -> Result<Vec<(Window, u64, u64)>, String> {
         let mut counts: Vec<_> = self
             .windows
@@ -63,8 +65,8 @@ impl Oracle {
         Ok(counts)
     }
 
-    /// The same for windows so short that their tokens may be used late: says when more had passed than all windows so far
-    /// allow.
+    /// Checks windows whose tokens may be used late: the admitted total must never exceed what all
+    /// windows so far allow.
     pub(crate) fn verdict_of_rate(&self, late_us: u64) -> Result<(), String> {
         let mut windows: Vec<_> = self.windows.values().collect();
         windows.sort_by_key(|window| window.opens_us);
@@ -82,7 +84,7 @@ impl Oracle {
         Ok(())
     }
 
-    /// Says which window let too many through.
+    /// Checks that no window overshoots.
     pub(crate) fn verdict(&self, late_us: u64) -> Result<(), String> {
         let counts = self.counts(late_us)?;
         for pair in counts.windows(2) {

@@ -11,7 +11,7 @@ use super::{
 
 const SEEDS: u64 = 10_000;
 
-/// A system and its troubles, drawn from a seed.
+/// Derives a system and its faults from a seed.
 fn plan(seed: u64, without: Option<Rule>) -> Plan {
     let mut random = Random(!seed);
     let delay_us = random.pick(&[200, 2_000, 20_000, 60_000]);
@@ -24,8 +24,8 @@ fn plan(seed: u64, without: Option<Rule>) -> Plan {
         first_percent: random.pick(&[20, 50, 99]),
         weight_max: random.pick(&[1, 1, 5]),
         delay_us: (delay_us / 4, delay_us),
-        trouble: random.pick(&[0, 5, 20]),
-        misfortune_ms: random.pick(&[300, 1000, 4000]),
+        network_fault_percent: random.pick(&[0, 5, 20]),
+        fault_interval_ms: random.pick(&[300, 1000, 4000]),
         without,
     }
 }
@@ -41,7 +41,7 @@ fn run(seed: u64, without: Option<Rule>) -> Result<World, String> {
 }
 
 #[test]
-fn no_window_lets_too_many_through() {
+fn no_window_overshoots() {
     if let Ok(seed) = env::var("QUOTA_SEED") {
         run(seed.parse().unwrap(), None).unwrap();
         return;
@@ -66,15 +66,15 @@ fn no_window_lets_too_many_through() {
 }
 
 #[test]
-fn without_any_of_the_rules_too_many_pass() {
+fn disabling_any_rule_overshoots() {
     for rule in Rule::ALL {
         let found = (0..SEEDS).find_map(|seed| run(seed, Some(rule)).err());
-        assert!(found.is_some(), "nobody misses the rule {rule:?}");
+        assert!(found.is_some(), "no seed fails without the rule {rule:?}");
     }
 }
 
-/// Ten edges with the same traffic, twice the limit; messages take 1 to 5 ms, and nothing goes wrong.
-fn calm() -> Plan {
+/// Ten edges with equal traffic at twice the limit, message delays of 1 to 5 ms, and no faults.
+fn fault_free() -> Plan {
     Plan {
         edges: 10,
         limit: 1000,
@@ -84,13 +84,13 @@ fn calm() -> Plan {
         first_percent: 10,
         weight_max: 1,
         delay_us: (1000, 5000),
-        trouble: 0,
-        misfortune_ms: 0,
+        network_fault_percent: 0,
+        fault_interval_ms: 0,
         without: None,
     }
 }
 
-fn run_calm(plan: Plan, seconds: u64) -> World {
+fn run_fault_free(plan: Plan, seconds: u64) -> World {
     let mut world = World::new(plan, 1);
     world.run_until(seconds * 1000);
     world.verdict().unwrap();
@@ -104,10 +104,10 @@ fn admitted(world: &World, from_ms: u64, until_ms: u64) -> u64 {
     within.map(|(_, weight)| weight).sum()
 }
 
-/// The share of a limit that clients get who ask for more.
+/// Checks the share of a limit that clients get when they exceed it.
 #[track_caller]
 fn check_used(plan: &Plan, percent: u64) {
-    let world = run_calm(plan.clone(), 30);
+    let world = run_fault_free(plan.clone(), 30);
     let found = admitted(&world, 0, 30_000);
     let limit = plan.limit * 30_000 / plan.length_ms;
     assert!(
@@ -122,7 +122,7 @@ fn a_small_limit_on_many_edges_is_used() {
         edges: 500,
         limit: 3,
         first_percent: 0,
-        ..calm()
+        ..fault_free()
     };
     for requests_per_s in [100, 2000] {
         let plan = Plan {
@@ -134,7 +134,7 @@ fn a_small_limit_on_many_edges_is_used() {
 }
 
 #[test]
-fn limits_are_used_whatever_the_mode_the_window_and_the_distance() {
+fn limits_are_used_in_all_modes_and_delays() {
     for mode in [Mode::Lease, Mode::Exact] {
         for (length_ms, limit) in [(200, 200), (1000, 1000), (10_000, 10_000)] {
             for delay_us in [(100, 500), (30_000, 50_000)] {
@@ -143,7 +143,7 @@ fn limits_are_used_whatever_the_mode_the_window_and_the_distance() {
                     length_ms,
                     limit,
                     delay_us,
-                    ..calm()
+                    ..fault_free()
                 };
                 check_used(&plan, 95);
             }
@@ -152,7 +152,7 @@ fn limits_are_used_whatever_the_mode_the_window_and_the_distance() {
 }
 
 #[test]
-fn a_slice_shorter_than_the_way_to_the_owner_is_kept() {
+fn window_shorter_than_round_trip_is_enforced() {
     for (length_ms, limit, edges, percent) in [(100, 1, 1, 90), (100, 10, 3, 90), (250, 5, 2, 90)] {
         let plan = Plan {
             edges,
@@ -161,10 +161,10 @@ fn a_slice_shorter_than_the_way_to_the_owner_is_kept() {
             delay_us: (55_000, 60_000),
             requests_per_s: 3 * limit * 1000 / length_ms,
             first_percent: 100 / edges as u64,
-            ..calm()
+            ..fault_free()
         };
         check_used(&plan, percent);
-        let world = run_calm(plan.clone(), 30);
+        let world = run_fault_free(plan.clone(), 30);
         assert_eq!(world.undecided, 0, "{plan:?}");
         let most = limit * (1000 / length_ms + 2);
         for second in 0..30 {
@@ -187,12 +187,12 @@ fn below_the_limit_all_pass_and_few_wait() {
             limit,
             delay_us,
             requests_per_s: 700,
-            ..calm()
+            ..fault_free()
         };
-        let world = run_calm(plan, 30);
-        let refused = world.asked - admitted(&world, 0, 30_000);
-        assert!(refused <= 20, "{refused} refused, or still waiting");
-        let waited = world.waited * 1000 / world.asked;
+        let world = run_fault_free(plan, 30);
+        let denied = world.requested - admitted(&world, 0, 30_000);
+        assert!(denied <= 20, "{denied} refused, or still waiting");
+        let waited = world.waited * 1000 / world.requested;
         assert!(waited <= waiting_per_mille, "{waited} of 1000 waited");
     }
 }
@@ -206,15 +206,15 @@ fn tokens_follow_the_load_within_two_seconds() {
             limit: length_ms,
             requests_per_s: 950,
             first_percent: 99,
-            ..calm()
+            ..fault_free()
         };
-        let mut world = run_calm(plan, 9);
+        let mut world = run_fault_free(plan, 9);
         world.move_load(1);
         world.run_until(11_000);
-        let before = world.asked;
+        let before = world.requested;
         world.run_until(16_000);
         let passed = admitted(&world, 11_000, 16_000);
-        assert!(passed >= (world.asked - before) * 99 / 100, "{passed}");
+        assert!(passed >= (world.requested - before) * 99 / 100, "{passed}");
     }
 }
 
@@ -224,32 +224,33 @@ fn many_changes_of_owner_cost_little_of_a_long_window() {
         length_ms: 86_400_000,
         limit: 40_000,
         requests_per_s: 50,
-        ..calm()
+        ..fault_free()
     };
-    let mut world = run_calm(plan, 5);
+    let mut world = run_fault_free(plan, 5);
     for change in 1..=15 {
         world.change_owner(change % 3);
         world.run_until(5000 + 10_000 * change as u64);
     }
     world.verdict().unwrap();
-    // Some are refused while nodes learn of a change, and nobody because the limit is used up.
+    // Some requests are denied while nodes learn of a change, but none because the limit is
+    // exhausted.
     let passed = admitted(&world, 0, 155_000);
     assert!(
-        passed >= world.asked * 8 / 10,
+        passed >= world.requested * 8 / 10,
         "{passed} of {}",
-        world.asked
+        world.requested
     );
 }
 
 #[test]
-fn async_limits_are_passed_by_no_more_than_they_say() {
+fn async_overshoot_is_within_bound() {
     for merge_ms in [100, 400] {
         let mode = Mode::Async { merge_ms };
         let plan = Plan {
             mode,
             length_ms: 20_000,
             limit: 20_000,
-            ..calm()
+            ..fault_free()
         };
         mode.check(plan.length_ms).unwrap();
         let mut world = World::new(plan.clone(), 1);
@@ -271,13 +272,13 @@ fn async_limits_are_passed_by_no_more_than_they_say() {
 }
 
 #[test]
-fn a_change_of_owner_costs_a_block_and_what_edges_had_in_hand() {
+fn owner_change_costs_reservation_and_leased_tokens() {
     let plan = Plan {
         length_ms: 20_000,
         limit: 8000,
-        ..calm()
+        ..fault_free()
     };
-    let mut world = run_calm(plan, 2);
+    let mut world = run_fault_free(plan, 2);
     world.change_owner(1);
     world.run_until(19_000);
     world.verdict().unwrap();

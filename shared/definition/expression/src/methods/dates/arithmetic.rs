@@ -1,4 +1,4 @@
-//! Methods that make one date from another: `plus…`, `minus…`, `with…`, `truncatedTo`, changes of zone, and `until`.
+//! Date arithmetic: `plus…`, `minus…`, `with…`, `truncatedTo`, zone conversions and `until`.
 
 use jiff::{RoundMode, Span, Unit, Zoned, ZonedRound};
 
@@ -7,11 +7,11 @@ use super::moment::{Kind, Moment};
 use super::zone::Zone;
 use crate::error::EvalErrorKind;
 use crate::methods::arguments::{any, integer, text};
-use crate::methods::entry::Outcome;
+use crate::methods::entry::ValueResult;
 use crate::methods::method::object;
 use crate::value::Value;
 
-/// The units by the names that `ChronoUnit` prints and that methods end in.
+/// Units by their `ChronoUnit` display name, which is also the method name suffix.
 pub(super) const UNITS: &[(&str, Unit)] = &[
     ("Years", Unit::Year),
     ("Months", Unit::Month),
@@ -26,8 +26,8 @@ pub(super) const UNITS: &[(&str, Unit)] = &[
 ];
 
 impl Moment {
-    /// Calls a method; `None` if it is none of this module.
-    pub(super) fn derive(&self, method: &str, args: &[Value]) -> Option<Outcome> {
+    /// Calls a method; `None` if this module does not implement it.
+    pub(super) fn derive(&self, method: &str, args: &[Value]) -> Option<ValueResult> {
         let zone = || Zone::argument(args, 0);
         let local = |kind| Self::local(kind, self.civil, &zone()?).map(object);
         Some(match method {
@@ -58,7 +58,7 @@ impl Moment {
     }
 
     /// `plusDays(n)` and the like, or `plus(n, unit)` if `unit` is empty.
-    fn shifted(&self, unit: &str, sign: i64, args: &[Value]) -> Outcome {
+    fn shifted(&self, unit: &str, sign: i64, args: &[Value]) -> ValueResult {
         let unit = match unit {
             "" => unit_named(&text(args, 1)?)?,
             name => unit_named(name)?,
@@ -67,7 +67,7 @@ impl Moment {
         self.plus(unit, amount.ok_or_else(out_of_range)?)
     }
 
-    fn plus(&self, unit: Unit, amount: i64) -> Outcome {
+    fn plus(&self, unit: Unit, amount: i64) -> ValueResult {
         let span = Span::new();
         let span = match unit {
             Unit::Year => span.try_years(amount),
@@ -81,16 +81,16 @@ impl Moment {
             Unit::Microsecond => span.try_microseconds(amount),
             Unit::Nanosecond => span.try_nanoseconds(amount),
         };
-        self.changed(|zoned| zoned.checked_add(span?))
+        self.map_zoned(|zoned| zoned.checked_add(span?))
     }
 
-    fn with(&self, part: &str, args: &[Value]) -> Outcome {
+    fn with(&self, part: &str, args: &[Value]) -> ValueResult {
         let value = i32::try_from(integer(args, 0)?).unwrap_or(i32::MAX);
         let small = i8::try_from(value).unwrap_or(i8::MAX);
         let distance = |from: i16| i64::from(value) - i64::from(from);
         let with = self.zoned()?.with();
         let with = match part {
-            // Adding takes the last day of a month that is too short, as Java does here.
+            // Adding clamps to the last day of a shorter month, as Java does here.
             "Year" => return self.plus(Unit::Year, distance(self.civil.year())),
             "Month" if (1..=12).contains(&value) => {
                 return self.plus(Unit::Month, distance(self.civil.month().into()));
@@ -103,16 +103,16 @@ impl Moment {
             "Nano" => with.subsec_nanosecond(value),
             _ => return Err(out_of_range()),
         };
-        self.changed(|_zoned| with.build())
+        self.map_zoned(|_zoned| with.build())
     }
 
-    fn truncated(&self, args: &[Value]) -> Outcome {
+    fn truncated(&self, args: &[Value]) -> ValueResult {
         let unit = unit_named(&text(args, 0)?)?;
-        self.changed(|zoned| zoned.round(ZonedRound::new().smallest(unit).mode(RoundMode::Trunc)))
+        self.map_zoned(|zoned| zoned.round(ZonedRound::new().smallest(unit).mode(RoundMode::Trunc)))
     }
 
-    /// Whole units up to another date.
-    fn until(&self, args: &[Value]) -> Outcome {
+    /// Returns the number of complete units until another date.
+    fn until(&self, args: &[Value]) -> ValueResult {
         let unit = unit_named(&text(args, 1)?)?;
         let end = match &any(args, 0) {
             Value::Object(end) if let Some(end) = Self::of(&**end) => {
@@ -136,11 +136,11 @@ impl Moment {
         }))
     }
 
-    fn changed(&self, change: impl FnOnce(Zoned) -> Result<Zoned, jiff::Error>) -> Outcome {
-        let changed = change(self.zoned()?).map_err(|_range| out_of_range())?;
+    fn map_zoned(&self, change: impl FnOnce(Zoned) -> Result<Zoned, jiff::Error>) -> ValueResult {
+        let map_zoned = change(self.zoned()?).map_err(|_range| out_of_range())?;
         Ok(object(Self::at(
             self.kind,
-            changed.timestamp(),
+            map_zoned.timestamp(),
             &self.zone(),
         )))
     }

@@ -6,16 +6,16 @@ use jiff::civil::DateTime;
 use super::moment::{Kind, Moment};
 use super::pattern::{Format, Style};
 use super::zone::Zone;
-use crate::error::{EvalErrorKind, shorten};
+use crate::error::{EvalErrorKind, truncate};
 use crate::methods::arguments::{any, integer, text};
-use crate::methods::entry::Outcome;
+use crate::methods::entry::ValueResult;
 use crate::methods::method::object;
 use crate::scope::Ambient;
 use crate::value::Value;
 
 pub(super) fn unparsable(found: &str, expected: &str) -> EvalErrorKind {
     EvalErrorKind::Unparsable {
-        text: shorten(found.to_owned()),
+        text: truncate(found.to_owned()),
         expected: expected.to_owned(),
     }
 }
@@ -24,19 +24,19 @@ pub(super) fn out_of_range() -> EvalErrorKind {
     EvalErrorKind::Arithmetic("date out of range")
 }
 
-/// The present, in the zone that the first argument names.
-pub(super) fn now(kind: Kind, ambient: &dyn Ambient, args: &[Value]) -> Outcome {
+/// Returns the current time in the zone given by the first argument.
+pub(super) fn now(kind: Kind, ambient: &dyn Ambient, args: &[Value]) -> ValueResult {
     let now_ms = i64::try_from(ambient.now_ms()).unwrap_or(i64::MAX);
     let now = Timestamp::from_millisecond(now_ms).map_err(|_range| out_of_range())?;
     Ok(object(Moment::at(kind, now, &Zone::argument(args, 0)?)))
 }
 
-pub(super) fn zone(args: &[Value]) -> Outcome {
+pub(super) fn zone(args: &[Value]) -> ValueResult {
     Zone::argument(args, 0).map(object)
 }
 
 /// `ofInstant(instant, zone)`
-pub(super) fn of_instant(kind: Kind, args: &[Value]) -> Outcome {
+pub(super) fn of_instant(kind: Kind, args: &[Value]) -> ValueResult {
     let zone = Zone::argument(args, 1)?;
     match &any(args, 0) {
         Value::Object(instant) if let Some(instant) = Moment::of(&**instant) => {
@@ -55,7 +55,7 @@ pub(super) fn civil_of(epoch_ms: i64) -> Option<DateTime> {
     Some(jiff::tz::Offset::UTC.to_datetime(timestamp))
 }
 
-pub(super) fn of_epoch(kind: Kind, args: &[Value], unit_ms: i64) -> Outcome {
+pub(super) fn of_epoch(kind: Kind, args: &[Value], unit_ms: i64) -> ValueResult {
     let amount = match any(args, 0) {
         // `new Date(date.getTime())` and `new Date(date)` are the same.
         Value::Object(other) => Moment::of(&*other).map(Moment::epoch_ms),
@@ -65,7 +65,7 @@ pub(super) fn of_epoch(kind: Kind, args: &[Value], unit_ms: i64) -> Outcome {
     Ok(object(Moment::new(kind, civil, 0)))
 }
 
-pub(super) fn of_parts(kind: Kind, args: &[Value]) -> Outcome {
+pub(super) fn of_parts(kind: Kind, args: &[Value]) -> ValueResult {
     let part = |index: usize| match args.get(index) {
         None => Ok(0),
         Some(_) => i8::try_from(integer(args, index)?).map_err(|_large| out_of_range()),
@@ -77,7 +77,7 @@ pub(super) fn of_parts(kind: Kind, args: &[Value]) -> Outcome {
 }
 
 /// `parse(text)` in ISO form, or `parse(text, formatter)`.
-pub(super) fn parse(kind: Kind, args: &[Value]) -> Outcome {
+pub(super) fn parse(kind: Kind, args: &[Value]) -> ValueResult {
     let source = text(args, 0)?;
     if let Some(Value::Object(formatter)) = args.get(1) {
         let format = formatter
@@ -92,6 +92,6 @@ pub(super) fn parse(kind: Kind, args: &[Value]) -> Outcome {
     Ok(object(Moment::parse_iso(&source, kind)?))
 }
 
-pub(super) fn format_of(args: &[Value], style: Style) -> Outcome {
+pub(super) fn format_of(args: &[Value], style: Style) -> ValueResult {
     Ok(object(Format::compile(&text(args, 0)?, style)?))
 }

@@ -13,18 +13,18 @@ impl DatePattern {
     /// Compiles a pattern such as `dd/MM/yyyy`.
     ///
     /// # Errors
-    /// It is empty, too long, or has letters that are not understood.
+    /// The pattern is empty, too long, or contains unsupported letters.
     pub fn compile(pattern: &str) -> Result<Self, EvalErrorKind> {
         Format::compile(pattern, Style::Simple).map(Self)
     }
 
-    /// Tells whether a text begins with a date, or a time of day, of this form.
+    /// Returns `true` if the text starts with a date or time in this format.
     #[must_use]
     pub fn matches(&self, text: &str) -> bool {
         self.0.parse(text, Kind::Date).is_ok()
     }
 
-    /// Returns the milliseconds since 1970 of the date that a text begins with; without a zone it is in UTC.
+    /// Parses the date at the start of the text into Unix milliseconds. The default zone is UTC.
     #[must_use]
     pub fn parse(&self, text: &str) -> Option<i64> {
         Some(self.0.parse(text, Kind::Date).ok()?.epoch_ms())

@@ -1,13 +1,14 @@
-//! The constants of `DateTimeFormatter`, which have optional parts that no pattern letter stands for.
+//! The predefined `DateTimeFormatter` constants. They have optional parts that pattern letters
+//! cannot express.
 
-use super::moment::{Moment, fraction, offset_of, written_offset};
+use super::moment::{Moment, format_offset, fraction, parse_offset};
 use super::pattern::{Field, Format, fields};
 use super::zone::Zone;
 
 /// A part of a predefined format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum IsoPart {
-    /// `:ss` with the fraction, without the given zeros at its end; optional when it is read.
+    /// `:ss` with the fraction, trimming the given trailing zeros; optional when parsing.
     Seconds(&'static str),
     /// The offset with a separator and a name for UTC; local dates have none.
     Offset(&'static str, &'static str),
@@ -50,7 +51,7 @@ impl IsoPart {
                 fraction(civil.subsec_nanosecond(), zeros)
             ),
             Self::Offset(..) if moment.is_local() => String::new(),
-            Self::Offset(separator, utc) => written_offset(moment.offset, separator, utc),
+            Self::Offset(separator, utc) => format_offset(moment.offset, separator, utc),
             Self::Region => moment.region_suffix(),
         }
     }
@@ -71,7 +72,7 @@ impl IsoPart {
             }
             Self::Offset(..) if !text.is_empty() => {
                 let (offset, rest) = text.split_at(text.find('[').unwrap_or(text.len()));
-                moment.offset = offset_of(offset)?;
+                moment.offset = parse_offset(offset)?;
                 Some(rest)
             }
             Self::Region if text.starts_with('[') => {

@@ -1,6 +1,7 @@
-//! Dates and times: the reading part of `java.time`, `java.util.Date`, `java.util.Calendar` and their formats.
+//! Dates and times: the read-only subset of `java.time`, `java.util.Date`, `java.util.Calendar` and
+//! their formats.
 //!
-//! Times without a zone of their own are in UTC, so that every edge sees the same day.
+//! The default zone is UTC, so that every edge sees the same day.
 
 mod arithmetic;
 mod construct;

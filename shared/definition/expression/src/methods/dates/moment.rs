@@ -1,4 +1,4 @@
-//! A date or time with the class it has in Java, and what can be asked of it.
+//! A date or time value tagged with its Java class, and its accessors.
 
 use std::any::Any;
 use std::cmp::Ordering;
@@ -14,7 +14,7 @@ use crate::error::EvalErrorKind;
 use crate::methods::method::object;
 use crate::value::{Object, Text, Value};
 
-/// Classes that say when something is.
+/// The Java date and time classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Calendar,
@@ -30,15 +30,15 @@ pub(super) enum Kind {
 pub(super) struct Moment {
     pub(super) kind: Kind,
     pub(super) civil: DateTime,
-    /// Distance from UTC in seconds.
+    /// UTC offset in seconds.
     pub(super) offset: i32,
-    /// The zone, if it is more than that distance.
+    /// The zone, unless it is a fixed offset.
     pub(super) region: Option<Zone>,
 }
 
 /// A day of the week or a month.
 #[derive(Debug)]
-struct Named {
+struct EnumConstant {
     name: String,
     number: i64,
 }
@@ -57,7 +57,7 @@ impl Moment {
         }
     }
 
-    /// An instant as it is seen in a zone; only zoned dates and calendars keep the zone.
+    /// Converts an instant to a zone. Only zoned dates and calendars keep the zone.
     pub(super) fn at(kind: Kind, instant: Timestamp, zone: &Zone) -> Self {
         let offset = zone.rules.to_offset(instant);
         match kind {
@@ -72,7 +72,7 @@ impl Moment {
         }
     }
 
-    /// The instant at which the clocks of a zone show `civil`.
+    /// Resolves the local time `civil` in a zone.
     pub(super) fn local(kind: Kind, civil: DateTime, zone: &Zone) -> Result<Self, EvalErrorKind> {
         let instant = zone.rules.to_timestamp(civil);
         Ok(Self::at(
@@ -98,18 +98,18 @@ impl Moment {
         Ok(instant.to_zoned(self.zone().rules))
     }
 
-    /// Whether it has no zone, and so is no instant.
+    /// Returns `true` for a local date or date-time, which has no zone.
     pub(super) fn is_local(&self) -> bool {
         matches!(self.kind, Kind::LocalDate | Kind::LocalDateTime)
     }
 
-    /// `[Europe/Paris]`, or nothing without a region.
+    /// Returns a suffix such as `[Europe/Paris]`, or an empty string without a region.
     pub(super) fn region_suffix(&self) -> String {
         let region = self.region.as_ref();
         region.map_or_else(String::new, |zone| format!("[{}]", zone.to_text()))
     }
 
-    /// The date or time an object is, if it is one.
+    /// Downcasts an object to a date or time.
     pub(super) fn of(object: &dyn Object) -> Option<&Self> {
         object.as_any()?.downcast_ref()
     }
@@ -132,24 +132,26 @@ impl Moment {
         timestamp.map_or(0, Timestamp::as_millisecond)
     }
 
-    /// Reads the form that `toString` writes.
+    /// Parses the format of `toString`.
     pub(super) fn parse_iso(source: &str, kind: Kind) -> Result<Self, EvalErrorKind> {
         let expected = "a date or time in ISO form";
-        let wrong = || unparsable(source, expected);
+        let invalid = || unparsable(source, expected);
         let (text, region) = source.split_once('[').unwrap_or((source, ""));
         if kind == Kind::LocalDate {
-            let date: Date = text.parse().map_err(|_error| wrong())?;
+            let date: Date = text.parse().map_err(|_error| invalid())?;
             return Ok(Self::new(kind, date.at(0, 0, 0, 0), 0));
         }
-        let (date, time) = text.split_once('T').ok_or_else(wrong)?;
+        let (date, time) = text.split_once('T').ok_or_else(invalid)?;
         let sign = time.find(['Z', '+', '-']);
         let offset = match (kind, sign) {
             (Kind::LocalDateTime, None) => 0,
-            (Kind::LocalDateTime, Some(_)) | (_, None) => return Err(wrong()),
-            (_, Some(at)) => offset_of(&time[at..]).ok_or_else(wrong)?,
+            (Kind::LocalDateTime, Some(_)) | (_, None) => return Err(invalid()),
+            (_, Some(at)) => parse_offset(&time[at..]).ok_or_else(invalid)?,
         };
         let time = &time[..sign.unwrap_or(time.len())];
-        let civil: DateTime = format!("{date}T{time}").parse().map_err(|_error| wrong())?;
+        let civil: DateTime = format!("{date}T{time}")
+            .parse()
+            .map_err(|_error| invalid())?;
         let moment = Self::new(kind, civil, offset);
         match region.strip_suffix(']') {
             Some(region) => moment.in_zone(kind, &Zone::parse(region)?),
@@ -162,14 +164,14 @@ impl Moment {
             Value::Object(other) => Self::of(&**other),
             _ => None,
         };
-        let other = other.ok_or("a date is compared with a date")?;
+        let other = other.ok_or("a date can only be compared with a date")?;
         Ok(match self.kind {
             Kind::LocalDate | Kind::LocalDateTime => self.civil.cmp(&other.civil),
             _ => self.in_utc().cmp(&other.in_utc()),
         })
     }
 
-    /// A part of the date; `None` if there is none of this name.
+    /// Returns a date component by name.
     fn part(&self, name: &str) -> Option<Value> {
         let civil = &self.civil;
         let is_date = matches!(self.kind, Kind::Date | Kind::Calendar);
@@ -198,7 +200,7 @@ impl Moment {
         })
     }
 
-    /// What the deprecated getters of `java.util.Date` give.
+    /// Implements the deprecated getters of `java.util.Date`.
     fn part_of_date(&self, name: &str) -> Option<Value> {
         let civil = &self.civil;
         Some(Value::Integer(match name {
@@ -256,7 +258,7 @@ impl Object for Moment {
                 format!(
                     "{}{}{}",
                     iso_time(&self.civil, false),
-                    written_offset(self.offset, ":", "Z"),
+                    format_offset(self.offset, ":", "Z"),
                     self.region_suffix()
                 )
             }
@@ -274,8 +276,8 @@ impl Object for Moment {
             return Some(derived.map_err(|error| error.to_string()));
         }
         let other = arguments.first().cloned().unwrap_or_default();
-        let is = |wanted: fn(Ordering) -> bool| {
-            Some(self.compare(&other).map(|order| wanted(order).into()))
+        let is = |predicate: fn(Ordering) -> bool| {
+            Some(self.compare(&other).map(|order| predicate(order).into()))
         };
         match method {
             "after" | "isAfter" => is(Ordering::is_gt),
@@ -325,7 +327,7 @@ impl Object for Moment {
     }
 }
 
-impl Object for Named {
+impl Object for EnumConstant {
     fn type_name(&self) -> &'static str {
         "name of a day or month"
     }
@@ -361,7 +363,7 @@ impl Object for Named {
 pub(super) fn named(names: &[&str], index: i8) -> Value {
     let index = usize::try_from(index).unwrap_or(0);
     let name = names.get(index).copied().unwrap_or_default();
-    object(Named {
+    object(EnumConstant {
         name: name.to_uppercase(),
         number: i64::try_from(index).unwrap_or(0) + 1,
     })
@@ -373,7 +375,7 @@ fn uncapitalised(name: &str) -> String {
     first.into_iter().chain(characters).collect()
 }
 
-/// Date and time as Java writes them: seconds only if there are some, fractions in groups of three digits.
+/// Formats a date-time as Java does: seconds only if non-zero, fractions in groups of three digits.
 fn iso_time(civil: &DateTime, with_seconds: bool) -> String {
     let (date, hour, minute) = (civil.date(), civil.hour(), civil.minute());
     let mut text = format!("{date}T{hour:02}:{minute:02}");
@@ -384,7 +386,8 @@ fn iso_time(civil: &DateTime, with_seconds: bool) -> String {
     text + &fraction(nanos, "000")
 }
 
-/// The fraction of a second with its point, without the `zeros` at its end; nothing if there is none.
+/// Formats the fraction of a second with its point, trimming trailing `zeros`. Empty if the
+/// fraction is zero.
 pub(super) fn fraction(nanos: i32, zeros: &str) -> String {
     let text = format!(".{nanos:09}");
     text.trim_end_matches(zeros)
@@ -392,8 +395,8 @@ pub(super) fn fraction(nanos: i32, zeros: &str) -> String {
         .to_owned()
 }
 
-/// `+01:00`; `zero` for UTC itself.
-pub(super) fn written_offset(offset: i32, separator: &str, zero: &str) -> String {
+/// Formats an offset such as `+01:00`, or `zero` for UTC.
+pub(super) fn format_offset(offset: i32, separator: &str, zero: &str) -> String {
     if offset == 0 && !zero.is_empty() {
         return zero.to_owned();
     }
@@ -402,8 +405,8 @@ pub(super) fn written_offset(offset: i32, separator: &str, zero: &str) -> String
     format!("{sign}{:02}{separator}{:02}", minutes / 60, minutes % 60)
 }
 
-/// Seconds from UTC: `Z`, `+01`, `+0100` or `+01:00`.
-pub(super) fn offset_of(text: &str) -> Option<i32> {
+/// Parses a UTC offset into seconds: `Z`, `+01`, `+0100` or `+01:00`.
+pub(super) fn parse_offset(text: &str) -> Option<i32> {
     if text == "Z" || text == "GMT" || text == "UTC" {
         return Some(0);
     }
@@ -423,7 +426,7 @@ pub(super) fn offset_of(text: &str) -> Option<i32> {
     (hours <= 18 && minutes < 60).then_some(sign * (hours * 3600 + minutes * 60))
 }
 
-/// The first letters of a day, for patterns.
+/// Returns the English name of a weekday.
 pub(super) fn weekday_name(day: Weekday) -> &'static str {
     let index = usize::try_from(day.to_monday_zero_offset()).unwrap_or(0);
     WEEKDAYS.get(index).copied().unwrap_or_default()

@@ -1,4 +1,4 @@
-//! Patterns of `SimpleDateFormat` and `DateTimeFormatter`, compiled, for writing and reading.
+//! Compiled `SimpleDateFormat` and `DateTimeFormatter` patterns, for formatting and parsing.
 
 use std::any::Any;
 use std::sync::LazyLock;
@@ -7,7 +7,7 @@ use jiff::civil::DateTime;
 
 use super::construct::unparsable;
 use super::iso::IsoPart;
-use super::moment::{Kind, Moment, offset_of, weekday_name, written_offset};
+use super::moment::{Kind, Moment, format_offset, parse_offset, weekday_name};
 use super::zone::Zone;
 use crate::error::EvalErrorKind;
 use crate::methods::method::object;
@@ -36,7 +36,7 @@ pub(super) const WEEKDAYS: &[&str] = &[
     "Saturday",
     "Sunday",
 ];
-/// Longest pattern, in bytes.
+/// Maximum pattern length in bytes.
 const PATTERN_BYTES_MAX: usize = 256;
 
 /// The form of `java.util.Date.toString`.
@@ -50,7 +50,7 @@ pub(super) static JAVA_DATE: LazyLock<Format> = LazyLock::new(|| {
     }
 });
 
-/// Whose pattern it is: fractions of seconds differ.
+/// The pattern dialect. The two differ in fractions of seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Style {
     Simple,
@@ -63,20 +63,20 @@ pub(super) struct Format {
     pattern: Box<str>,
     style: Style,
     fields: Vec<Field>,
-    /// The zone in which instants are written, and dates without an offset are read.
+    /// The zone used to format instants and to parse dates without an offset.
     zone: Option<Zone>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Literal(String),
-    /// A letter and how often it stands there.
+    /// A pattern letter and its repeat count.
     Letter(char, usize),
     /// These follow all other fields.
     Iso(IsoPart),
 }
 
-/// Letters that are understood.
+/// Supported pattern letters.
 const LETTERS: &str = "yuMLdDEaHhkKmsSzZXxV";
 
 impl Format {
@@ -97,7 +97,7 @@ impl Format {
         })
     }
 
-    /// Makes one of the formats that `DateTimeFormatter` has as constants.
+    /// Creates one of the predefined `DateTimeFormatter` formats.
     pub(super) fn predefined(name: &str, fields: Vec<Field>, zone: Option<Zone>) -> Self {
         Self {
             pattern: name.into(),
@@ -107,7 +107,7 @@ impl Format {
         }
     }
 
-    /// Writes a date or time.
+    /// Formats a date or time.
     pub(super) fn write(&self, moment: &Moment) -> String {
         let zone = self.zone.as_ref().filter(|_| !moment.is_local());
         let moved = zone.and_then(|zone| moment.in_zone(Kind::ZonedDateTime, zone).ok());
@@ -118,14 +118,14 @@ impl Format {
                 Field::Iso(part) => out.push_str(&part.write(moment)),
                 Field::Literal(text) => out.push_str(text),
                 Field::Letter(letter, count) => {
-                    out.push_str(&self.written(*letter, *count, moment))
+                    out.push_str(&self.format_field(*letter, *count, moment))
                 }
             }
         }
         out
     }
 
-    fn written(&self, letter: char, count: usize, moment: &Moment) -> String {
+    fn format_field(&self, letter: char, count: usize, moment: &Moment) -> String {
         let civil = &moment.civil;
         let number = |value: i64| format!("{value:0count$}");
         let hour = i64::from(civil.hour());
@@ -166,13 +166,13 @@ impl Format {
                 _ => zone.to_text().to_string(),
             },
             'z' | 'V' if moment.offset == 0 => "UTC".to_owned(),
-            'z' | 'V' => written_offset(moment.offset, ":", ""),
-            'Z' if count >= 5 => written_offset(moment.offset, ":", "Z"),
-            'Z' => written_offset(moment.offset, "", ""),
+            'z' | 'V' => format_offset(moment.offset, ":", ""),
+            'Z' if count >= 5 => format_offset(moment.offset, ":", "Z"),
+            'Z' => format_offset(moment.offset, "", ""),
             _ => {
                 let zero = if letter == 'X' { "Z" } else { "" };
                 let separator = if count >= 3 { ":" } else { "" };
-                let text = written_offset(moment.offset, separator, zero);
+                let text = format_offset(moment.offset, separator, zero);
                 match count {
                     1 if text.ends_with("00") && text.len() == 5 => text[..3].to_owned(),
                     _ => text,
@@ -181,10 +181,10 @@ impl Format {
         }
     }
 
-    /// Reads a date or time that is written this way.
+    /// Parses a date or time in this format.
     pub(super) fn parse(&self, source: &str, kind: Kind) -> Result<Moment, EvalErrorKind> {
         let expected = format!("a date of the form {}", self.pattern);
-        let wrong = || unparsable(source, &expected);
+        let invalid = || unparsable(source, &expected);
         let mut parts = Parts::default();
         let mut rest = source;
         for (index, field) in self.fields.iter().enumerate() {
@@ -194,18 +194,18 @@ impl Format {
                 Field::Letter(letter, count) => parts.read(*letter, *count, is_packed, rest),
                 Field::Iso(_) => Some(rest),
             }
-            .ok_or_else(wrong)?;
+            .ok_or_else(invalid)?;
         }
-        let civil = parts.date_time().ok_or_else(wrong)?;
+        let civil = parts.date_time().ok_or_else(invalid)?;
         let mut moment = Moment::new(Kind::ZonedDateTime, civil, parts.offset);
         for field in &self.fields {
             if let Field::Iso(part) = field {
-                rest = part.read(rest, &mut moment).ok_or_else(wrong)?;
+                rest = part.read(rest, &mut moment).ok_or_else(invalid)?;
             }
         }
-        // `SimpleDateFormat` reads the beginning of a text.
+        // `SimpleDateFormat` ignores trailing text.
         if !rest.is_empty() && self.style == Style::Temporal {
-            return Err(wrong());
+            return Err(invalid());
         }
         match &self.zone {
             Some(zone) if !self.has_offset() => Moment::local(kind, moment.civil, zone),
@@ -223,7 +223,7 @@ impl Format {
     }
 }
 
-/// What was read so far.
+/// The fields parsed so far.
 #[derive(Debug)]
 struct Parts {
     year: i64,
@@ -256,7 +256,7 @@ impl Default for Parts {
 }
 
 impl Parts {
-    /// Reads a field and gives the rest of the text.
+    /// Parses one field and returns the remaining text.
     fn read<'s>(
         &mut self,
         letter: char,
@@ -266,11 +266,11 @@ impl Parts {
     ) -> Option<&'s str> {
         match letter {
             'M' | 'L' if count >= 3 => {
-                let (index, rest) = named(MONTHS, text)?;
+                let (index, rest) = parse_name(MONTHS, text)?;
                 self.month = index + 1;
                 return Some(rest);
             }
-            'E' => return named(WEEKDAYS, text).map(|(_, rest)| rest),
+            'E' => return parse_name(WEEKDAYS, text).map(|(_, rest)| rest),
             'a' => {
                 let (word, rest) = text.split_at_checked(2)?;
                 self.is_afternoon = Some(word.eq_ignore_ascii_case("pm"));
@@ -280,20 +280,24 @@ impl Parts {
             'z' | 'Z' | 'X' | 'x' | 'V' => {
                 let is_zone = |c: char| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | ':');
                 let (zone, rest) = text.split_at(text.find(|c| !is_zone(c)).unwrap_or(text.len()));
-                self.offset = offset_of(zone)?;
+                self.offset = parse_offset(zone)?;
                 return Some(rest);
             }
             _ => {}
         }
-        let most = if is_packed || count > 1 {
+        let digits_max = if is_packed || count > 1 {
             count.max(if letter == 'y' { 4 } else { 2 })
         } else {
             10
         };
-        let most = if is_packed { count } else { most.max(count) };
+        let digits_max = if is_packed {
+            count
+        } else {
+            digits_max.max(count)
+        };
         let digits = text
             .bytes()
-            .take(most)
+            .take(digits_max)
             .take_while(u8::is_ascii_digit)
             .count();
         let (digits, rest) = text.split_at(digits);
@@ -350,8 +354,8 @@ impl Parts {
     }
 }
 
-/// Reads a name, in full or its first three letters.
-fn named<'s>(names: &[&str], text: &'s str) -> Option<(i64, &'s str)> {
+/// Parses a full name or its three-letter abbreviation.
+fn parse_name<'s>(names: &[&str], text: &'s str) -> Option<(i64, &'s str)> {
     let starts = |name: &str| {
         text.get(..name.len())
             .is_some_and(|start| start.eq_ignore_ascii_case(name))
@@ -426,14 +430,14 @@ pub(super) fn fields(pattern: &str) -> Result<Vec<Field>, String> {
     let mut rest = pattern;
     while let Some(first) = rest.chars().next() {
         if first == '\'' {
-            let (literal, behind) =
+            let (literal, remaining) =
                 quoted(&rest[1..]).ok_or("a date pattern with its closing quote")?;
             fields.push(Field::Literal(literal));
-            rest = behind;
+            rest = remaining;
             continue;
         }
         let end = rest.find(|other| other != first).unwrap_or(rest.len());
-        let (run, behind) = rest.split_at(end);
+        let (run, remaining) = rest.split_at(end);
         if !first.is_ascii_alphabetic() {
             fields.push(Field::Literal(run.to_owned()));
         } else if LETTERS.contains(first) && run.len() <= 9 {
@@ -441,27 +445,27 @@ pub(super) fn fields(pattern: &str) -> Result<Vec<Field>, String> {
         } else {
             return Err(format!("a date pattern without {run:?}"));
         }
-        rest = behind;
+        rest = remaining;
     }
     Ok(fields)
 }
 
-/// Reads up to the closing quote; two quotes are one that is meant.
+/// Parses up to the closing quote. A doubled quote is a literal quote.
 fn quoted(text: &str) -> Option<(String, &str)> {
-    if let Some(behind) = text.strip_prefix('\'') {
-        return Some(("'".to_owned(), behind));
+    if let Some(remaining) = text.strip_prefix('\'') {
+        return Some(("'".to_owned(), remaining));
     }
     let mut literal = String::new();
     let mut rest = text;
     loop {
-        let (part, behind) = rest.split_once('\'')?;
+        let (part, remaining) = rest.split_once('\'')?;
         literal.push_str(part);
-        match behind.strip_prefix('\'') {
+        match remaining.strip_prefix('\'') {
             Some(after) => {
                 literal.push('\'');
                 rest = after;
             }
-            None => return Some((literal, behind)),
+            None => return Some((literal, remaining)),
         }
     }
 }

@@ -171,7 +171,7 @@ pub(in crate::methods) const STATICS: &[Static] = &[
         parse(Kind::ZonedDateTime, args)
     }),
     pure("Instant", "parse", 1..=1, |args| parse(Kind::Instant, args)),
-    // A locale as second argument is taken; names are English.
+    // A locale is accepted as the second argument, but names are always English.
     pure("DateTimeFormatter", "ofPattern", 1..=2, |args| {
         format_of(args, Style::Temporal)
     }),
@@ -180,7 +180,7 @@ pub(in crate::methods) const STATICS: &[Static] = &[
     }),
 ];
 
-/// The fields of `java.util.Calendar` that can be read, by their numbers.
+/// The readable fields of `java.util.Calendar` and their numbers.
 const CALENDAR_FIELDS: &[(&str, i64)] = &[
     ("YEAR", 1),
     ("MONTH", 2),
@@ -196,7 +196,7 @@ const CALENDAR_FIELDS: &[(&str, i64)] = &[
     ("MILLISECOND", 14),
 ];
 
-/// Returns the value of a constant of a class of dates.
+/// Returns the value of a constant of a date class.
 pub(in crate::methods) fn find_constant(class: &str, member: &str) -> Option<Value> {
     let is_member = |name: &str| name.to_uppercase() == member;
     let position = |names: &[&str]| {
@@ -217,7 +217,7 @@ pub(in crate::methods) fn find_constant(class: &str, member: &str) -> Option<Val
         }
         ("Calendar", _) => {
             let field = CALENDAR_FIELDS.iter().find(|(name, _)| *name == member);
-            // Its months count from 0, its days from Sunday as 1.
+            // `Calendar` months count from 0, and its days from Sunday = 1.
             let number = position(MONTHS).or_else(|| Some((position(WEEKDAYS)? + 1) % 7 + 1));
             let number = field.map(|(_, number)| *number).or(number.map(i64::from));
             number.map(Value::from)

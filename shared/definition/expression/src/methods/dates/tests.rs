@@ -1,10 +1,11 @@
-//! Dates as Java writes, reads and moves them. The clock of the tests stands at 2023-11-14T22:13:20Z.
+//! Tests of date formatting, parsing and arithmetic against Java. The test clock is fixed at
+//! 2023-11-14T22:13:20Z.
 
 use super::DatePattern;
 use crate::program::tests::{check, eval};
 
 #[test]
-fn the_present_has_the_forms_of_java() {
+fn now_formats_like_java() {
     check("T(java.time.LocalDate).now().toString()", "2023-11-14");
     check(
         "T(java.time.LocalDateTime).now().toString()",
@@ -35,7 +36,7 @@ fn the_present_has_the_forms_of_java() {
 }
 
 #[test]
-fn formats_write_dates() {
+fn formats_dates() {
     let simple = "new java.text.SimpleDateFormat('yyyy-MM-dd''T''HH:mm:ss.SSSZ').format(new java.util.Date())";
     check(simple, "2023-11-14T22:13:20.000+0000");
     let of = |pattern: &str| {
@@ -54,7 +55,7 @@ fn formats_write_dates() {
 }
 
 #[test]
-fn dates_move_and_compare() {
+fn date_arithmetic_and_comparison() {
     let date = |text: &str| format!("T(java.time.LocalDate).parse('{text}')");
     check(
         &format!("{}.plusMonths(1).toString()", date("2024-01-31")),
@@ -92,7 +93,7 @@ fn dates_move_and_compare() {
 }
 
 #[test]
-fn formats_read_dates() {
+fn parses_dates() {
     let parsed = "new java.text.SimpleDateFormat('dd/MM/yyyy HH:mm z').parse('01/02/2024 10:30 GMT').getTime()";
     check(parsed, 1_706_783_400_000_i64);
     let formatter = "T(java.time.format.DateTimeFormatter).ofPattern('d MMM yyyy')";
@@ -142,11 +143,11 @@ fn a_pattern_reads_dates_as_java_does() {
     }
 }
 
-/// The day before the clocks of Paris go forward.
+/// The day before daylight saving time starts in Paris.
 const SPRING: &str = "T(java.time.ZonedDateTime).parse('2024-03-30T10:20:30.120+01:00')";
 
 #[test]
-fn the_present_is_known_in_every_zone() {
+fn now_supports_time_zones() {
     let now = |zone: &str| format!("T(java.time.ZonedDateTime).now({zone}).toString()");
     check(&now("T(java.time.ZoneOffset).UTC"), "2023-11-14T22:13:20Z");
     check(
@@ -174,7 +175,7 @@ fn the_present_is_known_in_every_zone() {
 }
 
 #[test]
-fn days_follow_the_clocks_of_a_zone_and_hours_do_not() {
+fn adding_days_respects_dst_and_hours_do_not() {
     let paris = format!("{SPRING}.withZoneSameInstant('Europe/Paris')");
     let unit = "T(java.time.temporal.ChronoUnit)";
     for (change, expected) in [

@@ -4,7 +4,7 @@ use std::any::Any;
 
 use jiff::tz::{Offset, TimeZone};
 
-use super::moment::{offset_of, written_offset};
+use super::moment::{format_offset, parse_offset};
 use crate::error::EvalErrorKind;
 use crate::value::{Object, Text, Value};
 
@@ -37,15 +37,15 @@ impl Zone {
         };
         let seconds = match offset {
             "" if !prefix.is_empty() => Some(0),
-            // Hours may have one digit.
-            _ => offset_of(offset)
-                .or_else(|| offset_of(&offset.replace('+', "+0").replace('-', "-0"))),
+            // The hour may be a single digit.
+            _ => parse_offset(offset)
+                .or_else(|| parse_offset(&offset.replace('+', "+0").replace('-', "-0"))),
         };
         if let Some(seconds) = seconds {
             let written = if seconds == 0 {
                 String::new()
             } else {
-                written_offset(seconds, ":", "")
+                format_offset(seconds, ":", "")
             };
             let region = (!prefix.is_empty()).then(|| format!("{prefix}{written}").into());
             return Ok(Self {
@@ -62,11 +62,11 @@ impl Zone {
         })
     }
 
-    /// Returns the zone that an argument is or names; UTC if there is no such argument.
+    /// Returns the zone given by an argument, as an object or ID; UTC if the argument is absent.
     pub(super) fn argument(arguments: &[Value], index: usize) -> Result<Self, EvalErrorKind> {
         match arguments.get(index) {
             None => Ok(Self::UTC),
-            // `Calendar.getInstance` takes a locale in the same place.
+            // `Calendar.getInstance` accepts a locale in the same position.
             Some(Value::Object(object)) if object.type_name() == "Locale" => Ok(Self::UTC),
             Some(Value::Object(object))
                 if let Some(zone) = object.as_any().and_then(<dyn Any>::downcast_ref::<Self>) =>
@@ -86,7 +86,7 @@ impl Object for Zone {
     fn to_text(&self) -> Text {
         self.region.clone().unwrap_or_else(|| {
             let offset = self.rules.to_fixed_offset().unwrap_or(Offset::UTC);
-            written_offset(offset.seconds(), ":", "Z").into()
+            format_offset(offset.seconds(), ":", "Z").into()
         })
     }
 

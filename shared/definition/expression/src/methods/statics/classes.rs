@@ -5,7 +5,7 @@ use super::other_classes::OTHERS;
 use super::{codecs, collections, formats, math, numbers};
 use crate::methods::{dates, decimals};
 
-/// Packages of the classes; those of `java.lang` may be named without.
+/// Allowed classes and their packages. `java.lang` classes may be unqualified.
 const CLASSES: &[(&str, &str)] = &[
     ("java.lang.", "Boolean"),
     ("java.lang.", "Double"),
@@ -50,7 +50,7 @@ const CLASSES: &[(&str, &str)] = &[
     ("java.util.", "Collection"),
 ];
 
-/// Returns the simple name of a class that expressions may name.
+/// Returns the simple name of an allowed class.
 pub(crate) fn known_class(name: &str) -> Option<&'static str> {
     CLASSES.iter().find_map(|(package, class)| {
         let is_short = name == *class && *package == "java.lang.";

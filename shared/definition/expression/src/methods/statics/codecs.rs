@@ -8,10 +8,10 @@ use base64::engine::{DecodePaddingMode, GeneralPurposeConfig};
 
 use super::super::arguments::{bounded, text};
 use super::super::charset::Charset;
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use super::super::method::object;
 use super::member::{Static, pure};
-use crate::error::{EvalErrorKind, shorten};
+use crate::error::{EvalErrorKind, truncate};
 use crate::value::{ByteArray, Object, Text, Value};
 
 pub(super) const STATICS: &[Static] = &[
@@ -137,7 +137,7 @@ impl Object for Decoder {
     }
 }
 
-/// `application/x-www-form-urlencoded` as Java writes it: a blank becomes `+`.
+/// Encodes `application/x-www-form-urlencoded` as Java does: a space becomes `+`.
 fn form_encode(text: &str, charset: Charset) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -153,7 +153,7 @@ fn form_encode(text: &str, charset: Charset) -> String {
     out
 }
 
-fn form_decode(text: &str, charset: Charset) -> Outcome {
+fn form_decode(text: &str, charset: Charset) -> ValueResult {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(start) = rest.find('%') {
@@ -165,7 +165,7 @@ fn form_decode(text: &str, charset: Charset) -> Outcome {
             let byte = escape.get(..2).map(|digits| u8::from_str_radix(digits, 16));
             let Some(Ok(byte)) = byte else {
                 return Err(EvalErrorKind::Unparsable {
-                    text: shorten(text.to_owned()),
+                    text: truncate(text.to_owned()),
                     expected: "percent-encoded".to_owned(),
                 });
             };

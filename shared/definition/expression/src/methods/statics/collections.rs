@@ -1,9 +1,9 @@
-//! The reading methods of `java.util.Collections`.
+//! The read-only methods of `java.util.Collections`.
 
 use std::cmp::Ordering;
 
 use super::super::arguments::{any, list};
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use super::super::list::{check_pairs, index, item};
 use super::member::{Static, pure};
 use crate::error::EvalErrorKind;
@@ -17,7 +17,7 @@ pub(super) const STATICS: &[Static] = &[
         let position = items.partition_point(is_below);
         Ok(match items.get(position) == Some(&wanted) {
             true => position.into(),
-            // Where it would be inserted, as Java encodes that.
+            // Java's encoding of the insertion point.
             false => (-i64::try_from(position).unwrap_or(i64::MAX) - 1).into(),
         })
     }),
@@ -52,11 +52,11 @@ fn occurrences(args: &[Value]) -> Result<Vec<usize>, EvalErrorKind> {
     Ok(positions.collect())
 }
 
-fn extreme(args: &[Value], wanted: Ordering) -> Outcome {
+fn extreme(args: &[Value], ordering: Ordering) -> ValueResult {
     let items = list(args, 0)?;
     let mut best = item(&items, 0)?;
     for item in items.iter() {
-        if compare(item, &best)? == wanted {
+        if compare(item, &best)? == ordering {
             best = item.clone();
         }
     }

@@ -1,4 +1,4 @@
-//! Constants that belong to a family, such as the days of the week.
+//! Enum-like constants, such as the days of the week.
 
 use super::super::{charset, dates, method::object};
 use crate::value::{Object, Text, Value};
@@ -14,7 +14,7 @@ const ROUNDING_MODES: &[&str] = &[
     "HALF_EVEN",
 ];
 
-/// The locales in which names and numbers are written as Tidegate writes them.
+/// The locales that match Tidegate's formatting of names and numbers.
 const LOCALES: &[(&str, &str)] = &[("ROOT", ""), ("ENGLISH", "en"), ("US", "en_US")];
 
 /// Returns the value of a constant of a class.

@@ -1,7 +1,7 @@
 //! `MessageFormat`, `NumberFormat` and `DecimalFormat`.
 
 use super::super::arguments::{bounded, text};
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use super::super::method::object;
 use super::member::{Static, pure};
 use super::other_classes::or_null;
@@ -42,7 +42,7 @@ impl Object for DecimalFormat {
             return None;
         }
         let number = match arguments.first() {
-            // A decimal number says what it is in its text.
+            // A decimal is converted through its string form.
             Some(Value::Object(object)) => object.to_text().parse().ok(),
             Some(value @ (Value::Integer(_) | Value::Float(_))) => value.to_f64(),
             _ => None,
@@ -54,12 +54,12 @@ impl Object for DecimalFormat {
     }
 }
 
-fn number_format(_locale: &[Value]) -> Outcome {
+fn number_format(_locale: &[Value]) -> ValueResult {
     Ok(object(DecimalFormat(Text::constant(NUMBER_PATTERN))))
 }
 
-/// `{0}`, and quotes around what stands for itself.
-fn message(source: &str, arguments: &[Value]) -> Outcome {
+/// Formats a `MessageFormat` pattern: `{0}` placeholders and quoted literals.
+fn message(source: &str, arguments: &[Value]) -> ValueResult {
     let mut out = String::new();
     let mut characters = source.chars().peekable();
     let mut is_quoted = false;
@@ -71,12 +71,15 @@ fn message(source: &str, arguments: &[Value]) -> Outcome {
             }
             '\'' => is_quoted = !is_quoted,
             '{' if !is_quoted => {
-                let place: String = characters
+                let placeholder: String = characters
                     .by_ref()
                     .take_while(|next| *next != '}')
                     .collect();
-                let index: usize = place.trim().parse().map_err(|_error| {
-                    EvalErrorKind::unsupported(&place, "a number in braces, without a format type")
+                let index: usize = placeholder.trim().parse().map_err(|_error| {
+                    EvalErrorKind::unsupported(
+                        &placeholder,
+                        "a number in braces, without a format type",
+                    )
                 })?;
                 match arguments.get(index) {
                     Some(value @ (Value::Integer(_) | Value::Float(_))) => {

@@ -3,7 +3,7 @@
 use std::f64::consts;
 
 use super::super::arguments::{any, float, integer};
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use super::member::{Static, ambient, constant, pure};
 use crate::error::EvalErrorKind;
 use crate::scope::Ambient;
@@ -109,8 +109,8 @@ pub(super) const STATICS: &[Static] = &[
     ambient("Math", "random", random),
 ];
 
-/// Combines two whole numbers; overflow is an error.
-pub(super) fn exact(args: &[Value], combine: fn(i64, i64) -> Option<i64>) -> Outcome {
+/// Combines two integers; overflow is an error.
+pub(super) fn exact(args: &[Value], combine: fn(i64, i64) -> Option<i64>) -> ValueResult {
     let result = combine(integer(args, 0)?, integer(args, 1)?);
     result.map(Value::from).ok_or(OVERFLOW)
 }
@@ -126,7 +126,7 @@ pub(super) fn pick(
     args: &[Value],
     integers: fn(i64, i64) -> i64,
     floats: fn(f64, f64) -> f64,
-) -> Outcome {
+) -> ValueResult {
     match (any(args, 0), any(args, 1)) {
         (Value::Integer(left), Value::Integer(right)) => Ok(integers(left, right).into()),
         _ => Ok(floats(float(args, 0)?, float(args, 1)?).into()),

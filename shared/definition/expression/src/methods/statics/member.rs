@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::methods::entry::Outcome;
+use crate::methods::entry::ValueResult;
 use crate::scope::Ambient;
 use crate::value::Value;
 
@@ -10,11 +10,11 @@ use crate::value::Value;
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Function {
     /// Depends on its arguments alone.
-    Pure(fn(&[Value]) -> Outcome),
+    Pure(fn(&[Value]) -> ValueResult),
     /// Reads time or randomness.
     Ambient(fn(&dyn Ambient) -> Value),
     /// Reads the time, and takes arguments such as a time zone.
-    Clock(fn(&dyn Ambient, &[Value]) -> Outcome),
+    Clock(fn(&dyn Ambient, &[Value]) -> ValueResult),
 }
 
 /// A static member of a class.
@@ -30,7 +30,7 @@ pub(in crate::methods) const fn pure(
     class: &'static str,
     member: &'static str,
     arguments: RangeInclusive<usize>,
-    run: fn(&[Value]) -> Outcome,
+    run: fn(&[Value]) -> ValueResult,
 ) -> Static {
     Static {
         class,
@@ -43,7 +43,7 @@ pub(in crate::methods) const fn pure(
 pub(in crate::methods) const fn constant(
     class: &'static str,
     member: &'static str,
-    run: fn(&[Value]) -> Outcome,
+    run: fn(&[Value]) -> ValueResult,
 ) -> Static {
     Static {
         class,
@@ -70,7 +70,7 @@ pub(in crate::methods) const fn clock(
     class: &'static str,
     member: &'static str,
     arguments: RangeInclusive<usize>,
-    run: fn(&dyn Ambient, &[Value]) -> Outcome,
+    run: fn(&dyn Ambient, &[Value]) -> ValueResult,
 ) -> Static {
     Static {
         class,

@@ -3,10 +3,10 @@
 use bigdecimal::num_bigint::BigInt;
 
 use super::super::arguments::{any, float, integer, text};
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use super::math::{exact, pick};
 use super::member::{Static, constant, pure};
-use crate::error::{EvalErrorKind, shorten};
+use crate::error::{EvalErrorKind, truncate};
 use crate::program::compare;
 use crate::value::Value;
 
@@ -91,8 +91,8 @@ pub(super) const STATICS: &[Static] = &[
     constant("Double", "MIN_VALUE", |_args| Ok(f64::from_bits(1).into())),
 ];
 
-/// Parses a whole number in a radix from 2 to 36; Java does not trim here.
-fn parse(args: &[Value], min: i64, max: i64) -> Outcome {
+/// Parses an integer in a radix from 2 to 36. Like Java, does not trim.
+fn parse(args: &[Value], min: i64, max: i64) -> ValueResult {
     if let Value::Integer(value) = any(args, 0)
         && (min..=max).contains(&value)
     {
@@ -112,13 +112,13 @@ fn parse(args: &[Value], min: i64, max: i64) -> Outcome {
         .filter(|value| (min..=max).contains(value))
         .map(Value::from)
         .ok_or_else(|| EvalErrorKind::Unparsable {
-            text: shorten(source.as_str().to_owned()),
+            text: truncate(source.as_str().to_owned()),
             expected: format!("a whole number from {min} to {max}"),
         })
 }
 
-/// Writes a whole number; a radix outside of 2 to 36 is 10, as in Java.
-fn to_string(args: &[Value]) -> Outcome {
+/// Formats an integer. A radix outside of 2 to 36 falls back to 10, as in Java.
+fn to_string(args: &[Value]) -> ValueResult {
     let radix = args.get(1).and_then(Value::to_i64);
     let radix = radix.and_then(|radix| u32::try_from(radix).ok());
     let radix = radix.filter(|radix| (2..=36).contains(radix));
@@ -126,25 +126,25 @@ fn to_string(args: &[Value]) -> Outcome {
     Ok(number.to_str_radix(radix.unwrap_or(10)).into())
 }
 
-fn sum(args: &[Value]) -> Outcome {
+fn sum(args: &[Value]) -> ValueResult {
     exact(args, i64::checked_add)
 }
 
-fn signum(args: &[Value]) -> Outcome {
+fn signum(args: &[Value]) -> ValueResult {
     Ok(integer(args, 0)?.signum().into())
 }
 
-fn parse_double(args: &[Value]) -> Outcome {
+fn parse_double(args: &[Value]) -> ValueResult {
     let value = any(args, 0);
     value
         .to_f64()
         .map(Value::from)
         .ok_or_else(|| EvalErrorKind::Unparsable {
-            text: shorten(value.to_text().unwrap_or_default().as_str().to_owned()),
+            text: truncate(value.to_text().unwrap_or_default().as_str().to_owned()),
             expected: "a number".to_owned(),
         })
 }
 
-fn compare_two(args: &[Value]) -> Outcome {
+fn compare_two(args: &[Value]) -> ValueResult {
     Ok(Value::Integer(compare(&any(args, 0), &any(args, 1))? as i64))
 }

@@ -5,7 +5,7 @@ use super::printf;
 use crate::error::EvalErrorKind;
 use crate::methods::arguments::{any, bounded, text};
 use crate::methods::charset::Charset;
-use crate::methods::entry::Outcome;
+use crate::methods::entry::ValueResult;
 use crate::scope::Ambient;
 use crate::value::{ListStyle, Text, Value};
 
@@ -35,8 +35,8 @@ pub(super) const OTHERS: &[Static] = &[
     ambient("UUID", "randomUUID", random_uuid),
 ];
 
-/// `toString()` of what `#jsonPath` has found.
-pub(crate) fn json_to_string(args: &[Value]) -> Outcome {
+/// Implements `toString()` for a `#jsonPath` result.
+pub(crate) fn json_to_string(args: &[Value]) -> ValueResult {
     match any(args, 0) {
         Value::Null => Err(EvalErrorKind::NullTarget {
             what: "method 'toString'".to_owned(),
@@ -45,13 +45,13 @@ pub(crate) fn json_to_string(args: &[Value]) -> Outcome {
     }
 }
 
-fn parse_boolean(args: &[Value]) -> Outcome {
+fn parse_boolean(args: &[Value]) -> ValueResult {
     let text = any(args, 0).to_text().unwrap_or_default();
     Ok(text.eq_ignore_ascii_case("true").into())
 }
 
 /// `join(separator, list)` or `join(separator, a, b, …)`
-fn join(args: &[Value]) -> Outcome {
+fn join(args: &[Value]) -> ValueResult {
     let separator = text(args, 0)?;
     let parts: Vec<Text> = match args.get(1) {
         Some(Value::List(items)) if args.len() == 2 => items.iter().map(or_null).collect(),

@@ -5,19 +5,19 @@ use std::str::FromStr as _;
 use bigdecimal::{BigDecimal, RoundingMode};
 
 use super::super::arguments::{bounded, text};
-use super::super::entry::Outcome;
+use super::super::entry::ValueResult;
 use crate::error::EvalErrorKind;
 use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
 use crate::value::{ListStyle, Value};
 
-/// Widest field and most digits of a format.
+/// Maximum field width and precision.
 const WIDTH_MAX: usize = 10_000;
 
 /// The letters of the conversions that are supported.
 const LETTERS: &str = "sSbBcCdxXofeEn%";
 
-/// `format(pattern, values…)`, perhaps with a locale first.
-pub(super) fn format_static(args: &[Value]) -> Outcome {
+/// `format(pattern, values…)`, with an optional leading locale.
+pub(super) fn format_static(args: &[Value]) -> ValueResult {
     let args = match args {
         [Value::Object(first), rest @ ..] if first.type_name() == "Locale" => rest,
         all => all,
@@ -25,7 +25,7 @@ pub(super) fn format_static(args: &[Value]) -> Outcome {
     format(&text(args, 0)?, args.get(1..).unwrap_or_default())
 }
 
-fn failed(reason: impl Into<String>) -> EvalErrorKind {
+fn method_error(reason: impl Into<String>) -> EvalErrorKind {
     EvalErrorKind::Method(reason.into())
 }
 
@@ -38,7 +38,7 @@ struct Conversion<'f> {
     letter: char,
 }
 
-/// Reads what follows a per cent sign, and gives the rest.
+/// Parses the conversion after a `%` and returns it with the remaining text.
 fn conversion(source: &str) -> Option<(Conversion<'_>, &str)> {
     let number = |text: &'_ str| text.bytes().take_while(u8::is_ascii_digit).count();
     let mut rest = source;
@@ -85,19 +85,19 @@ fn parse(source: &str) -> Result<(Conversions<'_>, &str), EvalErrorKind> {
     let mut rest = source;
     while let Some((before, after)) = rest.split_once('%') {
         let known = conversion(after).filter(|(found, _)| LETTERS.contains(found.letter));
-        let (conversion, behind) = known.ok_or_else(|| {
+        let (conversion, remaining) = known.ok_or_else(|| {
             EvalErrorKind::unsupported(source, "a format of %s, %b, %c, %d, %x, %o, %f, %e and %n")
         })?;
         if conversions.len() >= ITEMS_MAX {
             return Err(EvalErrorKind::Limit("length of format"));
         }
         conversions.push((before, conversion));
-        rest = behind;
+        rest = remaining;
     }
     Ok((conversions, rest))
 }
 
-pub(in crate::methods) fn format(source: &str, arguments: &[Value]) -> Outcome {
+pub(in crate::methods) fn format(source: &str, arguments: &[Value]) -> ValueResult {
     // Spring passes a single list as the variable arguments.
     let arguments = match arguments {
         [Value::List(items)] => items,
@@ -127,7 +127,7 @@ pub(in crate::methods) fn format(source: &str, arguments: &[Value]) -> Outcome {
                 };
                 let argument = arguments.get(index);
                 let argument = argument
-                    .ok_or_else(|| failed("a format has more places than there are values"))?;
+                    .ok_or_else(|| method_error("format has more specifiers than arguments"))?;
                 out.push_str(&conversion.write(argument)?);
             }
         }
@@ -140,7 +140,7 @@ impl Conversion<'_> {
     fn write(&self, value: &Value) -> Result<String, EvalErrorKind> {
         let text = self.convert(value).ok_or_else(|| {
             let (letter, found) = (self.letter, value.type_name());
-            failed(format!("%{letter} does not take {found}"))
+            method_error(format!("%{letter} does not take {found}"))
         })?;
         let text = if self.letter.is_ascii_uppercase() {
             text.to_uppercase()
@@ -154,7 +154,7 @@ impl Conversion<'_> {
         })
     }
 
-    /// Returns the text of a value before it is padded; `None` if the conversion does not take its type.
+    /// Formats a value without padding; `None` if the conversion does not accept its type.
     fn convert(&self, value: &Value) -> Option<String> {
         Some(match (self.letter.to_ascii_lowercase(), value) {
             ('b', Value::Bool(flag)) => flag.to_string(),
@@ -207,7 +207,7 @@ impl Conversion<'_> {
         })
     }
 
-    /// Puts leading zeros between prefix and digits if the flags ask for them.
+    /// Inserts leading zeros between prefix and digits if the `0` flag is set.
     fn padded(&self, [prefix, digits, suffix]: [&str; 3]) -> String {
         let length = prefix.len() + digits.len() + suffix.len();
         let zeros = match self.flags.contains('0') {
@@ -226,7 +226,7 @@ fn rounded(amount: &str, precision: usize) -> Option<String> {
     Some(number.to_plain_string())
 }
 
-/// Puts a comma between thousands if the flags ask for it.
+/// Inserts thousands separators if the `,` flag is set.
 fn grouped(digits: &str, flags: &str) -> String {
     if !flags.contains(',') {
         return digits.to_owned();

@@ -2,9 +2,9 @@
 
 use crate::violation::Violation;
 
-/// A place in a file, from 1; columns count characters.
+/// A 1-based position in a file. Columns count characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Location {
     pub(super) line: usize,
     pub(super) column: usize,
 }
@@ -12,16 +12,20 @@ pub(super) struct Place {
 /// Why a file cannot be read.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::document) struct SourceError {
-    pub(super) place: Option<Place>,
+    pub(super) location: Option<Location>,
     pub(super) path: String,
     pub(super) found: String,
     pub(super) expected: String,
 }
 
 impl SourceError {
-    pub(super) fn new(place: Place, found: impl Into<String>, expected: impl Into<String>) -> Self {
+    pub(super) fn new(
+        location: Location,
+        found: impl Into<String>,
+        expected: impl Into<String>,
+    ) -> Self {
         Self {
-            place: Some(place),
+            location: Some(location),
             path: String::new(),
             found: found.into(),
             expected: expected.into(),
@@ -34,8 +38,8 @@ impl SourceError {
     }
 
     pub(in crate::document) fn into_violation(self, name: &str) -> Violation {
-        let source = match self.place {
-            Some(place) => format!("{name}:{}:{}", place.line, place.column),
+        let source = match self.location {
+            Some(location) => format!("{name}:{}:{}", location.line, location.column),
             None => name.to_owned(),
         };
         Violation::new(self.path, self.found, self.expected).in_source(source)
@@ -45,8 +49,8 @@ impl SourceError {
 /// Why a parser rejects a text.
 #[derive(Debug)]
 pub(super) enum Error {
-    /// It is not in the parser's syntax.
+    /// A syntax error.
     Syntax(SourceError),
-    /// It breaks a limit, or has duplicate keys or comments of JavaScript.
-    Refused(SourceError),
+    /// A limit is exceeded, or there are duplicate keys or JavaScript comments.
+    Rejected(SourceError),
 }

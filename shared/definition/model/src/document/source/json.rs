@@ -1,13 +1,13 @@
-//! JSON to a value. Only the structure is read here, so that duplicate keys and the place of every error are known;
-//! strings are decoded by `serde_json`.
+//! JSON parser. Parses only the structure, to detect duplicate keys and report error positions;
+//! `serde_json` decodes strings.
 
 use serde_json::{Map, Number, Value};
 
 use super::{
     DEPTH_MAX, SourceOptions,
-    error::{Error, Place, SourceError},
+    error::{Error, Location, SourceError},
     limits::Budget,
-    parse::{Located, member_path},
+    parse::{Located, field_path},
 };
 
 /// Reads one JSON value, or several in a row as `jq` writes them.
@@ -21,7 +21,7 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
     let mut documents = Vec::new();
     let (mut line, mut counted) = (1, 0);
     loop {
-        reader.skip_blanks();
+        reader.skip_whitespace();
         match reader.peek() {
             None => return Ok(documents),
             Some(b'{' | b'[') => {}
@@ -29,14 +29,14 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
         }
         line += text[counted..reader.position].matches('\n').count();
         counted = reader.position;
-        let has_room = options.check_count(documents.len(), Place { line, column: 1 });
-        has_room.map_err(Error::Refused)?;
+        let within_limit = options.check_count(documents.len(), Location { line, column: 1 });
+        within_limit.map_err(Error::Rejected)?;
         let value = reader.value("", 0)?;
         documents.push(Located { value, line });
     }
 }
 
-/// Whether a text starts with a comment of JavaScript, which some editors allow in JSON.
+/// Returns `true` if the text starts with a JavaScript comment, which some editors allow in JSON.
 pub(super) fn is_comment(text: &str) -> bool {
     text.starts_with("//") || text.starts_with("/*")
 }
@@ -50,15 +50,15 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn value(&mut self, path: &str, depth: usize) -> Result<Value, Error> {
-        self.skip_blanks();
+        self.skip_whitespace();
         match self.peek() {
             Some(b'{' | b'[') if depth >= DEPTH_MAX => {
                 let error = SourceError::new(
-                    self.place(self.position),
+                    self.location(self.position),
                     "a deeper nesting",
                     format!("at most {DEPTH_MAX} levels"),
                 );
-                Err(Error::Refused(error.at(path)))
+                Err(Error::Rejected(error.at(path)))
             }
             Some(b'{') => self.object(path, depth),
             Some(b'[') => self.array(path, depth),
@@ -70,61 +70,58 @@ impl<'a> Reader<'a> {
     }
 
     fn object(&mut self, path: &str, depth: usize) -> Result<Value, Error> {
-        self.spend(0)?;
+        self.charge(0)?;
         self.position += 1;
-        let mut members = Map::new();
-        self.skip_blanks();
-        if self.take(b'}') {
-            return Ok(Value::Object(members));
+        let mut fields = Map::new();
+        self.skip_whitespace();
+        if self.eat(b'}') {
+            return Ok(Value::Object(fields));
         }
         loop {
-            self.skip_blanks();
+            self.skip_whitespace();
             let key_at = self.position;
             if self.peek() != Some(b'"') {
                 return Err(self.syntax("a key in double quotes"));
             }
             let key = self.string()?;
-            let path = member_path(path, &key);
-            if members.contains_key(&key) {
-                let error = SourceError::new(
-                    self.place(key_at),
-                    "a key that is there already",
-                    "each key once",
-                );
-                return Err(Error::Refused(error.at(&path)));
+            let path = field_path(path, &key);
+            if fields.contains_key(&key) {
+                let error =
+                    SourceError::new(self.location(key_at), "a duplicate key", "each key once");
+                return Err(Error::Rejected(error.at(&path)));
             }
-            self.skip_blanks();
-            if !self.take(b':') {
+            self.skip_whitespace();
+            if !self.eat(b':') {
                 return Err(self.syntax("':'"));
             }
             let value = self.value(&path, depth + 1)?;
-            members.insert(key, value);
-            self.skip_blanks();
-            if self.take(b'}') {
-                return Ok(Value::Object(members));
+            fields.insert(key, value);
+            self.skip_whitespace();
+            if self.eat(b'}') {
+                return Ok(Value::Object(fields));
             }
-            if !self.take(b',') {
+            if !self.eat(b',') {
                 return Err(self.syntax("',' or '}'"));
             }
         }
     }
 
     fn array(&mut self, path: &str, depth: usize) -> Result<Value, Error> {
-        self.spend(0)?;
+        self.charge(0)?;
         self.position += 1;
         let mut items = Vec::new();
-        self.skip_blanks();
-        if self.take(b']') {
+        self.skip_whitespace();
+        if self.eat(b']') {
             return Ok(Value::Array(items));
         }
         loop {
             let item = self.value(&format!("{path}[{}]", items.len()), depth + 1)?;
             items.push(item);
-            self.skip_blanks();
-            if self.take(b']') {
+            self.skip_whitespace();
+            if self.eat(b']') {
                 return Ok(Value::Array(items));
             }
-            if !self.take(b',') {
+            if !self.eat(b',') {
                 return Err(self.syntax("',' or ']'"));
             }
         }
@@ -147,12 +144,12 @@ impl<'a> Reader<'a> {
             return Err(self.syntax("a string with valid escapes and its closing quote"));
         };
         self.position = end + 1;
-        self.spend(decoded.len())?;
+        self.charge(decoded.len())?;
         Ok(decoded)
     }
 
     fn word(&mut self) -> Result<Value, Error> {
-        self.spend(0)?;
+        self.charge(0)?;
         let words = [
             ("true", Value::Bool(true)),
             ("false", Value::Bool(false)),
@@ -168,16 +165,18 @@ impl<'a> Reader<'a> {
     }
 
     fn number(&mut self, path: &str) -> Result<Value, Error> {
-        self.spend(0)?;
+        self.charge(0)?;
         let rest = &self.text[self.position..];
         let is_part = |c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | '.' | 'e' | 'E');
         let token = &rest[..rest.find(|c| !is_part(c)).unwrap_or(rest.len())];
-        // Only the syntax is left to `serde_json`: its floats may be off by the last bit.
+        // `serde_json` only validates the syntax: its float parsing may be off by the last bit.
         if serde_json::from_str::<Number>(token).is_err() {
             return Err(self.syntax("a number"));
         }
         let value = self.options.scalar(token, path).map_err(|expected| {
-            Error::Refused(SourceError::new(self.place(self.position), token, expected).at(path))
+            Error::Rejected(
+                SourceError::new(self.location(self.position), token, expected).at(path),
+            )
         })?;
         self.position += token.len();
         Ok(value)
@@ -187,44 +186,53 @@ impl<'a> Reader<'a> {
         self.text.as_bytes().get(self.position).copied()
     }
 
-    fn take(&mut self, byte: u8) -> bool {
+    fn eat(&mut self, byte: u8) -> bool {
         let is_next = self.peek() == Some(byte);
         self.position += usize::from(is_next);
         is_next
     }
 
-    fn skip_blanks(&mut self) {
+    fn skip_whitespace(&mut self) {
         while matches!(self.peek(), Some(b' ' | b'\t' | b'\n' | b'\r')) {
             self.position += 1;
         }
     }
 
-    fn spend(&mut self, text_bytes: usize) -> Result<(), Error> {
-        let place = Place { line: 1, column: 1 };
+    fn charge(&mut self, text_bytes: usize) -> Result<(), Error> {
+        let location = Location { line: 1, column: 1 };
         self.budget
-            .spend(1, text_bytes, place)
-            .map_err(Error::Refused)
+            .charge(1, text_bytes, location)
+            .map_err(Error::Rejected)
     }
 
-    fn place(&self, position: usize) -> Place {
+    fn location(&self, position: usize) -> Location {
         let before = &self.text[..position];
         let line_start = before.rfind('\n').map_or(0, |index| index + 1);
-        Place {
+        Location {
             line: before.bytes().filter(|byte| *byte == b'\n').count() + 1,
             column: before[line_start..].chars().count() + 1,
         }
     }
 
     fn syntax(&self, expected: &str) -> Error {
-        // Not left to the YAML parser, which would take the comment for a part of the next key.
+        // Do not fall back to the YAML parser, which would treat the comment as part of the next
+        // key.
         if is_comment(&self.text[self.position..]) {
-            let place = self.place(self.position);
-            return Error::Refused(SourceError::new(place, "a comment", "JSON, which has none"));
+            let location = self.location(self.position);
+            return Error::Rejected(SourceError::new(
+                location,
+                "a comment",
+                "JSON, which has none",
+            ));
         }
         let found = match self.text[self.position..].chars().next() {
             Some(character) => format!("{character:?}"),
             None => "the end of the file".to_owned(),
         };
-        Error::Syntax(SourceError::new(self.place(self.position), found, expected))
+        Error::Syntax(SourceError::new(
+            self.location(self.position),
+            found,
+            expected,
+        ))
     }
 }

@@ -3,27 +3,27 @@
 use serde_json::Value;
 
 use super::{
-    error::{Place, SourceError},
+    error::{Location, SourceError},
     scalar,
 };
 
-/// The largest file, in bytes.
+/// Maximum file size in bytes.
 pub const SOURCE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// The deepest nesting of objects and lists.
+/// Maximum nesting depth of objects and lists.
 pub const DEPTH_MAX: usize = 64;
-/// The most values a file of up to [`SOURCE_BYTES_MAX`] may hold after its aliases are replaced by what they stand for.
+/// Maximum number of values after alias expansion, for a file of up to [`SOURCE_BYTES_MAX`].
 const VALUES_MAX: usize = 1_000_000;
-/// The most bytes of text such a file may hold after its aliases are replaced.
+/// Maximum bytes of text in such a file after alias expansion.
 const TEXT_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
-/// The most documents in one file.
+/// Maximum number of documents per file.
 const DOCUMENTS_MAX: usize = 1000;
 
 /// The limits of one kind of file, and how its numbers are read.
 #[derive(Clone, Copy, Debug)]
 pub struct SourceOptions {
-    /// The largest file, in bytes.
+    /// Maximum file size in bytes.
     pub bytes_max: usize,
-    /// The most documents in one file.
+    /// Maximum number of documents per file.
     pub documents_max: usize,
     /// Whether an integer beyond 64 bits is rounded to a float instead of being rejected.
     pub rounds_integers: bool,
@@ -40,7 +40,7 @@ impl SourceOptions {
         is_string: |_| false,
     };
 
-    /// Converts a plain scalar of YAML or a number of JSON. The error says what was expected.
+    /// Converts a plain YAML scalar or a JSON number. The error describes the expected form.
     pub(super) fn scalar(&self, text: &str, path: &str) -> Result<Value, &'static str> {
         match scalar::plain(text) {
             Ok(Value::Number(_)) | Err(_) if (self.is_string)(path) => Ok(Value::from(text)),
@@ -53,16 +53,16 @@ impl SourceOptions {
     }
 
     /// Fails if a file that has `count` documents so far may not have another.
-    pub(super) fn check_count(&self, count: usize, place: Place) -> Result<(), SourceError> {
+    pub(super) fn check_count(&self, count: usize, location: Location) -> Result<(), SourceError> {
         if count < self.documents_max {
             return Ok(());
         }
         let expected = format!("at most {}", self.documents_max);
-        Err(SourceError::new(place, "more documents", expected))
+        Err(SourceError::new(location, "more documents", expected))
     }
 }
 
-/// Counts what a file unfolds to.
+/// Limits the expanded size of a file.
 #[derive(Debug)]
 pub(super) struct Budget {
     values: usize,
@@ -72,7 +72,8 @@ pub(super) struct Budget {
 }
 
 impl Budget {
-    /// The limits grow with the file, so that a small one gains nothing from being of a kind that may be large.
+    /// The limits scale with the actual file size, so that a small file gains nothing from a large
+    /// `bytes_max`.
     pub(super) fn new(file_bytes: usize) -> Self {
         Self {
             values: 0,
@@ -82,12 +83,12 @@ impl Budget {
         }
     }
 
-    /// Pays for `values` values with `text_bytes` bytes of text in all.
-    pub(super) fn spend(
+    /// Charges `values` values and `text_bytes` bytes of text to the budget.
+    pub(super) fn charge(
         &mut self,
         values: usize,
         text_bytes: usize,
-        place: Place,
+        location: Location,
     ) -> Result<(), SourceError> {
         self.values += values;
         self.text_bytes += text_bytes;
@@ -99,7 +100,7 @@ impl Budget {
             self.values_max, self.text_bytes_max
         );
         Err(SourceError::new(
-            place,
+            location,
             "a document that unfolds to more",
             expected,
         ))

@@ -1,4 +1,4 @@
-//! Bytes to JSON values, with hard limits and with the place of every error.
+//! Parses bytes into JSON values, with hard limits and a position for every error.
 
 mod error;
 mod json;

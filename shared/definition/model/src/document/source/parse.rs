@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde_json::Value;
 
 use super::{
-    error::{Error, Place, SourceError},
+    error::{Error, Location, SourceError},
     json,
     limits::SourceOptions,
     reindent, yaml,
@@ -28,14 +28,15 @@ pub(in crate::document) fn parse(
     let start = text.trim_start();
     let parsed = if start.starts_with(['{', '[']) || json::is_comment(start) {
         match json::parse(&text, options) {
-            // YAML in flow style looks like JSON; it must not profit from the detour, so limits and duplicates stay errors.
+            // Flow-style YAML looks like JSON. Retry only on syntax errors, so that limits and
+            // duplicate keys stay errors.
             Err(error @ Error::Syntax(_)) => yaml::parse(&text, options).or(Err(error)),
             other => other,
         }
     } else {
         parse_yaml(&text, options)
     };
-    parsed.map_err(|(Error::Syntax(error) | Error::Refused(error))| error)
+    parsed.map_err(|(Error::Syntax(error) | Error::Rejected(error))| error)
 }
 
 fn parse_yaml(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error> {
@@ -43,12 +44,12 @@ fn parse_yaml(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error>
         Err(Error::Syntax(error)) => error,
         other => return other,
     };
-    let line = error.place.map_or(0, |place| place.line);
-    if let Some(remark) = text::no_break_space_remark(text, line) {
-        error.expected = format!("{} ({remark})", error.expected);
+    let line = error.location.map_or(0, |location| location.line);
+    if let Some(hint) = text::no_break_space_hint(text, line) {
+        error.expected = format!("{} ({hint})", error.expected);
     }
     match reindent::reindent(text).map(|text| yaml::parse(&text, options)) {
-        // After a forgotten quote the first error is nearer to the cause.
+        // With a missing quote, the first error is closer to the cause.
         None | Some(Err(Error::Syntax(_))) => Err(Error::Syntax(error)),
         Some(other) => other,
     }
@@ -57,24 +58,24 @@ fn parse_yaml(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error>
 fn decode(content: &[u8], bytes_max: usize) -> Result<Cow<'_, str>, SourceError> {
     if content.len() > bytes_max {
         return Err(SourceError {
-            place: None,
+            location: None,
             path: String::new(),
             found: format!("{} bytes", content.len()),
             expected: format!("at most {bytes_max} bytes"),
         });
     }
     text::decode(content).map_err(|error| {
-        let place = Place {
+        let location = Location {
             line: error.line,
             column: error.column,
         };
         let found = format!("invalid {}", error.encoding);
-        SourceError::new(place, found, "a file saved as UTF-8")
+        SourceError::new(location, found, "a file saved as UTF-8")
     })
 }
 
-/// The path of a member below a path, for errors.
-pub(super) fn member_path(parent: &str, name: &str) -> String {
+/// Returns the path of a field for errors, truncating its name.
+pub(super) fn field_path(parent: &str, name: &str) -> String {
     let short: String = name.chars().take(80).collect();
-    crate::read::member_path(parent, &short)
+    crate::read::field_path(parent, &short)
 }

@@ -1,8 +1,9 @@
-//! YAML scalars to JSON values, by the core schema of YAML 1.2 (§10.3.2): `yes`, `on` and `012` are no surprises.
+//! Converts YAML scalars to JSON values by the YAML 1.2 core schema (§10.3.2), so `yes` and `on`
+//! are strings and `012` is decimal.
 
 use serde_json::{Number, Value};
 
-/// The value of a plain scalar; the error says what a number must be.
+/// Parses a plain scalar; the error describes the valid form of a number.
 pub(super) fn plain(text: &str) -> Result<Value, &'static str> {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return Ok(Value::Null),
@@ -45,7 +46,7 @@ pub(super) fn plain(text: &str) -> Result<Value, &'static str> {
     Ok(Value::from(text))
 }
 
-/// `1.5`, `.5`, `1.`, `1e3`: digits with at most one dot, then perhaps an exponent.
+/// Matches `1.5`, `.5`, `1.` or `1e3`: digits with at most one dot and an optional exponent.
 fn is_float(digits: &str) -> bool {
     let (mantissa, exponent) = match digits.find(['e', 'E']) {
         Some(index) => (&digits[..index], Some(&digits[index + 1..])),

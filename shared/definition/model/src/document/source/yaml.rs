@@ -1,5 +1,5 @@
-//! YAML to values, from the events of the parser: nothing is built before it is paid for, so that aliases and
-//! nesting cannot blow up.
+//! Builds values from YAML parser events. Each value is charged to the budget before it is built,
+//! which bounds aliases and nesting.
 
 use std::collections::HashMap;
 
@@ -8,9 +8,9 @@ use serde_json::{Map, Value};
 
 use super::{
     DEPTH_MAX, SourceOptions,
-    error::{Error, Place, SourceError},
+    error::{Error, Location, SourceError},
     limits::Budget,
-    parse::{Located, member_path},
+    parse::{Located, field_path},
 };
 
 /// The key that merges other objects into its own (yaml.org/type/merge).
@@ -22,8 +22,8 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
     let mut parser = Parser::new_from_str(text);
     while let Some((event, span)) = next(&mut parser).map_err(Error::Syntax)? {
         loader
-            .take(event, place_of(&span))
-            .map_err(Error::Refused)?;
+            .on_event(event, location_of(&span))
+            .map_err(Error::Rejected)?;
     }
     Ok(loader.documents)
 }
@@ -33,23 +33,23 @@ fn next<'a>(
 ) -> Result<Option<(Event<'a>, Span)>, SourceError> {
     parser.next_event().transpose().map_err(|error| {
         let marker = error.marker();
-        let place = Place {
+        let location = Location {
             line: marker.line(),
             column: marker.col() + 1,
         };
-        SourceError::new(place, error.info(), "YAML")
+        SourceError::new(location, error.info(), "YAML")
     })
 }
 
-fn place_of(span: &Span) -> Place {
-    Place {
+fn location_of(span: &Span) -> Location {
+    Location {
         line: span.start.line(),
         column: span.start.col() + 1,
     }
 }
 
 /// A list or an object that is not complete yet.
-enum Open {
+enum OpenCollection {
     List {
         items: Vec<Value>,
         anchor: usize,
@@ -57,7 +57,7 @@ enum Open {
         height: usize,
     },
     Object {
-        members: Map<String, Value>,
+        fields: Map<String, Value>,
         key: Option<String>,
         /// Whether it has a merge key; a quoted `"<<"` is an ordinary one.
         has_merge: bool,
@@ -67,7 +67,7 @@ enum Open {
     },
 }
 
-/// A value behind an anchor and what an alias to it costs.
+/// An anchored value and the cost of an alias to it.
 struct Anchored {
     value: Value,
     values: usize,
@@ -78,7 +78,7 @@ struct Anchored {
 
 struct Loader {
     documents: Vec<Located>,
-    open: Vec<Open>,
+    open: Vec<OpenCollection>,
     anchors: HashMap<usize, Anchored>,
     budget: Budget,
     options: SourceOptions,
@@ -100,26 +100,26 @@ impl Loader {
         }
     }
 
-    fn take(&mut self, event: Event<'_>, place: Place) -> Result<(), SourceError> {
+    fn on_event(&mut self, event: Event<'_>, location: Location) -> Result<(), SourceError> {
         if matches!(
             event,
             Event::Scalar(..) | Event::SequenceStart(..) | Event::MappingStart(..)
         ) {
-            self.first_line.get_or_insert(place.line);
+            self.first_line.get_or_insert(location.line);
         }
         match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = match self.pending_path() {
                     Some(path) => self
-                        .scalar(&text, style, tag.as_deref(), &path, place)
+                        .scalar(&text, style, tag.as_deref(), &path, location)
                         .map_err(|error| error.at(&path))?,
-                    None => self.key(&text, style, place)?,
+                    None => self.key(&text, style, location)?,
                 };
-                self.complete(value, anchor, 0, place)
+                self.complete(value, anchor, 0, location)
             }
             Event::SequenceStart(anchor, _) => {
-                let path = self.begin(place)?;
-                self.open.push(Open::List {
+                let path = self.begin(location)?;
+                self.open.push(OpenCollection::List {
                     items: Vec::new(),
                     anchor,
                     path,
@@ -128,9 +128,9 @@ impl Loader {
                 Ok(())
             }
             Event::MappingStart(anchor, _) => {
-                let path = self.begin(place)?;
-                self.open.push(Open::Object {
-                    members: Map::new(),
+                let path = self.begin(location)?;
+                self.open.push(OpenCollection::Object {
+                    fields: Map::new(),
                     key: None,
                     has_merge: false,
                     anchor,
@@ -139,27 +139,27 @@ impl Loader {
                 });
                 Ok(())
             }
-            Event::SequenceEnd | Event::MappingEnd => self.end_collection(place),
-            Event::Alias(anchor) => self.alias(anchor, place),
+            Event::SequenceEnd | Event::MappingEnd => self.end_collection(location),
+            Event::Alias(anchor) => self.alias(anchor, location),
             Event::DocumentStart(_) => {
                 self.anchors.clear();
                 Ok(())
             }
-            Event::DocumentEnd => self.end_document(place),
+            Event::DocumentEnd => self.end_document(location),
             Event::StreamStart | Event::StreamEnd | Event::Nothing => Ok(()),
         }
     }
 
-    fn end_collection(&mut self, place: Place) -> Result<(), SourceError> {
+    fn end_collection(&mut self, location: Location) -> Result<(), SourceError> {
         match self.open.pop() {
-            Some(Open::List {
+            Some(OpenCollection::List {
                 items,
                 anchor,
                 height,
                 ..
-            }) => self.complete(Value::Array(items), anchor, height, place),
-            Some(Open::Object {
-                mut members,
+            }) => self.complete(Value::Array(items), anchor, height, location),
+            Some(OpenCollection::Object {
+                mut fields,
                 has_merge,
                 anchor,
                 path,
@@ -167,15 +167,15 @@ impl Loader {
                 ..
             }) => {
                 if has_merge {
-                    merge(&mut members, &path, place)?;
+                    merge(&mut fields, &path, location)?;
                 }
-                self.complete(Value::Object(members), anchor, height, place)
+                self.complete(Value::Object(fields), anchor, height, location)
             }
             None => Ok(()),
         }
     }
 
-    fn end_document(&mut self, place: Place) -> Result<(), SourceError> {
+    fn end_document(&mut self, location: Location) -> Result<(), SourceError> {
         let Some(document) = self
             .root
             .take()
@@ -183,7 +183,7 @@ impl Loader {
         else {
             return Ok(());
         };
-        self.options.check_count(self.documents.len(), place)?;
+        self.options.check_count(self.documents.len(), location)?;
         self.documents.push(document);
         Ok(())
     }
@@ -192,30 +192,32 @@ impl Loader {
     fn pending_path(&self) -> Option<String> {
         match self.open.last() {
             None => Some(String::new()),
-            Some(Open::List { items, path, .. }) => Some(format!("{path}[{}]", items.len())),
-            Some(Open::Object {
+            Some(OpenCollection::List { items, path, .. }) => {
+                Some(format!("{path}[{}]", items.len()))
+            }
+            Some(OpenCollection::Object {
                 key: Some(key),
                 path,
                 ..
-            }) => Some(member_path(path, key)),
-            Some(Open::Object { key: None, .. }) => None,
+            }) => Some(field_path(path, key)),
+            Some(OpenCollection::Object { key: None, .. }) => None,
         }
     }
 
-    /// Checks that a list or object may begin here, and gives its path.
-    fn begin(&mut self, place: Place) -> Result<String, SourceError> {
+    /// Checks that a list or object may start here, and returns its path.
+    fn begin(&mut self, location: Location) -> Result<String, SourceError> {
         let Some(path) = self.pending_path() else {
             return Err(SourceError::new(
-                place,
+                location,
                 "a list or object as a key",
-                "a text as a key",
+                "a string as a key",
             ));
         };
         if self.open.len() >= DEPTH_MAX {
             let expected = format!("at most {DEPTH_MAX} levels");
-            return Err(SourceError::new(place, "a deeper nesting", expected).at(&path));
+            return Err(SourceError::new(location, "a deeper nesting", expected).at(&path));
         }
-        self.budget.spend(1, 0, place)?;
+        self.budget.charge(1, 0, location)?;
         Ok(path)
     }
 
@@ -225,9 +227,9 @@ impl Loader {
         style: ScalarStyle,
         tag: Option<&Tag>,
         path: &str,
-        place: Place,
+        location: Location,
     ) -> Result<Value, SourceError> {
-        self.budget.spend(1, text.len(), place)?;
+        self.budget.charge(1, text.len(), location)?;
         let kind = tag
             .filter(|tag| tag.is_yaml_core_schema())
             .map(|tag| tag.suffix.as_str());
@@ -238,51 +240,56 @@ impl Loader {
             _ => self
                 .options
                 .scalar(text, path)
-                .map_err(|expected| SourceError::new(place, text, expected)),
+                .map_err(|expected| SourceError::new(location, text, expected)),
         }
     }
 
     /// A scalar as a key: always a text, whatever it looks like.
-    fn key(&mut self, text: &str, style: ScalarStyle, place: Place) -> Result<Value, SourceError> {
+    fn key(
+        &mut self,
+        text: &str,
+        style: ScalarStyle,
+        location: Location,
+    ) -> Result<Value, SourceError> {
         if text == MERGE_KEY
             && style == ScalarStyle::Plain
-            && let Some(Open::Object { has_merge, .. }) = self.open.last_mut()
+            && let Some(OpenCollection::Object { has_merge, .. }) = self.open.last_mut()
         {
             *has_merge = true;
         }
-        self.budget.spend(0, text.len(), place)?;
+        self.budget.charge(0, text.len(), location)?;
         Ok(Value::from(text))
     }
 
-    fn alias(&mut self, anchor: usize, place: Place) -> Result<(), SourceError> {
+    fn alias(&mut self, anchor: usize, location: Location) -> Result<(), SourceError> {
         let Some(anchored) = self.anchors.get(&anchor) else {
             return Err(SourceError::new(
-                place,
-                "an alias inside what it stands for",
+                location,
+                "a recursive alias",
                 "a complete value",
             ));
         };
         if self.open.len() + anchored.height > DEPTH_MAX {
             let expected = format!("at most {DEPTH_MAX} levels with aliases replaced");
-            return Err(SourceError::new(place, "a deeper nesting", expected));
+            return Err(SourceError::new(location, "a deeper nesting", expected));
         }
         self.budget
-            .spend(anchored.values, anchored.text_bytes, place)?;
+            .charge(anchored.values, anchored.text_bytes, location)?;
         let (value, height) = (anchored.value.clone(), anchored.height);
-        self.complete(value, 0, height, place)
+        self.complete(value, 0, height, location)
     }
 
-    /// Puts a complete value where it belongs.
+    /// Adds a completed value to its parent.
     fn complete(
         &mut self,
         value: Value,
         anchor: usize,
         height: usize,
-        place: Place,
+        location: Location,
     ) -> Result<(), SourceError> {
         if anchor > 0 {
-            let (values, text_bytes) = weigh(&value);
-            self.budget.spend(values, text_bytes, place)?;
+            let (values, text_bytes) = measure(&value);
+            self.budget.charge(values, text_bytes, location)?;
             self.anchors.insert(
                 anchor,
                 Anchored {
@@ -295,17 +302,17 @@ impl Loader {
         }
         match self.open.last_mut() {
             None => {
-                let line = self.first_line.take().unwrap_or(place.line);
+                let line = self.first_line.take().unwrap_or(location.line);
                 self.root = Some(Located { value, line });
             }
-            Some(Open::List {
+            Some(OpenCollection::List {
                 items, height: own, ..
             }) => {
                 *own = (*own).max(height + 1);
                 items.push(value);
             }
-            Some(Open::Object {
-                members,
+            Some(OpenCollection::Object {
+                fields,
                 key,
                 path,
                 height: own,
@@ -313,9 +320,9 @@ impl Loader {
             }) => match key.take() {
                 Some(key) => {
                     *own = (*own).max(height + 1);
-                    members.insert(key, value);
+                    fields.insert(key, value);
                 }
-                None => *key = Some(new_key(members, value, path, place)?),
+                None => *key = Some(new_key(fields, value, path, location)?),
             },
         }
         Ok(())
@@ -323,49 +330,56 @@ impl Loader {
 }
 
 /// Replaces the merge key by the fields of the objects it names. Own fields win, then those of earlier objects.
-fn merge(members: &mut Map<String, Value>, path: &str, place: Place) -> Result<(), SourceError> {
-    let sources = match members.shift_remove(MERGE_KEY) {
+fn merge(
+    fields: &mut Map<String, Value>,
+    path: &str,
+    location: Location,
+) -> Result<(), SourceError> {
+    let sources = match fields.shift_remove(MERGE_KEY) {
         Some(Value::Array(sources)) => sources,
         source => source.into_iter().collect(),
     };
     for source in sources {
         let Value::Object(source) = source else {
-            let error = SourceError::new(place, "another value", "an object or a list of objects");
-            return Err(error.at(&member_path(path, MERGE_KEY)));
+            let error =
+                SourceError::new(location, "another value", "an object or a list of objects");
+            return Err(error.at(&field_path(path, MERGE_KEY)));
         };
         for (name, value) in source {
-            members.entry(name).or_insert(value);
+            fields.entry(name).or_insert(value);
         }
     }
     Ok(())
 }
 
-/// The key that a value makes, which must be new.
+/// Converts a value to a key, which must be unique.
 fn new_key(
-    members: &Map<String, Value>,
+    fields: &Map<String, Value>,
     value: Value,
     path: &str,
-    place: Place,
+    location: Location,
 ) -> Result<String, SourceError> {
     let Value::String(key) = value else {
-        return Err(SourceError::new(place, "a key that is no text", "a text as a key").at(path));
+        return Err(
+            SourceError::new(location, "a key that is not a string", "a string as a key").at(path),
+        );
     };
-    if members.contains_key(&key) {
-        let error = SourceError::new(place, "a key that is there already", "each key once");
-        return Err(error.at(&member_path(path, &key)));
+    if fields.contains_key(&key) {
+        let error = SourceError::new(location, "a duplicate key", "each key once");
+        return Err(error.at(&field_path(path, &key)));
     }
     Ok(key)
 }
 
 /// The number of values and the bytes of text in a value.
-fn weigh(value: &Value) -> (usize, usize) {
+fn measure(value: &Value) -> (usize, usize) {
     let add = |sum: (usize, usize), part: (usize, usize)| (sum.0 + part.0, sum.1 + part.1);
     match value {
         Value::String(text) => (1, text.len()),
-        Value::Array(items) => items.iter().map(weigh).fold((1, 0), add),
-        Value::Object(members) => members
+        Value::Array(items) => items.iter().map(measure).fold((1, 0), add),
+        Value::Object(fields) => fields
             .iter()
-            .map(|(key, value)| add(weigh(value), (0, key.len())))
+            .map(|(key, value)| add(measure(value), (0, key.len())))
             .fold((1, 0), add),
         Value::Null | Value::Bool(_) | Value::Number(_) => (1, 0),
     }

@@ -2,18 +2,18 @@
 
 use serde_json::{Value, json};
 
-use super::fields::{Members, is_empty, take};
+use super::fields::{JsonObject, is_empty, take};
 use crate::{
-    read::{VIOLATIONS_MAX, member_path, shown},
+    read::{VIOLATIONS_MAX, display_value, field_path},
     violation::{Notice, Violation},
 };
 
-/// The most remarks about one conversion: more help nobody.
+/// Maximum number of notices per conversion.
 const NOTICES_MAX: usize = 1000;
-/// The most bytes of parts that are inherited in the old format and written out in the new one.
+/// Maximum total size of the parts that are inherited in the old format and copied in the new one.
 const COPIED_BYTES_MAX: usize = 4 * crate::document::SOURCE_BYTES_MAX;
 
-/// What a conversion found out on its way.
+/// Collects the notices and violations of a conversion.
 #[derive(Default)]
 pub(super) struct Conversion {
     copied_bytes: usize,
@@ -22,105 +22,106 @@ pub(super) struct Conversion {
 }
 
 impl Conversion {
-    /// Remarks that something behaves differently or is left out.
+    /// Adds a notice that something behaves differently or is dropped.
     pub(super) fn notice(&mut self, path: impl Into<String>, message: impl Into<String>) {
         if self.notices.len() < NOTICES_MAX {
             self.notices.push(Notice::new("converted", path, message));
         }
     }
 
-    /// A copy of a part that several places inherited; a small file may not unfold to an endless document.
-    pub(super) fn copy(&mut self, part: &Members, path: &str) -> Members {
+    /// Copies an inherited part, bounding the total so that a small file cannot expand without
+    /// limit.
+    pub(super) fn copy(&mut self, part: &JsonObject, path: &str) -> JsonObject {
         if self.copied_bytes <= COPIED_BYTES_MAX {
             self.copied_bytes += Value::Object(part.clone()).to_string().len();
         }
         if self.copied_bytes > COPIED_BYTES_MAX {
             let expected = format!("at most {COPIED_BYTES_MAX} bytes of inherited parts");
-            self.wrong(path, &json!({}), &expected);
-            return Members::new();
+            self.report_invalid(path, &json!({}), &expected);
+            return JsonObject::new();
         }
         part.clone()
     }
 
-    pub(super) fn wrong(&mut self, path: &str, value: &Value, expected: &str) {
+    pub(super) fn report_invalid(&mut self, path: &str, value: &Value, expected: &str) {
         if self.violations.len() < VIOLATIONS_MAX {
             self.violations
-                .push(Violation::new(path, shown(path, value), expected));
+                .push(Violation::new(path, display_value(path, value), expected));
         }
     }
 
     /// The value as an object; another kind is reported.
-    pub(super) fn object(&mut self, value: Value, path: &str) -> Option<Members> {
+    pub(super) fn object(&mut self, value: Value, path: &str) -> Option<JsonObject> {
         match value {
-            Value::Object(members) => Some(members),
+            Value::Object(fields) => Some(fields),
             other => {
-                self.wrong(path, &other, "an object");
+                self.report_invalid(path, &other, "an object");
                 None
             }
         }
     }
 
     /// The value as a list of objects, each with its path; other kinds are reported.
-    pub(super) fn objects(&mut self, value: Value, path: &str) -> Vec<(String, Members)> {
+    pub(super) fn objects(&mut self, value: Value, path: &str) -> Vec<(String, JsonObject)> {
         let Value::Array(items) = value else {
-            self.wrong(path, &value, "a list");
+            self.report_invalid(path, &value, "a list");
             return Vec::new();
         };
         let mut objects = Vec::with_capacity(items.len());
         for (index, item) in items.into_iter().enumerate() {
             let path = format!("{path}[{index}]");
-            if let Some(members) = self.object(item, &path) {
-                objects.push((path, members));
+            if let Some(fields) = self.object(item, &path) {
+                objects.push((path, fields));
             }
         }
         objects
     }
 
-    /// Takes the object that goes by one of `names`.
+    /// Removes the object with one of `names`.
     pub(super) fn take_object(
         &mut self,
-        from: &mut Members,
+        from: &mut JsonObject,
         names: &[&str],
         path: &str,
-    ) -> Option<Members> {
+    ) -> Option<JsonObject> {
         let value = take(from, names)?;
         self.object(
             value,
-            &member_path(path, names.first().copied().unwrap_or("")),
+            &field_path(path, names.first().copied().unwrap_or("")),
         )
     }
 
-    /// Takes the list of objects that goes by one of `names`.
+    /// Removes the list of objects with one of `names`.
     pub(super) fn take_objects(
         &mut self,
-        from: &mut Members,
+        from: &mut JsonObject,
         names: &[&str],
         path: &str,
-    ) -> Vec<(String, Members)> {
+    ) -> Vec<(String, JsonObject)> {
         let Some(value) = take(from, names) else {
             return Vec::new();
         };
         self.objects(
             value,
-            &member_path(path, names.first().copied().unwrap_or("")),
+            &field_path(path, names.first().copied().unwrap_or("")),
         )
     }
 
-    /// Remarks that every member that is left has no place in the new format.
-    pub(super) fn left_out(&mut self, rest: &Members, path: &str) {
+    /// Adds a notice for every remaining field, which has no v4 counterpart.
+    pub(super) fn report_dropped(&mut self, rest: &JsonObject, path: &str) {
         for (name, value) in rest {
             if !is_empty(value) {
                 let message = format!("{name} has no counterpart in v4 and is left out");
-                self.notice(member_path(path, name), message);
+                self.notice(field_path(path, name), message);
             }
         }
     }
 
     pub(super) fn finish(
         self,
-        new: Members,
+        new: JsonObject,
         notices: &mut Vec<Notice>,
-    ) -> Result<Members, Vec<Violation>> {
+    ) -> Result<JsonObject, Vec<Violation>> {
         if !self.violations.is_empty() {
             return Err(self.violations);
         }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{
     conversion::Conversion,
-    fields::{Members, take},
+    fields::{JsonObject, take},
     flows, plans, proxy, services,
 };
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
 /// The connector of every endpoint and entrypoint of an old definition.
 pub(super) const HTTP_PROXY: &str = "http-proxy";
 
-/// Old names of members of the root that only changed their spelling.
+/// Root fields that were only renamed.
 const RENAMED: &[(&str, &str)] = &[
     ("version", "apiVersion"),
     ("response_templates", "responseTemplates"),
@@ -32,10 +32,10 @@ const RENAMED: &[(&str, &str)] = &[
         "disableMembershipNotifications",
     ),
 ];
-/// Members of the root that say nothing about the API itself.
-const WITHOUT_MEANING: &[&str] = &["gravitee", "definitionVersion", "local", "etag"];
-/// Policies whose steps Gravitee's own migration refuses to convert.
-pub(super) const REFUSED_UPSTREAM: &[&str] = &[
+/// Root fields that do not describe the API.
+const IGNORED_FIELDS: &[&str] = &["gravitee", "definitionVersion", "local", "etag"];
+/// Policies that Gravitee's own migration does not convert.
+pub(super) const UNMIGRATED_POLICIES: &[&str] = &[
     "cloud-events",
     "html-json",
     "message-filtering",
@@ -51,20 +51,21 @@ pub(in crate::document) fn is_converted(version: &str) -> bool {
         .any(|known| is_same_label(known, version))
 }
 
-/// Converts the members of an old definition, adding a remark for everything that is lost or behaves differently.
+/// Converts an old definition, adding a notice for everything that is dropped or behaves
+/// differently.
 ///
 /// # Errors
-/// Lists members of the wrong kind, by their place in the old definition.
+/// Lists fields of the wrong type, by their path in the old definition.
 pub(in crate::document) fn convert(
-    mut old: Members,
+    mut old: JsonObject,
     notices: &mut Vec<Notice>,
-) -> Result<Members, Vec<Violation>> {
+) -> Result<JsonObject, Vec<Violation>> {
     let mut conversion = Conversion::default();
-    conversion.notice("", converted_from(&mut old));
-    let mut new = Members::new();
+    conversion.notice("", conversion_notice(&mut old));
+    let mut new = JsonObject::new();
     new.insert("definitionVersion".to_owned(), json!(DEFINITION_VERSION));
     new.insert("type".to_owned(), json!("proxy"));
-    for name in WITHOUT_MEANING {
+    for name in IGNORED_FIELDS {
         old.shift_remove(*name);
     }
     for (from, to) in RENAMED {
@@ -78,7 +79,7 @@ pub(in crate::document) fn convert(
         new.insert("flowExecution".to_owned(), json!({"mode": mode}));
     }
     properties(&mut old, &mut new);
-    let services = services::Root::take(&mut old, &mut conversion);
+    let services = services::RootServices::take(&mut old, &mut conversion);
     services.dynamic_property(&mut new, &mut conversion);
     let flows = flows::root(&mut old, &mut conversion);
     proxy::convert(&mut old, &services, &mut new, &mut conversion);
@@ -93,13 +94,13 @@ pub(in crate::document) fn convert(
     conversion.finish(new, notices)
 }
 
-/// Converts the flows of an organisation: management keeps them as v2 has them, with the sharding tags they are for as
+/// Converts organisation flows, which Gravitee stores in v2 form with their sharding tags as
 /// consumers.
 ///
 /// # Errors
-/// Lists members of the wrong kind.
+/// Lists fields of the wrong type.
 pub(in crate::document) fn convert_organization(
-    document: &mut Members,
+    document: &mut JsonObject,
     notices: &mut Vec<Notice>,
 ) -> Result<(), Vec<Violation>> {
     let mut conversion = Conversion::default();
@@ -110,16 +111,16 @@ pub(in crate::document) fn convert_organization(
         .flatten()
     {
         if let Value::Object(flow) = flow {
-            flows::tags_of_consumers(flow);
+            flows::consumers_to_tags(flow);
         }
     }
-    let flows = flows::of(document, "", &mut conversion);
+    let flows = flows::take_flows(document, "", &mut conversion);
     document.insert("flows".to_owned(), Value::Array(flows));
-    conversion.finish(Members::new(), notices).map(drop)
+    conversion.finish(JsonObject::new(), notices).map(drop)
 }
 
-/// What becomes of an old definition as a whole, by the engine it was made for.
-fn converted_from(old: &mut Members) -> &'static str {
+/// Returns the overall conversion notice, which depends on the definition's execution engine.
+fn conversion_notice(old: &mut JsonObject) -> &'static str {
     let engine = take(old, &["execution_mode", "executionMode"]);
     let engine = engine.as_ref().and_then(Value::as_str).unwrap_or("v3");
     if is_same_label(engine, "v4-emulation-engine") {
@@ -130,7 +131,7 @@ fn converted_from(old: &mut Members) -> &'static str {
 }
 
 /// Properties are a list now; they were a map from name to value at first.
-fn properties(old: &mut Members, new: &mut Members) {
+fn properties(old: &mut JsonObject, new: &mut JsonObject) {
     let properties = match take(old, &["properties"]) {
         None => return,
         Some(Value::Object(by_key)) => by_key

@@ -7,16 +7,16 @@ use serde_json::{Value, json};
 use super::{
     conversion::Conversion,
     convert::HTTP_PROXY,
-    fields::{Members, carry, is_empty, take},
+    fields::{JsonObject, is_empty, move_field, take},
     services,
 };
-use crate::read::{is_same_label, member_path};
+use crate::read::{field_path, is_same_label};
 
-/// Members that hold options of the connection.
+/// Fields that hold connection options.
 const CONNECTION: &[&str] = &["http", "ssl", "proxy", "headers", "hostHeader"];
 /// Options of HTTP that version 4 does not have.
-const GONE: &[&str] = &["maxHeaderSize", "maxChunkSize", "dumpRequest"];
-/// What the console writes for the sizes among them.
+const REMOVED_OPTIONS: &[&str] = &["maxHeaderSize", "maxChunkSize", "dumpRequest"];
+/// The console's default for the size options among them.
 const SIZE_DEFAULT: u64 = 8192;
 /// Options that matter to HTTP/2 only.
 const HTTP2: &[&str] = &[
@@ -33,17 +33,17 @@ const DEFAULT_GROUP: &str = "default-group";
 
 /// Converts `groups`, or the endpoints that the oldest definitions have in `proxy` itself.
 pub(super) fn groups(
-    proxy: &mut Members,
-    services: &services::Root,
+    proxy: &mut JsonObject,
+    services: &services::RootServices,
     conversion: &mut Conversion,
 ) -> Vec<Value> {
     let mut groups = conversion.take_objects(proxy, &["groups"], "proxy");
     let is_flat = groups.is_empty() && proxy.contains_key("endpoints");
     if is_flat {
-        let mut group = Members::new();
+        let mut group = JsonObject::new();
         let balancer = ["load_balancing", "loadBalancing"];
         for name in CONNECTION.iter().chain(&["endpoints"]).chain(&balancer) {
-            carry(proxy, &[name], &mut group, name);
+            move_field(proxy, &[name], &mut group, name);
         }
         groups.push(("proxy".to_owned(), group));
     }
@@ -55,67 +55,67 @@ pub(super) fn groups(
 }
 
 fn group(
-    mut old: Members,
+    mut old: JsonObject,
     path: &str,
     is_flat: bool,
-    services: &services::Root,
+    services: &services::RootServices,
     names: &mut Names,
     conversion: &mut Conversion,
 ) -> Value {
-    let mut new = Members::new();
+    let mut new = JsonObject::new();
     let name = names.unique(take(&mut old, &["name"]), DEFAULT_GROUP, path, conversion);
     new.insert("name".to_owned(), name);
     new.insert("type".to_owned(), json!(HTTP_PROXY));
     let balancer = ["load_balancing", "loadBalancing", "loadBalancer"];
     if let Some(mut balancer) = conversion.take_object(&mut old, &balancer, path) {
-        carry(&mut balancer, &["type"], &mut new, "loadBalancer");
+        move_field(&mut balancer, &["type"], &mut new, "loadBalancer");
         if let Some(kind) = new.get_mut("loadBalancer") {
             *kind = json!({"type": kind.take()});
         }
     }
     let shared = shared_configuration(&mut old, path, conversion);
-    let group_services = services.of_group(&mut old, path, conversion);
-    let is_checked = group_services.contains_key("healthCheck");
-    let surroundings = Surroundings {
+    let group_services = services.for_group(&mut old, path, conversion);
+    let has_health_check = group_services.contains_key("healthCheck");
+    let context = GroupContext {
         shared: is_flat.then_some(&shared),
-        is_checked: is_checked || services.has_health_check(),
+        has_health_check: has_health_check || services.has_health_check(),
     };
     let endpoints: Vec<Value> = conversion
         .take_objects(&mut old, &["endpoints"], path)
         .into_iter()
-        .map(|(path, old)| endpoint(old, &path, &surroundings, names, conversion))
+        .map(|(path, old)| endpoint(old, &path, &context, names, conversion))
         .collect();
     new.insert("sharedConfiguration".to_owned(), Value::Object(shared));
     new.insert("endpoints".to_owned(), Value::Array(endpoints));
     if !group_services.is_empty() {
         new.insert("services".to_owned(), Value::Object(group_services));
     }
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-/// What an endpoint has from its group.
-struct Surroundings<'a> {
-    /// The configuration that the oldest endpoints inherit without saying so.
-    shared: Option<&'a Members>,
+/// What an endpoint inherits from its group.
+struct GroupContext<'a> {
+    /// The configuration that the oldest endpoints inherit implicitly.
+    shared: Option<&'a JsonObject>,
     /// Whether the group has a health check.
-    is_checked: bool,
+    has_health_check: bool,
 }
 
 fn endpoint(
-    mut old: Members,
+    mut old: JsonObject,
     path: &str,
-    group: &Surroundings<'_>,
+    group: &GroupContext<'_>,
     names: &mut Names,
     conversion: &mut Conversion,
 ) -> Value {
-    let mut new = Members::new();
+    let mut new = JsonObject::new();
     let name = names.unique(take(&mut old, &["name"]), "default", path, conversion);
     new.insert("name".to_owned(), name);
     new.insert("type".to_owned(), json!(HTTP_PROXY));
-    carry(&mut old, &["weight"], &mut new, "weight");
-    carry(&mut old, &["backup"], &mut new, "secondary");
-    carry(&mut old, &["tenants"], &mut new, "tenants");
+    move_field(&mut old, &["weight"], &mut new, "weight");
+    move_field(&mut old, &["backup"], &mut new, "secondary");
+    move_field(&mut old, &["tenants"], &mut new, "tenants");
     if let Some(target) = target(&mut old, path, conversion) {
         new.insert("configuration".to_owned(), json!({"target": target}));
     }
@@ -123,23 +123,23 @@ fn endpoint(
     if let Some(check) = health_check(&mut old, path, group, conversion) {
         new.insert("services".to_owned(), json!({"healthCheck": check}));
     }
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-/// The group's options, or the endpoint's own.
+/// Converts an endpoint's connection options, inherited or its own.
 fn connection(
-    old: &mut Members,
-    new: &mut Members,
+    old: &mut JsonObject,
+    new: &mut JsonObject,
     path: &str,
-    group: &Surroundings<'_>,
+    group: &GroupContext<'_>,
     conversion: &mut Conversion,
 ) {
     let has_own = CONNECTION
         .iter()
         .any(|name| old.get(*name).is_some_and(|value| !is_empty(value)));
-    let says = take(old, &["inherit"]);
-    let inherits = says.unwrap_or(Value::Bool(group.shared.is_some() && !has_own));
+    let inherit_field = take(old, &["inherit"]);
+    let inherits = inherit_field.unwrap_or(Value::Bool(group.shared.is_some() && !has_own));
     if has_own {
         let mut own = group
             .shared
@@ -157,7 +157,7 @@ fn connection(
             old.shift_remove(*name);
         }
         if inherits == Value::Bool(false) {
-            let defaults = http_options(Members::new(), "", conversion);
+            let defaults = http_options(JsonObject::new(), "", conversion);
             new.insert(
                 "sharedConfigurationOverride".to_owned(),
                 json!({"http": defaults}),
@@ -168,7 +168,7 @@ fn connection(
 }
 
 /// The URL of an endpoint; gRPC is a scheme now.
-fn target(old: &mut Members, path: &str, conversion: &mut Conversion) -> Option<Value> {
+fn target(old: &mut JsonObject, path: &str, conversion: &mut Conversion) -> Option<Value> {
     let kind = take(old, &["type"]);
     let kind = kind.as_ref().and_then(Value::as_str).unwrap_or("http");
     let target = take(old, &["target"])?;
@@ -184,32 +184,32 @@ fn target(old: &mut Members, path: &str, conversion: &mut Conversion) -> Option<
     }
     if !is_same_label(kind, "http") {
         let message = format!("the type {kind:?} is unknown; the endpoint speaks HTTP");
-        conversion.notice(member_path(path, "type"), message);
+        conversion.notice(field_path(path, "type"), message);
     }
     Some(target)
 }
 
-/// What an endpoint says about its health check, if that differs from its group's.
+/// Converts an endpoint's health check, if it differs from its group's.
 fn health_check(
-    old: &mut Members,
+    old: &mut JsonObject,
     path: &str,
-    group: &Surroundings<'_>,
+    group: &GroupContext<'_>,
     conversion: &mut Conversion,
 ) -> Option<Value> {
-    let path = member_path(path, "healthcheck");
+    let path = field_path(path, "healthcheck");
     let off = || json!({"type": "http-health-check", "enabled": false});
     let own = match take(old, &["healthcheck", "healthCheck"])? {
         Value::Bool(true) => return None,
-        Value::Bool(false) => return group.is_checked.then(off),
+        Value::Bool(false) => return group.has_health_check.then(off),
         other => conversion.object(other, &path)?,
     };
     if own.get("enabled") == Some(&Value::Bool(false)) {
-        return group.is_checked.then(off);
+        return group.has_health_check.then(off);
     }
-    // Absent means that it has one of its own if it describes one.
-    let describes = own.get("steps").is_some_and(|steps| !is_empty(steps));
+    // Without `inherit`, an endpoint that defines steps overrides the group's check.
+    let has_steps = own.get("steps").is_some_and(|steps| !is_empty(steps));
     let inherits = own.get("inherit").and_then(Value::as_bool);
-    if inherits.unwrap_or(!describes) {
+    if inherits.unwrap_or(!has_steps) {
         return None;
     }
     let mut check = services::health_check(own, &path, conversion);
@@ -218,12 +218,16 @@ fn health_check(
 }
 
 /// Takes the options of the connection and makes one object of them.
-fn shared_configuration(old: &mut Members, path: &str, conversion: &mut Conversion) -> Members {
-    let mut shared = Members::new();
+fn shared_configuration(
+    old: &mut JsonObject,
+    path: &str,
+    conversion: &mut Conversion,
+) -> JsonObject {
+    let mut shared = JsonObject::new();
     let http = conversion.take_object(old, &["http"], path);
     let http = http_options(
         http.unwrap_or_default(),
-        &member_path(path, "http"),
+        &field_path(path, "http"),
         conversion,
     );
     shared.insert("http".to_owned(), Value::Object(http));
@@ -240,19 +244,19 @@ fn shared_configuration(old: &mut Members, path: &str, conversion: &mut Conversi
     shared
 }
 
-fn http_options(mut old: Members, path: &str, conversion: &mut Conversion) -> Members {
+fn http_options(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> JsonObject {
     // Version 1 had the options one level deeper.
     if let Some(Value::Object(inner)) = old.shift_remove("configuration") {
         old.extend(inner);
     }
-    let mut gone = Members::new();
-    for name in GONE {
+    let mut removed = JsonObject::new();
+    for name in REMOVED_OPTIONS {
         let value = old.shift_remove(*name);
         if let Some(value) = value.filter(|value| *value != SIZE_DEFAULT) {
-            gone.insert((*name).to_owned(), value);
+            removed.insert((*name).to_owned(), value);
         }
     }
-    conversion.left_out(&gone, path);
+    conversion.report_dropped(&removed, path);
     let version = old.get("version").and_then(Value::as_str);
     if version.is_none_or(|version| is_same_label(version, "HTTP_1_1")) {
         for name in HTTP2 {
@@ -267,8 +271,8 @@ fn http_options(mut old: Members, path: &str, conversion: &mut Conversion) -> Me
     old
 }
 
-/// `pem` was the only trust store once.
-fn ssl_options(mut ssl: Members) -> Members {
+/// Converts TLS options. `pem` is the legacy trust store field.
+fn ssl_options(mut ssl: JsonObject) -> JsonObject {
     ssl.shift_remove("enabled");
     if let Some(pem) = take(&mut ssl, &["pem"])
         && !is_empty(&pem)
@@ -279,8 +283,8 @@ fn ssl_options(mut ssl: Members) -> Members {
     ssl
 }
 
-/// Headers are a list now; they were a map at first, and `Host` had a member of its own.
-fn headers(old: &mut Members, path: &str, conversion: &mut Conversion) -> Vec<Value> {
+/// Converts headers to a list. Older versions used a map and a separate field for `Host`.
+fn headers(old: &mut JsonObject, path: &str, conversion: &mut Conversion) -> Vec<Value> {
     let mut headers = match take(old, &["headers"]) {
         None => Vec::new(),
         Some(Value::Array(headers)) => headers,
@@ -289,8 +293,8 @@ fn headers(old: &mut Members, path: &str, conversion: &mut Conversion) -> Vec<Va
             .map(|(name, value)| json!({"name": name, "value": value}))
             .collect(),
         Some(_) => {
-            // Not shown: headers hold credentials.
-            conversion.wrong(&member_path(path, "headers"), &json!({}), "a list");
+            // Omit the value: headers may hold credentials.
+            conversion.report_invalid(&field_path(path, "headers"), &json!({}), "a list");
             Vec::new()
         }
     };
@@ -306,12 +310,13 @@ fn headers(old: &mut Members, path: &str, conversion: &mut Conversion) -> Vec<Va
 #[derive(Default)]
 struct Names {
     taken: HashSet<String>,
-    /// The last number that was given to copies of a name, so that many copies do not search for theirs.
+    /// The last suffix used per name, so that deduplication stays linear.
     numbers: HashMap<String, u64>,
 }
 
 impl Names {
-    /// The name, or one made from it that no other group or endpoint has; colons separate a name from a path.
+    /// Returns the name, made unique among groups and endpoints. Colons are replaced, since they
+    /// separate a name from a path.
     fn unique(
         &mut self,
         name: Option<Value>,
@@ -335,7 +340,7 @@ impl Names {
         if unique != name {
             let message =
                 format!("{name} is called {unique} now: names are unique in the API, without ':'");
-            conversion.notice(member_path(path, "name"), message);
+            conversion.notice(field_path(path, "name"), message);
         }
         Value::String(unique)
     }

@@ -4,40 +4,40 @@ use serde_json::{Value, json};
 
 use super::{
     conversion::Conversion,
-    convert::REFUSED_UPSTREAM,
-    fields::{Members, carry, in_braces, is_empty, take},
+    convert::UNMIGRATED_POLICIES,
+    fields::{JsonObject, in_braces, is_empty, move_field, take},
 };
-use crate::read::{is_same_label, member_path};
+use crate::read::{field_path, is_same_label};
 
-/// Characters of a path that are repeated in remarks.
+/// Maximum number of characters of a path quoted in notices.
 const PATTERN_CHARACTERS_MAX: usize = 80;
 
 /// The flows of the API.
-pub(super) fn root(old: &mut Members, conversion: &mut Conversion) -> Vec<Value> {
-    of(old, "", conversion)
+pub(super) fn root(old: &mut JsonObject, conversion: &mut Conversion) -> Vec<Value> {
+    take_flows(old, "", conversion)
 }
 
 /// Takes the flows of an API or a plan, and its rules by path.
-pub(super) fn of(owner: &mut Members, path: &str, conversion: &mut Conversion) -> Vec<Value> {
+pub(super) fn take_flows(
+    owner: &mut JsonObject,
+    path: &str,
+    conversion: &mut Conversion,
+) -> Vec<Value> {
     let mut flows: Vec<Value> = conversion
         .take_objects(owner, &["flows"], path)
         .into_iter()
         .map(|(path, old)| flow(old, &path, conversion))
         .collect();
     if let Some(paths) = conversion.take_object(owner, &["paths"], path) {
-        flows.extend(rules_by_path(
-            paths,
-            &member_path(path, "paths"),
-            conversion,
-        ));
+        flows.extend(rules_by_path(paths, &field_path(path, "paths"), conversion));
     }
     flows
 }
 
-fn flow(mut old: Members, path: &str, conversion: &mut Conversion) -> Value {
-    let mut new = Members::new();
+fn flow(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> Value {
+    let mut new = JsonObject::new();
     for name in ["id", "name", "enabled"] {
-        carry(&mut old, &[name], &mut new, name);
+        move_field(&mut old, &[name], &mut new, name);
     }
     let mut selectors = vec![http_selector(&mut old)];
     if let Some(Value::String(condition)) = take(&mut old, &["condition"])
@@ -62,18 +62,18 @@ fn flow(mut old: Members, path: &str, conversion: &mut Conversion) -> Value {
         && !is_empty(&consumers)
     {
         let message = "consumers have no counterpart in v4: the flow runs for every consumer";
-        conversion.notice(member_path(path, "consumers"), message);
+        conversion.notice(field_path(path, "consumers"), message);
     }
     for name in ["stage", "resource"] {
         old.shift_remove(name);
     }
-    carry(&mut old, &["tags"], &mut new, "tags");
-    conversion.left_out(&old, path);
+    move_field(&mut old, &["tags"], &mut new, "tags");
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-/// Makes sharding tags of the consumers of a flow that are tags; others stay.
-pub(super) fn tags_of_consumers(flow: &mut Members) {
+/// Converts a flow's tag consumers to sharding tags, leaving other consumers in place.
+pub(super) fn consumers_to_tags(flow: &mut JsonObject) {
     let Some(Value::Array(consumers)) = flow.get_mut("consumers") else {
         return;
     };
@@ -100,15 +100,15 @@ pub(super) fn tags_of_consumers(flow: &mut Members) {
     }
 }
 
-fn http_selector(old: &mut Members) -> Value {
-    let mut selector = Members::new();
+fn http_selector(old: &mut JsonObject) -> Value {
+    let mut selector = JsonObject::new();
     selector.insert("type".to_owned(), json!("http"));
     let names = ["path-operator", "pathOperator", "path_operator"];
     let mut operator = match take(old, &names) {
         Some(Value::Object(operator)) => operator,
-        // Management writes path and operator side by side.
-        Some(operator) => Members::from_iter([("operator".to_owned(), operator)]),
-        None => Members::new(),
+        // The management API writes path and operator as sibling fields.
+        Some(operator) => JsonObject::from_iter([("operator".to_owned(), operator)]),
+        None => JsonObject::new(),
     };
     let own = take(old, &["path"]);
     let matched = take(&mut operator, &["path"]).or(own);
@@ -118,12 +118,12 @@ fn http_selector(old: &mut Members) -> Value {
         "pathOperator".to_owned(),
         operator.unwrap_or_else(|| json!("STARTS_WITH")),
     );
-    carry(old, &["methods"], &mut selector, "methods");
+    move_field(old, &["methods"], &mut selector, "methods");
     Value::Object(selector)
 }
 
-/// A step has the same members in both versions; only its surroundings changed.
-fn step(mut step: Members, phase: &str, path: &str, conversion: &mut Conversion) -> Value {
+/// Converts a step. Its fields are the same in both versions.
+fn step(mut step: JsonObject, phase: &str, path: &str, conversion: &mut Conversion) -> Value {
     if let Some(Value::String(condition)) = step.get_mut("condition")
         && !condition.trim().is_empty()
     {
@@ -131,7 +131,7 @@ fn step(mut step: Members, phase: &str, path: &str, conversion: &mut Conversion)
     }
     let text = |from: Option<&Value>| from.and_then(Value::as_str).map(str::to_ascii_lowercase);
     let policy = text(step.get("policy")).unwrap_or_default();
-    if REFUSED_UPSTREAM.contains(&policy.as_str()) {
+    if UNMIGRATED_POLICIES.contains(&policy.as_str()) {
         let message = format!("{policy} is kept as it is, though it differs in v4");
         conversion.notice(path, message);
     }
@@ -142,21 +142,21 @@ fn step(mut step: Members, phase: &str, path: &str, conversion: &mut Conversion)
     });
     if is_other {
         let message = format!("the scope names another phase; the step runs in the {phase} phase");
-        conversion.notice(member_path(path, "configuration.scope"), message);
+        conversion.notice(field_path(path, "configuration.scope"), message);
     }
     Value::Object(step)
 }
 
-/// Version 1: path → rules, of which each names one policy by its member.
-fn rules_by_path(paths: Members, path: &str, conversion: &mut Conversion) -> Vec<Value> {
+/// Converts v1 paths: a map from path to rules, each of which names one policy as a field.
+fn rules_by_path(paths: JsonObject, path: &str, conversion: &mut Conversion) -> Vec<Value> {
     let mut flows = Vec::new();
     for (pattern, rules) in paths {
-        let shown: String = pattern.chars().take(PATTERN_CHARACTERS_MAX).collect();
-        let path = member_path(path, &shown);
+        let truncated: String = pattern.chars().take(PATTERN_CHARACTERS_MAX).collect();
+        let path = field_path(path, &truncated);
         // Management writes `{"rules": […]}` where the runtime writes the list.
         let rules = match rules {
-            Value::Object(mut members) if members.contains_key("rules") => {
-                take(&mut members, &["rules"]).unwrap_or_else(|| json!([]))
+            Value::Object(mut fields) if fields.contains_key("rules") => {
+                take(&mut fields, &["rules"]).unwrap_or_else(|| json!([]))
             }
             other => other,
         };
@@ -168,22 +168,22 @@ fn rules_by_path(paths: Members, path: &str, conversion: &mut Conversion) -> Vec
 }
 
 fn rule_as_flow(
-    mut rule: Members,
+    mut rule: JsonObject,
     pattern: &str,
     path: &str,
     conversion: &mut Conversion,
 ) -> Option<Value> {
     let pattern = pattern.trim_end_matches(['*', '/']);
-    let mut selector = Members::new();
+    let mut selector = JsonObject::new();
     selector.insert("type".to_owned(), json!("http"));
     let matched = if pattern.is_empty() { "/" } else { pattern };
     selector.insert("path".to_owned(), json!(matched));
     selector.insert("pathOperator".to_owned(), json!("STARTS_WITH"));
-    carry(&mut rule, &["methods"], &mut selector, "methods");
+    move_field(&mut rule, &["methods"], &mut selector, "methods");
     let enabled = take(&mut rule, &["enabled"]).unwrap_or(Value::Bool(true));
     let description = take(&mut rule, &["description"]).unwrap_or_else(|| json!(""));
     let Some((policy, configuration)) = policy_of(&mut rule) else {
-        conversion.wrong(path, &Value::Object(rule), "a rule with a policy");
+        conversion.report_invalid(path, &Value::Object(rule), "a rule with a policy");
         return None;
     };
     let scope = configuration.get("scope").and_then(Value::as_str);
@@ -193,8 +193,8 @@ fn rule_as_flow(
     let phase = if is_response { "response" } else { "request" };
     let message = format!("a rule with {policy} became a flow; it runs in the {phase} phase only");
     conversion.notice(path, message);
-    conversion.left_out(&rule, path);
-    let step = Members::from_iter([
+    conversion.report_dropped(&rule, path);
+    let step = JsonObject::from_iter([
         ("policy".to_owned(), json!(policy)),
         ("description".to_owned(), description),
         ("enabled".to_owned(), json!(true)),
@@ -204,8 +204,9 @@ fn rule_as_flow(
     Some(json!({"enabled": enabled, "selectors": [selector], phase: [step]}))
 }
 
-/// The policy of a rule and its configuration: under `policy`, or a member by the policy's name.
-fn policy_of(rule: &mut Members) -> Option<(String, Value)> {
+/// Extracts a rule's policy and configuration: from `policy`, or from a field named after the
+/// policy.
+fn policy_of(rule: &mut JsonObject) -> Option<(String, Value)> {
     if let Some(Value::Object(mut policy)) = take(rule, &["policy"]) {
         let Some(Value::String(name)) = take(&mut policy, &["name"]) else {
             return None;

@@ -1,9 +1,9 @@
-//! Definitions of version 2, and of version 1 before it, made into version 4 documents.
+//! Converts v2 and v1 definitions to v4.
 //!
-//! Everything the old format can say is moved to its place in the new one. A [`Notice`] tells what is left out or behaves
-//! differently, and nothing else, so that it is read. Members this module does not know stay where they were: the canonical
-//! document keeps and reports them like those of any other definition. Both spellings of members are read, `snake_case` as
-//! the old runtime writes it and `camelCase` as management does.
+//! Every old setting is moved to its v4 counterpart. A [`Notice`] is emitted only for what is
+//! dropped or behaves differently, so that notices stay worth reading. Unknown fields are left in
+//! place, to be kept and reported like those of any other definition. Field names are accepted in
+//! `snake_case` (the old runtime) and `camelCase` (the management API).
 //!
 //! Source: the v2 definition schema and Gravitee's own v2 → v4 migration.
 

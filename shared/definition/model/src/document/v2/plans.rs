@@ -1,15 +1,15 @@
-//! Plans: their security is an object now, and the old members are spelled differently.
+//! Converts plans: security becomes an object and old fields are renamed.
 
 use serde_json::{Value, json};
 
 use super::{
     conversion::Conversion,
-    fields::{Members, take},
+    fields::{JsonObject, take},
     flows,
 };
-use crate::read::{member_path, object_in_text};
+use crate::read::{field_path, object_in_text};
 
-/// Old spellings of members that mean the same.
+/// Fields that were only renamed.
 const RENAMED: &[(&str, &str)] = &[
     ("selection_rule", "selectionRule"),
     ("comment_required", "commentRequired"),
@@ -25,14 +25,14 @@ const RENAMED: &[(&str, &str)] = &[
 ];
 
 /// Converts `plans`, a list or a map by id.
-pub(super) fn convert(old: &mut Members, new: &mut Members, conversion: &mut Conversion) {
+pub(super) fn convert(old: &mut JsonObject, new: &mut JsonObject, conversion: &mut Conversion) {
     let plans = match take(old, &["plans"]) {
         None => return,
         Some(Value::Object(by_id)) => by_id
             .into_iter()
             .map(|(id, mut plan)| {
-                if let Value::Object(members) = &mut plan {
-                    members.entry("id").or_insert(Value::String(id));
+                if let Value::Object(fields) = &mut plan {
+                    fields.entry("id").or_insert(Value::String(id));
                 }
                 plan
             })
@@ -47,7 +47,7 @@ pub(super) fn convert(old: &mut Members, new: &mut Members, conversion: &mut Con
     new.insert("plans".to_owned(), Value::Array(plans));
 }
 
-fn plan(mut plan: Members, path: &str, conversion: &mut Conversion) -> Value {
+fn plan(mut plan: JsonObject, path: &str, conversion: &mut Conversion) -> Value {
     // The API a plan belongs to is the one it is written in.
     for name in ["api", "apis", "definitionVersion"] {
         plan.shift_remove(name);
@@ -60,21 +60,21 @@ fn plan(mut plan: Members, path: &str, conversion: &mut Conversion) -> Value {
     security(&mut plan, path, conversion);
     if plan.get("status").is_none_or(Value::is_null) {
         let message = "a plan without a status is served, as the operator does";
-        conversion.notice(member_path(path, "status"), message);
+        conversion.notice(field_path(path, "status"), message);
         plan.insert("status".to_owned(), json!("published"));
     }
-    let flows = flows::of(&mut plan, path, conversion);
+    let flows = flows::take_flows(&mut plan, path, conversion);
     if !flows.is_empty() {
         plan.insert("flows".to_owned(), Value::Array(flows));
     }
     Value::Object(plan)
 }
 
-fn security(plan: &mut Members, path: &str, conversion: &mut Conversion) {
+fn security(plan: &mut JsonObject, path: &str, conversion: &mut Conversion) {
     let Some(Value::String(kind)) = plan.get("security") else {
         return;
     };
-    let mut security = Members::new();
+    let mut security = JsonObject::new();
     security.insert("type".to_owned(), json!(kind));
     let definition = take(plan, &["securityDefinition", "security_definition"]);
     match definition {
@@ -84,10 +84,10 @@ fn security(plan: &mut Members, path: &str, conversion: &mut Conversion) {
                 security.insert("configuration".to_owned(), configuration);
             }
             None => {
-                // Not shown: it may hold a secret.
+                // Omit the value: it may hold a secret.
                 let message = "an object, or a text that holds one as JSON";
-                conversion.wrong(
-                    &member_path(path, "securityDefinition"),
+                conversion.report_invalid(
+                    &field_path(path, "securityDefinition"),
                     &json!({}),
                     message,
                 );

@@ -6,19 +6,19 @@ use super::{
     conversion::Conversion,
     convert::HTTP_PROXY,
     endpoints,
-    fields::{Members, carry, in_braces, take, take_flag},
+    fields::{JsonObject, in_braces, move_field, take, take_flag},
     services,
 };
-use crate::read::{is_same_label, member_path};
+use crate::read::{field_path, is_same_label};
 
-/// The longest retry timeout of version 4 and the shortest, in milliseconds.
+/// Valid range of the v4 retry timeout, in milliseconds.
 const RETRY_TIMEOUT_MS: std::ops::RangeInclusive<u64> = 1..=86_400_000;
 
 /// Converts `proxy` and what belongs to it.
 pub(super) fn convert(
-    old: &mut Members,
-    services: &services::Root,
-    new: &mut Members,
+    old: &mut JsonObject,
+    services: &services::RootServices,
+    new: &mut JsonObject,
     conversion: &mut Conversion,
 ) {
     let mut proxy = conversion
@@ -50,10 +50,10 @@ pub(super) fn convert(
     ] {
         proxy.shift_remove(name);
     }
-    conversion.left_out(&proxy, "proxy");
+    conversion.report_dropped(&proxy, "proxy");
 }
 
-fn listener(proxy: &mut Members, conversion: &mut Conversion) -> Members {
+fn listener(proxy: &mut JsonObject, conversion: &mut Conversion) -> JsonObject {
     let hosts = conversion.take_objects(proxy, &["virtual_hosts", "virtualHosts"], "proxy");
     let mut paths: Vec<Value> = hosts
         .into_iter()
@@ -63,28 +63,28 @@ fn listener(proxy: &mut Members, conversion: &mut Conversion) -> Members {
     if let Some(path) = context_path.filter(|_| paths.is_empty()) {
         paths.push(json!({"path": path}));
     }
-    let mut listener = Members::new();
+    let mut listener = JsonObject::new();
     listener.insert("type".to_owned(), json!("http"));
     listener.insert("paths".to_owned(), Value::Array(paths));
-    carry(proxy, &["cors"], &mut listener, "cors");
-    carry(proxy, &["servers"], &mut listener, "servers");
+    move_field(proxy, &["cors"], &mut listener, "cors");
+    move_field(proxy, &["servers"], &mut listener, "servers");
     listener.insert("entrypoints".to_owned(), json!([{"type": HTTP_PROXY}]));
     listener
 }
 
-fn virtual_host(mut old: Members, path: &str, conversion: &mut Conversion) -> Value {
-    let mut new = Members::new();
-    carry(&mut old, &["host"], &mut new, "host");
-    carry(&mut old, &["path"], &mut new, "path");
+fn virtual_host(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> Value {
+    let mut new = JsonObject::new();
+    move_field(&mut old, &["host"], &mut new, "host");
+    move_field(&mut old, &["path"], &mut new, "path");
     let names = ["override_entrypoint", "overrideEntrypoint"];
-    carry(&mut old, &names, &mut new, "overrideAccess");
-    conversion.left_out(&old, path);
+    move_field(&mut old, &names, &mut new, "overrideAccess");
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-fn failover(mut old: Members, conversion: &mut Conversion) -> Value {
+fn failover(mut old: JsonObject, conversion: &mut Conversion) -> Value {
     let path = "proxy.failover";
-    let mut new = Members::new();
+    let mut new = JsonObject::new();
     new.insert("enabled".to_owned(), json!(true));
     let attempts = take(&mut old, &["maxAttempts", "max_attempts"]).unwrap_or_else(|| json!(1));
     new.insert("maxRetries".to_owned(), attempts);
@@ -95,7 +95,7 @@ fn failover(mut old: Members, conversion: &mut Conversion) -> Value {
                 .is_some_and(|timeout| !RETRY_TIMEOUT_MS.contains(&timeout)) =>
         {
             let message = format!("a timeout of {timeout} ms is not possible; the default applies");
-            conversion.notice(member_path(path, "retryTimeout"), message);
+            conversion.notice(field_path(path, "retryTimeout"), message);
         }
         timeout => {
             new.insert("slowCallDuration".to_owned(), timeout);
@@ -104,12 +104,13 @@ fn failover(mut old: Members, conversion: &mut Conversion) -> Value {
     let message = "a circuit breaker guards the calls now (maxFailures, openStateDuration)";
     conversion.notice(path, message);
     old.shift_remove("cases");
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-/// One switch per part of the log, where the old format has names for their combinations.
-fn logging(mut old: Members, conversion: &mut Conversion) -> Value {
+/// Converts logging: v4 has one flag per part, where the old format has names for their
+/// combinations.
+fn logging(mut old: JsonObject, conversion: &mut Conversion) -> Value {
     let path = "proxy.logging";
     let has = |name: &str, default: &str, part: &str| {
         let chosen = old.get(name).and_then(Value::as_str).unwrap_or(default);
@@ -126,7 +127,7 @@ fn logging(mut old: Members, conversion: &mut Conversion) -> Value {
         has("content", content, "HEADERS"),
         has("content", content, "PAYLOADS"),
     );
-    let mut new = Members::new();
+    let mut new = JsonObject::new();
     new.insert(
         "mode".to_owned(),
         json!({"entrypoint": client, "endpoint": proxied}),
@@ -147,11 +148,11 @@ fn logging(mut old: Members, conversion: &mut Conversion) -> Value {
     for name in ["mode", "scope", "content"] {
         old.shift_remove(name);
     }
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&old, path);
     Value::Object(new)
 }
 
-/// One switch of the API became an option of its connections.
+/// Applies the API-level `preserveHost` flag to each connection's options.
 fn preserve_host(groups: &mut [Value]) {
     let set = |connection: Option<&mut Value>| {
         let http = connection.and_then(|connection| connection.get_mut("http"));

@@ -4,31 +4,32 @@ use serde_json::{Value, json};
 
 use super::{
     conversion::Conversion,
-    fields::{Members, carry, is_empty, take},
+    fields::{JsonObject, is_empty, move_field, take},
 };
 use crate::{
     api::CONSUL_DISCOVERY,
-    read::{is_same_label, member_path},
+    read::{field_path, is_same_label},
 };
 
 /// The health check of version 4.
 const HEALTH_CHECK: &str = "http-health-check";
-/// The one discovery both versions know, by its old names.
+/// Old names of Consul, the only discovery provider that both versions support.
 const CONSUL: &[&str] = &["consul", "consul-service-discovery"];
-/// Successes or failures in a row that change what is thought of an endpoint; not settable in the old format.
+/// Consecutive successes or failures that change an endpoint's health; not configurable in the old
+/// format.
 const THRESHOLD: u32 = 2;
 
 /// The services of the root, which apply to every endpoint group.
 #[derive(Default)]
-pub(super) struct Root {
-    health_check: Option<Members>,
-    discovery: Option<Members>,
-    dynamic_property: Option<(String, Members)>,
+pub(super) struct RootServices {
+    health_check: Option<JsonObject>,
+    discovery: Option<JsonObject>,
+    dynamic_property: Option<(String, JsonObject)>,
 }
 
-impl Root {
+impl RootServices {
     /// Takes `services` out of the root.
-    pub(super) fn take(old: &mut Members, conversion: &mut Conversion) -> Self {
+    pub(super) fn take(old: &mut JsonObject, conversion: &mut Conversion) -> Self {
         let path = "services";
         let Some(mut services) = conversion.take_object(old, &[path], "") else {
             return Self::default();
@@ -40,8 +41,8 @@ impl Root {
         let names = ["dynamic-property", "dynamicProperty"];
         let dynamic_property = conversion
             .take_object(&mut services, &names, path)
-            .map(|service| (member_path(path, names[0]), service));
-        conversion.left_out(&services, path);
+            .map(|service| (field_path(path, names[0]), service));
+        conversion.report_dropped(&services, path);
         Self {
             health_check,
             discovery,
@@ -49,28 +50,28 @@ impl Root {
         }
     }
 
-    /// True if endpoints are checked unless they say otherwise.
+    /// Returns `true` if endpoints are health-checked by default.
     pub(super) fn has_health_check(&self) -> bool {
         self.health_check.is_some()
     }
 
     /// The services of a group: its own, else those of the root.
-    pub(super) fn of_group(
+    pub(super) fn for_group(
         &self,
-        group: &mut Members,
+        group: &mut JsonObject,
         path: &str,
         conversion: &mut Conversion,
-    ) -> Members {
+    ) -> JsonObject {
         let mut own = conversion
             .take_object(group, &["services"], path)
             .unwrap_or_default();
-        let path = member_path(path, "services");
+        let path = field_path(path, "services");
         let check = conversion
             .take_object(&mut own, &["health-check", "healthCheck"], &path)
-            .map(|check| health_check(check, &member_path(&path, "health-check"), conversion));
+            .map(|check| health_check(check, &field_path(&path, "health-check"), conversion));
         let discovery = discovery(&mut own, &path, conversion);
-        conversion.left_out(&own, &path);
-        let mut new = Members::new();
+        conversion.report_dropped(&own, &path);
+        let mut new = JsonObject::new();
         for (name, own, inherited) in [
             ("healthCheck", check, &self.health_check),
             ("discovery", discovery, &self.discovery),
@@ -80,7 +81,8 @@ impl Root {
                 new.insert(name.to_owned(), Value::Object(service));
             }
         }
-        // A group with endpoints runs without an unknown provider. Others keep it, so that a deployment names it.
+        // A group with endpoints can run without an unknown provider. Other groups keep it, so that
+        // deployment reports it.
         let has_endpoints = group
             .get("endpoints")
             .is_some_and(|list| list.get(0).is_some());
@@ -90,14 +92,14 @@ impl Root {
                 .and_then(|found| found["type"].as_str())
             && provider != CONSUL_DISCOVERY
         {
-            discovery_left_out(provider, member_path(&path, "discovery"), conversion);
+            report_dropped_discovery(provider, field_path(&path, "discovery"), conversion);
             new.shift_remove("discovery");
         }
         new
     }
 
     /// Writes the service that fills properties.
-    pub(super) fn dynamic_property(&self, new: &mut Members, conversion: &mut Conversion) {
+    pub(super) fn dynamic_property(&self, new: &mut JsonObject, conversion: &mut Conversion) {
         let Some((path, service)) = &self.dynamic_property else {
             return;
         };
@@ -107,43 +109,47 @@ impl Root {
     }
 }
 
-/// A health check: one request and the assertions about its response, which are one expression now.
-pub(super) fn health_check(mut old: Members, path: &str, conversion: &mut Conversion) -> Members {
+/// Converts a health check: one request, with its response assertions combined into one expression.
+pub(super) fn health_check(
+    mut old: JsonObject,
+    path: &str,
+    conversion: &mut Conversion,
+) -> JsonObject {
     let enabled = take(&mut old, &["enabled"]).unwrap_or(Value::Bool(true));
-    let mut configuration = Members::new();
+    let mut configuration = JsonObject::new();
     if let Some(schedule) = schedule(&mut old, path, conversion) {
         configuration.insert("schedule".to_owned(), schedule);
     }
     let steps = conversion.take_objects(&mut old, &["steps"], path);
     if steps.len() > 1 {
         let message = "only the first step is kept: a v4 health check is one request";
-        conversion.notice(member_path(path, "steps"), message);
+        conversion.notice(field_path(path, "steps"), message);
     }
     if let Some((path, mut step)) = steps.into_iter().next() {
         if let Some(request) = conversion.take_object(&mut step, &["request"], &path) {
             check_request(
                 request,
-                &member_path(&path, "request"),
+                &field_path(&path, "request"),
                 &mut configuration,
                 conversion,
             );
         }
         if let Some(response) = conversion.take_object(&mut step, &["response"], &path) {
-            let path = member_path(&path, "response");
+            let path = field_path(&path, "response");
             check_response(response, &path, &mut configuration, conversion);
         }
         step.shift_remove("name");
-        conversion.left_out(&step, &path);
+        conversion.report_dropped(&step, &path);
     }
     configuration.insert("successThreshold".to_owned(), json!(THRESHOLD));
     configuration.insert("failureThreshold".to_owned(), json!(THRESHOLD));
     old.shift_remove("inherit");
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&old, path);
     service(HEALTH_CHECK, enabled, Value::Object(configuration))
 }
 
-fn service(kind: &str, enabled: Value, configuration: Value) -> Members {
-    Members::from_iter([
+fn service(kind: &str, enabled: Value, configuration: Value) -> JsonObject {
+    JsonObject::from_iter([
         ("type".to_owned(), json!(kind)),
         ("enabled".to_owned(), enabled),
         ("configuration".to_owned(), configuration),
@@ -151,27 +157,27 @@ fn service(kind: &str, enabled: Value, configuration: Value) -> Members {
 }
 
 fn check_request(
-    mut request: Members,
+    mut request: JsonObject,
     path: &str,
-    configuration: &mut Members,
+    configuration: &mut JsonObject,
     conversion: &mut Conversion,
 ) {
-    carry(&mut request, &["method"], configuration, "method");
-    carry(&mut request, &["path", "uri"], configuration, "target");
-    carry(&mut request, &["headers"], configuration, "headers");
-    carry(&mut request, &["body"], configuration, "body");
+    move_field(&mut request, &["method"], configuration, "method");
+    move_field(&mut request, &["path", "uri"], configuration, "target");
+    move_field(&mut request, &["headers"], configuration, "headers");
+    move_field(&mut request, &["body"], configuration, "body");
     let from_root = take(&mut request, &["fromRoot", "from_root"]);
     configuration.insert(
         "overrideEndpointPath".to_owned(),
         from_root.unwrap_or(Value::Bool(false)),
     );
-    conversion.left_out(&request, path);
+    conversion.report_dropped(&request, path);
 }
 
 fn check_response(
-    mut response: Members,
+    mut response: JsonObject,
     path: &str,
-    configuration: &mut Members,
+    configuration: &mut JsonObject,
     conversion: &mut Conversion,
 ) {
     let assertions: Vec<String> = take(&mut response, &["assertions"])
@@ -194,16 +200,16 @@ fn check_response(
     if let Some(assertion) = assertion {
         configuration.insert("assertion".to_owned(), json!(assertion));
     }
-    conversion.left_out(&response, path);
+    conversion.report_dropped(&response, path);
 }
 
-/// The expression in an assertion, which may stand in braces already.
+/// Strips the enclosing braces of an assertion, if any.
 fn without_braces(text: &str) -> &str {
     let text = text.trim();
     let inner = text
         .strip_prefix('{')
         .and_then(|text| text.strip_suffix('}'));
-    // `{#a} and {#b}` begins and ends with braces that are no pair.
+    // The outer braces of `{#a} and {#b}` are not a pair.
     inner
         .filter(|inner| {
             let opens = |close| inner.find('{').is_some_and(|open| open < close);
@@ -213,13 +219,17 @@ fn without_braces(text: &str) -> &str {
         .trim()
 }
 
-fn discovery(services: &mut Members, path: &str, conversion: &mut Conversion) -> Option<Members> {
+fn discovery(
+    services: &mut JsonObject,
+    path: &str,
+    conversion: &mut Conversion,
+) -> Option<JsonObject> {
     let mut old = conversion.take_object(services, &["discovery"], path)?;
-    let path = member_path(path, "discovery");
+    let path = field_path(path, "discovery");
     let enabled = take(&mut old, &["enabled"]).unwrap_or(Value::Bool(true));
     let provider = take(&mut old, &["provider"]);
     let configuration = take(&mut old, &["configuration"]).unwrap_or_else(|| json!({}));
-    conversion.left_out(&old, &path);
+    conversion.report_dropped(&old, &path);
     let name = provider
         .as_ref()
         .and_then(Value::as_str)
@@ -232,32 +242,33 @@ fn discovery(services: &mut Members, path: &str, conversion: &mut Conversion) ->
         return Some(service(name, enabled, configuration));
     }
     if !is_empty(&enabled) || !name.is_empty() {
-        discovery_left_out(name, path, conversion);
+        report_dropped_discovery(name, path, conversion);
     }
     None
 }
 
-fn discovery_left_out(provider: &str, path: String, conversion: &mut Conversion) {
+fn report_dropped_discovery(provider: &str, path: String, conversion: &mut Conversion) {
     let message = format!("discovery by {provider:?} has no counterpart in v4 and is left out");
     conversion.notice(path, message);
 }
 
-/// The options of Consul: its stores of certificates stand in `ssl` now, and without one its certificate was not verified.
+/// Converts Consul options. Certificate stores move to `ssl`; without a trust store, the old
+/// version did not verify the certificate.
 fn consul(configuration: Value, path: &str, conversion: &mut Conversion) -> Value {
     let mut options = match configuration {
         Value::Object(options) => options,
         other => return other,
     };
-    let mut ssl = Members::new();
+    let mut ssl = JsonObject::new();
     for name in ["trustStore", "keyStore"] {
-        let mut store = Members::new();
+        let mut store = JsonObject::new();
         for (old, new) in [
             ("Type", "type"),
             ("Path", "path"),
             ("Content", "content"),
             ("Password", "password"),
         ] {
-            carry(&mut options, &[&format!("{name}{old}")], &mut store, new);
+            move_field(&mut options, &[&format!("{name}{old}")], &mut store, new);
         }
         if store.get("type").is_some_and(|kind| kind != "NONE") {
             ssl.insert(name.to_owned(), Value::Object(store));
@@ -265,9 +276,8 @@ fn consul(configuration: Value, path: &str, conversion: &mut Conversion) -> Valu
     }
     let url = options.get("url").and_then(Value::as_str);
     if url.is_some_and(|url| url.starts_with("https://")) && !ssl.contains_key("trustStore") {
-        let message =
-            "the certificate of Consul is verified now; ssl.trustStore can name its authority";
-        conversion.notice(member_path(path, "configuration"), message);
+        let message = "Consul's certificate is now verified; its CA can be set in ssl.trustStore";
+        conversion.notice(field_path(path, "configuration"), message);
     }
     if !ssl.is_empty() {
         options.insert("ssl".to_owned(), Value::Object(ssl));
@@ -275,7 +285,7 @@ fn consul(configuration: Value, path: &str, conversion: &mut Conversion) -> Valu
     Value::Object(options)
 }
 
-fn dynamic_property(mut old: Members, path: &str, conversion: &mut Conversion) -> Option<Value> {
+fn dynamic_property(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> Option<Value> {
     let enabled = take(&mut old, &["enabled"]).unwrap_or(Value::Bool(true));
     let provider = take(&mut old, &["provider"]);
     let provider = provider.as_ref().and_then(Value::as_str).unwrap_or("HTTP");
@@ -284,7 +294,7 @@ fn dynamic_property(mut old: Members, path: &str, conversion: &mut Conversion) -
         conversion.notice(path, message);
         return None;
     }
-    let mut configuration = Members::new();
+    let mut configuration = JsonObject::new();
     if let Some(schedule) = schedule(&mut old, path, conversion) {
         configuration.insert("schedule".to_owned(), schedule);
     }
@@ -299,32 +309,36 @@ fn dynamic_property(mut old: Members, path: &str, conversion: &mut Conversion) -
         ("specification", "transformation"),
         ("useSystemProxy", "systemProxy"),
     ] {
-        carry(&mut own, &[from], &mut configuration, to);
+        move_field(&mut own, &[from], &mut configuration, to);
     }
     configuration
         .entry("method")
         .or_insert_with(|| json!("GET"));
-    conversion.left_out(&own, &member_path(path, "configuration"));
-    conversion.left_out(&old, path);
+    conversion.report_dropped(&own, &field_path(path, "configuration"));
+    conversion.report_dropped(&old, path);
     Some(
         json!({"type": "http-dynamic-properties", "enabled": enabled, "configuration": configuration}),
     )
 }
 
-/// When a service runs, as six fields; the oldest definitions say `trigger: {rate, unit}`.
-fn schedule(old: &mut Members, path: &str, conversion: &mut Conversion) -> Option<Value> {
+/// Converts a service's schedule to six cron fields. The oldest definitions use
+/// `trigger: {rate, unit}`.
+fn schedule(old: &mut JsonObject, path: &str, conversion: &mut Conversion) -> Option<Value> {
     let trigger = conversion.take_object(old, &["trigger"], path);
     if let Some(schedule) = take(old, &["schedule"]) {
         return Some(schedule);
     }
     let mut trigger = trigger?;
-    let path = member_path(path, "trigger");
+    let path = field_path(path, "trigger");
     let rate = take(&mut trigger, &["rate"]).and_then(|rate| rate.as_u64());
     let unit = take(&mut trigger, &["unit"]);
     let unit = unit.as_ref().and_then(Value::as_str).unwrap_or("SECONDS");
     let schedule = rate.and_then(|rate| every(rate, unit));
     if schedule.is_none() {
-        conversion.notice(path, "a trigger that is no schedule is left out");
+        conversion.notice(
+            path,
+            "a trigger that cannot be converted to a schedule is left out",
+        );
     }
     schedule.map(Value::String)
 }

@@ -1,4 +1,4 @@
-//! Tests of the conversion: what each construct becomes, and what is said about it.
+//! Tests of the converted form of each construct and of its notices.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -30,7 +30,7 @@ fn small() -> Value {
     })
 }
 
-/// The document with one value set; missing objects on the way are made.
+/// Returns the document with one value set, creating missing parent objects.
 fn with(pointer: &str, value: Value) -> Value {
     let mut document = small();
     let mut at = &mut document;
@@ -44,7 +44,7 @@ fn with(pointer: &str, value: Value) -> Value {
     document
 }
 
-/// Where it was, what stood there, where it is now, and what stands there.
+/// Cases of old pointer, old value, new pointer and new value.
 #[expect(clippy::too_many_lines, reason = "a table of cases")]
 fn cases() -> Vec<(&'static str, Value, &'static str, Value)> {
     vec![
@@ -241,7 +241,7 @@ fn cases() -> Vec<(&'static str, Value, &'static str, Value)> {
 }
 
 #[test]
-fn each_construct_has_its_place() {
+fn converts_each_construct() {
     for (from, old, to, new) in cases() {
         let (document, notices) = converted(&with(from, old.clone())).unwrap();
         assert_eq!(
@@ -257,7 +257,7 @@ fn each_construct_has_its_place() {
 }
 
 #[test]
-fn what_is_lost_is_said() {
+fn reports_dropped_settings() {
     let cases = [
         ("/execution_mode", json!("v3"), ""),
         ("/proxy/surprise", json!(1), "proxy.surprise"),
@@ -318,7 +318,7 @@ fn what_is_lost_is_said() {
 }
 
 #[test]
-fn what_is_only_called_differently_is_no_remark() {
+fn renames_produce_no_notice() {
     let mut document = small();
     document["execution_mode"] = json!("v4-emulation-engine");
     document["flow_mode"] = json!("BEST_MATCH");
@@ -327,12 +327,12 @@ fn what_is_only_called_differently_is_no_remark() {
     document["proxy"]["preserve_host"] = json!(true);
     document["proxy"]["groups"][0]["http"] = json!({"maxHeaderSize": 8192, "maxChunkSize": 8192});
     let (_, notices) = converted(&document).unwrap();
-    let said: Vec<&str> = notices.iter().map(|one| one.message.as_str()).collect();
-    assert_eq!(said, ["converted to version 4"]);
+    let messages: Vec<&str> = notices.iter().map(|one| one.message.as_str()).collect();
+    assert_eq!(messages, ["converted to version 4"]);
 }
 
 #[test]
-fn parts_of_the_wrong_kind_are_refused_with_their_place() {
+fn rejects_wrong_types_with_path() {
     let cases = [
         ("/proxy", json!("x"), "proxy"),
         ("/proxy/virtual_hosts", json!({}), "proxy.virtual_hosts"),
@@ -400,7 +400,7 @@ fn the_oldest_endpoints_keep_the_options_beside_them() {
 }
 
 #[test]
-fn inherited_parts_do_not_unfold_without_end() {
+fn inherited_copies_are_bounded() {
     let endpoint = json!({"target": "http://x", "hostHeader": "h"});
     let document = json!({"proxy": {
         "endpoints": vec![endpoint; 1000],
@@ -415,7 +415,7 @@ fn inherited_parts_do_not_unfold_without_end() {
 }
 
 #[test]
-fn a_rate_becomes_a_schedule_if_it_is_one() {
+fn converts_rate_to_schedule() {
     let cases = [
         ((1, "SECONDS"), Some("* * * * * *")),
         ((10, "SECONDS"), Some("*/10 * * * * *")),

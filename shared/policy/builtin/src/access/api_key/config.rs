@@ -8,15 +8,15 @@ use tidegate_policy::ConfigError;
 
 use crate::configuration::{null_as_default, read};
 
-/// Where the key is looked for and whether the endpoint sees it.
+/// Where to read the API key and whether to forward it to the endpoint.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ApiKeyConfig {
-    /// Whether the key stays in the request that goes to the endpoint.
+    /// Whether to forward the key to the endpoint.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub propagate_api_key: bool,
-    /// Whether the key is looked for in `apiKeyHeader` alone.
+    /// Whether to read the key only from `apiKeyHeader`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub enable_custom_api_key_header: bool,
@@ -25,20 +25,20 @@ pub struct ApiKeyConfig {
 }
 
 impl ApiKeyConfig {
-    /// Reads the `configuration` of a plan's `security`.
+    /// Parses the `configuration` of a plan's `security`.
     ///
     /// # Errors
-    /// Fails with the member that has a wrong type, or with `apiKeyHeader` if it is no header name.
+    /// Fails if a field has the wrong type or `apiKeyHeader` is not a valid header name.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         let config: Self = read(configuration)?;
         config.custom_header()?;
         Ok(config)
     }
 
-    /// Returns the plan's own header, if it has one.
+    /// Returns the plan's custom header, if any.
     ///
     /// # Errors
-    /// Fails if the name is no header name.
+    /// Fails if it is not a valid header name.
     pub fn custom_header(&self) -> Result<Option<HeaderName>, ConfigError> {
         if !self.enable_custom_api_key_header {
             return Ok(None);

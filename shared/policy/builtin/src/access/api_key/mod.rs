@@ -6,7 +6,7 @@ mod tests;
 
 pub use config::ApiKeyConfig;
 
-/// Name of the kind.
+/// Name of the security kind.
 pub const NAME: &str = "api-key";
 
 /// Header that carries the key unless the plan names another.
@@ -15,8 +15,8 @@ pub const DEFAULT_HEADER: &str = "X-Gravitee-Api-Key";
 /// Query parameter that carries the key unless the plan names a header of its own.
 pub const DEFAULT_QUERY_PARAMETER: &str = "api-key";
 
-/// Key of the failure when no key was sent.
+/// Error key for a missing API key.
 pub const MISSING_KEY: &str = "API_KEY_MISSING";
 
-/// Key of the failure when the key has expired.
+/// Error key for an expired API key.
 pub const INVALID_KEY: &str = "API_KEY_INVALID";

@@ -6,14 +6,14 @@ use super::ApiKeyConfig;
 use crate::testing::example;
 
 #[test]
-fn the_example_of_the_readme_loads() {
+fn readme_example_loads() {
     let config = ApiKeyConfig::parse(&example(include_str!("README.md"))).unwrap();
     assert!(config.propagate_api_key);
     assert_eq!(config.custom_header().unwrap().unwrap(), "x-shop-key");
 }
 
 #[test]
-fn nothing_configured_keeps_the_default_places() {
+fn empty_config_uses_default_key_locations() {
     for configuration in [
         Value::Null,
         json!({}),

@@ -3,13 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Lets only users with a name and a password through.
+/// Authenticates clients by username and password.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BasicAuthenticationConfig {
-    /// Names of the authentication resources that know the users, asked in this order.
+    /// Names of the authentication resources, tried in order.
     pub authentication_providers: Vec<String>,
-    /// What browsers show when they ask for a password; `gravitee.io` if nothing is said.
+    /// Realm shown in the browser's password prompt. Default `gravitee.io`.
     #[serde(default)]
     #[schemars(extend("default" = "gravitee.io"))]
     pub realm: Option<String>,

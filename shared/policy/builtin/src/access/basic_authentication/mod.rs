@@ -1,4 +1,4 @@
-//! `policy-basic-authentication`: lets only users with a name and a password through. Source: RFC 7617.
+//! `policy-basic-authentication`: authenticates clients by username and password. Source: RFC 7617.
 
 mod config;
 mod policy;

@@ -6,19 +6,19 @@ use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Needs;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, RequestFacts, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure,
+    Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::BasicAuthenticationConfig;
-use crate::access::log_in::{Credentials, find_user, remember};
+use crate::access::user_auth::{Credentials, find_user, set_user_attributes};
 
 const REALM: &str = "gravitee.io";
 
-/// Longest credentials looked at, in bytes.
+/// Maximum size of the encoded credentials, in bytes.
 const CREDENTIALS_BYTES_MAX: usize = 8 * 1024;
 
-/// The kind of policy.
+/// The `policy-basic-authentication` policy.
 #[derive(Debug)]
 pub struct BasicAuthentication;
 
@@ -51,7 +51,7 @@ struct PasswordCheck {
 }
 
 /// Reads the credentials of `Authorization`.
-fn credentials(request: &RequestFacts) -> Option<Credentials> {
+fn credentials(request: &ExchangeRequest) -> Option<Credentials> {
     let value = request.headers.find_text(&AUTHORIZATION)?.trim();
     let (scheme, encoded) = value.split_once(' ')?;
     if !scheme.eq_ignore_ascii_case("basic") || encoded.len() > CREDENTIALS_BYTES_MAX {
@@ -73,12 +73,12 @@ impl PasswordCheck {
         services: &Services,
     ) -> Outcome {
         match find_user(&self.providers, &credentials, exchange, services).await {
-            Ok(identity) => remember(identity, exchange),
-            Err(cause) => self.refuse(cause),
+            Ok(identity) => set_user_attributes(identity, exchange),
+            Err(cause) => self.reject(cause),
         }
     }
 
-    fn refuse(&self, cause: impl std::fmt::Display) -> Outcome {
+    fn reject(&self, cause: impl std::fmt::Display) -> Outcome {
         Outcome::fail(
             Failure::new(StatusCode::UNAUTHORIZED)
                 .with_message("Unauthorized")
@@ -96,7 +96,7 @@ impl AsyncPolicy for PasswordCheck {
     ) -> Progress<'a> {
         match credentials(&exchange.request) {
             Some(credentials) => Progress::waiting(self.check(credentials, exchange, services)),
-            None => Progress::Done(self.refuse("no credentials")),
+            None => Progress::Done(self.reject("no credentials")),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Credentials, providers and what is remembered of a user.
+//! Tests for credentials, providers and user attributes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use base64::engine::general_purpose::STANDARD;
 use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use serde_json::{Value, json};
 use tidegate_policy::{
-    ApiFacts, AuthenticationProvider, BoxFuture, Exchange, Identity, Outcome, Phase, Resource,
+    ApiInfo, AuthenticationProvider, BoxFuture, Exchange, Identity, Outcome, Phase, Resource,
     ResourceError, Resources, Services,
 };
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "policy-basic-authentication";
 
-/// Knows one user, or is not there.
+/// A provider with one user, or an unavailable one.
 #[derive(Debug)]
 struct Directory(Option<&'static str>);
 
@@ -27,14 +27,14 @@ impl AuthenticationProvider for Directory {
         password: &'a str,
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Identity>, ResourceError>> {
-        let answer = match self.0 {
+        let response = match self.0 {
             None => Err(ResourceError::Unavailable("down".to_owned())),
             Some(known) => Ok((user == known && password == "a:b").then(|| Identity {
                 user: user.to_owned(),
                 attributes: BTreeMap::from([("roles".to_owned(), "admin".into())]),
             })),
         };
-        Box::pin(std::future::ready(answer))
+        Box::pin(std::future::ready(response))
     }
 }
 
@@ -48,7 +48,7 @@ fn authenticated(configuration: &Value, authorization: Option<&str>) -> (Outcome
     ] {
         resources.insert(name, Resource::Authentication(Arc::new(Directory(user))));
     }
-    exchange.api = Arc::new(ApiFacts {
+    exchange.api = Arc::new(ApiInfo {
         resources: Arc::new(resources),
         ..(*exchange.api).clone()
     });
@@ -67,7 +67,7 @@ fn basic(text: &str) -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_asks_every_provider_and_remembers_the_user() {
+fn readme_example_tries_every_provider_and_sets_user() {
     let configuration = example(include_str!("README.md"));
     for user in ["ann", "bob"] {
         let (outcome, exchange) =
@@ -112,7 +112,7 @@ fn without_providers_every_user_is_rejected() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"authenticationProviders": "a"}),
@@ -123,6 +123,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "realm",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path);
+        assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }

@@ -19,11 +19,11 @@ pub struct GenerateHttpSignatureConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub key_id: String,
-    /// Secret that the signature is made with, with expressions.
+    /// Signing secret, with expressions.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub secret: String,
-    /// How the signature is made. Default `HMAC_SHA256`.
+    /// Signature algorithm. Default `HMAC_SHA256`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Algorithm>")]
     #[schemars(extend("default" = "HMAC_SHA256"))]
@@ -35,10 +35,10 @@ pub struct GenerateHttpSignatureConfig {
     /// Whether the time of signing is signed as `(created)`. Default true.
     #[schemars(extend("default" = true))]
     pub created: Option<bool>,
-    /// Whether the end of the signature is signed as `(expires)`. Default true.
+    /// Whether the expiry time is signed as `(expires)`. Default true.
     #[schemars(extend("default" = true))]
     pub expires: Option<bool>,
-    /// Seconds from signing to the end of the signature. Default 3.
+    /// Validity of the signature in seconds. Default 3.
     #[schemars(extend("default" = 3))]
     pub validity_duration: Option<u32>,
 }

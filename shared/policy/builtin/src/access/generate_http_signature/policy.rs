@@ -12,17 +12,17 @@ use tidegate_policy::{
 };
 
 use super::config::GenerateHttpSignatureConfig;
-use crate::access::http_signature::signing::{Field, Signed, signing_string};
+use crate::access::http_signature::signing::{Field, PseudoHeaders, signing_string};
 use crate::access::http_signature::{
     Algorithm, SIGNATURE, SignatureScheme, compile_fields, compile_secret, with_decimals,
 };
 
-/// Key of the failure.
+/// Error key for a signing failure.
 pub const IMPOSSIBLE_GENERATION: &str = "HTTP_SIGNATURE_IMPOSSIBLE_GENERATION";
 
 const VALIDITY_S: u32 = 3;
 
-/// The kind of policy.
+/// The `generate-http-signature` policy.
 #[derive(Debug)]
 pub struct GenerateHttpSignature;
 
@@ -47,11 +47,11 @@ impl PolicyKind for GenerateHttpSignature {
         let secret = compile_secret(&config.secret)?;
         let needs = key_id.needs() | secret.needs();
         let mut fields = compile_fields(&config.headers, "headers")?.into_vec();
-        for (field, is_wanted) in [
+        for (field, is_enabled) in [
             (Field::Created, config.created != Some(false)),
             (Field::Expires, config.expires != Some(false)),
         ] {
-            if is_wanted && !fields.contains(&field) {
+            if is_enabled && !fields.contains(&field) {
                 fields.push(field);
             }
         }
@@ -86,19 +86,20 @@ impl Signing {
         let request = &exchange.request;
         let text = |template: &Template, name: &str| match template.evaluate_text(exchange) {
             Ok(Some(text)) if !text.is_empty() => Ok(text.into_owned()),
-            Ok(_) => Err(impossible(format!("{name} evaluates to nothing"))),
-            Err(error) => Err(impossible(format!("{name}: {error}"))),
+            Ok(_) => Err(signing_failure(format!("{name} evaluates to nothing"))),
+            Err(error) => Err(signing_failure(format!("{name}: {error}"))),
         };
         let key_id = text(&self.key_id, "keyId")?;
         if key_id.contains(['"', '\\']) {
-            return Err(impossible("keyId has quotes"));
+            return Err(signing_failure("keyId has quotes"));
         }
         let secret = text(&self.secret, "secret")?;
         let now_ms = i64::try_from(request.timestamp_ms).unwrap_or_default();
         let created = (now_ms / 1000).to_string();
         let expires = with_decimals(now_ms.saturating_add(self.validity_ms));
-        let signed = Signed {
-            // As the reference engine has it: what the client called, without the query.
+        let signed = PseudoHeaders {
+            // As in the reference engine, sign the path that the client requested, without the
+            // query.
             target: request.path.raw(),
             created: Some(&created),
             expires: Some(&expires),
@@ -129,19 +130,19 @@ impl Signing {
             SignatureScheme::Signature => (SIGNATURE, parameters),
         };
         let value = HeaderValue::from_str(&value)
-            .map_err(|_error| impossible("keyId has control characters"))?;
+            .map_err(|_error| signing_failure("keyId has control characters"))?;
         Ok((name, value))
     }
 }
 
-/// A header that the client should have sent.
+/// Builds the failure for a missing request header.
 fn missing(name: &str) -> Box<Failure> {
     let message = format!("Unable to generate HTTP Signature: those headers are missing [{name}]");
     let failure = Failure::new(StatusCode::BAD_REQUEST).with_key(IMPOSSIBLE_GENERATION);
     Box::new(failure.with_message(message))
 }
 
-fn impossible(cause: impl std::fmt::Display) -> Box<Failure> {
+fn signing_failure(cause: impl std::fmt::Display) -> Box<Failure> {
     let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
         .with_key(IMPOSSIBLE_GENERATION)
         .with_message("Unable to generate HTTP Signature");

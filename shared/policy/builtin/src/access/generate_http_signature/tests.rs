@@ -1,10 +1,10 @@
-//! What is written, that `http-signature` accepts it, and what cannot be signed.
+//! Tests for the generated header, its verification by `http-signature`, and signing failures.
 
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Phase};
 
 use super::IMPOSSIBLE_GENERATION;
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "generate-http-signature";
 
@@ -23,7 +23,7 @@ fn signature(configuration: &Value, header: &str) -> (String, Exchange) {
 }
 
 #[test]
-fn the_example_of_the_readme_runs_and_is_accepted() {
+fn readme_example_runs_and_verifies() {
     let configuration = example(include_str!("README.md"));
     let (value, mut exchange) = signature(&configuration, "authorization");
     let expected = "Signature keyId=\"gateway\",created=1700000000,expires=1700000003.123,\
@@ -47,7 +47,7 @@ fn the_header_signature_has_no_scheme() {
 }
 
 #[test]
-fn what_cannot_be_signed_fails_with_the_key() {
+fn signing_failure_has_error_key() {
     for (configuration, status) in [
         (
             json!({"keyId": "k", "secret": "s", "headers": ["X-None"]}),
@@ -72,7 +72,7 @@ fn what_cannot_be_signed_fails_with_the_key() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"secret": "s"}), "keyId"),
         (json!({"keyId": "k"}), "secret"),
@@ -89,6 +89,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "algorithm",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -101,8 +101,8 @@ impl Claims {
                 _ => Some(audiences.into()),
             },
         );
-        let end = (self.lifetime_s > 0).then(|| json!(issued_s.saturating_add(self.lifetime_s)));
-        put("exp", end);
+        let expiry = (self.lifetime_s > 0).then(|| json!(issued_s.saturating_add(self.lifetime_s)));
+        put("exp", expiry);
         put("iat", Some(json!(issued_s)));
         let id = optional(&self.id)?.unwrap_or_else(|| uuid(ambient));
         put("jti", Some(json!(id)));
@@ -115,7 +115,7 @@ impl Claims {
                         .map_err(|error| format!("claim {name}: {error}"))?,
                 ),
             };
-            // As the reference engine has it, a claim that is null is left out.
+            // As in the reference engine, null claims are omitted.
             put(name, (!value.is_null()).then_some(value));
         }
         Ok(Json::Object(claims))

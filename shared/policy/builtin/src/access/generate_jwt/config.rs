@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::access::jwt::Signature;
 use crate::configuration::null_as_default;
 
-/// What a token says and how it is signed.
+/// Claims and signing settings of the token.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct GenerateJwtConfig {
@@ -15,7 +15,7 @@ pub struct GenerateJwtConfig {
     #[schemars(with = "Option<Signature>")]
     #[schemars(extend("default" = "RSA_RS256"))]
     pub signature: Signature,
-    /// Where the private key is. Default `INLINE`.
+    /// Source of the private key. Default `INLINE`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<KeyResolver>")]
     #[schemars(extend("default" = "INLINE"))]
@@ -30,7 +30,7 @@ pub struct GenerateJwtConfig {
     pub storepass: Option<String>,
     /// Password of the key in a Java key store; the store's if absent.
     pub keypass: Option<String>,
-    /// Id of the key, for the token's header.
+    /// Key ID for the token's header.
     pub kid: Option<String>,
     /// Whether the key's certificates are put into the token's header. Default `NONE`.
     #[serde(deserialize_with = "null_as_default")]
@@ -50,7 +50,7 @@ pub struct GenerateJwtConfig {
     pub issuer: Option<String>,
     /// Claim `sub`, with expressions.
     pub subject: Option<String>,
-    /// How long the token is good; without an end if 0. Default 30.
+    /// Lifetime of the token; 0 means that it never expires. Default 30.
     #[schemars(extend("default" = 30))]
     pub expires_in: Option<u32>,
     /// Unit of `expiresIn`. Default `SECONDS`.
@@ -58,14 +58,14 @@ pub struct GenerateJwtConfig {
     #[schemars(with = "Option<ExpirationUnit>")]
     #[schemars(extend("default" = "SECONDS"))]
     pub expires_in_unit: ExpirationUnit,
-    /// More claims; one may replace a claim named above.
+    /// Additional claims, which may override those above.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<ClaimConfig>>")]
     pub custom_claims: Vec<ClaimConfig>,
 }
 
 impl std::fmt::Debug for GenerateJwtConfig {
-    /// Shows neither key nor passwords.
+    /// Omits the key and passwords.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("GenerateJwtConfig")
             .field("signature", &self.signature)
@@ -74,7 +74,7 @@ impl std::fmt::Debug for GenerateJwtConfig {
     }
 }
 
-/// Where the private key is.
+/// Source of the private key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum KeyResolver {
@@ -93,7 +93,7 @@ pub enum KeyResolver {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum CertificateChain {
-    /// No.
+    /// Do not include certificates.
     #[default]
     None,
     /// As `x5c` (RFC 7515 §4.1.6).

@@ -1,8 +1,8 @@
-//! The key of a configuration: where it is, and the certificates beside it.
+//! Loads the configured signing key and its certificate chain.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use tidegate_keystore::{Access, Identity, identity};
+use tidegate_keystore::{Identity, StoreAccess, identity};
 use tidegate_policy::{ConfigError, Files};
 
 use super::config::{GenerateJwtConfig, KeyResolver};
@@ -18,19 +18,19 @@ pub(super) struct SigningKey {
 }
 
 impl SigningKey {
-    /// Reads the key; `None` where it is in a file that only the edge has.
+    /// Loads the key. Returns `None` if it is in a file that only the edge can read.
     pub(super) fn load(
         config: &GenerateJwtConfig,
         files: Option<&dyn Files>,
     ) -> Result<Option<Self>, ConfigError> {
         let signature = config.signature;
         if config.content.trim().is_empty() {
-            return Err(wrong("nothing", signature));
+            return Err(invalid_key("nothing", signature));
         }
         if signature.secret_algorithm().is_some() {
             let secret = secret(config)?;
             let signer = Signer::from_secret(&secret, signature);
-            let signer = signer.map_err(|error| wrong(error.to_string(), signature))?;
+            let signer = signer.map_err(|error| invalid_key(error.to_string(), signature))?;
             return Ok(Some(Self {
                 signer,
                 chain: Vec::new(),
@@ -45,10 +45,11 @@ impl SigningKey {
                 let path = config.content.trim();
                 let content = files
                     .read(path)
-                    .map_err(|error| wrong(format!("{path:?}: {error}"), signature))?;
+                    .map_err(|error| invalid_key(format!("{path:?}: {error}"), signature))?;
                 if resolver == KeyResolver::Pem {
-                    let text = String::from_utf8(content)
-                        .map_err(|_error| wrong("a file that is no text", signature))?;
+                    let text = String::from_utf8(content).map_err(|_error| {
+                        invalid_key("a file that is not UTF-8 text", signature)
+                    })?;
                     from_pem(&text, signature)
                 } else {
                     from_store(&content, config)
@@ -66,7 +67,7 @@ fn secret(config: &GenerateJwtConfig) -> Result<Vec<u8>, ConfigError> {
     let compact: String = config.content.split_whitespace().collect();
     STANDARD
         .decode(compact)
-        .map_err(|_error| wrong("text that is no Base64", config.signature))
+        .map_err(|_error| invalid_key("text that is not valid Base64", config.signature))
 }
 
 fn from_pem(text: &str, signature: Signature) -> Result<SigningKey, ConfigError> {
@@ -81,30 +82,34 @@ fn from_pem(text: &str, signature: Signature) -> Result<SigningKey, ConfigError>
             _ => {}
         }
     }
-    let key = key.ok_or_else(|| wrong("no PEM of a private key", signature))?;
-    ready(&key, chain, signature)
+    let key = key.ok_or_else(|| invalid_key("no PEM of a private key", signature))?;
+    from_der(&key, chain, signature)
 }
 
 fn from_store(store: &[u8], config: &GenerateJwtConfig) -> Result<SigningKey, ConfigError> {
-    let access = Access {
+    let access = StoreAccess {
         password: config.storepass.as_deref(),
         key_password: config.keypass.as_deref(),
         alias: config.alias.as_deref(),
     };
-    let Identity { chain, key } =
-        identity(store, access).map_err(|error| wrong(error.to_string(), config.signature))?;
+    let Identity { chain, key } = identity(store, access)
+        .map_err(|error| invalid_key(error.to_string(), config.signature))?;
     let chain = chain.iter().map(|certificate| certificate.to_vec());
-    ready(&key, chain.collect(), config.signature)
+    from_der(&key, chain.collect(), config.signature)
 }
 
-fn ready(key: &[u8], chain: Vec<Vec<u8>>, signature: Signature) -> Result<SigningKey, ConfigError> {
+fn from_der(
+    key: &[u8],
+    chain: Vec<Vec<u8>>,
+    signature: Signature,
+) -> Result<SigningKey, ConfigError> {
     let signer = Signer::from_der(key, signature);
-    let signer = signer.map_err(|error: SignerError| wrong(error.to_string(), signature))?;
+    let signer = signer.map_err(|error: SignerError| invalid_key(error.to_string(), signature))?;
     Ok(SigningKey { signer, chain })
 }
 
-/// Never shows the content: it may be the key.
-fn wrong(found: impl Into<String>, signature: Signature) -> ConfigError {
+/// Builds an error for `content` without including its value, which may be the key.
+fn invalid_key(found: impl Into<String>, signature: Signature) -> ConfigError {
     let expected = format!("a private key or secret for {}", signature.name());
     ConfigError::new("content", found, expected)
 }

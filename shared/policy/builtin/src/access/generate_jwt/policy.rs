@@ -18,10 +18,10 @@ use super::signer::Signer;
 /// Attribute that gets the token.
 pub const GENERATED: Text = Text::constant("jwt.generated");
 
-/// Longest token in bytes: it is meant for a header.
+/// Maximum token size in bytes; it must fit in a header.
 const TOKEN_BYTES_MAX: usize = 32 * 1024;
 
-/// The kind of policy.
+/// The `policy-generate-jwt` policy.
 #[derive(Debug)]
 pub struct GenerateJwt;
 
@@ -40,7 +40,7 @@ impl PolicyKind for GenerateJwt {
         let header = header(&config, chain);
         let mut needs = Needs::NONE;
         let claims = Claims::compile(&config, &mut needs)?;
-        let policy = Generation {
+        let policy = JwtGenerator {
             header,
             signer: key.map(|key| key.signer),
             claims,
@@ -49,7 +49,7 @@ impl PolicyKind for GenerateJwt {
     }
 }
 
-/// The first part of every token, encoded.
+/// Returns the encoded JOSE header shared by all tokens.
 fn header(config: &GenerateJwtConfig, chain: &[Vec<u8>]) -> String {
     let mut header = Map::new();
     if let Some(kid) = config.kid.as_deref().filter(|kid| !kid.is_empty()) {
@@ -64,14 +64,14 @@ fn header(config: &GenerateJwtConfig, chain: &[Vec<u8>]) -> String {
 }
 
 #[derive(Debug)]
-struct Generation {
+struct JwtGenerator {
     header: String,
-    /// `None` where the configuration was only checked.
+    /// `None` if the configuration was compiled only for validation.
     signer: Option<Signer>,
     claims: Claims,
 }
 
-impl Generation {
+impl JwtGenerator {
     fn token(&self, exchange: &Exchange, ambient: &dyn Ambient) -> Result<String, String> {
         let signer = self.signer.as_ref().ok_or("the key was not read")?;
         let claims = self.claims.evaluate(exchange, ambient)?.to_string();
@@ -88,15 +88,15 @@ impl Generation {
     }
 }
 
-impl AsyncPolicy for Generation {
+impl AsyncPolicy for JwtGenerator {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
         let result = self.token(exchange, &*services.ambient).and_then(|token| {
-            let is_kept = exchange.attributes.set(&GENERATED, Value::from(token));
-            is_kept
+            let is_stored = exchange.attributes.set(&GENERATED, Value::from(token));
+            is_stored
                 .then_some(())
                 .ok_or_else(|| "too many attributes".to_owned())
         });

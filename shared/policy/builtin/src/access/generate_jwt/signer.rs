@@ -1,4 +1,4 @@
-//! Keys that make signatures (RFC 7518 §3, RFC 8037 §3.1).
+//! JWT signing keys (RFC 7518 §3, RFC 8037 §3.1).
 
 use std::fmt;
 
@@ -15,13 +15,13 @@ use thiserror::Error;
 
 use crate::access::jwt::Signature;
 
-/// Why a key signs nothing; never shows the key.
+/// Why a key cannot sign. Never includes the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum SignerError {
-    /// A key of another algorithm, or a broken one.
+    /// The key is malformed or is for another algorithm.
     #[error("a key that does not fit the algorithm")]
-    Unfit,
-    /// A secret that can be guessed.
+    InvalidKey,
+    /// The secret is too short to be secure.
     #[error("a secret of less than {0} bytes")]
     TooShort(usize),
 }
@@ -38,20 +38,22 @@ pub(super) enum Signer {
 impl Signer {
     /// A key from a secret, which must be as long as the hash (RFC 7518 §3.2).
     pub(super) fn from_secret(secret: &[u8], signature: Signature) -> Result<Self, SignerError> {
-        let algorithm = signature.secret_algorithm().ok_or(SignerError::Unfit)?;
+        let algorithm = signature
+            .secret_algorithm()
+            .ok_or(SignerError::InvalidKey)?;
         let bytes_min = algorithm.digest_algorithm().output_len();
         if secret.len() < bytes_min {
             return Err(SignerError::TooShort(bytes_min));
         }
-        let key = EncodingKey::from_secret(secret).map_err(|_empty| SignerError::Unfit)?;
+        let key = EncodingKey::from_secret(secret).map_err(|_empty| SignerError::InvalidKey)?;
         Self::from_encoding_key(key, signature)
     }
 
     fn from_encoding_key(key: EncodingKey, signature: Signature) -> Result<Self, SignerError> {
-        let algorithm = signature.to_jsonwebtoken().ok_or(SignerError::Unfit)?;
+        let algorithm = signature.to_jsonwebtoken().ok_or(SignerError::InvalidKey)?;
         // An `EncodingKey` is unchecked bytes; creating a signer parses them.
         (DEFAULT_PROVIDER.signer_factory)(&algorithm, &key)
-            .map_err(|_rejected| SignerError::Unfit)?;
+            .map_err(|_rejected| SignerError::InvalidKey)?;
         Ok(Self::Jsonwebtoken(algorithm, key))
     }
 
@@ -61,16 +63,18 @@ impl Signer {
             RsaKeyPair::from_pkcs8(key)
                 .or_else(|_| RsaKeyPair::from_der(key))
                 .map(|pair| Self::Rsa(Box::new(pair), encoding))
-                .map_err(|_rejected| SignerError::Unfit)
+                .map_err(|_rejected| SignerError::InvalidKey)
         };
         let curve = |algorithm: &'static EcdsaSigningAlgorithm| {
             EcdsaKeyPair::from_pkcs8(algorithm, key)
                 .or_else(|_| EcdsaKeyPair::from_private_key_der(algorithm, key))
-                .map_err(|_rejected| SignerError::Unfit)
+                .map_err(|_rejected| SignerError::InvalidKey)
         };
         // `jsonwebtoken` reads no SEC1.
         let as_pkcs8 = |pair: EcdsaKeyPair| {
-            let der = pair.to_pkcs8v1().map_err(|_failed| SignerError::Unfit)?;
+            let der = pair
+                .to_pkcs8v1()
+                .map_err(|_failed| SignerError::InvalidKey)?;
             Self::from_encoding_key(EncodingKey::from_ec_der(der.as_ref()), signature)
         };
         match signature {
@@ -86,7 +90,7 @@ impl Signer {
                 &ECDSA_P521_SHA512_FIXED_SIGNING,
             )?))),
             Signature::EdDsa => Self::from_encoding_key(EncodingKey::from_ed_der(key), signature),
-            Signature::Hs256 | Signature::Hs384 | Signature::Hs512 => Err(SignerError::Unfit),
+            Signature::Hs256 | Signature::Hs384 | Signature::Hs512 => Err(SignerError::InvalidKey),
         }
     }
 
@@ -97,17 +101,17 @@ impl Signer {
             Self::Jsonwebtoken(algorithm, key) => (DEFAULT_PROVIDER.signer_factory)(algorithm, key)
                 .ok()
                 .and_then(|signer| signer.try_sign(text).ok())
-                .ok_or(SignerError::Unfit),
+                .ok_or(SignerError::InvalidKey),
             Self::Rsa(pair, encoding) => {
                 let mut signature = vec![0; pair.public_modulus_len()];
                 pair.sign(*encoding, &random, text, &mut signature)
-                    .map_err(|_failed| SignerError::Unfit)?;
+                    .map_err(|_failed| SignerError::InvalidKey)?;
                 Ok(signature)
             }
             Self::Curve(pair) => pair
                 .sign(&random, text)
                 .map(|signature| signature.as_ref().to_vec())
-                .map_err(|_failed| SignerError::Unfit),
+                .map_err(|_failed| SignerError::InvalidKey),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Tokens that `jwt` accepts, from every kind of key store, and keys that are refused.
+//! Tests for tokens signed from each kind of key store, and for rejected keys.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,7 +20,7 @@ use tidegate_policy::{
 
 use super::claims::uuid;
 use super::{GENERATED, GenerateJwt};
-use crate::testing::{example, exchange, failure, refusal, run, services};
+use crate::testing::{compile_error, example, exchange, failure, run, services};
 
 const NAME: &str = "policy-generate-jwt";
 const SECRET: &str = "a secret of more than thirty-two bytes";
@@ -70,7 +70,7 @@ fn generated(configuration: &Value) -> String {
     token(&exchange)
 }
 
-/// Whether a `jwt` step takes the token.
+/// Whether a `jwt` step accepts the token.
 fn is_accepted(token: &str, signature: &str, key: &str) -> bool {
     let mut exchange = exchange();
     let bearer = format!("Bearer {token}").parse().unwrap();
@@ -87,7 +87,7 @@ fn pem(label: &str, der: &[u8]) -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_runs_and_is_accepted() {
+fn readme_example_runs_and_verifies() {
     let token = generated(&example(include_str!("README.md")));
     assert_eq!(part(&token, 0), json!({"kid": "2024-01", "alg": "HS256"}));
     let claims = part(&token, 1);
@@ -163,7 +163,7 @@ fn pem_keys_sign_inline_and_from_files_with_their_certificates() {
 }
 
 #[test]
-fn curves_sign_as_well() {
+fn signs_with_elliptic_curves() {
     for (algorithm, signature) in [
         (&rcgen::PKCS_ECDSA_P256_SHA256, "ECDSA_ES256"),
         (&rcgen::PKCS_ECDSA_P384_SHA384, "ECDSA_ES384"),
@@ -238,7 +238,7 @@ fn secrets_may_be_base64() {
 }
 
 #[test]
-fn keys_that_do_not_fit_are_refused_and_never_shown() {
+fn rejects_invalid_keys_without_leaking_them() {
     let files = FakeFiles(BTreeMap::from([
         ("text", b"no key".to_vec()),
         ("bytes", vec![0xff; 40]),
@@ -263,7 +263,7 @@ fn keys_that_do_not_fit_are_refused_and_never_shown() {
 }
 
 #[test]
-fn files_are_only_read_where_the_policy_will_run() {
+fn reads_key_files_only_on_edge() {
     let configuration = json!({"keyResolver": "PEM", "content": "/only/on/the/edge.pem"});
     let outcome = run(NAME, &configuration, Phase::Request, &mut exchange());
     assert_eq!(failure(outcome).status, 500);
@@ -283,7 +283,7 @@ fn a_claim_that_cannot_be_evaluated_fails() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     let with = |name: &str, value: Value| {
         let mut configuration = json!({"signature": "HMAC_HS256", "content": SECRET});
         configuration[name] = value;
@@ -299,6 +299,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (with("expiresInUnit", json!("YEARS")), "expiresInUnit"),
         (with("signature", json!("NONE")), "signature"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -15,7 +15,7 @@ pub struct HttpSignatureConfig {
     #[schemars(with = "Option<SignatureScheme>")]
     #[schemars(extend("default" = "AUTHORIZATION"))]
     pub scheme: SignatureScheme,
-    /// Secret that signatures are made with; may have expressions, which see `#keyId`.
+    /// Shared secret. May contain expressions, which can read `#keyId`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub secret: String,
@@ -32,7 +32,7 @@ pub struct HttpSignatureConfig {
     pub clock_skew: Option<u32>,
     /// Whether the signature is URL-decoded before it is compared. Default false.
     pub decode_signature: Option<bool>,
-    /// Whether text values must stand in quotes. Default true.
+    /// Whether string values must be quoted. Default true.
     #[schemars(extend("default" = true))]
     pub strict_mode: Option<bool>,
 }

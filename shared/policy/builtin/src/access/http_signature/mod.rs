@@ -1,4 +1,4 @@
-//! `http-signature`: lets only requests through that are signed with a shared secret.
+//! `http-signature`: accepts only requests that are signed with a shared secret.
 //!
 //! Source: draft-cavage-http-signatures-12.
 

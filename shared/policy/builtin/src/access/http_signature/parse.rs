@@ -4,17 +4,17 @@ use std::borrow::Cow;
 
 use super::signing::{FIELDS_MAX, Field};
 
-/// Longest signature looked at, in bytes.
+/// Maximum size of the signature header, in bytes.
 const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
 
-/// Most parameters; a signature has seven.
+/// Maximum number of parameters; a signature has seven.
 const PARAMETERS_MAX: usize = 32;
 
 const SCHEME: &str = "signature ";
 
-/// A signature as the client wrote it.
+/// Signature parameters as sent by the client.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Parsed<'t> {
+pub(super) struct SignatureParams<'t> {
     pub(super) key_id: &'t str,
     pub(super) algorithm: &'t str,
     pub(super) signature: &'t str,
@@ -25,11 +25,11 @@ pub(super) struct Parsed<'t> {
     pub(super) expires: Option<&'t str>,
 }
 
-impl<'t> Parsed<'t> {
-    /// Reads the parameters, behind the name of the scheme if it is there.
+impl<'t> SignatureParams<'t> {
+    /// Parses the parameters, skipping the scheme name if present.
     ///
     /// # Errors
-    /// Says what is wrong.
+    /// Returns a description of the syntax error.
     pub(super) fn parse(text: &'t str, is_strict: bool) -> Result<Self, &'static str> {
         if text.len() > SIGNATURE_BYTES_MAX {
             return Err("too long");
@@ -40,9 +40,9 @@ impl<'t> Parsed<'t> {
             _ => text,
         };
         let parameters = if !is_strict && !text.contains('"') {
-            bare(text)?
+            parse_unquoted(text)?
         } else {
-            quoted(text)?
+            parse_quoted(text)?
         };
         let text_of = |name: &str| {
             let found = parameters.iter().find(|found| found.name == name);
@@ -76,8 +76,8 @@ struct Parameter<'t> {
     is_text: bool,
 }
 
-/// `name="text"` and `name=number`, separated by commas; a name must not come twice.
-fn quoted(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
+/// Parses comma-separated `name="text"` and `name=number` pairs. Names must be unique.
+fn parse_quoted(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
     let mut parameters: Vec<Parameter<'_>> = Vec::new();
     let mut rest = text.trim();
     while !rest.is_empty() {
@@ -85,7 +85,7 @@ fn quoted(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
         let tail = tail.trim_start();
         let (value, tail, is_text) = match tail.strip_prefix('"') {
             Some(tail) => {
-                let (value, tail) = tail.split_once('"').ok_or("an open quote")?;
+                let (value, tail) = tail.split_once('"').ok_or("unterminated quote")?;
                 (value, tail, true)
             }
             None => {
@@ -106,7 +106,7 @@ fn quoted(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
 }
 
 /// `name=value` without quotes, separated by commas.
-fn bare(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
+fn parse_unquoted(text: &str) -> Result<Vec<Parameter<'_>>, &'static str> {
     let mut parameters = Vec::new();
     for pair in text.split(',').filter(|pair| !pair.trim().is_empty()) {
         let (name, value) = pair.split_once('=').ok_or("a parameter without a value")?;
@@ -125,8 +125,9 @@ fn add<'t>(
         lower if !lower.bytes().any(|byte| byte.is_ascii_uppercase()) => Cow::Borrowed(lower),
         mixed => Cow::Owned(mixed.to_ascii_lowercase()),
     };
-    if parameters.len() >= PARAMETERS_MAX || parameters.iter().any(|known| known.name == name) {
-        return Err("too many parameters, or one that comes twice");
+    if parameters.len() >= PARAMETERS_MAX || parameters.iter().any(|existing| existing.name == name)
+    {
+        return Err("too many or duplicate parameters");
     }
     parameters.push(Parameter {
         name,

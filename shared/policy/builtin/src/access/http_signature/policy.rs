@@ -9,13 +9,13 @@ use super::signing;
 use super::signing::Field;
 use super::verify::{CLOCK_SKEW_S, SignatureCheck};
 
-/// Key of the failure.
+/// Error key for an invalid signature.
 pub const INVALID_SIGNATURE: &str = "HTTP_SIGNATURE_INVALID_SIGNATURE";
 
 /// The header of the scheme `SIGNATURE`.
 pub(crate) const SIGNATURE: HeaderName = HeaderName::from_static("signature");
 
-/// The kind of policy.
+/// The `http-signature` policy.
 #[derive(Debug)]
 pub struct HttpSignature;
 
@@ -31,16 +31,16 @@ impl PolicyKind for HttpSignature {
             scheme: config.scheme,
             secret,
             algorithms: config.algorithms.into(),
-            wanted: compile_fields(&config.enforce_headers, "enforceHeaders")?,
+            required_fields: compile_fields(&config.enforce_headers, "enforceHeaders")?,
             skew_ms: i64::from(config.clock_skew.unwrap_or(CLOCK_SKEW_S)) * 1000,
-            decodes: config.decode_signature == Some(true),
+            url_decode: config.decode_signature == Some(true),
             is_strict: config.strict_mode != Some(false),
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
 }
 
-/// Compiles the member `secret`; an error does not show it.
+/// Compiles the `secret` field. Errors never include its value.
 pub(crate) fn compile_secret(secret: &str) -> Result<Template, ConfigError> {
     if secret.is_empty() {
         return Err(ConfigError::new("secret", "nothing", "a secret"));

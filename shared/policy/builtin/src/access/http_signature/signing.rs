@@ -1,16 +1,16 @@
-//! What is signed and with what: draft-cavage-http-signatures-12 §2.3 and §2.5.
+//! Signing string and algorithms: draft-cavage-http-signatures-12 §2.3 and §2.5.
 
 use aws_lc_rs::hmac;
 use http::HeaderName;
 use http::header::HOST;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_policy::RequestFacts;
+use tidegate_policy::ExchangeRequest;
 
-/// Most fields of one signature.
+/// Maximum number of fields in one signature.
 pub(crate) const FIELDS_MAX: usize = 64;
 
-/// Where a signature is found or written.
+/// Header that carries the signature.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum SignatureScheme {
@@ -21,7 +21,7 @@ pub enum SignatureScheme {
     Signature,
 }
 
-/// How a signature is made.
+/// Signature algorithm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 pub enum Algorithm {
     /// HMAC with SHA-1; for old clients only.
@@ -75,14 +75,14 @@ impl Algorithm {
     }
 }
 
-/// A part of what is signed.
+/// A component of the signing string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Field {
     /// Method and path.
     RequestTarget,
     /// When the signature was made.
     Created,
-    /// When the signature ends.
+    /// When the signature expires.
     Expires,
     /// A header.
     Header(HeaderName),
@@ -111,9 +111,9 @@ impl Field {
     }
 }
 
-/// Parts of what is signed that the headers do not tell.
+/// Inputs to the signing string that do not come from headers.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Signed<'s> {
+pub(crate) struct PseudoHeaders<'s> {
     /// Path, with or without the query.
     pub(crate) target: &'s str,
     /// Text of `(created)`.
@@ -122,14 +122,14 @@ pub(crate) struct Signed<'s> {
     pub(crate) expires: Option<&'s str>,
 }
 
-/// Writes what is signed.
+/// Builds the signing string.
 ///
 /// # Errors
-/// Fails with the name of a field that the request does not have.
+/// Returns the name of a field that the request lacks.
 pub(crate) fn signing_string<'f>(
     fields: &'f [Field],
-    request: &RequestFacts,
-    signed: Signed<'_>,
+    request: &ExchangeRequest,
+    signed: PseudoHeaders<'_>,
 ) -> Result<Vec<u8>, &'f str> {
     let mut text: Vec<u8> = Vec::with_capacity(256);
     for (index, field) in fields.iter().enumerate() {
@@ -157,11 +157,11 @@ pub(crate) fn signing_string<'f>(
     Ok(text)
 }
 
-/// All values of a header in order, separated by a comma and a blank.
-fn header(name: &HeaderName, request: &RequestFacts, text: &mut Vec<u8>) -> Option<()> {
+/// Appends all values of a header in order, separated by a comma and a space.
+fn header(name: &HeaderName, request: &ExchangeRequest, text: &mut Vec<u8>) -> Option<()> {
     let mut values = request.headers.get_all(name).iter().peekable();
     if values.peek().is_none() {
-        // The platform keeps the client's host apart from the other headers.
+        // The host is stored separately from the other headers.
         let host = (name == HOST).then(|| request.host());
         text.extend_from_slice(host.filter(|host| !host.is_empty())?.as_bytes());
         return Some(());

@@ -1,4 +1,4 @@
-//! Signatures made here from the draft's own rules, and everything that must not be accepted.
+//! Tests with signatures built from the draft's rules, and for signatures that must be rejected.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use tidegate_policy::{Exchange, Phase};
 
 use super::INVALID_SIGNATURE;
 use super::verify::{milliseconds, with_decimals};
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "http-signature";
 const NOW_S: u64 = 1_700_000_000;
@@ -45,7 +45,7 @@ fn accepts(configuration: &Value, exchange: &mut Exchange) -> bool {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let expires = NOW_S + 3;
     let text =
         format!("(request-target): get /shop/items?page=2\n(expires): {expires}\nhost: api.test");
@@ -88,7 +88,7 @@ fn every_algorithm_and_both_schemes_are_read() {
 }
 
 #[test]
-fn what_was_signed_may_have_the_draft_s_or_the_engine_s_form() {
+fn accepts_draft_and_engine_signing_strings() {
     let expires = NOW_S + 60;
     for text in [
         format!("(request-target): get /shop/items?page=2\n(expires): {expires}"),
@@ -205,7 +205,7 @@ fn values_of_a_repeated_header_are_joined() {
 }
 
 #[test]
-fn loose_and_encoded_signatures_are_read_only_if_told_so() {
+fn lenient_and_encoded_signatures_are_opt_in() {
     let signature = sign(hmac::HMAC_SHA256, "secret", "date: today");
     let loose = format!("Signature keyId=k,algorithm=hmac-sha256,signature={signature}");
     let encoded = signature
@@ -232,7 +232,7 @@ fn loose_and_encoded_signatures_are_read_only_if_told_so() {
 }
 
 #[test]
-fn malformed_and_forged_signatures_are_refused() {
+fn rejects_malformed_and_forged_signatures() {
     let good = sign(hmac::HMAC_SHA256, "secret", "date: today");
     let forged = sign(hmac::HMAC_SHA256, "guess", "date: today");
     let long = format!("Signature keyId=\"{}\"", "k".repeat(10_000));
@@ -286,7 +286,7 @@ fn times_have_three_decimals() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "secret"),
         (json!({"secret": "{#a +}"}), "secret"),
@@ -300,6 +300,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         ),
         (json!({"secret": "s", "scheme": "BODY"}), "scheme"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

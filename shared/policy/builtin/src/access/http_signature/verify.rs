@@ -11,14 +11,14 @@ use percent_encoding::percent_decode_str;
 use tidegate_expression::Template;
 use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Progress, Services};
 
-use super::parse::Parsed;
+use super::parse::SignatureParams;
 use super::policy::{INVALID_SIGNATURE, SIGNATURE};
-use super::signing::{Algorithm, Field, SignatureScheme, Signed, signing_string};
+use super::signing::{Algorithm, Field, PseudoHeaders, SignatureScheme, signing_string};
 use crate::support::variables::Variable;
 
 pub(super) const CLOCK_SKEW_S: u32 = 30;
 
-/// The algorithm name of signers that do not tell which they used (§2.1.3 of the draft).
+/// Algorithm name used by signers that do not disclose the algorithm (§2.1.3 of the draft).
 const HIDDEN_ALGORITHM: &str = "hs2019";
 
 #[derive(Debug)]
@@ -28,9 +28,9 @@ pub(super) struct SignatureCheck {
     /// Accepted algorithms; all if empty.
     pub(super) algorithms: Box<[Algorithm]>,
     /// Fields that must be signed.
-    pub(super) wanted: Box<[Field]>,
+    pub(super) required_fields: Box<[Field]>,
     pub(super) skew_ms: i64,
-    pub(super) decodes: bool,
+    pub(super) url_decode: bool,
     pub(super) is_strict: bool,
 }
 
@@ -44,10 +44,10 @@ impl SignatureCheck {
         let text = text
             .and_then(|value| value.to_str().ok())
             .ok_or("no signature")?;
-        let parsed = Parsed::parse(text, self.is_strict)?;
+        let parsed = SignatureParams::parse(text, self.is_strict)?;
         let algorithm = self.algorithm(parsed.algorithm)?;
         if let Some(missing) = self
-            .wanted
+            .required_fields
             .iter()
             .find(|name| !parsed.fields.contains(name))
         {
@@ -57,7 +57,7 @@ impl SignatureCheck {
         let key_id = Variable::new("keyId", parsed.key_id);
         let secret = self
             .secret
-            .evaluate_text(&key_id.beside(exchange))
+            .evaluate_text(&key_id.scope_with(exchange))
             .map_err(|error| format!("secret: {error}"))?
             .filter(|secret| !secret.is_empty())
             .ok_or("the secret evaluates to nothing")?;
@@ -69,7 +69,7 @@ impl SignatureCheck {
         if name.eq_ignore_ascii_case(HIDDEN_ALGORITHM) {
             return match *self.algorithms {
                 [only] => Ok(only),
-                _ => Err("hs2019 leaves the algorithm open".to_owned()),
+                _ => Err("hs2019 requires exactly one configured algorithm".to_owned()),
             };
         }
         Algorithm::parse(name)
@@ -77,16 +77,18 @@ impl SignatureCheck {
             .ok_or_else(|| format!("algorithm {name:?} is not accepted"))
     }
 
-    fn check_time(&self, parsed: &Parsed<'_>, now_ms: u64) -> Result<(), String> {
+    fn check_time(&self, parsed: &SignatureParams<'_>, now_ms: u64) -> Result<(), String> {
         let now_ms = i64::try_from(now_ms).unwrap_or(i64::MAX);
         if let Some(created) = parsed.created {
-            let created: i64 = created.parse().map_err(|_error| "created is no number")?;
+            let created: i64 = created
+                .parse()
+                .map_err(|_error| "created is not a number")?;
             if created.saturating_mul(1000) > now_ms.saturating_add(self.skew_ms) {
                 return Err("the signature is not valid yet".to_owned());
             }
         }
         if let Some(expires) = parsed.expires {
-            let expires_ms = milliseconds(expires).ok_or("expires is no number")?;
+            let expires_ms = milliseconds(expires).ok_or("expires is not a number")?;
             if expires_ms < now_ms {
                 return Err("the signature has expired".to_owned());
             }
@@ -94,23 +96,24 @@ impl SignatureCheck {
         Ok(())
     }
 
-    /// Compares with what the client may have signed: the path with its query, as the draft has it, or without, as
-    /// the reference engine has it; `expires` as it was written, or with three decimals.
+    /// Verifies against each form that the client may have signed: the path with its query (as in
+    /// the draft) or without (as in the reference engine), and `expires` verbatim or with three
+    /// decimals.
     fn verify(
         &self,
-        parsed: &Parsed<'_>,
+        parsed: &SignatureParams<'_>,
         key: &hmac::Key,
         exchange: &Exchange,
     ) -> Result<(), String> {
         let request = &exchange.request;
-        let signature: Cow<'_, str> = if self.decodes {
+        let signature: Cow<'_, str> = if self.url_decode {
             percent_decode_str(parsed.signature).decode_utf8_lossy()
         } else {
             Cow::Borrowed(parsed.signature)
         };
         let signature = STANDARD
             .decode(signature.as_bytes())
-            .map_err(|_error| "the signature is no Base64")?;
+            .map_err(|_error| "the signature is not valid Base64")?;
         let decimals = parsed.expires.and_then(milliseconds).map(with_decimals);
         let has = |field| parsed.fields.contains(&field);
         let mut targets = vec![request.path.uri()];
@@ -123,7 +126,7 @@ impl SignatureCheck {
         }
         for target in targets {
             for expires in &expirations {
-                let signed = Signed {
+                let signed = PseudoHeaders {
                     target,
                     created: parsed.created,
                     expires: *expires,
@@ -136,11 +139,11 @@ impl SignatureCheck {
                 }
             }
         }
-        Err("the signature does not fit".to_owned())
+        Err("the signature does not match".to_owned())
     }
 }
 
-/// Reads seconds with at most three decimals that count.
+/// Parses seconds into milliseconds, ignoring digits after the third decimal.
 pub(super) fn milliseconds(text: &str) -> Option<i64> {
     let (seconds, fraction) = text.split_once('.').unwrap_or((text, ""));
     if !fraction.bytes().all(|byte| byte.is_ascii_digit()) {

@@ -5,36 +5,36 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Lets only some addresses through.
+/// Allows or denies requests by IP address.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct IpFilteringConfig {
-    /// Whether every address of `X-Forwarded-For` is looked at instead of the client's.
+    /// Whether to check every address in `X-Forwarded-For` instead of the client's.
     #[serde(rename = "matchAllFromXForwardedFor")]
     pub match_all_from_x_forwarded_for: Option<bool>,
-    /// Whether `customIPAddress` is looked at instead of the client's address.
+    /// Whether to check `customIPAddress` instead of the client's address.
     #[serde(rename = "useCustomIPAddress")]
     pub use_custom_ip_address: Option<bool>,
-    /// Addresses between commas, with expressions.
+    /// Comma-separated addresses, with expressions.
     #[serde(rename = "customIPAddress")]
     pub custom_ip_address: Option<String>,
-    /// If not empty, only these pass: addresses, ranges such as `10.0.0.0/8`, host names, lists of them
-    /// between commas, with expressions.
+    /// If not empty, only these are allowed: addresses, ranges such as `10.0.0.0/8`, host names, or
+    /// comma-separated lists of them, with expressions.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub whitelist_ips: Vec<String>,
-    /// These are refused; written as in `whitelistIps`.
+    /// Addresses to reject, in the same format as `whitelistIps`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub blacklist_ips: Vec<String>,
-    /// Which addresses of host names count; nothing said is all.
+    /// IP version used when resolving host names. Default `ALL`.
     #[schemars(extend("default" = "ALL"))]
     pub lookup_ip_version: Option<IpVersion>,
-    /// Whether the first and last address of an IPv4 range belong to it. False if nothing is said.
+    /// Whether an IPv4 range includes its first and last address. Default false.
     pub is_inclusive_host_count: Option<bool>,
 }
 
-/// Which addresses of host names count.
+/// IP version used when resolving host names.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum IpVersion {

@@ -1,4 +1,4 @@
-//! `ip-filtering`: lets only some addresses through.
+//! `ip-filtering`: allows or denies requests by IP address.
 
 mod config;
 mod policy;

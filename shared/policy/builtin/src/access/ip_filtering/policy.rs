@@ -11,15 +11,15 @@ use tidegate_policy::{
 };
 
 use super::config::{IpFilteringConfig, IpVersion};
-use super::rules::{List, Rules};
+use super::rules::{AddressList, Rules};
 
-/// Header in which proxies say for whom they call.
+/// Header in which proxies list the client addresses.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// Most addresses of one request that are looked at; more are refused.
+/// Maximum number of addresses per request; requests with more are rejected.
 const ADDRESSES_MAX: usize = 100;
 
-/// The kind of policy.
+/// The `ip-filtering` policy.
 #[derive(Debug)]
 pub struct IpFiltering;
 
@@ -31,16 +31,16 @@ impl PolicyKind for IpFiltering {
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let source = if config.use_custom_ip_address.unwrap_or(false) {
             let text = config.custom_ip_address.as_deref().unwrap_or_default();
-            Source::Custom(ConfigError::template("customIPAddress", text)?)
+            AddressSource::Custom(ConfigError::template("customIPAddress", text)?)
         } else if config.match_all_from_x_forwarded_for.unwrap_or(false) {
-            Source::Forwarded
+            AddressSource::Forwarded
         } else {
-            Source::Client
+            AddressSource::Client
         };
-        let allowed = List::compile(&config.whitelist_ips, "whitelistIps")?;
-        let denied = List::compile(&config.blacklist_ips, "blacklistIps")?;
+        let allowed = AddressList::compile(&config.whitelist_ips, "whitelistIps")?;
+        let denied = AddressList::compile(&config.blacklist_ips, "blacklistIps")?;
         let mut needs = allowed.needs() | denied.needs();
-        if let Source::Custom(template) = &source {
+        if let AddressSource::Custom(template) = &source {
             needs |= template.needs();
         }
         let policy = Filter {
@@ -56,29 +56,29 @@ impl PolicyKind for IpFiltering {
 
 #[derive(Debug)]
 struct Filter {
-    source: Source,
-    allowed: List,
-    denied: List,
+    source: AddressSource,
+    allowed: AddressList,
+    denied: AddressList,
     version: IpVersion,
     is_inclusive: bool,
 }
 
-/// Whose address is looked at.
+/// Where the addresses to check come from.
 #[derive(Debug)]
-enum Source {
+enum AddressSource {
     Client,
     Forwarded,
     Custom(Template),
 }
 
-/// The addresses of one request, and what stood in their place.
+/// The addresses of one request, and the last entry that could not be parsed.
 #[derive(Default)]
-struct Found {
+struct RequestAddresses {
     addresses: Vec<IpAddr>,
-    unreadable: Option<String>,
+    unparsable: Option<String>,
 }
 
-impl Found {
+impl RequestAddresses {
     fn add(&mut self, list: &str) -> Result<(), String> {
         for text in list
             .split(',')
@@ -86,12 +86,12 @@ impl Found {
             .filter(|text| !text.is_empty())
         {
             match text.parse::<IpAddr>() {
-                // A client could hide its own address behind them.
+                // Ignoring the excess would let a client hide its own address.
                 Ok(_) if self.addresses.len() == ADDRESSES_MAX => {
                     return Err(format!("more than {ADDRESSES_MAX} addresses"));
                 }
                 Ok(address) => self.addresses.push(address.to_canonical()),
-                Err(_) => self.unreadable = Some(text.chars().take(64).collect()),
+                Err(_) => self.unparsable = Some(text.chars().take(64).collect()),
             }
         }
         Ok(())
@@ -99,33 +99,33 @@ impl Found {
 }
 
 impl Filter {
-    fn found(&self, exchange: &Exchange) -> Result<Found, String> {
+    fn request_addresses(&self, exchange: &Exchange) -> Result<RequestAddresses, String> {
         let request = &exchange.request;
-        let mut found = Found::default();
+        let mut found = RequestAddresses::default();
         match &self.source {
-            Source::Custom(template) => {
+            AddressSource::Custom(template) => {
                 let text = template
                     .evaluate_text(exchange)
                     .map_err(|error| error.to_string())?;
                 found.add(text.as_deref().unwrap_or_default())?;
             }
-            Source::Forwarded => {
+            AddressSource::Forwarded => {
                 for value in request.headers.find_all(&FORWARDED_FOR) {
                     found.add(&String::from_utf8_lossy(value))?;
                 }
-                if found.addresses.is_empty() && found.unreadable.is_none() {
+                if found.addresses.is_empty() && found.unparsable.is_none() {
                     found.addresses.push(request.remote_address.to_canonical());
                 }
             }
-            Source::Client => found.addresses.push(request.remote_address.to_canonical()),
+            AddressSource::Client => found.addresses.push(request.remote_address.to_canonical()),
         }
         Ok(found)
     }
 
-    /// Decides with host names looked up; a name without an address refuses.
+    /// Decides after resolving host names. A name that does not resolve rejects the request.
     async fn decide(
         &self,
-        found: Found,
+        found: RequestAddresses,
         denied: Cow<'_, Rules>,
         allowed: Cow<'_, Rules>,
         unlisted: Vec<IpAddr>,
@@ -134,14 +134,14 @@ impl Filter {
         let first = found.addresses.first().map(IpAddr::to_string);
         let first = first.unwrap_or_default();
         match denied.addresses(&*services.names, self.version).await {
-            Err(error) => return refuse(&first).caused_by(error),
+            Err(error) => return reject(&first).caused_by(error),
             Ok(hosts) => {
                 let hit = found
                     .addresses
                     .iter()
                     .find(|address| hosts.contains(address));
                 if let Some(address) = hit {
-                    return refuse(&address.to_string()).plain();
+                    return reject(&address.to_string()).into_outcome();
                 }
             }
         }
@@ -149,9 +149,9 @@ impl Filter {
             return Outcome::Continue;
         }
         match allowed.addresses(&*services.names, self.version).await {
-            Err(error) => refuse(&first).caused_by(error),
+            Err(error) => reject(&first).caused_by(error),
             Ok(hosts) => match unlisted.iter().find(|address| !hosts.contains(address)) {
-                Some(address) => refuse(&address.to_string()).plain(),
+                Some(address) => reject(&address.to_string()).into_outcome(),
                 None => Outcome::Continue,
             },
         }
@@ -164,7 +164,7 @@ impl AsyncPolicy for Filter {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let gathered = self.found(exchange).and_then(|found| {
+        let gathered = self.request_addresses(exchange).and_then(|found| {
             Ok((
                 found,
                 self.denied.rules(exchange)?,
@@ -175,28 +175,28 @@ impl AsyncPolicy for Filter {
             Ok(gathered) => gathered,
             Err(cause) => {
                 let address = exchange.request.remote_address.to_string();
-                return Progress::Done(refuse(&address).caused_by(cause));
+                return Progress::Done(reject(&address).caused_by(cause));
             }
         };
         let is_denied = |address: &&IpAddr| denied.covers(**address, self.is_inclusive);
         if let Some(address) = found.addresses.iter().find(is_denied) {
-            return Progress::Done(refuse(&address.to_string()).plain());
+            return Progress::Done(reject(&address.to_string()).into_outcome());
         }
         let has_rules = !self.allowed.is_empty() || !self.denied.is_empty();
         if has_rules && found.addresses.is_empty() {
-            let text = found.unreadable.unwrap_or_default();
-            return Progress::Done(refuse(&text).caused_by("no address to look at"));
+            let text = found.unparsable.unwrap_or_default();
+            return Progress::Done(reject(&text).caused_by("no client address to check"));
         }
         let mut unlisted = Vec::new();
         if !self.allowed.is_empty() {
-            if let Some(text) = &found.unreadable {
-                return Progress::Done(refuse(text).caused_by("no address"));
+            if let Some(text) = &found.unparsable {
+                return Progress::Done(reject(text).caused_by("not an IP address"));
             }
             unlisted.extend(found.addresses.iter().copied());
             unlisted.retain(|address| !allowed.covers(*address, self.is_inclusive));
         }
         if let Some(address) = unlisted.first().filter(|_| !allowed.has_hosts()) {
-            return Progress::Done(refuse(&address.to_string()).plain());
+            return Progress::Done(reject(&address.to_string()).into_outcome());
         }
         if unlisted.is_empty() && !denied.has_hosts() {
             return Progress::CONTINUE;
@@ -205,18 +205,18 @@ impl AsyncPolicy for Filter {
     }
 }
 
-struct Refusal(Failure);
+struct Rejection(Failure);
 
-/// Answers 403; the text names the address.
-fn refuse(address: &str) -> Refusal {
-    Refusal(Failure::new(StatusCode::FORBIDDEN).with_message(format!(
+/// Builds a 403 failure whose message includes the address.
+fn reject(address: &str) -> Rejection {
+    Rejection(Failure::new(StatusCode::FORBIDDEN).with_message(format!(
         "Your IP ({address}) or some proxies whereby your request pass through are not allowed to \
          reach this resource."
     )))
 }
 
-impl Refusal {
-    fn plain(self) -> Outcome {
+impl Rejection {
+    fn into_outcome(self) -> Outcome {
         Outcome::fail(self.0)
     }
 

@@ -9,43 +9,42 @@ use tidegate_policy::{CallError, ConfigError, NameResolver};
 
 use super::config::IpVersion;
 
-/// Most entries of one list after its expressions were evaluated.
+/// Maximum number of entries in one list after evaluating its expressions.
 const ENTRIES_MAX: usize = 10_000;
 
-/// Most host names of one list: each costs a lookup.
+/// Maximum number of host names in one list; each needs a DNS lookup.
 const HOSTS_MAX: usize = 100;
 
-/// Longest host name (RFC 1035 §2.3.4).
+/// Maximum length of a host name (RFC 1035 §2.3.4).
 const HOST_BYTES_MAX: usize = 253;
 
-/// Entries ready to compare.
+/// Parsed networks and host names.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rules {
     networks: Vec<IpNet>,
     hosts: Vec<String>,
 }
 
-/// A list of the configuration.
+/// A configured allow or deny list.
 #[derive(Debug)]
-pub(super) struct List {
+pub(super) struct AddressList {
     fixed: Rules,
     computed: Vec<Template>,
 }
 
-impl List {
+impl AddressList {
     pub(super) fn compile(entries: &[String], path: &str) -> Result<Self, ConfigError> {
         let mut list = Self {
             fixed: Rules::default(),
             computed: Vec::new(),
         };
         for (index, entry) in entries.iter().enumerate() {
-            let place = format!("{path}[{index}]");
-            let template = ConfigError::template(place.as_str(), entry)?;
+            let entry_path = format!("{path}[{index}]");
+            let template = ConfigError::template(entry_path.as_str(), entry)?;
             match template.as_literal() {
-                Some(text) => list
-                    .fixed
-                    .add(text)
-                    .map_err(|expected| ConfigError::new(place, format!("{text:?}"), expected))?,
+                Some(text) => list.fixed.add(text).map_err(|expected| {
+                    ConfigError::new(entry_path, format!("{text:?}"), expected)
+                })?,
                 None => list.computed.push(template),
             }
         }
@@ -58,7 +57,7 @@ impl List {
             .fold(Needs::NONE, |needs, template| needs | template.needs())
     }
 
-    /// Tells whether the configuration has no entry.
+    /// Returns whether the configuration has no entry.
     pub(super) fn is_empty(&self) -> bool {
         self.fixed.networks.is_empty() && self.fixed.hosts.is_empty() && self.computed.is_empty()
     }
@@ -80,7 +79,7 @@ impl List {
 }
 
 impl Rules {
-    /// Adds the entries between commas.
+    /// Adds comma-separated entries.
     fn add(&mut self, text: &str) -> Result<(), String> {
         for entry in text.split(',').map(str::trim) {
             if entry.is_empty() {
@@ -108,10 +107,11 @@ impl Rules {
         !self.hosts.is_empty()
     }
 
-    /// Tells whether an address stands in the list, host names aside.
+    /// Returns whether an address is in one of the list's networks. Ignores host names.
     pub(super) fn covers(&self, address: IpAddr, is_inclusive: bool) -> bool {
         self.networks.iter().any(|network| {
-            network.contains(&address) && (is_inclusive || !is_edge(network, address))
+            network.contains(&address)
+                && (is_inclusive || !is_network_or_broadcast(network, address))
         })
     }
 
@@ -138,9 +138,9 @@ impl Rules {
     }
 }
 
-/// The network and the broadcast address of an IPv4 range; ranges of one or two addresses have none
-/// (RFC 3021).
-fn is_edge(network: &IpNet, address: IpAddr) -> bool {
+/// Whether `address` is the network or broadcast address of an IPv4 range. Ranges of one or two
+/// addresses have neither (RFC 3021).
+fn is_network_or_broadcast(network: &IpNet, address: IpAddr) -> bool {
     let IpNet::V4(network) = network else {
         return false;
     };

@@ -1,4 +1,4 @@
-//! Lists, ranges, host names and whose address counts.
+//! Tests for lists, ranges, host names and address sources.
 
 use std::net::IpAddr;
 use std::rc::Rc;
@@ -6,11 +6,11 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 use tidegate_policy::{BoxFuture, CallError, NameResolver, Phase, Services};
 
-use crate::testing::{example, exchange, failure, refusal, run_with, services};
+use crate::testing::{compile_error, example, exchange, failure, run_with, services};
 
 const NAME: &str = "ip-filtering";
 
-/// Knows `partner.example` alone.
+/// Resolves only `partner.example`.
 #[derive(Debug)]
 struct Names;
 
@@ -27,8 +27,12 @@ impl NameResolver for Names {
     }
 }
 
-/// The message of the refusal, if there is one.
-fn refused(configuration: &Value, address: &str, forwarded: Option<&str>) -> Option<String> {
+/// Returns the rejection message, if the request is rejected.
+fn rejection_message(
+    configuration: &Value,
+    address: &str,
+    forwarded: Option<&str>,
+) -> Option<String> {
     let services = Services {
         names: Rc::new(Names),
         ..services()
@@ -58,17 +62,17 @@ fn refused(configuration: &Value, address: &str, forwarded: Option<&str>) -> Opt
 }
 
 fn passes(configuration: &Value, address: &str) -> bool {
-    refused(configuration, address, None).is_none()
+    rejection_message(configuration, address, None).is_none()
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     assert!(passes(&configuration, "10.1.2.3"));
     assert!(passes(&configuration, "192.0.2.7"));
     assert!(!passes(&configuration, "10.0.0.7"));
     assert_eq!(
-        refused(&configuration, "203.0.113.1", None).as_deref(),
+        rejection_message(&configuration, "203.0.113.1", None).as_deref(),
         Some(
             "Your IP (203.0.113.1) or some proxies whereby your request pass through are not allowed to reach this resource."
         )
@@ -76,7 +80,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn ranges_leave_their_edges_out_unless_they_are_inclusive() {
+fn ranges_exclude_bounds_unless_inclusive() {
     let range = json!({"whitelistIps": ["10.0.0.0/24"]});
     let inclusive = json!({"whitelistIps": ["10.0.0.0/24"], "isInclusiveHostCount": true});
     for (address, in_range, in_inclusive) in [
@@ -95,7 +99,7 @@ fn ranges_leave_their_edges_out_unless_they_are_inclusive() {
 }
 
 #[test]
-fn host_names_are_looked_up_and_an_unknown_one_refuses() {
+fn resolves_host_names_and_rejects_unknown_ones() {
     let partner = json!({"whitelistIps": ["partner.example"]});
     assert!(passes(&partner, "192.0.2.7"));
     assert!(passes(&partner, "2001:db8::7"));
@@ -122,7 +126,7 @@ fn every_forwarded_address_must_pass() {
         ("10.0.0.1, unknown", false, true),
         ("unknown", false, false),
     ] {
-        let passes = |list| refused(list, "10.0.0.1", Some(forwarded)).is_none();
+        let passes = |list| rejection_message(list, "10.0.0.1", Some(forwarded)).is_none();
         assert_eq!(passes(&allowed), passes_allowed, "{forwarded}");
         assert_eq!(passes(&denied), passes_denied, "{forwarded}");
     }
@@ -133,12 +137,12 @@ fn every_forwarded_address_must_pass() {
 }
 
 #[test]
-fn nobody_hides_behind_many_addresses() {
+fn rejects_too_many_addresses() {
     let denied = json!({"matchAllFromXForwardedFor": true, "blacklistIps": ["10.0.0.2"]});
-    for (count, is_refused) in [(99, false), (100, true)] {
+    for (count, is_rejected) in [(99, false), (100, true)] {
         let forwarded = "10.0.0.1, ".repeat(count) + "10.0.0.3";
-        let found = refused(&denied, "10.0.0.1", Some(&forwarded));
-        assert_eq!(found.is_some(), is_refused, "{count}");
+        let found = rejection_message(&denied, "10.0.0.1", Some(&forwarded));
+        assert_eq!(found.is_some(), is_rejected, "{count}");
     }
 }
 
@@ -149,9 +153,9 @@ fn expressions_give_lists_and_addresses() {
         "customIPAddress": "{#request.headers['X-Forwarded-For'][0]}",
         "whitelistIps": ["{('10.0.0.1,10.0.0.' + #api.properties['limit'])}"]
     });
-    assert!(refused(&configuration, "127.0.0.1", Some("10.0.0.10")).is_none());
-    assert!(refused(&configuration, "127.0.0.1", Some("10.0.0.11")).is_some());
-    assert!(refused(&configuration, "127.0.0.1", None).is_some());
+    assert!(rejection_message(&configuration, "127.0.0.1", Some("10.0.0.10")).is_none());
+    assert!(rejection_message(&configuration, "127.0.0.1", Some("10.0.0.11")).is_some());
+    assert!(rejection_message(&configuration, "127.0.0.1", None).is_some());
 }
 
 #[test]
@@ -164,7 +168,7 @@ fn nothing_configured_lets_everything_pass() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"whitelistIps": ["10.0.0.1", "10.0.0.300"]}),
@@ -176,6 +180,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "customIPAddress",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path);
+        assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }

@@ -3,12 +3,12 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// What of the signer's certificate is checked.
+/// Checks on the signer's certificate.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct JwsConfig {
     /// Whether the certificate must be valid now. Default false.
     pub check_certificate_validity: Option<bool>,
-    /// Whether the certificate must be good by its authority's lists of revocations. Default false.
+    /// Whether the certificate is checked against its CA's revocation lists. Default false.
     pub check_certificate_revocation: Option<bool>,
 }

@@ -7,20 +7,20 @@ use serde::de::IgnoredAny;
 
 use crate::access::jwt::Signature;
 
-/// Longest header in bytes, encoded; it holds certificates.
+/// Maximum size of the encoded header in bytes; it contains certificates.
 const HEADER_BYTES_MAX: usize = 64 * 1024;
 
-/// What `typ` may say (RFC 7515 §4.1.9).
+/// Allowed values of `typ` (RFC 7515 §4.1.9).
 const TYPES: [&str; 3] = ["JOSE", "JSON", "JOSE+JSON"];
 
-/// A message; nothing of it is believed before its signature has been checked.
+/// A parsed message, untrusted until its signature is verified.
 #[derive(Debug)]
 pub(super) struct Message<'t> {
     pub(super) signature: Signature,
     pub(super) key_id: Option<String>,
     /// The signer's certificate in DER.
     pub(super) certificate: Vec<u8>,
-    /// What was signed.
+    /// The signing input.
     pub(super) signed: &'t str,
     pub(super) signature_bytes: Vec<u8>,
     pub(super) payload: Vec<u8>,
@@ -34,26 +34,26 @@ struct Header {
     cty: Option<String>,
     #[serde(default)]
     x5c: Vec<String>,
-    /// Extensions that must be understood; none is.
+    /// Critical extensions; none is supported.
     crit: Option<IgnoredAny>,
 }
 
 impl<'t> Message<'t> {
-    /// Takes a message apart.
+    /// Parses a message.
     ///
     /// # Errors
-    /// Says what is wrong with it.
+    /// Returns a description of the problem.
     pub(super) fn parse(text: &'t str) -> Result<Self, String> {
         let text = text.trim_ascii();
         let (signed, signature) = text.rsplit_once('.').ok_or("not a signed message")?;
         let (header, payload) = signed.split_once('.').ok_or("not a signed message")?;
         if header.len() > HEADER_BYTES_MAX {
-            return Err("a header that is too long".to_owned());
+            return Err("the header is too long".to_owned());
         }
         let header: Header =
             serde_json::from_slice(&decode(header)?).map_err(|error| format!("header: {error}"))?;
         if header.crit.is_some() {
-            return Err("an extension that is not understood".to_owned());
+            return Err("unsupported critical extension".to_owned());
         }
         let typ = header.typ.filter(|typ| !typ.is_empty());
         if typ.is_some_and(|typ| !TYPES.iter().any(|known| typ.eq_ignore_ascii_case(known))) {
@@ -67,11 +67,11 @@ impl<'t> Message<'t> {
         let certificate = header.x5c.first().ok_or("no x5c")?;
         Ok(Self {
             signature: algorithm(&header.alg)
-                .ok_or_else(|| format!("the algorithm {:?}", header.alg))?,
+                .ok_or_else(|| format!("unsupported algorithm {:?}", header.alg))?,
             key_id: header.kid.filter(|kid| !kid.is_empty()),
             certificate: STANDARD
                 .decode(certificate)
-                .map_err(|_error| "an x5c that is no Base64")?,
+                .map_err(|_error| "x5c is not valid Base64")?,
             signed,
             signature_bytes: decode(signature)?,
             payload: decode(payload)?,
@@ -79,7 +79,8 @@ impl<'t> Message<'t> {
     }
 }
 
-/// Keys are RSA keys: a message can choose among their algorithms, never a secret or none.
+/// Accepts only RSA algorithms, because the keys are RSA keys. A message cannot select HMAC or
+/// `none`.
 fn algorithm(name: &str) -> Option<Signature> {
     let known = [
         Signature::Rs256,
@@ -95,5 +96,5 @@ fn algorithm(name: &str) -> Option<Signature> {
 fn decode(part: &str) -> Result<Vec<u8>, String> {
     URL_SAFE_NO_PAD
         .decode(part)
-        .map_err(|_error| "a part that is no Base64".to_owned())
+        .map_err(|_error| "a part is not valid Base64".to_owned())
 }

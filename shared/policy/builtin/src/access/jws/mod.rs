@@ -1,4 +1,4 @@
-//! `jws`: takes requests whose body is a signed message, and passes on what was signed.
+//! `jws`: verifies a request body that is a signed message, and forwards its payload.
 //!
 //! Source: RFC 7515.
 

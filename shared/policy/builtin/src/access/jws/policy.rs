@@ -12,11 +12,11 @@ use tidegate_policy::{
 
 use super::config::JwsConfig;
 use super::revocation::Revocations;
-use super::verify::Check;
+use super::verify::JwsVerifier;
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
 
-/// The kind of policy.
+/// The `jws` policy.
 #[derive(Debug)]
 pub struct Jws;
 
@@ -26,8 +26,8 @@ impl PolicyKind for Jws {
     type Config = JwsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let check = Check {
-            wants_validity: config.check_certificate_validity == Some(true),
+        let check = JwsVerifier {
+            checks_validity: config.check_certificate_validity == Some(true),
             keys: Default::default(),
         };
         let policy = Step {
@@ -43,8 +43,8 @@ impl PolicyKind for Jws {
 }
 
 struct Step {
-    check: Arc<Check>,
-    /// Present if revoked certificates are refused.
+    check: Arc<JwsVerifier>,
+    /// Present if revocation checking is enabled.
     revocations: Option<Revocations>,
 }
 
@@ -59,13 +59,14 @@ impl AsyncPolicy for Step {
         };
         let (settings, now_ms) = (Arc::clone(&services.settings), services.ambient.now_ms());
         Progress::waiting(async move {
-            let checking = services.work(Effort::on(body.len()), &self.check, move |check| {
-                check.signed(&body, &settings, now_ms)
-            });
+            let checking =
+                services.run_or_offload(Effort::for_bytes(body.len()), &self.check, move |check| {
+                    check.verify(&body, &settings, now_ms)
+                });
             let signed = match checking.await {
                 Ok(Ok(signed)) => signed,
                 Ok(Err(cause)) => return unauthorized(cause),
-                Err(unfinished) => return internal_error(unfinished),
+                Err(error) => return internal_error(error),
             };
             if let Some(revocations) = &self.revocations
                 && let Err(cause) = revocations.check(&signed.certificate, services).await

@@ -1,4 +1,4 @@
-//! Whether a signer's certificate has been revoked, by the lists of the authority that issued it (RFC 5280 §5).
+//! Checks a signer's certificate against the revocation lists (CRLs) of its CA (RFC 5280 §5).
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -13,21 +13,21 @@ use webpki::{
 };
 use x509_parser::extensions::{DistributionPointName, GeneralName, ParsedExtension};
 
-use crate::access::fetched::{Recipe, Sources, absolute};
+use crate::access::remote_cache::{FetchSpec, Sources, parse_http_url};
 
-/// Setting of the node: certificates of the authorities that issue those of signers, PEM.
+/// Node setting with the PEM certificates of the CAs that issue signer certificates.
 const AUTHORITIES: &str = "policy.jws.authorities";
 
-/// After this time a list is fetched anew, while it goes on being used until its own end.
-const FRESH_MS: u64 = 60 * 60 * 1000;
+/// Age after which a CRL is refreshed. It stays in use until it expires.
+const REFRESH_AFTER_MS: u64 = 60 * 60 * 1000;
 
-/// Longest list in bytes: that of an authority with some hundred thousand revocations.
+/// Maximum CRL size in bytes, enough for several hundred thousand revocations.
 const LIST_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// Most places of lists that a certificate may name.
-const PLACES_MAX: usize = 4;
+/// Maximum number of CRL distribution points used per certificate.
+const DISTRIBUTION_POINTS_MAX: usize = 4;
 
-/// Asks authorities for their lists, and keeps these.
+/// Fetches and caches CRLs.
 pub(super) struct Revocations {
     lists: Sources<CertRevocationList<'static>>,
     authorities: OnceLock<Result<Vec<CertificateDer<'static>>, String>>,
@@ -39,7 +39,7 @@ impl Revocations {
             response_bytes_max: LIST_BYTES_MAX,
             ..CallOptions::default()
         };
-        let recipe = Recipe {
+        let spec = FetchSpec {
             options: Arc::new(options),
             accept: "application/pkix-crl",
             authorization: None,
@@ -49,15 +49,16 @@ impl Revocations {
             }),
         };
         Self {
-            lists: Sources::new(Arc::new(recipe)),
+            lists: Sources::new(Arc::new(spec)),
             authorities: OnceLock::new(),
         }
     }
 
-    /// Makes sure that a certificate in DER is good now. Without a valid list it is not.
+    /// Verifies that a DER certificate is currently valid and not revoked. Fails without a valid
+    /// CRL.
     ///
     /// # Errors
-    /// Says why it is not accepted.
+    /// Returns the reason for rejecting it.
     pub(super) async fn check(
         &self,
         certificate: &[u8],
@@ -66,19 +67,20 @@ impl Revocations {
         let authorities = self.authorities.get_or_init(|| authorities(services));
         let authorities = authorities.as_ref().map_err(Clone::clone)?;
         let now_ms = services.ambient.now_ms();
-        // First without lists: where those are is only believed of a certificate that was issued.
+        // Verify without CRLs first: distribution points are trusted only in a certificate that a
+        // known CA issued.
         verify(certificate, authorities, &[], now_ms)?;
         let mut lists = Vec::new();
-        for place in places(certificate)? {
-            let source = self.lists.at(&place, now_ms);
-            let source = source.ok_or("too many places of lists")?;
-            let is_old = source
+        for url in distribution_points(certificate)? {
+            let source = self.lists.get_or_insert(&url, now_ms);
+            let source = source.ok_or("too many CRL distribution points")?;
+            let is_stale = source
                 .latest()
                 .as_ref()
-                .map(|list| list.is_older(FRESH_MS, now_ms));
-            match is_old {
+                .map(|list| list.is_older_than(REFRESH_AFTER_MS, now_ms));
+            match is_stale {
                 None => source.refresh(services).await,
-                Some(true) => source.refresh_beside(services),
+                Some(true) => source.refresh_in_background(services),
                 Some(false) => {}
             }
             let latest = source.latest();
@@ -88,11 +90,11 @@ impl Revocations {
                     .unwrap_or_else(|| "not fetched yet".to_owned())
             };
             let list = latest.as_ref().map(Arc::clone);
-            lists.push(list.ok_or_else(|| format!("the list at {place}: {}", missing()))?);
+            lists.push(list.ok_or_else(|| format!("the CRL at {url}: {}", missing()))?);
         }
         let lists: Vec<&CertRevocationList<'_>> = lists.iter().map(|list| &list.value).collect();
         if lists.is_empty() {
-            return Err("the certificate names no list of revocations".to_owned());
+            return Err("the certificate has no CRL distribution point".to_owned());
         }
         verify(certificate, authorities, &lists, now_ms)
     }
@@ -105,11 +107,11 @@ fn authorities(services: &Services) -> Result<Vec<CertificateDer<'static>>, Stri
         .map_err(|error| format!("{AUTHORITIES}: {error}"))
 }
 
-/// The places of lists that a certificate names and that can be asked.
-fn places(certificate: &[u8]) -> Result<Vec<Uri>, String> {
+/// Returns the HTTP and HTTPS CRL distribution points of a certificate.
+fn distribution_points(certificate: &[u8]) -> Result<Vec<Uri>, String> {
     let (_, certificate) = x509_parser::parse_x509_certificate(certificate)
-        .map_err(|_error| "an x5c that is no certificate")?;
-    let mut places = Vec::new();
+        .map_err(|_error| "x5c is not a certificate")?;
+    let mut distribution_points = Vec::new();
     for extension in certificate.extensions() {
         let ParsedExtension::CRLDistributionPoints(points) = extension.parsed_extension() else {
             continue;
@@ -118,30 +120,30 @@ fn places(certificate: &[u8]) -> Result<Vec<Uri>, String> {
             let Some(DistributionPointName::FullName(names)) = &point.distribution_point else {
                 return None;
             };
-            // All names of one place lead to the same list.
+            // All names of one distribution point refer to the same CRL.
             names.iter().find_map(|name| match name {
-                GeneralName::URI(url) => absolute(url),
+                GeneralName::URI(url) => parse_http_url(url),
                 _ => None,
             })
         });
-        places.extend(names);
+        distribution_points.extend(names);
     }
-    places.truncate(PLACES_MAX);
-    Ok(places)
+    distribution_points.truncate(DISTRIBUTION_POINTS_MAX);
+    Ok(distribution_points)
 }
 
-/// Checks that an authority issued the certificate, its dates, and that `lists` say it is not revoked.
+/// Verifies the certificate's issuer and dates, and that it is not revoked in `lists`.
 fn verify(
     certificate: &[u8],
     authorities: &[CertificateDer<'_>],
     lists: &[&CertRevocationList<'_>],
     now_ms: u64,
 ) -> Result<(), String> {
-    let told = |error: webpki::Error| format!("the certificate is not accepted: {error}");
+    let describe = |error: webpki::Error| format!("the certificate is not accepted: {error}");
     let anchors = authorities.iter().map(webpki::anchor_from_trusted_cert);
-    let anchors: Vec<_> = anchors.collect::<Result<_, _>>().map_err(told)?;
+    let anchors: Vec<_> = anchors.collect::<Result<_, _>>().map_err(describe)?;
     let certificate = CertificateDer::from(certificate);
-    let signer = EndEntityCert::try_from(&certificate).map_err(told)?;
+    let signer = EndEntityCert::try_from(&certificate).map_err(describe)?;
     // Without lists there are no options.
     let revocation = RevocationOptionsBuilder::new(lists).ok().map(|options| {
         options
@@ -155,10 +157,10 @@ fn verify(
     signer
         .verify_for_usage(algorithms, &anchors, &[], now, AnyUsage, revocation, None)
         .map(|_path| ())
-        .map_err(told)
+        .map_err(describe)
 }
 
-/// Signers of messages have certificates for all kinds of uses.
+/// Accepts any extended key usage, because signer certificates vary.
 struct AnyUsage;
 
 impl ExtendedKeyUsageValidator for AnyUsage {

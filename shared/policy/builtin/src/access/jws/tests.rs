@@ -1,4 +1,4 @@
-//! Messages signed for real, and everything that must not be accepted.
+//! Tests with real signatures, and for messages that must be rejected.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ struct Signer {
     pem: String,
 }
 
-/// A signer whose certificate is good until a year.
+/// Creates a signer whose certificate expires in the given year.
 fn signer(until: i32) -> Signer {
     let keys = KeyPair::generate_for(&PKCS_RSA_SHA256).unwrap();
     let mut params = CertificateParams::new(vec!["signer".to_owned()]).unwrap();
@@ -105,7 +105,7 @@ fn the_example_of_the_readme_passes_on_what_was_signed() {
 }
 
 #[test]
-fn what_is_wrong_with_a_message_is_unauthorized() {
+fn invalid_message_is_unauthorized() {
     let (signer, other) = (signer(2100), signer(2100));
     let with = |name: &str, value: Value| {
         let mut header = signer.header();
@@ -167,7 +167,7 @@ fn what_is_wrong_with_a_message_is_unauthorized() {
 }
 
 #[test]
-fn validity_is_checked_only_if_asked_for() {
+fn validity_is_checked_only_if_enabled() {
     let expired = signer(2020);
     let body = expired.sign(&expired.header(), "{}", &RSA_PKCS1_SHA256);
     for (configuration, is_good) in [
@@ -179,7 +179,7 @@ fn validity_is_checked_only_if_asked_for() {
     }
 }
 
-/// A signer whose certificate an authority issued, with a list of revocations at a URL.
+/// A signer with a CA-issued certificate that has a CRL distribution point.
 struct Issued {
     signer: Signer,
     issuer: Issuer<'static, KeyPair>,
@@ -217,7 +217,7 @@ fn issued() -> Issued {
     }
 }
 
-/// A list of the authority, good for two days around [`NOW_S`].
+/// Builds a CRL that is valid for two days around [`NOW_S`].
 fn list(issuer: &Issuer<'static, KeyPair>, revoked: &[u64]) -> Vec<u8> {
     let day = time::Duration::DAY;
     let now = time::OffsetDateTime::from_unix_timestamp(NOW_S.try_into().unwrap()).unwrap();
@@ -239,7 +239,7 @@ fn list(issuer: &Issuer<'static, KeyPair>, revoked: &[u64]) -> Vec<u8> {
 }
 
 #[test]
-fn a_revoked_certificate_is_refused_and_so_is_one_that_nobody_can_tell_of() {
+fn rejects_revoked_certificate_and_unknown_status() {
     let Issued {
         signer,
         issuer,
@@ -247,7 +247,7 @@ fn a_revoked_certificate_is_refused_and_so_is_one_that_nobody_can_tell_of() {
     } = issued();
     let other = issued();
     let good = list(&issuer, &[1, 2]);
-    for (answer, authority, is_good, case) in [
+    for (response, authority, is_good, case) in [
         (Ok(good.clone()), &authority, true, "not on the list"),
         (
             Ok(list(&issuer, &[1, SERIAL])),
@@ -259,10 +259,10 @@ fn a_revoked_certificate_is_refused_and_so_is_one_that_nobody_can_tell_of() {
             Ok(list(&other.issuer, &[])),
             &authority,
             false,
-            "a list of somebody else",
+            "a list from another issuer",
         ),
         (Ok(b"nonsense".to_vec()), &authority, false, "no list"),
-        (Err(CallError::Timeout), &authority, false, "no answer"),
+        (Err(CallError::Timeout), &authority, false, "no response"),
         (
             Ok(good),
             &other.authority,
@@ -270,7 +270,7 @@ fn a_revoked_certificate_is_refused_and_so_is_one_that_nobody_can_tell_of() {
             "an authority that is not trusted",
         ),
     ] {
-        let http = FakeHttp::giving(answer);
+        let http = FakeHttp::with_body(response);
         let mut settings = signer.settings();
         settings.insert("policy.jws.authorities".to_owned(), authority.clone());
         let services = Services {

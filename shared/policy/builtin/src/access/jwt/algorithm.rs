@@ -11,7 +11,7 @@ use jsonwebtoken::Algorithm;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// How a token is signed. A plan pins one: the token's header chooses nothing.
+/// Signature algorithm. A plan pins one; the token's header cannot select it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 pub enum Signature {
     /// RSASSA-PKCS1-v1_5 with SHA-256.
@@ -56,13 +56,13 @@ pub enum Signature {
     EdDsa,
 }
 
-/// What checks a signature.
+/// The primitive that verifies a signature.
 pub(super) enum Check {
     Public(&'static dyn VerificationAlgorithm),
     Secret(hmac::Algorithm),
 }
 
-/// What a JSON web key must be to fit (RFC 7518 §6, RFC 8037 §2).
+/// Key type that a JSON web key must have (RFC 7518 §6, RFC 8037 §2).
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyType {
     Rsa,

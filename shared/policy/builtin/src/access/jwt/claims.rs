@@ -1,4 +1,4 @@
-//! What must hold of a token besides its signature.
+//! Claim and header checks, apart from the signature.
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use base64::Engine as _;
@@ -6,19 +6,19 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use http::HeaderName;
 use tidegate_expression::Value;
-use tidegate_policy::{ConfigError, RequestFacts};
+use tidegate_policy::{ConfigError, ExchangeRequest};
 
 use super::config::{ConfirmationConfig, TypConfig};
 use super::token::Token;
 use crate::access::mtls::{certificate_in_header, fingerprint};
 
-/// How far clocks may be apart, in seconds.
+/// Allowed clock skew in seconds.
 const SKEW_SECONDS: f64 = 60.0;
 
 const DEFAULT_CERTIFICATE_HEADER: &str = "ssl-client-cert";
 
 /// Checks `exp` and `nbf` (RFC 7519 §4.1.4, §4.1.5); a token without them does not expire.
-pub(super) fn is_in_time(token: &Token, now_ms: u64) -> bool {
+pub(super) fn is_within_validity(token: &Token, now_ms: u64) -> bool {
     #[expect(clippy::cast_precision_loss, reason = "dates are far below 2^53")]
     let now = now_ms as f64 / 1000.0;
     let date = |name| match token.claims.get(name) {
@@ -33,27 +33,27 @@ pub(super) fn is_in_time(token: &Token, now_ms: u64) -> bool {
         && starts.is_none_or(|starts| starts - SKEW_SECONDS <= now)
 }
 
-/// When a token ends, in milliseconds since 1970; for one whose dates are good.
-pub(super) fn end_of(token: &Token) -> Option<u64> {
+/// Returns the expiry of a validated token, in milliseconds since the Unix epoch.
+pub(super) fn expires_at_ms(token: &Token) -> Option<u64> {
     let seconds = token.claims.get("exp")?.to_f64()?;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
-        reason = "a date that is out of range is the farthest there is"
+        reason = "out-of-range dates saturate"
     )]
-    let end_ms = (seconds * 1000.0) as u64;
-    Some(end_ms)
+    let expiry_ms = (seconds * 1000.0) as u64;
+    Some(expiry_ms)
 }
 
 /// Which types of tokens are accepted.
 #[derive(Debug)]
-pub(super) struct Types {
+pub(super) struct TypCheck {
     accepted: Box<[String]>,
     ignores_missing: bool,
     ignores_case: bool,
 }
 
-impl Types {
+impl TypCheck {
     pub(super) fn compile(config: Option<&TypConfig>) -> Option<Self> {
         let config = config.filter(|config| config.enabled == Some(true))?;
         let accepted = config.expected_values.clone().unwrap_or_default();
@@ -78,15 +78,16 @@ impl Types {
     }
 }
 
-/// A token that belongs to a client certificate (RFC 8705 §3).
+/// Checks that a token is bound to the client certificate (RFC 8705 §3).
 #[derive(Debug)]
-pub(super) struct Binding {
+pub(super) struct CertificateBinding {
     ignores_missing: bool,
-    /// Where a proxy in front passes the certificate; else it is the connection's.
+    /// Header in which a front proxy passes the certificate; if `None`, the connection's
+    /// certificate is used.
     header: Option<HeaderName>,
 }
 
-impl Binding {
+impl CertificateBinding {
     pub(super) fn compile(
         config: Option<&ConfirmationConfig>,
     ) -> Result<Option<Self>, ConfigError> {
@@ -113,7 +114,7 @@ impl Binding {
         }))
     }
 
-    pub(super) fn holds(&self, token: &Token, request: &RequestFacts) -> bool {
+    pub(super) fn matches(&self, token: &Token, request: &ExchangeRequest) -> bool {
         let confirmation = match token.claims.get("cnf") {
             Some(Value::Map(confirmation)) => confirmation.get("x5t#S256").and_then(Value::as_text),
             _ => None,
@@ -131,7 +132,7 @@ impl Binding {
         let Some(certificate) = certificate else {
             return false;
         };
-        let shown = URL_SAFE_NO_PAD.encode(fingerprint(&certificate));
-        verify_slices_are_equal(shown.as_bytes(), expected.as_bytes()).is_ok()
+        let thumbprint = URL_SAFE_NO_PAD.encode(fingerprint(&certificate));
+        verify_slices_are_equal(thumbprint.as_bytes(), expected.as_bytes()).is_ok()
     }
 }

@@ -10,11 +10,11 @@ use tidegate_policy::ConfigError;
 use super::algorithm::Signature;
 use crate::configuration::{null_as_default, read};
 
-/// Which tokens are accepted, where their keys are found and what of them is passed on.
+/// Which tokens are accepted, where their keys come from, and what is forwarded.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct JwtConfig {
-    /// Algorithm of the signature; tokens that name another one are refused. Default `RSA_RS256`.
+    /// Signature algorithm; tokens that use another are rejected. Default `RSA_RS256`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Signature>")]
     #[schemars(extend("default" = "RSA_RS256"))]
@@ -26,10 +26,10 @@ pub struct JwtConfig {
     pub public_key_resolver: KeyResolver,
     /// The key (PEM, JWK, `ssh-rsa` or secret) or the URL of the key set; may have expressions.
     pub resolver_parameter: Option<String>,
-    /// Milliseconds to connect to the URL of the key set. Default 2000.
+    /// Connect timeout for the key set URL, in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
     pub connect_timeout: Option<u64>,
-    /// Milliseconds for a whole call to the URL of the key set. Default 2000.
+    /// Request timeout for the key set URL, in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
     pub request_timeout: Option<u64>,
     /// Whether redirects of the URL of the key set are followed.
@@ -48,9 +48,9 @@ pub struct JwtConfig {
     pub client_id_claim: Option<String>,
     /// Whether the token must belong to the client's certificate (RFC 8705 §3).
     pub confirmation_method_validation: Option<ConfirmationConfig>,
-    /// Which types of tokens, as their header names them, are accepted.
+    /// Validation of the token's `typ` header.
     pub token_typ_validation: Option<TypConfig>,
-    /// Whether tokens are looked for in a list of revoked ones.
+    /// Check against a list of revoked tokens.
     pub revocation_check: Option<RevocationConfig>,
 }
 
@@ -61,7 +61,7 @@ pub enum KeyResolver {
     #[default]
     #[serde(rename = "GIVEN_KEY")]
     GivenKey,
-    /// The settings of the node hold a key per issuer and key id.
+    /// The settings of the node hold a key per issuer and key ID.
     #[serde(rename = "GATEWAY_KEYS")]
     GatewayKeys,
     /// The parameter is the URL of a JSON web key set.
@@ -103,15 +103,15 @@ pub struct TypConfig {
     /// Accepted types. Default `JWT` alone.
     #[schemars(extend("default" = ["JWT"]))]
     pub expected_values: Option<Vec<String>>,
-    /// Whether case makes no difference.
+    /// Whether types are compared case-insensitively.
     pub ignore_case: Option<bool>,
 }
 
-/// Whether tokens are looked for in a list of revoked ones.
+/// Check against a list of revoked tokens.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RevocationConfig {
-    /// Whether they are.
+    /// Whether the check is enabled.
     pub enabled: Option<bool>,
     /// Claim whose values are in the list. Default `jti`.
     #[schemars(extend("default" = "jti"))]
@@ -121,53 +121,53 @@ pub struct RevocationConfig {
     /// Seconds after which the list is fetched again. Default 300.
     #[schemars(extend("default" = 300))]
     pub refresh_interval: Option<u64>,
-    /// Milliseconds to connect to the URL. Default 2000.
+    /// Connect timeout in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
     pub connect_timeout: Option<u64>,
-    /// Milliseconds for a whole call to the URL. Default 2000.
+    /// Request timeout in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
     pub request_timeout: Option<u64>,
     /// Whether redirects of the URL are followed.
     pub follow_redirects: Option<bool>,
     /// Whether the list is fetched through the proxy of the node.
     pub use_system_proxy: Option<bool>,
-    /// What the URL asks for.
+    /// Authentication for the list's URL.
     pub auth: Option<ListSecurity>,
 }
 
-/// What the URL of the list asks for.
+/// Authentication for the revocation list's URL.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ListSecurity {
-    /// Its form. Default `none`.
+    /// Authentication type. Default `none`.
     #[serde(rename = "type", deserialize_with = "null_as_default")]
     #[schemars(with = "Option<ListSecurityKind>")]
     #[schemars(extend("default" = "none"))]
     pub kind: ListSecurityKind,
-    /// A name with a password, for `basic`.
+    /// Username and password, for `basic`.
     pub basic: Option<ListUser>,
     /// A bearer token, for `token`.
     pub token: Option<ListToken>,
 }
 
-/// The form of what the URL of the list asks for.
+/// Authentication type for the revocation list's URL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ListSecurityKind {
-    /// Nothing.
+    /// No authentication.
     #[default]
     None,
-    /// A name with a password.
+    /// Username and password.
     Basic,
     /// A bearer token.
     Token,
 }
 
-/// A name with a password.
+/// Username and password.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ListUser {
-    /// The name.
+    /// The username.
     pub username: Option<String>,
     /// The password.
     pub password: Option<String>,
@@ -198,10 +198,10 @@ impl fmt::Debug for ListToken {
 }
 
 impl JwtConfig {
-    /// Reads the `configuration` of a plan's `security`.
+    /// Parses the `configuration` of a plan's `security`.
     ///
     /// # Errors
-    /// Fails with the member that has a wrong form.
+    /// Fails on the first invalid field.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         read(configuration)
     }

@@ -1,7 +1,7 @@
-//! Key sets behind a URL (RFC 7517 §5).
+//! JSON web key sets fetched from a URL (RFC 7517 §5).
 //!
-//! A key id that is not in the set asks again, but only after a pause, so that invented ids cost the issuer nothing.
-//! While the issuer is down the last set goes on being used.
+//! An unknown key ID triggers a refetch, but only after a minimum interval, so that bogus IDs put
+//! no load on the issuer. While the issuer is down, the last set stays in use.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,31 +12,31 @@ use tidegate_policy::{CallOptions, ConfigError, Exchange, Services};
 use super::algorithm::Signature;
 use super::config::JwtConfig;
 use super::key::{Jwk, VerificationKey};
-use super::keys::Tried;
+use super::keys::SignatureResult;
 use super::token::Token;
-use crate::access::fetched::{Recipe, Source, Sources, absolute};
+use crate::access::remote_cache::{FetchSpec, Source, Sources, parse_http_url};
 
-/// After this time a set is fetched anew, while it goes on being used.
-const FRESH_MS: u64 = 5 * 60 * 1000;
+/// Age after which a set is refreshed in the background.
+const REFRESH_AFTER_MS: u64 = 5 * 60 * 1000;
 
-/// After this time without a successful call a set is used no more: a key may have been revoked.
-const USABLE_MS: u64 = 24 * 60 * 60 * 1000;
+/// Age after which a set is no longer used, because a key may have been revoked.
+const AGE_MS_MAX: u64 = 24 * 60 * 60 * 1000;
 
-/// Longest key set in bytes.
+/// Maximum size of a key set in bytes.
 const SET_BYTES_MAX: u64 = 512 * 1024;
 
-/// Most keys of a set.
+/// Maximum number of keys in a set.
 const KEYS_MAX: usize = 128;
 
 const REDIRECTS_MAX: u8 = 5;
 
 const DEFAULT_TIMEOUT_MS: u64 = 2000;
 
-/// Longest timeout that can be configured.
+/// Maximum configurable timeout.
 const TIMEOUT_MS_MAX: u64 = 60 * 1000;
 
-/// How a URL is called, as it is configured.
-pub(super) struct Calls {
+/// Configured HTTP settings for fetching a URL.
+pub(super) struct FetchSettings {
     pub(super) connect_timeout: Option<u64>,
     pub(super) request_timeout: Option<u64>,
     pub(super) follow_redirects: Option<bool>,
@@ -44,21 +44,21 @@ pub(super) struct Calls {
     pub(super) response_bytes_max: u64,
 }
 
-/// Puts defaults and bounds to what is configured.
-pub(super) fn call_options(calls: &Calls) -> CallOptions {
+/// Applies defaults and bounds to the configured settings.
+pub(super) fn call_options(settings: &FetchSettings) -> CallOptions {
     let time = |configured: Option<u64>| {
         let ms = configured.unwrap_or(DEFAULT_TIMEOUT_MS);
         Duration::from_millis(ms.clamp(1, TIMEOUT_MS_MAX))
     };
     CallOptions {
-        connect_timeout: time(calls.connect_timeout),
-        timeout: time(calls.request_timeout),
-        response_bytes_max: calls.response_bytes_max,
-        redirects_max: match calls.follow_redirects {
+        connect_timeout: time(settings.connect_timeout),
+        timeout: time(settings.request_timeout),
+        response_bytes_max: settings.response_bytes_max,
+        redirects_max: match settings.follow_redirects {
             Some(true) => REDIRECTS_MAX,
             Some(false) | None => 0,
         },
-        use_system_proxy: calls.use_system_proxy == Some(true),
+        use_system_proxy: settings.use_system_proxy == Some(true),
         ..CallOptions::default()
     }
 }
@@ -74,7 +74,7 @@ pub(super) enum KeySets {
 
 impl KeySets {
     pub(super) fn compile(parameter: &str, config: &JwtConfig) -> Result<Self, ConfigError> {
-        let options = call_options(&Calls {
+        let options = call_options(&FetchSettings {
             connect_timeout: config.connect_timeout,
             request_timeout: config.request_timeout,
             follow_redirects: config.follow_redirects,
@@ -82,7 +82,7 @@ impl KeySets {
             response_bytes_max: SET_BYTES_MAX,
         });
         let signature = config.signature;
-        let recipe = Arc::new(Recipe {
+        let spec = Arc::new(FetchSpec {
             options: Arc::new(options),
             accept: "application/json, application/jwk-set+json",
             authorization: None,
@@ -90,13 +90,13 @@ impl KeySets {
         });
         let template = ConfigError::template("resolverParameter", parameter)?;
         let Some(text) = template.as_literal() else {
-            return Ok(Self::Computed(template, Sources::new(recipe)));
+            return Ok(Self::Computed(template, Sources::new(spec)));
         };
-        let url = absolute(text).ok_or_else(|| {
+        let url = parse_http_url(text).ok_or_else(|| {
             let expected = "an absolute URL with http or https";
             ConfigError::new("resolverParameter", format!("{text:?}"), expected)
         })?;
-        Ok(Self::Fixed(Arc::new(Source::new(url, &recipe))))
+        Ok(Self::Fixed(Arc::new(Source::new(url, &spec))))
     }
 
     pub(super) fn needs(&self) -> Needs {
@@ -106,51 +106,57 @@ impl KeySets {
         }
     }
 
-    pub(super) fn check(&self, token: &Token, exchange: &Exchange, services: &Services) -> Tried {
+    pub(super) fn check(
+        &self,
+        token: &Token,
+        exchange: &Exchange,
+        services: &Services,
+    ) -> SignatureResult {
         let now_ms = services.ambient.now_ms();
         let found;
         let source = match self {
             Self::Fixed(source) => source,
-            Self::Computed(template, known) => {
-                found = match computed(template, known, exchange, now_ms) {
+            Self::Computed(template, sources) => {
+                found = match computed_source(template, sources, exchange, now_ms) {
                     Ok(source) => source,
-                    Err(cause) => return Tried::Bad(cause),
+                    Err(cause) => return SignatureResult::Invalid(cause),
                 };
                 &found
             }
         };
         let latest = source.latest();
         let usable = latest.as_ref();
-        let Some(fetched) = usable.filter(|fetched| !fetched.is_older(USABLE_MS, now_ms)) else {
-            return Tried::Unknown(Arc::clone(source));
+        let Some(fetched) = usable.filter(|fetched| !fetched.is_older_than(AGE_MS_MAX, now_ms))
+        else {
+            return SignatureResult::UnknownKey(Arc::clone(source));
         };
-        if fetched.is_older(FRESH_MS, now_ms) {
-            source.refresh_beside(services);
+        if fetched.is_older_than(REFRESH_AFTER_MS, now_ms) {
+            source.refresh_in_background(services);
         }
         match fetched.value.verifies(token) {
-            Some(true) => Tried::Good,
-            Some(false) => Tried::Bad("the signature does not fit".to_owned()),
-            None => Tried::Unknown(Arc::clone(source)),
+            Some(true) => SignatureResult::Valid,
+            Some(false) => SignatureResult::Invalid("the signature does not match".to_owned()),
+            None => SignatureResult::UnknownKey(Arc::clone(source)),
         }
     }
 }
 
-fn computed(
+fn computed_source(
     template: &Template,
-    known: &Sources<KeySet>,
+    sources: &Sources<KeySet>,
     exchange: &Exchange,
     now_ms: u64,
 ) -> Result<Arc<KeySource>, String> {
     let text = template
         .evaluate_text(exchange)
-        .map_err(|error| format!("URL of the keys: {error}"))?
-        .ok_or("the URL of the keys evaluates to null")?;
-    let url = absolute(&text).ok_or("the URL of the keys is not absolute")?;
-    let source = known.at(&url, now_ms);
-    source.ok_or_else(|| "too many URLs of keys".to_owned())
+        .map_err(|error| format!("JWKS URL: {error}"))?
+        .ok_or("the JWKS URL evaluates to null")?;
+    let url = parse_http_url(&text).ok_or("the JWKS URL is not absolute")?;
+    let source = sources.get_or_insert(&url, now_ms);
+    source.ok_or_else(|| "too many JWKS URLs".to_owned())
 }
 
-/// The keys of a set that fit an algorithm.
+/// The keys of a set that match the algorithm.
 pub(super) struct KeySet(Vec<NamedKey>);
 
 struct NamedKey {
@@ -159,8 +165,8 @@ struct NamedKey {
 }
 
 impl KeySet {
-    /// Reads the keys that fit the algorithm, at least one; others, and forms that are not known, are left out
-    /// (RFC 7517 §5).
+    /// Parses the keys that match the algorithm, skipping others and unknown formats (RFC 7517 §5).
+    /// Fails if none remains.
     fn parse(content: &[u8], signature: Signature) -> Result<Self, String> {
         #[derive(serde::Deserialize)]
         struct Set {
@@ -179,7 +185,8 @@ impl KeySet {
         Ok(Self(keys))
     }
 
-    /// Checks a token; `None` if its key is not here. A token that names no key is tried with all.
+    /// Verifies a token; returns `None` if its key ID is unknown. A token without a key ID is tried
+    /// against all keys.
     fn verifies(&self, token: &Token) -> Option<bool> {
         let (signed, signature) = (token.signed(), token.signature.as_slice());
         let Some(id) = token.header.kid.as_deref() else {

@@ -1,4 +1,4 @@
-//! Keys that check signatures, from the forms in which people keep them.
+//! Parses verification keys from their common formats.
 
 use std::fmt;
 
@@ -13,22 +13,22 @@ use thiserror::Error;
 use super::algorithm::{Check, KeyType, Signature};
 use crate::access::pem;
 
-/// Least length of a secret in bytes; shorter ones can be guessed (RFC 7518 §3.2).
+/// Minimum secret length in bytes; shorter secrets can be guessed (RFC 7518 §3.2).
 const SECRET_BYTES_MIN: usize = 32;
 
-/// Why a text is no key; never shows the text.
+/// Why a key could not be parsed. Never includes the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(crate) enum KeyError {
     /// Neither PEM nor a JWK nor an `ssh-rsa` line.
     #[error("neither PEM nor a JSON web key nor an ssh-rsa line")]
-    UnknownForm,
-    /// The form is known, its inside is broken.
+    UnknownFormat,
+    /// The format is recognised but the content is malformed.
     #[error("a malformed key")]
     Malformed,
-    /// A key of another algorithm.
+    /// The key is for another algorithm.
     #[error("a key that does not fit the algorithm")]
-    Unfit,
-    /// A secret that can be guessed.
+    AlgorithmMismatch,
+    /// The secret is too short to be secure.
     #[error("a secret of less than {SECRET_BYTES_MIN} bytes")]
     TooShort,
 }
@@ -41,7 +41,7 @@ pub(crate) enum VerificationKey {
     Parsed(ParsedPublicKey),
 }
 
-/// The members of a JSON web key that matter here (RFC 7517 §4, RFC 7518 §6).
+/// The relevant fields of a JSON web key (RFC 7517 §4, RFC 7518 §6).
 #[derive(Deserialize)]
 pub(super) struct Jwk {
     pub(super) kid: Option<String>,
@@ -58,7 +58,7 @@ pub(super) struct Jwk {
 }
 
 impl VerificationKey {
-    /// Reads a key as people write it.
+    /// Parses a key in any supported format.
     pub(crate) fn parse(text: &str, signature: Signature) -> Result<Self, KeyError> {
         let text = text.trim();
         if text.starts_with('{') {
@@ -71,19 +71,19 @@ impl VerificationKey {
         }
     }
 
-    /// Reads a JSON web key; one that is meant for something else does not fit.
+    /// Converts a JSON web key, rejecting one that is meant for another use or algorithm.
     pub(super) fn from_jwk(jwk: &Jwk, signature: Signature) -> Result<Self, KeyError> {
         let is_for_signatures = jwk.usage.as_deref().is_none_or(|usage| usage == "sig");
-        let is_for_this = jwk.alg.as_deref().is_none_or(|alg| alg == signature.name());
-        if !is_for_signatures || !is_for_this {
-            return Err(KeyError::Unfit);
+        let is_for_algorithm = jwk.alg.as_deref().is_none_or(|alg| alg == signature.name());
+        if !is_for_signatures || !is_for_algorithm {
+            return Err(KeyError::AlgorithmMismatch);
         }
         let bytes = match (signature.key_type(), jwk.kty.as_str(), jwk.crv.as_deref()) {
-            (KeyType::Rsa, "RSA", _) => rsa_der(&member(&jwk.n)?, &member(&jwk.e)?),
+            (KeyType::Rsa, "RSA", _) => rsa_der(&decode_field(&jwk.n)?, &decode_field(&jwk.e)?),
             (KeyType::Curve(curve, length), "EC", Some(known)) if known == curve => {
                 let mut point = vec![4];
                 for coordinate in [&jwk.x, &jwk.y] {
-                    let coordinate = member(coordinate)?;
+                    let coordinate = decode_field(coordinate)?;
                     let padding = length.checked_sub(coordinate.len());
                     let padding = padding.ok_or(KeyError::Malformed)?;
                     point.resize(point.len() + padding, 0);
@@ -91,9 +91,11 @@ impl VerificationKey {
                 }
                 point
             }
-            (KeyType::Ed25519, "OKP", Some("Ed25519")) => member(&jwk.x)?,
-            (KeyType::Secret, "oct", _) => return Self::from_secrets([member(&jwk.k)?], signature),
-            _ => return Err(KeyError::Unfit),
+            (KeyType::Ed25519, "OKP", Some("Ed25519")) => decode_field(&jwk.x)?,
+            (KeyType::Secret, "oct", _) => {
+                return Self::from_secrets([decode_field(&jwk.k)?], signature);
+            }
+            _ => return Err(KeyError::AlgorithmMismatch),
         };
         Self::public(&bytes, signature)
     }
@@ -101,17 +103,18 @@ impl VerificationKey {
     /// Reads the DER of a public key.
     pub(crate) fn public(bytes: &[u8], signature: Signature) -> Result<Self, KeyError> {
         let Check::Public(algorithm) = signature.check() else {
-            return Err(KeyError::Unfit);
+            return Err(KeyError::AlgorithmMismatch);
         };
         // `jsonwebtoken` takes any bytes as a key, and would fail only when a token arrives.
-        let parsed = ParsedPublicKey::new(algorithm, bytes).map_err(|_rejected| KeyError::Unfit)?;
+        let parsed = ParsedPublicKey::new(algorithm, bytes)
+            .map_err(|_rejected| KeyError::AlgorithmMismatch)?;
         let Some(algorithm) = signature.to_jsonwebtoken() else {
             return Ok(Self::Parsed(parsed));
         };
         let key = match signature.key_type() {
             KeyType::Curve(..) => DecodingKey::from_ec_der(bytes),
             KeyType::Ed25519 => DecodingKey::from_ed_der(bytes),
-            KeyType::Rsa | KeyType::Secret => return Err(KeyError::Unfit),
+            KeyType::Rsa | KeyType::Secret => return Err(KeyError::AlgorithmMismatch),
         };
         Ok(Self::Jsonwebtoken(algorithm, vec![key]))
     }
@@ -121,7 +124,9 @@ impl VerificationKey {
         candidates: impl IntoIterator<Item = Vec<u8>>,
         signature: Signature,
     ) -> Result<Self, KeyError> {
-        let algorithm = signature.to_jsonwebtoken().ok_or(KeyError::Unfit)?;
+        let algorithm = signature
+            .to_jsonwebtoken()
+            .ok_or(KeyError::AlgorithmMismatch)?;
         let keys: Vec<DecodingKey> = candidates
             .into_iter()
             .filter(|secret| secret.len() >= SECRET_BYTES_MIN)
@@ -133,7 +138,7 @@ impl VerificationKey {
         Ok(Self::Jsonwebtoken(algorithm, keys))
     }
 
-    /// Tells whether `signature` over `signed` was made with this key.
+    /// Returns whether `signature` over `signed` was made with this key.
     pub(crate) fn verifies(&self, signed: &[u8], signature: &[u8]) -> bool {
         match self {
             // The provider is named, since the process-wide default panics if a dependency enables a second one.
@@ -152,7 +157,7 @@ impl fmt::Debug for VerificationKey {
     }
 }
 
-fn member(text: &Option<String>) -> Result<Vec<u8>, KeyError> {
+fn decode_field(text: &Option<String>) -> Result<Vec<u8>, KeyError> {
     let text = text.as_deref().ok_or(KeyError::Malformed)?;
     let text = text.trim_end_matches('=');
     URL_SAFE_NO_PAD
@@ -160,13 +165,13 @@ fn member(text: &Option<String>) -> Result<Vec<u8>, KeyError> {
         .map_err(|_error| KeyError::Malformed)
 }
 
-/// A configured secret may be the secret itself or its Base64; which one, the text does not tell.
+/// A configured secret may be literal or Base64, which is ambiguous, so both are tried.
 fn secrets(text: &str, signature: Signature) -> Result<VerificationKey, KeyError> {
     let decoded = STANDARD
         .decode(text)
-        .or_else(|_| member(&Some(text.to_owned())));
-    let readings = [Some(text.as_bytes().to_vec()), decoded.ok()];
-    VerificationKey::from_secrets(readings.into_iter().flatten(), signature)
+        .or_else(|_| decode_field(&Some(text.to_owned())));
+    let candidates = [Some(text.as_bytes().to_vec()), decoded.ok()];
+    VerificationKey::from_secrets(candidates.into_iter().flatten(), signature)
 }
 
 /// The DER of a public key: `SubjectPublicKeyInfo`, or `RSAPublicKey` of PKCS #1.
@@ -182,7 +187,7 @@ fn public_der(text: &str) -> Result<Vec<u8>, KeyError> {
         let bare = bare.trim_end_matches('=');
         return STANDARD_NO_PAD
             .decode(bare)
-            .map_err(|_error| KeyError::UnknownForm);
+            .map_err(|_error| KeyError::UnknownFormat);
     }
     // A file may hold the private key before its certificate.
     let public = sections
@@ -192,7 +197,7 @@ fn public_der(text: &str) -> Result<Vec<u8>, KeyError> {
             "CERTIFICATE" => Some(certificate_key(&section.content)),
             _ => None,
         });
-    public.unwrap_or(Err(KeyError::UnknownForm))
+    public.unwrap_or(Err(KeyError::UnknownFormat))
 }
 
 /// The `SubjectPublicKeyInfo` of a certificate.
@@ -244,7 +249,7 @@ fn der(tag: u8, content: &[u8]) -> Vec<u8> {
     let length = start.map_or(&[0][..], |start| &length[start..]);
     let mut written = vec![tag];
     if length.len() > 1 || length[0] >= 0x80 {
-        // At most eight: the length of a length.
+        // Number of length bytes, at most eight.
         written.push(0x80 | u8::try_from(length.len()).unwrap_or(0));
     }
     written.extend_from_slice(length);

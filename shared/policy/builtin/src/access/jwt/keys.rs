@@ -1,4 +1,4 @@
-//! Where the key of a token is found.
+//! Key resolution for tokens.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,13 +13,14 @@ use super::jwks::{KeySets, KeySource};
 use super::key::VerificationKey;
 use super::token::Token;
 
-/// Configured keys parsed before, per verifier: issuers of one plan, and what an expression may give.
+/// Maximum number of cached keys per verifier, enough for one plan's issuers or an expression's
+/// results.
 const PARSED_KEYS_MAX: usize = 32;
 
-/// Beginning of the settings that hold keys: issuer and key id follow.
-const SETTING: &str = "policy.jwt.issuer.";
+/// Prefix of the settings that hold keys; the issuer and key ID follow.
+const SETTING_PREFIX: &str = "policy.jwt.issuer.";
 
-/// Key id in the settings for tokens that name none.
+/// Key ID used for tokens without `kid`.
 const DEFAULT_KEY_ID: &str = "default";
 
 /// Where keys come from.
@@ -30,32 +31,32 @@ pub(super) enum Keys {
     Computed(Template, ParsedKeys),
     /// The settings of the node.
     Settings(ParsedKeys),
-    /// A key set behind a URL.
+    /// A key set fetched from a URL.
     Sets(KeySets),
 }
 
-/// What came of checking a signature.
-pub(super) enum Tried {
-    Good,
+/// Result of a signature check.
+pub(super) enum SignatureResult {
+    Valid,
     /// The cause, for the log.
-    Bad(String),
-    /// The key is not known yet; asking its source may help.
-    Unknown(Arc<KeySource>),
+    Invalid(String),
+    /// The key is unknown; refreshing its source may find it.
+    UnknownKey(Arc<KeySource>),
 }
 
-impl From<Result<(), String>> for Tried {
+impl From<Result<(), String>> for SignatureResult {
     fn from(checked: Result<(), String>) -> Self {
         match checked {
-            Ok(()) => Self::Good,
-            Err(cause) => Self::Bad(cause),
+            Ok(()) => Self::Valid,
+            Err(cause) => Self::Invalid(cause),
         }
     }
 }
 
-fn fits(is_good: bool) -> Result<(), String> {
-    is_good
+fn require_valid(is_valid: bool) -> Result<(), String> {
+    is_valid
         .then_some(())
-        .ok_or_else(|| "the signature does not fit".to_owned())
+        .ok_or_else(|| "the signature does not match".to_owned())
 }
 
 impl Keys {
@@ -107,25 +108,31 @@ impl Keys {
         signature: Signature,
         exchange: &Exchange,
         services: &Services,
-    ) -> Tried {
-        let (signed, found) = (token.signed(), token.signature.as_slice());
+    ) -> SignatureResult {
+        let (signed, signature_bytes) = (token.signed(), token.signature.as_slice());
         match self {
-            Self::Given(key) => fits(key.verifies(signed, found)).into(),
+            Self::Given(key) => require_valid(key.verifies(signed, signature_bytes)).into(),
             Self::Computed(template, parsed) => {
                 let text = match template.evaluate_text(exchange) {
                     Ok(Some(text)) => text,
-                    Ok(None) => return Tried::Bad("the key evaluates to null".to_owned()),
-                    Err(error) => return Tried::Bad(format!("key: {error}")),
+                    Ok(None) => {
+                        return SignatureResult::Invalid("the key evaluates to null".to_owned());
+                    }
+                    Err(error) => return SignatureResult::Invalid(format!("key: {error}")),
                 };
-                parsed.check(&text, signature, signed, found).into()
+                parsed
+                    .check(&text, signature, signed, signature_bytes)
+                    .into()
             }
             Self::Settings(parsed) => {
                 let issuer = token.text_claim("iss").unwrap_or_default();
                 let key_id = token.header.kid.as_deref().unwrap_or(DEFAULT_KEY_ID);
-                let name = format!("{SETTING}{issuer}.{key_id}");
+                let name = format!("{SETTING_PREFIX}{issuer}.{key_id}");
                 match services.settings.get(&name) {
-                    Some(text) => parsed.check(text, signature, signed, found).into(),
-                    None => Tried::Bad(format!("no setting {name}")),
+                    Some(text) => parsed
+                        .check(text, signature, signed, signature_bytes)
+                        .into(),
+                    None => SignatureResult::Invalid(format!("no setting {name}")),
                 }
             }
             Self::Sets(sets) => sets.check(token, exchange, services),
@@ -149,35 +156,35 @@ impl fmt::Debug for Keys {
 pub(crate) struct ParsedKeys(ArcSwap<Vec<Arc<(String, VerificationKey)>>>);
 
 impl ParsedKeys {
-    /// Checks a signature with the key that a text spells; all calls name the same algorithm.
+    /// Verifies a signature with the key parsed from `text`. All calls must use the same algorithm.
     pub(crate) fn check(
         &self,
         text: &str,
         signature: Signature,
         signed: &[u8],
-        found: &[u8],
+        signature_bytes: &[u8],
     ) -> Result<(), String> {
-        let known: Guard<_> = self.0.load();
-        if let Some(entry) = known.iter().find(|entry| entry.0 == text) {
-            return fits(entry.1.verifies(signed, found));
+        let cached: Guard<_> = self.0.load();
+        if let Some(entry) = cached.iter().find(|entry| entry.0 == text) {
+            return require_valid(entry.1.verifies(signed, signature_bytes));
         }
         match VerificationKey::parse(text, signature) {
             Ok(key) => {
-                let is_good = key.verifies(signed, found);
-                self.keep(text, key);
-                fits(is_good)
+                let is_valid = key.verifies(signed, signature_bytes);
+                self.insert(text, key);
+                require_valid(is_valid)
             }
             Err(error) => Err(format!("the key is {error}")),
         }
     }
 
-    /// Two workers may parse the same key at once; one of them is then parsed again later.
-    fn keep(&self, text: &str, key: VerificationKey) {
+    /// Caches a key. If two workers parse the same key at once, one result is parsed again later.
+    fn insert(&self, text: &str, key: VerificationKey) {
         let entry = Arc::new((text.to_owned(), key));
-        self.0.rcu(|known| {
-            let skipped = (known.len() + 1).saturating_sub(PARSED_KEYS_MAX);
-            let kept = known.iter().skip(skipped).cloned();
-            kept.chain([Arc::clone(&entry)]).collect::<Vec<_>>()
+        self.0.rcu(|cached| {
+            let skipped = (cached.len() + 1).saturating_sub(PARSED_KEYS_MAX);
+            let retained = cached.iter().skip(skipped).cloned();
+            retained.chain([Arc::clone(&entry)]).collect::<Vec<_>>()
         });
     }
 }

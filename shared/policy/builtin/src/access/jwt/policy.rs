@@ -15,19 +15,19 @@ use crate::access::bearer::bearer_token;
 /// Name of the policy and of the kind of plan security.
 pub const NAME: &str = "jwt";
 
-/// Key of the failure of a step when no token was sent.
+/// Error key of a step when no token was sent.
 pub const MISSING_TOKEN: &str = "JWT_MISSING_TOKEN";
 
-/// Key of the failure when the token is not accepted.
+/// Error key for an invalid token.
 pub const INVALID_TOKEN: &str = "JWT_INVALID_TOKEN";
 
-/// Key of the failure when the token is in the list of revoked ones.
+/// Error key for a revoked token.
 pub const REVOKED_TOKEN: &str = "JWT_REVOKED";
 
-/// Key of the failure when the token belongs to another certificate than the client's.
+/// Error key for a token bound to a certificate other than the client's.
 pub const INVALID_BINDING: &str = "JWT_INVALID_CERTIFICATE_BOUND_THUMBPRINT";
 
-/// The policy.
+/// The `jwt` policy.
 #[derive(Debug)]
 pub struct Jwt;
 

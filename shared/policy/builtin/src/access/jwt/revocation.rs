@@ -1,6 +1,7 @@
-//! Tokens that were revoked before their end: a list behind a URL, with one value of a claim in each line.
+//! Token revocation list, fetched from a URL, with one claim value per line.
 //!
-//! While the list cannot be fetched, the last one counts. Without any, no token is accepted: nobody can tell which are good.
+//! While the list cannot be fetched, the last one stays in use. If none was ever fetched, all
+//! tokens are rejected, because their status is unknown.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -12,23 +13,23 @@ use tidegate_policy::{ConfigError, Failure, Services};
 
 use super::REVOKED_TOKEN;
 use super::config::{ListSecurity, ListSecurityKind, RevocationConfig};
-use super::jwks::{Calls, call_options};
+use super::jwks::{FetchSettings, call_options};
 use super::token::Token;
 use super::verifier::{invalid, unauthorized};
-use crate::access::fetched::{Recipe, Source, absolute};
+use crate::access::remote_cache::{FetchSpec, Source, parse_http_url};
 
 const DEFAULT_CLAIM: &str = "jti";
 
 const DEFAULT_REFRESH_SECONDS: u64 = 300;
 
-/// Longest list in bytes: that of some hundred thousand tokens.
+/// Maximum list size in bytes, enough for several hundred thousand tokens.
 const LIST_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// The list of revoked tokens.
 #[derive(Debug)]
 pub(super) struct Revocations {
     claim: String,
-    fresh_ms: u64,
+    refresh_after_ms: u64,
     list: Arc<Source<HashSet<String>>>,
 }
 
@@ -38,19 +39,19 @@ impl Revocations {
             return Ok(None);
         };
         let text = config.revocation_list_url.as_deref().unwrap_or_default();
-        let url = absolute(text).ok_or_else(|| {
+        let url = parse_http_url(text).ok_or_else(|| {
             let expected = "an absolute URL with http or https";
             let path = "revocationCheck.revocationListUrl";
             ConfigError::new(path, format!("{text:?}"), expected)
         })?;
-        let options = call_options(&Calls {
+        let options = call_options(&FetchSettings {
             connect_timeout: config.connect_timeout,
             request_timeout: config.request_timeout,
             follow_redirects: config.follow_redirects,
             use_system_proxy: config.use_system_proxy,
             response_bytes_max: LIST_BYTES_MAX,
         });
-        let recipe = Arc::new(Recipe {
+        let spec = Arc::new(FetchSpec {
             options: Arc::new(options),
             accept: "text/plain",
             authorization: config.auth.as_ref().map_or(Ok(None), authorization)?,
@@ -65,12 +66,12 @@ impl Revocations {
         let seconds = config.refresh_interval.unwrap_or(DEFAULT_REFRESH_SECONDS);
         Ok(Some(Self {
             claim: claim.unwrap_or(DEFAULT_CLAIM).to_owned(),
-            fresh_ms: seconds.saturating_mul(1000),
-            list: Arc::new(Source::new(url, &recipe)),
+            refresh_after_ms: seconds.saturating_mul(1000),
+            list: Arc::new(Source::new(url, &spec)),
         }))
     }
 
-    /// Makes sure that a token is not on the list; one without the claim cannot be.
+    /// Checks that a token is not on the list. A token without the claim passes.
     pub(super) async fn check(
         &self,
         token: &Token,
@@ -80,14 +81,14 @@ impl Revocations {
             return Ok(());
         };
         let now_ms = services.ambient.now_ms();
-        let is_old = self
+        let is_stale = self
             .list
             .latest()
             .as_ref()
-            .map(|list| list.is_older(self.fresh_ms, now_ms));
-        match is_old {
+            .map(|list| list.is_older_than(self.refresh_after_ms, now_ms));
+        match is_stale {
             None => self.list.refresh(services).await,
-            Some(true) => self.list.refresh_beside(services),
+            Some(true) => self.list.refresh_in_background(services),
             Some(false) => {}
         }
         match self.list.latest().as_ref() {
@@ -105,10 +106,10 @@ impl Revocations {
     }
 }
 
-/// What the source of the list wants to see.
+/// Builds the `Authorization` header for fetching the list.
 fn authorization(security: &ListSecurity) -> Result<Option<HeaderValue>, ConfigError> {
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    let (member, credentials) = match security.kind {
+    let (field, credentials) = match security.kind {
         ListSecurityKind::None => return Ok(None),
         ListSecurityKind::Basic => {
             let basic = security.basic.clone().unwrap_or_default();
@@ -121,13 +122,9 @@ fn authorization(security: &ListSecurity) -> Result<Option<HeaderValue>, ConfigE
         }
     };
     let Ok(mut value) = HeaderValue::try_from(credentials) else {
-        let path = format!("revocationCheck.auth.{member}");
+        let path = format!("revocationCheck.auth.{field}");
         // The text itself is a secret.
-        return Err(ConfigError::new(
-            path,
-            "a text that cannot be sent",
-            "a token",
-        ));
+        return Err(ConfigError::new(path, "an invalid header value", "a token"));
     };
     value.set_sensitive(true);
     Ok(Some(value))

@@ -1,4 +1,4 @@
-//! Tokens signed for real, and everything that must not be accepted.
+//! Tests with real signatures, and for tokens that must be rejected.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -21,12 +21,12 @@ use serde_json::{Value, json};
 use tidegate_expression::Ambient;
 use tidegate_policy::{
     BoxFuture, CallError, Chain, CompileContext, CompiledStep, Exchange, HttpClient, OutboundCall,
-    Outcome, Phase, PolicyKind as _, Services, TlsFacts,
+    Outcome, Phase, PolicyKind as _, Services, TlsInfo,
 };
 
 use super::{INVALID_BINDING, INVALID_TOKEN, Jwt, JwtConfig, MISSING_TOKEN, REVOKED_TOKEN};
 use crate::access::mtls::fingerprint;
-use crate::testing::{example, exchange, refusal};
+use crate::testing::{compile_error, example, exchange};
 
 const NOW_S: u64 = 1_700_000_000;
 const SECRET: &str = "a secret of more than thirty-two bytes";
@@ -48,7 +48,7 @@ impl Ambient for Clock {
     }
 }
 
-/// Answers with the set it holds, or not at all.
+/// Serves its key set, or times out.
 #[derive(Debug, Default)]
 struct Issuer {
     set: RefCell<Option<Value>>,
@@ -59,21 +59,21 @@ impl HttpClient for Issuer {
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
         assert_eq!(call.request.uri(), "https://id.test/jwks");
         self.calls.set(self.calls.get() + 1);
-        let answer = match &*self.set.borrow() {
+        let response = match &*self.set.borrow() {
             Some(set) => Ok(http::Response::new(Bytes::from(set.to_string()))),
             None => Err(CallError::Timeout),
         };
-        Box::pin(std::future::ready(answer))
+        Box::pin(std::future::ready(response))
     }
 }
 
-struct Rig {
+struct Fixture {
     services: Services,
     clock: Arc<Clock>,
     issuer: Rc<Issuer>,
 }
 
-impl Rig {
+impl Fixture {
     fn new() -> Self {
         let clock = Arc::new(Clock((NOW_S * 1000).into()));
         let mut services = Services::isolated(Arc::clone(&clock) as Arc<dyn Ambient>);
@@ -86,12 +86,12 @@ impl Rig {
         }
     }
 
-    fn pass_seconds(&self, seconds: u64) {
+    fn advance_seconds(&self, seconds: u64) {
         let order = std::sync::atomic::Ordering::Relaxed;
         self.clock.0.fetch_add(seconds * 1000, order);
     }
 
-    /// Runs a step on a request; `None` means that it went on, else the key of the failure.
+    /// Runs a step and returns the error key, or `None` if the request continued.
     fn run(&self, step: &CompiledStep, exchange: &mut Exchange) -> Option<String> {
         let chain = Chain::new(vec![step.clone()]);
         match block_on(chain.run(Phase::Request, exchange, &self.services)) {
@@ -184,18 +184,18 @@ fn jwk(key: &RsaKeyPair, id: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_loads() {
+fn readme_example_loads() {
     step(example(include_str!("README.md")));
 }
 
 #[test]
 fn a_good_token_sets_attributes_and_keeps_its_header() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     let claims = json!({"sub": "ann", "azp": "shop-app", "groups": ["admin"]});
     let token = hs256(&json!({"alg": "HS256", "typ": "JWT"}), &claims);
     let mut exchange = request(&token);
     let extracting = hs256_step(&json!({"extractClaims": true}));
-    assert_eq!(rig.run(&extracting, &mut exchange), None);
+    assert_eq!(fixture.run(&extracting, &mut exchange), None);
     assert_eq!(exchange.attribute("user").as_text(), Some("ann"));
     assert_eq!(exchange.attribute("jwt.token").as_text(), Some(&*token));
     let client = exchange.attribute("oauth.client_id");
@@ -205,13 +205,13 @@ fn a_good_token_sets_attributes_and_keeps_its_header() {
     assert!(condition.holds(&exchange));
     assert!(exchange.request.headers.contains_key(AUTHORIZATION));
     let hiding = hs256_step(&json!({"propagateAuthHeader": false}));
-    assert_eq!(rig.run(&hiding, &mut exchange), None);
+    assert_eq!(fixture.run(&hiding, &mut exchange), None);
     assert!(!exchange.request.headers.contains_key(AUTHORIZATION));
 }
 
 #[test]
-fn what_is_not_signed_as_configured_is_refused() {
-    let rig = Rig::new();
+fn rejects_wrong_signature_or_algorithm() {
+    let fixture = Fixture::new();
     let hs = hs256_step(&json!({}));
     let key = rsa();
     let pem = spki_pem(&key);
@@ -219,7 +219,7 @@ fn what_is_not_signed_as_configured_is_refused() {
     let claims = json!({"sub": "ann"});
     let good = hs256(&json!({"alg": "HS256"}), &claims);
     let (text, _) = good.rsplit_once('.').unwrap();
-    // The public key as a secret: the classic confusion.
+    // Algorithm confusion: the public key used as an HMAC secret.
     let confused = signed(&json!({"alg": "HS256"}), &claims, |text| {
         let key = hmac::Key::new(hmac::HMAC_SHA256, pem.as_bytes());
         hmac::sign(&key, text).as_ref().to_vec()
@@ -266,17 +266,20 @@ fn what_is_not_signed_as_configured_is_refused() {
         ("padded Base64", &hs, format!("{good}=")),
         ("blank", &hs, String::new()),
     ] {
-        let found = rig.run(step, &mut request(&token));
+        let found = fixture.run(step, &mut request(&token));
         assert_eq!(found.as_deref(), Some(INVALID_TOKEN), "{claim}");
     }
     let mut without = exchange();
-    assert_eq!(rig.run(&hs, &mut without).as_deref(), Some(MISSING_TOKEN));
-    assert_eq!(rig.run(&hs, &mut request(&good)), None);
+    assert_eq!(
+        fixture.run(&hs, &mut without).as_deref(),
+        Some(MISSING_TOKEN)
+    );
+    assert_eq!(fixture.run(&hs, &mut request(&good)), None);
 }
 
 #[test]
 fn every_form_of_a_key_and_every_family_verifies() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     let claims = json!({"sub": "ann"});
     let key = rsa();
     let header = |alg: &str| json!({"alg": alg});
@@ -297,13 +300,13 @@ fn every_form_of_a_key_and_every_family_verifies() {
     let pkcs1 = format!("-----BEGIN RSA PUBLIC KEY-----{pkcs1}-----END RSA PUBLIC KEY-----");
     for form in [spki_pem(&key), jwk(&key, "k").to_string(), ssh, pkcs1] {
         let step = step(json!({"signature": "RSA_RS256", "resolverParameter": form}));
-        assert_eq!(rig.run(&step, &mut request(&token)), None, "{form}");
+        assert_eq!(fixture.run(&step, &mut request(&token)), None, "{form}");
     }
     let ps384 = signed(&header("PS384"), &claims, |text| {
         rsa_sign(&key, &RSA_PSS_SHA384, text)
     });
     let pss = step(json!({"signature": "RSA_PS384", "resolverParameter": spki_pem(&key)}));
-    assert_eq!(rig.run(&pss, &mut request(&ps384)), None);
+    assert_eq!(fixture.run(&pss, &mut request(&ps384)), None);
 
     let ec = EcdsaKeyPair::generate(&ECDSA_P521_SHA512_FIXED_SIGNING).unwrap();
     let point = ec.public_key().as_ref();
@@ -316,7 +319,10 @@ fn every_form_of_a_key_and_every_family_verifies() {
     });
     let configuration =
         json!({"signature": "ECDSA_ES512", "resolverParameter": ec_jwk.to_string()});
-    assert_eq!(rig.run(&step(configuration), &mut request(&es512)), None);
+    assert_eq!(
+        fixture.run(&step(configuration), &mut request(&es512)),
+        None
+    );
 
     let ed = Ed25519KeyPair::generate().unwrap();
     let ed_jwk = json!({"kty": "OKP", "crv": "Ed25519", "x": coordinate(ed.public_key().as_ref())});
@@ -325,20 +331,23 @@ fn every_form_of_a_key_and_every_family_verifies() {
     });
     let configuration =
         json!({"signature": "EDDSA_ED25519", "resolverParameter": ed_jwk.to_string()});
-    assert_eq!(rig.run(&step(configuration), &mut request(&eddsa)), None);
+    assert_eq!(
+        fixture.run(&step(configuration), &mut request(&eddsa)),
+        None
+    );
 
     let encoded = STANDARD.encode(SECRET);
     let hs = step(json!({"signature": "HMAC_HS256", "resolverParameter": encoded}));
     let token = hs256(&header("HS256"), &claims);
     assert_eq!(
-        rig.run(&hs, &mut request(&token)),
+        fixture.run(&hs, &mut request(&token)),
         None,
         "a secret in Base64"
     );
 }
 
 #[test]
-fn a_key_that_cannot_be_used_is_refused_when_it_is_deployed_and_not_shown() {
+fn rejects_invalid_key_at_deploy_without_leaking_it() {
     let ctx = CompileContext {
         phase: Phase::Request,
         environment: "DEFAULT",
@@ -363,8 +372,8 @@ fn a_key_that_cannot_be_used_is_refused_when_it_is_deployed_and_not_shown() {
 }
 
 #[test]
-fn dates_count_with_a_minute_of_tolerance() {
-    let rig = Rig::new();
+fn allows_one_minute_of_clock_skew() {
+    let fixture = Fixture::new();
     let step = hs256_step(&json!({}));
     for (claims, is_good) in [
         (json!({"exp": NOW_S + 1}), true),
@@ -377,14 +386,14 @@ fn dates_count_with_a_minute_of_tolerance() {
         (json!({"nbf": 1.5e9}), true),
     ] {
         let token = hs256(&json!({"alg": "HS256"}), &claims);
-        let found = rig.run(&step, &mut request(&token));
+        let found = fixture.run(&step, &mut request(&token));
         assert_eq!(found.is_none(), is_good, "{claims}");
     }
 }
 
 #[test]
 fn the_client_is_the_configured_claim_else_azp_aud_client_id() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     let claims = json!({"azp": "p", "aud": ["a", "b"], "client_id": "c", "own": "o",
         "act": {"repository": "r"}, "act.name": "n"});
     for (configured, left_out, expected) in [
@@ -404,14 +413,14 @@ fn the_client_is_the_configured_claim_else_azp_aud_client_id() {
         }
         let step = hs256_step(&json!({"clientIdClaim": configured}));
         let mut exchange = request(&hs256(&json!({"alg": "HS256"}), &claims));
-        assert_eq!(rig.run(&step, &mut exchange), None);
+        assert_eq!(fixture.run(&step, &mut exchange), None);
         assert_eq!(exchange.attribute("oauth.client_id").as_text(), expected);
     }
 }
 
 #[test]
 fn types_are_checked_if_wanted() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     for (validation, typ, is_good) in [
         (json!({"enabled": true}), json!("JWT"), true),
         (json!({"enabled": true}), json!("jwt"), false),
@@ -435,14 +444,14 @@ fn types_are_checked_if_wanted() {
     ] {
         let step = hs256_step(&json!({"tokenTypValidation": validation}));
         let token = hs256(&json!({"alg": "HS256", "typ": typ}), &json!({}));
-        let found = rig.run(&step, &mut request(&token));
+        let found = fixture.run(&step, &mut request(&token));
         assert_eq!(found.is_none(), is_good, "{validation} {typ}");
     }
 }
 
 #[test]
 fn a_bound_token_needs_its_certificate() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     let thumbprint = URL_SAFE_NO_PAD.encode(fingerprint(b"hello"));
     let bound = json!({"cnf": {"x5t#S256": thumbprint}});
     let config = |ignore: bool, header: bool| {
@@ -487,12 +496,12 @@ fn a_bound_token_needs_its_certificate() {
         headers.insert("ssl-client-cert", pem.parse().unwrap());
         exchange.request.is_from_trusted_proxy = true;
         exchange.request.tls = tls.map(|certificate| {
-            Arc::new(TlsFacts {
+            Arc::new(TlsInfo {
                 client_certificates: vec![Bytes::from(certificate)],
-                ..TlsFacts::default()
+                ..TlsInfo::default()
             })
         });
-        let found = rig.run(&hs256_step(&config), &mut exchange);
+        let found = fixture.run(&hs256_step(&config), &mut exchange);
         let expected = (!is_good).then_some(INVALID_BINDING);
         assert_eq!(found.as_deref(), expected, "{claim}");
     }
@@ -500,7 +509,7 @@ fn a_bound_token_needs_its_certificate() {
 
 #[test]
 fn keys_may_be_computed_or_come_from_the_settings() {
-    let mut rig = Rig::new();
+    let mut fixture = Fixture::new();
     let token = hs256(
         &json!({"alg": "HS256", "kid": "k1"}),
         &json!({"iss": "https://id"}),
@@ -512,55 +521,55 @@ fn keys_may_be_computed_or_come_from_the_settings() {
         let mut exchange = request(&token);
         let headers = &mut exchange.request.headers;
         headers.insert("x-key", key.parse().unwrap());
-        assert_eq!(rig.run(&computed, &mut exchange).is_none(), is_good);
+        assert_eq!(fixture.run(&computed, &mut exchange).is_none(), is_good);
     }
     let settings = step(json!({"signature": "HMAC_HS256", "publicKeyResolver": "GATEWAY_KEYS"}));
-    assert!(rig.run(&settings, &mut request(&token)).is_some());
+    assert!(fixture.run(&settings, &mut request(&token)).is_some());
     let setting = |id: &str| {
         (
             format!("policy.jwt.issuer.https://id.{id}"),
             SECRET.to_owned(),
         )
     };
-    rig.services.settings = Arc::new([setting("k1"), setting("default")].into());
-    assert_eq!(rig.run(&settings, &mut request(&token)), None);
+    fixture.services.settings = Arc::new([setting("k1"), setting("default")].into());
+    assert_eq!(fixture.run(&settings, &mut request(&token)), None);
     let without_id = hs256(&json!({"alg": "HS256"}), &json!({"iss": "https://id"}));
-    assert_eq!(rig.run(&settings, &mut request(&without_id)), None);
+    assert_eq!(fixture.run(&settings, &mut request(&without_id)), None);
 }
 
 #[test]
 fn a_key_set_is_fetched_once_and_again_for_new_keys_after_a_pause() {
-    let rig = Rig::new();
+    let fixture = Fixture::new();
     let (one, two) = (rsa(), rsa());
     let token = |key, id: &str| rs256(key, &json!({"alg": "RS256", "kid": id}), &json!({}));
     let step = step(json!({"publicKeyResolver": "JWKS_URL",
                            "resolverParameter": "https://id.test/jwks"}));
-    let is_good = |token: &str| rig.run(&step, &mut request(token)).is_none();
-    let calls = || rig.issuer.calls.get();
+    let is_good = |token: &str| fixture.run(&step, &mut request(token)).is_none();
+    let calls = || fixture.issuer.calls.get();
     assert!(!is_good(&token(&one, "1")), "the issuer is down");
     assert!(!is_good(&token(&one, "1")));
     assert_eq!(calls(), 1, "a failed call is not repeated at once");
     let junk = json!({"kty": "new"});
-    *rig.issuer.set.borrow_mut() = Some(json!({"keys": [junk, jwk(&one, "1")]}));
-    rig.pass_seconds(1);
+    *fixture.issuer.set.borrow_mut() = Some(json!({"keys": [junk, jwk(&one, "1")]}));
+    fixture.advance_seconds(1);
     assert!(is_good(&token(&one, "1")));
     assert!(is_good(&token(&one, "1")));
     assert!(!is_good(&token(&two, "1")), "a known id with another key");
     assert_eq!(calls(), 2);
-    *rig.issuer.set.borrow_mut() = Some(json!({"keys": [jwk(&one, "1"), jwk(&two, "2")]}));
+    *fixture.issuer.set.borrow_mut() = Some(json!({"keys": [jwk(&one, "1"), jwk(&two, "2")]}));
     assert!(!is_good(&token(&two, "2")), "too early to ask again");
     assert_eq!(calls(), 2);
-    rig.pass_seconds(10);
+    fixture.advance_seconds(10);
     assert!(is_good(&token(&two, "2")));
     assert!(!is_good(&token(&two, "3")));
     assert_eq!(calls(), 3, "an invented id costs no call in the pause");
-    *rig.issuer.set.borrow_mut() = None;
-    rig.pass_seconds(60 * 60);
+    *fixture.issuer.set.borrow_mut() = None;
+    fixture.advance_seconds(60 * 60);
     assert!(
         is_good(&token(&two, "2")),
         "the last set counts while the issuer is down"
     );
-    rig.pass_seconds(24 * 60 * 60);
+    fixture.advance_seconds(24 * 60 * 60);
     assert!(!is_good(&token(&two, "2")), "but not for ever");
 }
 
@@ -568,11 +577,11 @@ fn a_key_set_is_fetched_once_and_again_for_new_keys_after_a_pause() {
 fn a_list_of_revoked_tokens_needs_its_url() {
     let configuration = json!({"signature": "HMAC_HS256", "resolverParameter": SECRET,
         "revocationCheck": {"enabled": true, "revocationListUrl": "/revoked"}});
-    let error = refusal("jwt", &configuration);
+    let error = compile_error("jwt", &configuration);
     assert_eq!(error.path, "revocationCheck.revocationListUrl");
 }
 
-/// A list of revoked tokens behind a URL, or nothing.
+/// Serves a list of revoked tokens, or times out.
 #[derive(Debug, Default)]
 struct RevokedTokens(RefCell<Option<&'static str>>);
 
@@ -580,48 +589,48 @@ impl HttpClient for RevokedTokens {
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
         assert_eq!(call.request.uri(), "https://id.test/revoked");
         assert_eq!(call.request.headers()[AUTHORIZATION], "Basic dTpw");
-        let answer = match *self.0.borrow() {
+        let response = match *self.0.borrow() {
             Some(list) => Ok(http::Response::new(Bytes::from_static(list.as_bytes()))),
             None => Err(CallError::Timeout),
         };
-        Box::pin(std::future::ready(answer))
+        Box::pin(std::future::ready(response))
     }
 }
 
 #[test]
-fn revoked_tokens_are_refused_and_all_while_there_was_no_list() {
-    let mut rig = Rig::new();
+fn rejects_revoked_tokens_and_fails_closed_without_list() {
+    let mut fixture = Fixture::new();
     let list = Rc::new(RevokedTokens::default());
-    rig.services.http = Rc::clone(&list) as Rc<dyn HttpClient>;
+    fixture.services.http = Rc::clone(&list) as Rc<dyn HttpClient>;
     let step = hs256_step(&json!({"revocationCheck": {
         "enabled": true, "revocationListUrl": "https://id.test/revoked", "refreshInterval": 60,
         "auth": {"type": "basic", "basic": {"username": "u", "password": "p"}}
     }}));
-    let refusal = |id: Value| {
+    let rejection = |id: Value| {
         let token = hs256(&json!({"alg": "HS256"}), &json!({"jti": id}));
-        rig.run(&step, &mut request(&token))
+        fixture.run(&step, &mut request(&token))
     };
     let revoked = Some(REVOKED_TOKEN.to_owned());
     let invalid = Some(INVALID_TOKEN.to_owned());
-    assert_eq!(refusal(json!("a")), invalid, "there is no list yet");
-    assert_eq!(refusal(Value::Null), None, "it cannot be in any list");
-    rig.pass_seconds(1);
+    assert_eq!(rejection(json!("a")), invalid, "there is no list yet");
+    assert_eq!(rejection(Value::Null), None, "it cannot be in any list");
+    fixture.advance_seconds(1);
     *list.0.borrow_mut() = Some(" b \r\n\nc");
     for (id, expected) in [("a", &None), ("b", &revoked), ("c", &revoked)] {
-        assert_eq!(&refusal(json!(id)), expected, "{id}");
+        assert_eq!(&rejection(json!(id)), expected, "{id}");
     }
     *list.0.borrow_mut() = None;
-    rig.pass_seconds(3600);
+    fixture.advance_seconds(3600);
     for (id, expected) in [("a", &None), ("b", &revoked)] {
-        assert_eq!(&refusal(json!(id)), expected, "{id} by the last list");
+        assert_eq!(&rejection(json!(id)), expected, "{id} by the last list");
     }
 }
 
 /// `jsonwebtoken::decode` gives the opposite verdict on each of these, which is why tokens are parsed here.
 #[test]
 fn headers_and_claims_are_not_judged_by_jsonwebtoken() {
-    let (rig, step) = (Rig::new(), hs256_step(&json!({})));
-    let is_accepted = |token: &str| rig.run(&step, &mut request(token)).is_none();
+    let (fixture, step) = (Fixture::new(), hs256_step(&json!({})));
+    let is_accepted = |token: &str| fixture.run(&step, &mut request(token)).is_none();
     for (header, is_good) in [
         (json!({"alg": "HS256", "x5c": "text"}), true),
         (json!({"alg": "HS256", "nonce": 1}), true),
@@ -661,7 +670,7 @@ fn an_rsa_key_below_2048_bits_deploys_and_verifies_nothing() {
         U9RrVQ1gbsK0onblZTnIWIgxt3xPyy6nqiW5PnI4pcubB8RmY7uMVBnjNxRQ7tWO4TiBxqGfwFYBMttuBmXp904p\
         50JQNxbtREMekV58JEUQ";
     let step = step(json!({"resolverParameter": key}));
-    let found = Rig::new().run(&step, &mut request(token));
+    let found = Fixture::new().run(&step, &mut request(token));
     assert_eq!(found.as_deref(), Some(INVALID_TOKEN));
 }
 

@@ -1,4 +1,4 @@
-//! A signed token in its compact form (RFC 7515 §7.1), taken apart once.
+//! A signed token in compact form (RFC 7515 §7.1), parsed once.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tidegate_expression::{Text, Value, ValueMap, parse_json};
 
 use crate::access::bearer::TOKEN_BYTES_MAX;
 
-/// A well-formed token; nothing of it is believed before its signature has been checked.
+/// A well-formed token, untrusted until its signature is verified.
 #[derive(Clone, Debug)]
 pub struct Token {
     pub(super) text: Text,
@@ -20,18 +20,18 @@ pub struct Token {
     pub(super) signature: Vec<u8>,
 }
 
-/// The members of a token's header that matter here (RFC 7515 §4.1).
+/// The relevant fields of a token's header (RFC 7515 §4.1).
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Header {
     pub(super) alg: String,
     pub(super) kid: Option<String>,
     pub(super) typ: Option<String>,
-    /// Extensions that must be understood; none is.
+    /// Critical extensions; none is supported.
     pub(super) crit: Option<IgnoredAny>,
 }
 
 impl Token {
-    /// Takes a token apart; `None` if it has not the form of one.
+    /// Parses a token; returns `None` if it is malformed.
     #[must_use]
     pub fn parse(text: Text) -> Option<Self> {
         if text.len() > TOKEN_BYTES_MAX {
@@ -52,26 +52,27 @@ impl Token {
         })
     }
 
-    /// What the signature was made over.
+    /// Returns the signing input.
     pub(super) fn signed(&self) -> &[u8] {
         &self.text.as_bytes()[..self.signed_bytes]
     }
 
-    /// A claim as text; numbers become text, null and missing ones nothing.
+    /// Returns a claim as text. Numbers are converted; null and missing claims give `None`.
     ///
-    /// A name that no claim has may lead into claims, such as `realm_access.name`.
+    /// If no claim has that name, it is read as a path into nested claims, such as
+    /// `realm_access.name`.
     pub(super) fn text_claim(&self, name: &str) -> Option<Text> {
         let claim = self.claims.get(name);
         claim.or_else(|| nested(&self.claims, name))?.to_text()
     }
 
-    /// What `#context.attributes['jwt']` is for selection rules: the token before it was checked.
+    /// Returns the unverified token, as selection rules see it in `#context.attributes['jwt']`.
     #[must_use]
     pub fn unverified(&self) -> Value {
         unverified(&self.text, Arc::clone(&self.claims))
     }
 
-    /// The same of a text that may be a token of another form, which has no claims.
+    /// The same for raw text, which may be an opaque token without claims.
     #[must_use]
     pub fn unverified_of(text: &Text) -> Value {
         match Self::parse(text.clone()) {

@@ -8,22 +8,22 @@ use tidegate_expression::{Needs, Text, Value};
 use tidegate_policy::{BoxFuture, ConfigError, Exchange, Failure, Services};
 
 use super::algorithm::Signature;
-use super::claims::{Binding, Types, end_of, is_in_time};
+use super::claims::{CertificateBinding, TypCheck, expires_at_ms, is_within_validity};
 use super::config::JwtConfig;
-use super::keys::{Keys, Tried};
+use super::keys::{Keys, SignatureResult};
 use super::revocation::Revocations;
 use super::token::Token;
 use super::{INVALID_BINDING, INVALID_TOKEN};
 
 const DEFAULT_USER_CLAIM: &str = "sub";
 
-/// Checks tokens and notes in the exchange what they say.
+/// Verifies tokens and stores their claims in the exchange.
 #[derive(Debug)]
 pub struct JwtVerifier {
     signature: Signature,
     keys: Keys,
-    types: Option<Types>,
-    binding: Option<Binding>,
+    types: Option<TypCheck>,
+    binding: Option<CertificateBinding>,
     revocations: Option<Revocations>,
     user_claim: String,
     client_id_claim: Option<String>,
@@ -31,11 +31,11 @@ pub struct JwtVerifier {
     propagates_header: bool,
 }
 
-/// The result of a check, at once or after a call to the issuer.
+/// Result of a verification, either immediate or after a call to the issuer.
 pub enum Verification<'a> {
-    /// Decided with the keys at hand.
+    /// Decided with cached keys.
     Done(Result<(), Box<Failure>>),
-    /// The issuer is asked for its keys.
+    /// Waiting for keys from the issuer.
     Waiting(BoxFuture<'a, Result<(), Box<Failure>>>),
 }
 
@@ -49,10 +49,10 @@ impl fmt::Debug for Verification<'_> {
 }
 
 impl JwtVerifier {
-    /// Compiles a configuration: keys are parsed, expressions compiled.
+    /// Parses the keys and compiles the expressions of a configuration.
     ///
     /// # Errors
-    /// Fails with the member that cannot be used.
+    /// Fails on the first invalid field.
     pub fn compile(config: &JwtConfig) -> Result<Self, ConfigError> {
         let named = |claim: &Option<String>| {
             let claim = claim.as_deref().map(str::trim);
@@ -61,8 +61,8 @@ impl JwtVerifier {
         Ok(Self {
             signature: config.signature,
             keys: Keys::compile(config)?,
-            types: Types::compile(config.token_typ_validation.as_ref()),
-            binding: Binding::compile(config.confirmation_method_validation.as_ref())?,
+            types: TypCheck::compile(config.token_typ_validation.as_ref()),
+            binding: CertificateBinding::compile(config.confirmation_method_validation.as_ref())?,
             revocations: Revocations::compile(config.revocation_check.as_ref())?,
             user_claim: named(&config.user_claim).unwrap_or(DEFAULT_USER_CLAIM.to_owned()),
             client_id_claim: named(&config.client_id_claim),
@@ -102,27 +102,26 @@ impl JwtVerifier {
         services: &'a Services,
     ) -> Verification<'a> {
         if token.header.alg != self.signature.name() {
-            let cause = format!(
-                "signed with another algorithm than {}",
-                self.signature.name()
-            );
+            let cause = format!("not signed with {}", self.signature.name());
             return Verification::Done(Err(invalid(cause)));
         }
         if token.header.crit.is_some() {
-            return Verification::Done(Err(invalid("critical extensions are not understood")));
+            return Verification::Done(Err(invalid("critical extensions are not supported")));
         }
         match self.keys.check(&token, self.signature, exchange, services) {
-            Tried::Good if self.revocations.is_some() => {
+            SignatureResult::Valid if self.revocations.is_some() => {
                 Verification::Waiting(Box::pin(self.accept_unrevoked(token, exchange, services)))
             }
-            Tried::Good => Verification::Done(self.accept(&token, exchange)),
-            Tried::Bad(cause) => Verification::Done(Err(invalid(cause))),
-            Tried::Unknown(source) => Verification::Waiting(Box::pin(async move {
+            SignatureResult::Valid => Verification::Done(self.accept(&token, exchange)),
+            SignatureResult::Invalid(cause) => Verification::Done(Err(invalid(cause))),
+            SignatureResult::UnknownKey(source) => Verification::Waiting(Box::pin(async move {
                 source.refresh(services).await;
                 match self.keys.check(&token, self.signature, exchange, services) {
-                    Tried::Good => self.accept_unrevoked(token, exchange, services).await,
-                    Tried::Bad(cause) => Err(invalid(cause)),
-                    Tried::Unknown(source) => Err(match source.cause() {
+                    SignatureResult::Valid => {
+                        self.accept_unrevoked(token, exchange, services).await
+                    }
+                    SignatureResult::Invalid(cause) => Err(invalid(cause)),
+                    SignatureResult::UnknownKey(source) => Err(match source.cause() {
                         Some(cause) => Box::new(invalid(cause).temporary()),
                         None => invalid("the key is not in the set"),
                     }),
@@ -131,7 +130,7 @@ impl JwtVerifier {
         }
     }
 
-    /// The signature is good, and the token may have been revoked.
+    /// Checks revocation, then accepts a token whose signature is valid.
     async fn accept_unrevoked(
         &self,
         token: Token,
@@ -144,25 +143,25 @@ impl JwtVerifier {
         self.accept(&token, exchange)
     }
 
-    /// The signature is good.
+    /// Checks the claims of a token whose signature is valid, and sets the attributes.
     fn accept(&self, token: &Token, exchange: &mut Exchange) -> Result<(), Box<Failure>> {
-        if !is_in_time(token, exchange.request.timestamp_ms) {
+        if !is_within_validity(token, exchange.request.timestamp_ms) {
             return Err(invalid("expired, or not valid yet"));
         }
         if let Some(types) = &self.types
             && !types.accept(token)
         {
-            return Err(invalid("a token of another type"));
+            return Err(invalid("unexpected token type"));
         }
         if let Some(binding) = &self.binding
-            && !binding.holds(token, &exchange.request)
+            && !binding.matches(token, &exchange.request)
         {
             return Err(unauthorized(
                 INVALID_BINDING,
                 "bound to another certificate",
             ));
         }
-        exchange.token_ends_ms = end_of(token);
+        exchange.token_expiry_ms = expires_at_ms(token);
         let attributes = &mut exchange.attributes;
         attributes.set_platform("jwt.token", token.text.clone());
         attributes.set_platform("oauth.client_id", self.client_id(token));

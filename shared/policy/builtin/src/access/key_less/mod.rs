@@ -1,4 +1,4 @@
-//! `key-less`: a plan that asks for no credential.
+//! `key-less`: a plan that requires no credentials.
 
 mod config;
 #[cfg(test)]
@@ -6,5 +6,5 @@ mod tests;
 
 pub use config::KeyLessConfig;
 
-/// Name of the kind.
+/// Name of the security kind.
 pub const NAME: &str = "key-less";

@@ -1,19 +1,21 @@
-//! Client certificates and how they are told apart.
+//! Client certificate extraction and fingerprints.
 
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use http::HeaderName;
 use percent_encoding::percent_decode_str;
-use tidegate_policy::RequestFacts;
+use tidegate_policy::ExchangeRequest;
 
 use crate::access::pem;
 
-/// Reads a certificate that a proxy passed on in a header: PEM, URL-encoded as NGINX writes it.
+/// Reads a certificate that a proxy forwarded in a header, as PEM that is URL-encoded in NGINX
+/// style.
 ///
-/// Returns its DER, or `None` if the header is missing or holds no certificate, or if no trusted proxy has written it:
-/// certificates are public, and only who ends TLS knows whether the client has the key.
+/// Returns its DER, or `None` if the header is missing or invalid or the request is not from a
+/// trusted proxy. Certificates are public, so only the TLS terminator knows whether the client
+/// holds the key.
 #[must_use]
-pub fn certificate_in_header(request: &RequestFacts, name: &HeaderName) -> Option<Bytes> {
+pub fn certificate_in_header(request: &ExchangeRequest, name: &HeaderName) -> Option<Bytes> {
     if !request.is_from_trusted_proxy {
         return None;
     }
@@ -23,7 +25,7 @@ pub fn certificate_in_header(request: &RequestFacts, name: &HeaderName) -> Optio
     (section.label == "CERTIFICATE").then(|| Bytes::from(section.content))
 }
 
-/// Tells certificates apart: the SHA-256 of the DER.
+/// Returns the SHA-256 of a certificate's DER.
 #[must_use]
 pub fn fingerprint(certificate: &[u8]) -> [u8; 32] {
     let mut hash = [0; 32];

@@ -1,4 +1,4 @@
-//! `mtls`: a plan whose clients show the certificate of an application.
+//! `mtls`: a plan whose clients present an application's certificate.
 
 mod certificate;
 mod config;
@@ -8,11 +8,11 @@ mod tests;
 pub use certificate::{certificate_in_header, fingerprint};
 pub use config::MtlsConfig;
 
-/// Name of the kind.
+/// Name of the security kind.
 pub const NAME: &str = "mtls";
 
-/// Setting of the node: header in which a proxy in front passes the client's certificate.
+/// Node setting that names the header in which a front proxy passes the client certificate.
 pub const HEADER_SETTING: &str = "http.ssl.clientAuthHeader.name";
 
-/// Key of the failure when the plan was chosen and the request has no certificate.
+/// Error key used when the plan was chosen and the request has no certificate.
 pub const MISSING_CERTIFICATE: &str = "CLIENT_CERTIFICATE_MISSING";

@@ -7,16 +7,16 @@ use tidegate_policy::ConfigError;
 
 use crate::configuration::{null_as_default, read};
 
-/// Who is asked about a token, and which scopes it needs.
+/// The introspection resource and the required scopes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OAuth2Config {
-    /// Name of the OAuth2 resource that knows the tokens; may have expressions.
+    /// Name of the OAuth2 resource that introspects tokens; may contain expressions.
     pub oauth_resource: String,
-    /// Name of the cache resource that keeps answers until the tokens expire.
+    /// Name of the cache resource that stores introspection results until the tokens expire.
     #[serde(default)]
     pub oauth_cache_resource: Option<String>,
-    /// Whether the answer is put into the attribute `oauth.payload`.
+    /// Whether the introspection response is stored in the attribute `oauth.payload`.
     #[serde(default)]
     pub extract_payload: Option<bool>,
     /// Whether the token must have the scopes of `requiredScopes`.
@@ -37,10 +37,10 @@ pub struct OAuth2Config {
 }
 
 impl OAuth2Config {
-    /// Reads the `configuration` of a plan's `security`.
+    /// Parses the `configuration` of a plan's `security`.
     ///
     /// # Errors
-    /// Fails with the member that has a wrong form.
+    /// Fails on the first invalid field.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         read(configuration)
     }

@@ -1,4 +1,4 @@
-//! `oauth2`: a plan, or a step, that asks an authorisation server about access tokens (RFC 7662).
+//! `oauth2`: a plan or step that introspects access tokens at an authorisation server (RFC 7662).
 
 mod config;
 mod policy;

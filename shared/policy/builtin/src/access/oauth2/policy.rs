@@ -7,35 +7,35 @@ use tidegate_policy::{
 
 use super::{
     config::OAuth2Config,
-    verifier::{OAuth2Verifier, unanswered, unauthorized},
+    verifier::{OAuth2Verifier, introspection_failure, unauthorized},
 };
 use crate::access::bearer::bearer_token;
 
 /// Name of the policy and of the kind of plan security.
 pub const NAME: &str = "oauth2";
 
-/// Key of the failure when the API has no such resource.
+/// Error key used when the API has no such resource.
 pub const MISSING_SERVER: &str = "OAUTH2_MISSING_SERVER";
 
-/// Key of the failure of a step when no token was sent.
+/// Error key of a step when no token was sent.
 pub const MISSING_HEADER: &str = "OAUTH2_MISSING_HEADER";
 
-/// Key of the failure of a step when the token is blank.
+/// Error key of a step when the token is blank.
 pub const MISSING_TOKEN: &str = "OAUTH2_MISSING_ACCESS_TOKEN";
 
-/// Key of the failure when the server says that the token is not good.
+/// Error key for an inactive token.
 pub const INVALID_TOKEN: &str = "OAUTH2_INVALID_ACCESS_TOKEN";
 
-/// Key of the failure when the server's answer means nothing.
+/// Error key for an invalid response from the server.
 pub const INVALID_RESPONSE: &str = "OAUTH2_INVALID_SERVER_RESPONSE";
 
-/// Key of the failure when the token lacks scopes.
+/// Error key used when the token lacks scopes.
 pub const INSUFFICIENT_SCOPE: &str = "OAUTH2_INSUFFICIENT_SCOPE";
 
-/// Key of the failure when the server cannot be reached.
+/// Error key used when the server cannot be reached.
 pub const SERVER_UNAVAILABLE: &str = "OAUTH2_SERVER_UNAVAILABLE";
 
-/// The policy.
+/// The `oauth2` policy.
 #[derive(Debug)]
 pub struct OAuth2;
 
@@ -68,11 +68,11 @@ impl AsyncPolicy for Step {
             Some(token) => token,
         };
         Progress::waiting(async move {
-            let answer = match self.0.introspect(&token, exchange, services).await {
-                Ok(answer) => answer,
-                Err(error) => return Outcome::Fail(unanswered(&error)),
+            let response = match self.0.introspect(&token, exchange, services).await {
+                Ok(response) => response,
+                Err(error) => return Outcome::Fail(introspection_failure(&error)),
             };
-            match self.0.accept(token, &answer, exchange) {
+            match self.0.accept(token, &response, exchange) {
                 Ok(()) => Outcome::Continue,
                 Err(failure) => Outcome::Fail(failure),
             }

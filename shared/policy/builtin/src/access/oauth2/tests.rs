@@ -1,4 +1,4 @@
-//! Answers of authorisation servers and what follows from them.
+//! Tests for handling of introspection responses.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,7 +22,7 @@ use crate::testing::{example, exchange, services};
 
 #[derive(Debug)]
 struct Server {
-    answer: Result<Introspection, ResourceError>,
+    response: Result<Introspection, ResourceError>,
     calls: AtomicUsize,
 }
 
@@ -33,7 +33,7 @@ impl OAuth2Provider for Server {
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Introspection, ResourceError>> {
         self.calls.fetch_add(1, Ordering::Relaxed);
-        Box::pin(std::future::ready(self.answer.clone()))
+        Box::pin(std::future::ready(self.response.clone()))
     }
 
     fn user_info<'a>(
@@ -46,15 +46,15 @@ impl OAuth2Provider for Server {
 }
 
 #[derive(Debug, Default)]
-struct Kept(Mutex<BTreeMap<String, (Bytes, Option<Duration>)>>);
+struct MemoryCache(Mutex<BTreeMap<String, (Bytes, Option<Duration>)>>);
 
-impl Cache for Kept {
+impl Cache for MemoryCache {
     fn get<'a>(
         &'a self,
         key: &'a str,
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Bytes>, ResourceError>> {
-        let found = self.0.lock().unwrap().get(key).map(|kept| kept.0.clone());
+        let found = self.0.lock().unwrap().get(key).map(|entry| entry.0.clone());
         Box::pin(std::future::ready(Ok(found)))
     }
 
@@ -62,10 +62,10 @@ impl Cache for Kept {
         &'a self,
         key: &'a str,
         value: Bytes,
-        life: Option<Duration>,
+        ttl: Option<Duration>,
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
-        self.0.lock().unwrap().insert(key.to_owned(), (value, life));
+        self.0.lock().unwrap().insert(key.to_owned(), (value, ttl));
         Box::pin(std::future::ready(Ok(())))
     }
 
@@ -90,9 +90,9 @@ fn request(authorization: Option<&str>, resources: Resources) -> Exchange {
     exchange
 }
 
-fn server(answer: Result<Introspection, ResourceError>) -> (Arc<Server>, Resources) {
+fn server(response: Result<Introspection, ResourceError>) -> (Arc<Server>, Resources) {
     let calls = AtomicUsize::new(0);
-    let server = Arc::new(Server { answer, calls });
+    let server = Arc::new(Server { response, calls });
     let mut resources = Resources::default();
     resources.insert("am", Resource::OAuth2(Arc::clone(&server) as _));
     (server, resources)
@@ -167,7 +167,7 @@ fn every_failure_has_its_key_and_challenge() {
     let down = || Err(ResourceError::Unavailable("down".to_owned()));
     let odd = || Err(ResourceError::Unexpected("odd".to_owned()));
     let good = || active(json!({}));
-    for (name, header, answer, status, key) in [
+    for (name, header, response, status, key) in [
         ("am", None, good(), 401, MISSING_HEADER),
         ("am", Some("Bearer "), good(), 401, MISSING_TOKEN),
         ("am", Some("Bearer t"), Ok(inactive), 401, INVALID_TOKEN),
@@ -175,7 +175,7 @@ fn every_failure_has_its_key_and_challenge() {
         ("am", Some("Bearer t"), odd(), 401, INVALID_RESPONSE),
         ("no", Some("Bearer t"), good(), 401, MISSING_SERVER),
     ] {
-        let (_, resources) = server(answer);
+        let (_, resources) = server(response);
         let mut exchange = request(header, resources);
         let failure = run(&json!({"oauthResource": name}), &mut exchange).unwrap();
         assert_eq!(
@@ -222,25 +222,25 @@ fn scopes_are_needed_all_or_any() {
 }
 
 #[test]
-fn answers_are_kept_until_the_token_expires_and_never_under_the_token() {
+fn caches_until_expiry_under_hashed_key() {
     let expires = 1_700_000_000 + 30;
-    for (payload, is_kept, life) in [
+    for (payload, is_cached, ttl) in [
         (json!({"exp": expires}), true, Some(Duration::from_secs(30))),
         (json!({}), true, None),
         (json!({"exp": 1}), false, None),
     ] {
         let (server, mut resources) = server(active(payload.clone()));
-        let kept = Arc::new(Kept::default());
-        resources.insert("tokens", Resource::Cache(Arc::clone(&kept) as _));
+        let entry = Arc::new(MemoryCache::default());
+        resources.insert("tokens", Resource::Cache(Arc::clone(&entry) as _));
         let configuration = json!({"oauthResource": "am", "oauthCacheResource": "tokens"});
         let mut exchange = request(Some("Bearer secret-token"), resources);
         for _ in 0..2 {
             assert_eq!(run(&configuration, &mut exchange), None);
         }
         let calls = server.calls.load(Ordering::Relaxed);
-        assert_eq!(calls, if is_kept { 1 } else { 2 }, "{payload}");
-        let kept = kept.0.lock().unwrap();
-        assert!(kept.keys().all(|key| !key.contains("secret-token")));
-        assert_eq!(kept.values().next().and_then(|kept| kept.1), life);
+        assert_eq!(calls, if is_cached { 1 } else { 2 }, "{payload}");
+        let entry = entry.0.lock().unwrap();
+        assert!(entry.keys().all(|key| !key.contains("secret-token")));
+        assert_eq!(entry.values().next().and_then(|entry| entry.1), ttl);
     }
 }

@@ -20,7 +20,7 @@ use super::{
 
 const CHALLENGE: HeaderValue = HeaderValue::from_static(r#"Bearer realm="gravitee.io""#);
 
-/// Checks tokens with their authorisation server and notes in the exchange what it says.
+/// Introspects tokens at their authorisation server and stores the result in the exchange.
 #[derive(Debug)]
 pub struct OAuth2Verifier {
     resource: Template,
@@ -33,14 +33,14 @@ pub struct OAuth2Verifier {
 #[derive(Debug)]
 struct RequiredScopes {
     names: Box<[String]>,
-    wants_all: bool,
+    requires_all: bool,
 }
 
 impl OAuth2Verifier {
     /// Compiles a configuration.
     ///
     /// # Errors
-    /// Fails with the member that cannot be used.
+    /// Fails on the first invalid field.
     pub fn compile(config: &OAuth2Config) -> Result<Self, ConfigError> {
         if config.oauth_resource.trim().is_empty() {
             let expected = "the name of a resource";
@@ -57,7 +57,7 @@ impl OAuth2Verifier {
             extracts_payload: config.extract_payload == Some(true),
             scopes: checks_scopes.then(|| RequiredScopes {
                 names: config.required_scopes.clone().into(),
-                wants_all: config.mode_strict != Some(false),
+                requires_all: config.mode_strict != Some(false),
             }),
             propagates_header: config.propagate_auth_header != Some(false),
         })
@@ -70,17 +70,17 @@ impl OAuth2Verifier {
         self.resource.needs() | cache
     }
 
-    /// The name of the resource that is asked about the request's token.
+    /// Returns the name of the resource that introspects the request's token.
     #[must_use]
     pub fn resource(&self, exchange: &Exchange) -> String {
         let name = self.resource.evaluate_text(exchange).ok().flatten();
         name.unwrap_or_default().into_owned()
     }
 
-    /// Asks the cache, else the authorisation server, about a token.
+    /// Introspects a token, using the cache if possible.
     ///
     /// # Errors
-    /// There is no such resource, or the server gave no usable answer.
+    /// Fails if the resource does not exist or the server returned no usable response.
     pub async fn introspect(
         &self,
         token: &str,
@@ -89,47 +89,47 @@ impl OAuth2Verifier {
     ) -> Result<Introspection, ResourceError> {
         let (name, provider) = self.provider(exchange)?;
         let cache = self.cache(exchange);
-        // The cache may be seen by others: it never holds a token, and answers of one server only.
+        // The cache may be shared, so hash the token and scope the key to one server.
         let key = format!("oauth2:{name}:{}", digest_of(token));
         if let Some(cache) = cache
-            && let Ok(Some(known)) = cache.get(&key, services).await
-            && let Ok(payload) = serde_json::from_slice::<serde_json::Value>(&known)
+            && let Ok(Some(cached)) = cache.get(&key, services).await
+            && let Ok(payload) = serde_json::from_slice::<serde_json::Value>(&cached)
         {
             return Ok(Introspection {
                 is_active: true,
                 payload,
             });
         }
-        let answer = provider.introspect(token, services).await?;
-        if answer.is_active
+        let introspection = provider.introspect(token, services).await?;
+        if introspection.is_active
             && let Some(cache) = cache
-            && let Some(life) = life_of(&answer, services.ambient.now_ms())
+            && let Some(ttl) = cache_ttl(&introspection, services.ambient.now_ms())
         {
-            let content = Bytes::from(answer.payload.to_string());
-            // A cache that is down makes requests slower, never fail.
-            let _: Result<(), ResourceError> = cache.put(&key, content, life, services).await;
+            let content = Bytes::from(introspection.payload.to_string());
+            // A cache outage must only slow requests down, not fail them.
+            let _: Result<(), ResourceError> = cache.put(&key, content, ttl, services).await;
         }
-        Ok(answer)
+        Ok(introspection)
     }
 
     /// The client a token was issued to.
     #[must_use]
-    pub fn client_id(&self, answer: &Introspection) -> Option<Text> {
-        let id = answer.payload.get("client_id")?.as_str()?;
+    pub fn client_id(&self, introspection: &Introspection) -> Option<Text> {
+        let id = introspection.payload.get("client_id")?.as_str()?;
         (!id.trim().is_empty()).then(|| Text::from(id))
     }
 
-    /// Checks what the server says of a token; then writes the attributes.
+    /// Checks an introspection result and sets the attributes.
     ///
     /// # Errors
-    /// The failure for the client.
+    /// Returns the failure for the client.
     pub fn accept(
         &self,
         token: Text,
-        answer: &Introspection,
+        introspection: &Introspection,
         exchange: &mut Exchange,
     ) -> Result<(), Box<Failure>> {
-        if !answer.is_active {
+        if !introspection.is_active {
             return Err(unauthorized(INVALID_TOKEN));
         }
         let (separator, user_claim) = match self.provider(exchange) {
@@ -139,19 +139,19 @@ impl OAuth2Verifier {
             ),
             Err(_unknown) => return Err(unauthorized(MISSING_SERVER)),
         };
-        let end = answer
+        let expiry = introspection
             .payload
             .get("exp")
             .and_then(serde_json::Value::as_u64);
-        exchange.token_ends_ms = end.map(|seconds| seconds.saturating_mul(1000));
-        let scopes = scopes(&answer.payload, &separator);
+        exchange.token_expiry_ms = expiry.map(|seconds| seconds.saturating_mul(1000));
+        let scopes = scopes(&introspection.payload, &separator);
         if let Some(required) = &self.scopes
-            && !required.are_in(&scopes)
+            && !required.are_satisfied_by(&scopes)
         {
             return Err(unauthorized(INSUFFICIENT_SCOPE));
         }
-        let user = answer.payload.get(&user_claim).map(Value::from);
-        let client = self.client_id(answer);
+        let user = introspection.payload.get(&user_claim).map(Value::from);
+        let client = self.client_id(introspection);
         let attributes = &mut exchange.attributes;
         attributes.set_platform("oauth.access_token", token);
         attributes.set_platform("oauth.client_id", client);
@@ -159,7 +159,7 @@ impl OAuth2Verifier {
         let roles = scopes.iter().map(|scope| Value::from(scope.as_str()));
         attributes.set_platform("user.roles", Value::list(roles));
         if self.extracts_payload {
-            attributes.set_platform("oauth.payload", answer.payload.to_string());
+            attributes.set_platform("oauth.payload", introspection.payload.to_string());
         }
         if !self.propagates_header {
             exchange.request.headers.discard(&AUTHORIZATION);
@@ -184,34 +184,37 @@ impl OAuth2Verifier {
 }
 
 impl RequiredScopes {
-    fn are_in(&self, scopes: &[String]) -> bool {
-        let mut wanted = self.names.iter();
-        if self.wants_all {
-            wanted.all(|name| scopes.contains(name))
+    fn are_satisfied_by(&self, scopes: &[String]) -> bool {
+        let mut required = self.names.iter();
+        if self.requires_all {
+            required.all(|name| scopes.contains(name))
         } else {
-            self.names.is_empty() || wanted.any(|name| scopes.contains(name))
+            self.names.is_empty() || required.any(|name| scopes.contains(name))
         }
     }
 }
 
-/// How long an answer may be kept: until `exp`, or as long as the cache does; `None` if not at all.
+/// Returns the cache TTL of a result: until `exp`, or else the cache's default. `None` means do not
+/// cache.
 #[expect(
     clippy::option_option,
     reason = "the inner one is the cache's own parameter"
 )]
-fn life_of(answer: &Introspection, now_ms: u64) -> Option<Option<Duration>> {
-    let Some(expires) = answer.payload.get("exp") else {
+fn cache_ttl(introspection: &Introspection, now_ms: u64) -> Option<Option<Duration>> {
+    let Some(expires) = introspection.payload.get("exp") else {
         return Some(None);
     };
     let expires_ms = expires.as_u64()?.checked_mul(1000)?;
-    let left = expires_ms.checked_sub(now_ms).filter(|left| *left > 0)?;
-    Some(Some(Duration::from_millis(left)))
+    let remaining_ms = expires_ms
+        .checked_sub(now_ms)
+        .filter(|remaining_ms| *remaining_ms > 0)?;
+    Some(Some(Duration::from_millis(remaining_ms)))
 }
 
 /// The scopes of a payload: `scope` or `scp`, a list or text.
 fn scopes(payload: &serde_json::Value, separator: &str) -> Vec<String> {
-    let member = payload.get("scope").or_else(|| payload.get("scp"));
-    match member {
+    let field = payload.get("scope").or_else(|| payload.get("scp"));
+    match field {
         Some(serde_json::Value::String(text)) => {
             let separator = if separator.is_empty() { " " } else { separator };
             let parts = text.split(separator).map(str::trim);
@@ -232,11 +235,11 @@ fn digest_of(token: &str) -> String {
     URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, token.as_bytes()))
 }
 
-/// The failure of a token whose server gave no usable answer.
-pub(super) fn unanswered(error: &ResourceError) -> Box<Failure> {
+/// Builds the failure for an introspection error.
+pub(super) fn introspection_failure(error: &ResourceError) -> Box<Failure> {
     let failure = match error {
         ResourceError::Unknown { .. } => {
-            // Nothing that the client could do about it: no challenge.
+            // No challenge, because the client cannot fix this.
             let failure = Failure::new(StatusCode::UNAUTHORIZED).with_key(MISSING_SERVER);
             failure.with_message(Text::constant("Unauthorized"))
         }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Who is asked about the user of a token.
+/// The resource that provides user info for a token.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct OpenidUserinfoConfig {
@@ -13,6 +13,6 @@ pub struct OpenidUserinfoConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub oauth_resource: String,
-    /// Whether the answer is put into the attribute `openid.userinfo.payload`. Default false.
+    /// Whether the response is stored in the attribute `openid.userinfo.payload`. Default false.
     pub extract_payload: Option<bool>,
 }

@@ -1,4 +1,4 @@
-//! `policy-openid-userinfo`: asks an authorisation server for the user of an access token.
+//! `policy-openid-userinfo`: fetches the user info of an access token from an authorisation server.
 //!
 //! Source: OpenID Connect Core 1.0 §5.3.
 

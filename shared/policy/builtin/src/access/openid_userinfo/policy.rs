@@ -13,7 +13,7 @@ use crate::access::bearer::bearer_in_header;
 
 const CHALLENGE: HeaderValue = HeaderValue::from_static(r#"Bearer realm="gravitee.io""#);
 
-/// The kind of policy.
+/// The `policy-openid-userinfo` policy.
 #[derive(Debug)]
 pub struct OpenidUserinfo;
 
@@ -30,7 +30,7 @@ impl PolicyKind for OpenidUserinfo {
         }
         let resource = ConfigError::template("oauthResource", name)?;
         let needs = resource.needs();
-        let policy = Question {
+        let policy = UserinfoLookup {
             resource,
             extracts_payload: config.extract_payload == Some(true),
         };
@@ -39,22 +39,22 @@ impl PolicyKind for OpenidUserinfo {
 }
 
 #[derive(Debug)]
-struct Question {
+struct UserinfoLookup {
     resource: Template,
     extracts_payload: bool,
 }
 
-impl Question {
-    async fn ask(&self, token: Text, exchange: &mut Exchange, services: &Services) -> Outcome {
+impl UserinfoLookup {
+    async fn fetch(&self, token: Text, exchange: &mut Exchange, services: &Services) -> Outcome {
         let name = self.resource.evaluate_text(exchange).ok().flatten();
         let name = name.unwrap_or_default();
-        let answer = match exchange.api.resources.oauth2(&name) {
+        let response = match exchange.api.resources.oauth2(&name) {
             Ok(provider) => provider.user_info(&token, services).await,
             Err(error) => Err(error),
         };
-        let payload = match answer {
+        let payload = match response {
             Ok(payload) => payload,
-            Err(error) => return unanswered(&error),
+            Err(error) => return lookup_failure(&error),
         };
         let attributes = &mut exchange.attributes;
         attributes.set_platform("oauth.access_token", token);
@@ -65,14 +65,14 @@ impl Question {
     }
 }
 
-fn unanswered(error: &ResourceError) -> Outcome {
+fn lookup_failure(error: &ResourceError) -> Outcome {
     let failure = match error {
         ResourceError::Unknown { .. } => Failure::new(StatusCode::UNAUTHORIZED)
             .with_message("No OpenID Connect authorization server has been configured"),
         ResourceError::Unavailable(_) => Failure::new(StatusCode::SERVICE_UNAVAILABLE)
             .with_message("Service Unavailable")
             .with_header(WWW_AUTHENTICATE, CHALLENGE),
-        // The server answered, and not with a user.
+        // The server responded without user info.
         ResourceError::Unexpected(_) => unauthorized("Invalid OAuth access token was supplied"),
     };
     Outcome::fail(failure.with_cause(error))
@@ -84,7 +84,7 @@ fn unauthorized(message: &'static str) -> Failure {
         .with_header(WWW_AUTHENTICATE, CHALLENGE)
 }
 
-impl AsyncPolicy for Question {
+impl AsyncPolicy for UserinfoLookup {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -102,7 +102,7 @@ impl AsyncPolicy for Question {
             Some(token) if token.is_empty() => {
                 Progress::fail(unauthorized("No OAuth access token was supplied"))
             }
-            Some(token) => Progress::waiting(self.ask(token, exchange, services)),
+            Some(token) => Progress::waiting(self.fetch(token, exchange, services)),
         }
     }
 }

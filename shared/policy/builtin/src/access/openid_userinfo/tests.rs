@@ -1,4 +1,4 @@
-//! What the server says of a token, and what the client is told.
+//! Tests for user info responses and client errors.
 
 use std::sync::Arc;
 
@@ -9,11 +9,11 @@ use tidegate_policy::{
     Services,
 };
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "policy-openid-userinfo";
 
-/// Knows the token `good`.
+/// Accepts only the token `good`.
 #[derive(Debug)]
 struct Server;
 
@@ -32,12 +32,12 @@ impl OAuth2Provider for Server {
         token: &'a str,
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Value, ResourceError>> {
-        let answer = match token {
+        let response = match token {
             "good" => Ok(json!({"sub": "alice"})),
             "down" => Err(ResourceError::Unavailable("timeout".to_owned())),
             _ => Err(ResourceError::Unexpected("status 401".to_owned())),
         };
-        Box::pin(std::future::ready(answer))
+        Box::pin(std::future::ready(response))
     }
 }
 
@@ -56,7 +56,7 @@ fn with(authorization: &str) -> Exchange {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = with("Bearer good");
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
@@ -66,7 +66,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn the_payload_is_kept_only_if_asked_for() {
+fn payload_is_kept_only_if_enabled() {
     let configuration = json!({"oauthResource": "{('identity')}"});
     let mut exchange = with("bearer good");
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
@@ -74,7 +74,7 @@ fn the_payload_is_kept_only_if_asked_for() {
 }
 
 #[test]
-fn the_client_is_told_what_is_wrong() {
+fn reports_errors_to_client() {
     for (authorization, resource, status, has_challenge) in [
         ("", "identity", 401, true),
         ("Basic YTpi", "identity", 401, true),
@@ -97,9 +97,9 @@ fn the_client_is_told_what_is_wrong() {
 
 #[test]
 fn a_resource_must_be_named() {
-    assert_eq!(refusal(NAME, &json!({})).path, "oauthResource");
+    assert_eq!(compile_error(NAME, &json!({})).path, "oauthResource");
     assert_eq!(
-        refusal(NAME, &json!({"oauthResource": "{#a +}"})).path,
+        compile_error(NAME, &json!({"oauthResource": "{#a +}"})).path,
         "oauthResource"
     );
 }

@@ -1,4 +1,4 @@
-//! `rbac`: lets only users with certain roles through.
+//! `rbac`: admits only users with certain roles.
 
 mod config;
 mod policy;

@@ -12,7 +12,7 @@ use super::config::RbacConfig;
 /// Attribute that holds the roles of the user.
 const ATTRIBUTE: &str = "user.roles";
 
-/// The kind of policy.
+/// The `rbac` policy.
 #[derive(Debug)]
 pub struct Rbac;
 
@@ -51,7 +51,7 @@ impl InlinePolicy for RoleCheck {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         let granted = match exchange.attribute(ATTRIBUTE) {
             Value::Null => {
-                return refuse(
+                return reject(
                     StatusCode::FORBIDDEN,
                     "RBAC_NO_USER_ROLE",
                     "There is no user role associated to the current request.",
@@ -62,9 +62,9 @@ impl InlinePolicy for RoleCheck {
                 .iter()
                 .filter_map(|role| role.to_text().map(|text| text.as_str().to_owned()))
                 .collect(),
-            Value::Text(text) => written_roles(&text),
+            Value::Text(text) => parse_roles(&text),
             _ => {
-                return refuse(
+                return reject(
                     StatusCode::BAD_REQUEST,
                     "RBAC_INVALID_USER_ROLES",
                     "User roles are not valid.",
@@ -74,7 +74,7 @@ impl InlinePolicy for RoleCheck {
         if self.accepts(&granted) {
             return Outcome::Continue;
         }
-        refuse(
+        reject(
             StatusCode::FORBIDDEN,
             "RBAC_FORBIDDEN",
             "User is not allowed to access this route.",
@@ -82,8 +82,8 @@ impl InlinePolicy for RoleCheck {
     }
 }
 
-/// Reads a JSON array of texts, else words between blanks and commas.
-fn written_roles(text: &str) -> Vec<String> {
+/// Parses a JSON array of strings, or else words separated by whitespace or commas.
+fn parse_roles(text: &str) -> Vec<String> {
     serde_json::from_str(text).unwrap_or_else(|_error| {
         text.split(|character: char| character.is_whitespace() || character == ',')
             .filter(|word| !word.is_empty())
@@ -92,6 +92,6 @@ fn written_roles(text: &str) -> Vec<String> {
     })
 }
 
-fn refuse(status: StatusCode, key: &'static str, message: &'static str) -> Outcome {
+fn reject(status: StatusCode, key: &'static str, message: &'static str) -> Outcome {
     Outcome::fail(Failure::new(status).with_key(key).with_message(message))
 }

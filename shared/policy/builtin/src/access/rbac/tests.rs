@@ -18,7 +18,7 @@ fn key_for(configuration: &serde_json::Value, roles: Value) -> Option<(u16, Stri
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     assert_eq!(key_for(&configuration, "reader".into()), None);
     assert_eq!(
@@ -51,7 +51,7 @@ fn roles_are_lists_json_or_words() {
 }
 
 #[test]
-fn one_role_is_enough_unless_strict_and_none_asks_only_for_the_attribute() {
+fn strict_requires_all_roles_and_empty_requires_attribute() {
     let any = json!({"roles": ["a", "b"], "strict": false});
     assert_eq!(key_for(&any, "b".into()), None);
     assert!(key_for(&any, "c".into()).is_some());

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Lets only some paths and methods through.
+/// Allows or denies requests by path and method.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ResourceFilteringConfig {
@@ -13,13 +13,13 @@ pub struct ResourceFilteringConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<ResourceConfig>>")]
     pub whitelist: Vec<ResourceConfig>,
-    /// Requests that match one of these are refused.
+    /// Requests that match one of these are rejected.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<ResourceConfig>>")]
     pub blacklist: Vec<ResourceConfig>,
-    /// Read and not used: paths are always compared in every form that an endpoint may see in them.
+    /// Ignored: paths are always compared in every form in which an endpoint may interpret them.
     pub normalize_request_path: Option<bool>,
-    /// Read and not used: `%2F` always counts as a slash besides.
+    /// Ignored: `%2F` is always also treated as a slash.
     pub decode_encoded_slash: Option<bool>,
 }
 

@@ -1,4 +1,4 @@
-//! `resource-filtering`: lets only some paths and methods through.
+//! `resource-filtering`: allows or denies requests by path and method.
 
 mod config;
 mod path;

@@ -9,11 +9,11 @@ use tidegate_policy::{
 
 use super::{
     config::{ResourceConfig, ResourceFilteringConfig},
-    path::{Form, forms},
+    path::{PathVariant, path_variants},
 };
-use crate::access::ant::Ant;
+use crate::access::ant::AntPattern;
 
-/// The kind of policy.
+/// The `resource-filtering` policy.
 #[derive(Debug)]
 pub struct ResourceFiltering;
 
@@ -39,15 +39,15 @@ struct Filter {
 
 #[derive(Debug)]
 struct Rule {
-    /// Matches the path as a whole, if the pattern may.
-    whole: Option<Ant>,
+    /// Matches the full path; set only for absolute patterns.
+    full: Option<AntPattern>,
     /// Matches what follows the context path.
-    below: Ant,
-    methods: Box<[Named]>,
+    relative: AntPattern,
+    methods: Box<[MethodMatcher]>,
 }
 
 #[derive(Debug)]
-enum Named {
+enum MethodMatcher {
     One(Method),
     Other,
 }
@@ -57,7 +57,7 @@ fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, Co
     for (index, rule) in rules.iter().enumerate() {
         let pattern = rule.pattern.trim();
         let ant = || {
-            Ant::path(pattern).map_err(|reason| {
+            AntPattern::path(pattern).map_err(|reason| {
                 ConfigError::new(format!("{path}[{index}].pattern"), pattern, reason)
             })
         };
@@ -72,39 +72,42 @@ fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, Co
             })?);
         }
         compiled.push(Rule {
-            whole: pattern.starts_with('/').then(ant).transpose()?,
-            below: ant()?,
+            full: pattern.starts_with('/').then(ant).transpose()?,
+            relative: ant()?,
             methods: methods.into(),
         });
     }
     Ok(compiled.into())
 }
 
-fn method(name: &str) -> Option<Named> {
+fn method(name: &str) -> Option<MethodMatcher> {
     let name = name.trim().to_ascii_uppercase();
     if name == "OTHER" {
-        return Some(Named::Other);
+        return Some(MethodMatcher::Other);
     }
-    Method::from_bytes(name.as_bytes()).ok().map(Named::One)
+    Method::from_bytes(name.as_bytes())
+        .ok()
+        .map(MethodMatcher::One)
 }
 
 impl Rule {
-    fn names_path(&self, form: &Form<'_>) -> bool {
-        let whole = self.whole.as_ref();
-        whole.is_some_and(|ant| ant.matches(&form.whole)) || self.below.matches(&form.below)
+    fn matches_path(&self, variant: &PathVariant<'_>) -> bool {
+        let full = self.full.as_ref();
+        full.is_some_and(|ant| ant.matches(&variant.full))
+            || self.relative.matches(&variant.relative)
     }
 
-    fn names_method(&self, method: &Method) -> bool {
+    fn matches_method(&self, method: &Method) -> bool {
         self.methods.is_empty()
-            || self.methods.iter().any(|named| match named {
-                Named::One(known) => known == method,
-                Named::Other => !is_defined(method),
+            || self.methods.iter().any(|matcher| match matcher {
+                MethodMatcher::One(known) => known == method,
+                MethodMatcher::Other => !is_standard_method(method),
             })
     }
 }
 
 /// The methods of RFC 9110 §9.3 and RFC 5789.
-fn is_defined(method: &Method) -> bool {
+fn is_standard_method(method: &Method) -> bool {
     matches!(
         *method,
         Method::GET
@@ -122,32 +125,37 @@ fn is_defined(method: &Method) -> bool {
 impl InlinePolicy for Filter {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         let request = &exchange.request;
-        let forms = forms(&request.path);
+        let path_variants = path_variants(&request.path);
         let method = &request.method;
-        let is_allowed = |form: &Form<'_>| {
+        let is_allowed = |variant: &PathVariant<'_>| {
             self.allowed
                 .iter()
-                .any(|rule| rule.names_path(form) && rule.names_method(method))
+                .any(|rule| rule.matches_path(variant) && rule.matches_method(method))
         };
-        if !self.allowed.is_empty() && !forms.iter().all(is_allowed) {
-            let is_known = |form: &Form<'_>| self.allowed.iter().any(|rule| rule.names_path(form));
-            return refuse(exchange, forms.iter().all(is_known));
+        if !self.allowed.is_empty() && !path_variants.iter().all(is_allowed) {
+            let path_matches = |variant: &PathVariant<'_>| {
+                self.allowed.iter().any(|rule| rule.matches_path(variant))
+            };
+            return reject(exchange, path_variants.iter().all(path_matches));
         }
         let mut denying = self.denied.iter().filter(|rule| {
-            rule.names_method(method) && forms.iter().any(|form| rule.names_path(form))
+            rule.matches_method(method)
+                && path_variants
+                    .iter()
+                    .any(|variant| rule.matches_path(variant))
         });
         match denying.next() {
             None => Outcome::Continue,
             Some(first) => {
                 let only_method =
                     !first.methods.is_empty() && denying.all(|rule| !rule.methods.is_empty());
-                refuse(exchange, only_method)
+                reject(exchange, only_method)
             }
         }
     }
 }
 
-fn refuse(exchange: &Exchange, only_method: bool) -> Outcome {
+fn reject(exchange: &Exchange, only_method: bool) -> Outcome {
     let mut failure = if only_method {
         Failure::new(StatusCode::METHOD_NOT_ALLOWED)
             .with_key("RESOURCE_FILTERING_METHOD_NOT_ALLOWED")

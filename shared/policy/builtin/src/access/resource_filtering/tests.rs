@@ -1,4 +1,4 @@
-//! Paths and methods, and ways around them that are none.
+//! Tests for path and method rules, and for bypass attempts.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use http::Method;
 use serde_json::{Value, json};
 use tidegate_policy::{Phase, RequestPath};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "resource-filtering";
 
@@ -35,7 +35,7 @@ fn status(configuration: &Value, method: &str, target: &'static str) -> u16 {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     for (method, target, expected) in [
         ("GET", "/shop/items/7", 200),
@@ -86,7 +86,7 @@ fn methods_narrow_a_rule_and_decide_between_403_and_405() {
 }
 
 #[test]
-fn encoding_and_dot_segments_are_no_way_around() {
+fn encoding_and_dot_segments_do_not_bypass_rules() {
     let denied = json!({"blacklist": [{"pattern": "/admin/**"}]});
     let allowed = json!({"whitelist": [{"pattern": "/public/**"}]});
     for target in [
@@ -107,7 +107,7 @@ fn encoding_and_dot_segments_are_no_way_around() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"whitelist": [{"pattern": "/a", "methods": ["GET", "a b"]}]}),
@@ -122,6 +122,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "blacklist[0].pattern",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path);
+        assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }

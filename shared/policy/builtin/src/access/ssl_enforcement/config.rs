@@ -5,14 +5,14 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Which connections are let through.
+/// TLS requirements for requests.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SslEnforcementConfig {
     /// Whether the request must have come over TLS. Default true.
     #[schemars(extend("default" = true))]
     pub requires_ssl: Option<bool>,
-    /// Whether the client must have shown a certificate. Default false.
+    /// Whether the client must present a certificate. Default false.
     pub requires_client_authentication: Option<bool>,
     /// Where the client's certificate is found. Default `SESSION`.
     #[serde(deserialize_with = "null_as_default")]
@@ -22,12 +22,12 @@ pub struct SslEnforcementConfig {
     /// Header with the certificate as URL-encoded PEM, for `HEADER`. Default `ssl-client-cert`.
     #[schemars(extend("default" = "ssl-client-cert"))]
     pub certificate_header_name: Option<String>,
-    /// Names of the clients that are let through, as X.500 names whose values may have `?`, `*` and `**`; all if
-    /// empty.
+    /// Allowed clients, as X.500 names whose values may contain `?`, `*` and `**`. All are allowed
+    /// if empty.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub whitelist_client_certificates: Vec<String>,
-    /// Whether a proxy in front that ended TLS is believed: `X-Forwarded-Proto: https`, or `proto=https` in
+    /// Whether to trust a TLS-terminating proxy's `X-Forwarded-Proto: https`, or `proto=https` in
     /// `Forwarded`. Default false.
     pub use_x_forwarded_proto: Option<bool>,
 }

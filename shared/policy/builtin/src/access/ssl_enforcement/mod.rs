@@ -1,4 +1,4 @@
-//! `ssl-enforcement`: lets only requests through that came over TLS, and only clients with certain certificates.
+//! `ssl-enforcement`: requires TLS and, optionally, specific client certificates.
 
 mod config;
 mod name;

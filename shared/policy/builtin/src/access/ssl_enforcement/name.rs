@@ -1,14 +1,14 @@
-//! X.500 names: as certificates hold them, and as patterns that configurations write (RFC 2253, RFC 1779).
+//! X.500 names in certificates, and configured patterns for them (RFC 2253, RFC 1779).
 
 use regex::Regex;
 use x509_parser::x509::X509Name;
 
 use crate::support::pattern;
 
-/// Longest pattern in bytes.
+/// Maximum pattern size in bytes.
 const PATTERN_BYTES_MAX: usize = 4096;
 
-/// Most parts of a name that is looked at; certificates have about eight.
+/// Maximum number of RDNs in a name; certificates have about eight.
 const PARTS_MAX: usize = 64;
 
 /// Keywords of attribute types that Java knows, with their object identifiers.
@@ -35,7 +35,7 @@ const KEYWORDS: &[(&str, &str)] = &[
     ("IP", "1.3.6.1.4.1.42.2.11.2.1"),
 ];
 
-/// A name of a certificate: parts of attributes with object identifier and value.
+/// A distinguished name: a list of RDNs, each with attributes of object identifier and value.
 #[derive(Debug)]
 pub(super) struct Name(Vec<Vec<(String, String)>>);
 
@@ -65,7 +65,7 @@ impl NamePattern {
     /// Compiles a pattern such as `CN=localhost,O=Acme*,C=??`.
     ///
     /// # Errors
-    /// Says what could have stood there.
+    /// Returns a description of the expected syntax.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         if text.len() > PATTERN_BYTES_MAX {
             return Err(format!("at most {PATTERN_BYTES_MAX} bytes"));
@@ -93,7 +93,8 @@ impl NamePattern {
             };
             parts.push(attributes);
         }
-        // Each part of a name is used once: a wildcard must not take the one that a literal needs.
+        // Each RDN is matched once, so literals go first: a wildcard must not consume the RDN that
+        // a literal needs.
         literal.extend(wild);
         if literal.is_empty() || literal.len() > PARTS_MAX {
             return Err("an X.500 name such as CN=localhost,O=Acme,C=FR".to_owned());
@@ -101,22 +102,24 @@ impl NamePattern {
         Ok(Self(literal))
     }
 
-    /// Tells whether the name has exactly the parts of the pattern, in any order.
+    /// Returns whether the name has exactly the parts of the pattern, in any order.
     pub(super) fn matches(&self, name: &Name) -> bool {
         if self.0.len() != name.0.len() {
             return false;
         }
-        let mut left: Vec<&Vec<(String, String)>> = name.0.iter().collect();
-        self.0.iter().all(|wanted| {
-            let found = left.iter().position(|part| fits(wanted, part));
-            found.map(|index| left.swap_remove(index)).is_some()
+        let mut remaining: Vec<&Vec<(String, String)>> = name.0.iter().collect();
+        self.0.iter().all(|expected| {
+            let found = remaining
+                .iter()
+                .position(|part| rdn_matches(expected, part));
+            found.map(|index| remaining.swap_remove(index)).is_some()
         })
     }
 }
 
-fn fits(wanted: &[(String, Regex)], part: &[(String, String)]) -> bool {
-    wanted.len() == part.len()
-        && wanted.iter().all(|(kind, value)| {
+fn rdn_matches(expected: &[(String, Regex)], part: &[(String, String)]) -> bool {
+    expected.len() == part.len()
+        && expected.iter().all(|(kind, value)| {
             part.iter()
                 .any(|(found, text)| found == kind && value.is_match(text))
         })
@@ -176,7 +179,7 @@ fn unescaped(text: &str) -> String {
     plain
 }
 
-/// Names compare without case, and with one blank for several.
+/// Lower-cases a value and collapses its whitespace for comparison.
 fn canonical(value: &str) -> String {
     let words: Vec<&str> = value.split_whitespace().collect();
     words.join(" ").to_lowercase()

@@ -4,28 +4,28 @@ use bytes::Bytes;
 use http::header::FORWARDED;
 use http::{HeaderName, StatusCode};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Needs, Outcome, Phase,
-    PolicyKind, RequestFacts,
+    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy, Needs,
+    Outcome, Phase, PolicyKind,
 };
 
 use super::config::{CertificateLocation, SslEnforcementConfig};
 use super::name::{Name, NamePattern};
 use crate::access::mtls::certificate_in_header;
 
-/// Key of the failure of a request without TLS.
+/// Error key for a request without TLS.
 pub const SSL_REQUIRED: &str = "SSL_ENFORCEMENT_SSL_REQUIRED";
 
-/// Key of the failure of a client without a certificate.
+/// Error key for a client without a certificate.
 pub const AUTHENTICATION_REQUIRED: &str = "SSL_ENFORCEMENT_AUTHENTICATION_REQUIRED";
 
-/// Key of the failure of a client that is not listed.
+/// Error key for a client that is not listed.
 pub const CLIENT_FORBIDDEN: &str = "SSL_ENFORCEMENT_CLIENT_FORBIDDEN";
 
 const CERTIFICATE_HEADER: &str = "ssl-client-cert";
 
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
-/// The kind of policy.
+/// The `ssl-enforcement` policy.
 #[derive(Debug)]
 pub struct SslEnforcement;
 
@@ -55,9 +55,9 @@ impl PolicyKind for SslEnforcement {
             })
         });
         let policy = Enforcement {
-            wants_tls: config.requires_ssl != Some(false),
-            believes_proxy: config.use_x_forwarded_proto == Some(true),
-            wants_certificate: config.requires_client_authentication == Some(true),
+            requires_tls: config.requires_ssl != Some(false),
+            trusts_proxy: config.use_x_forwarded_proto == Some(true),
+            requires_certificate: config.requires_client_authentication == Some(true),
             certificate_header,
             names: names.collect::<Result<_, _>>()?,
         };
@@ -67,21 +67,21 @@ impl PolicyKind for SslEnforcement {
 
 #[derive(Debug)]
 struct Enforcement {
-    wants_tls: bool,
-    believes_proxy: bool,
-    wants_certificate: bool,
+    requires_tls: bool,
+    trusts_proxy: bool,
+    requires_certificate: bool,
     /// Where the certificate is, if not in the connection.
     certificate_header: Option<HeaderName>,
-    /// Whom to let through; everybody if empty.
+    /// Allowed subject names; all are allowed if empty.
     names: Box<[NamePattern]>,
 }
 
 impl Enforcement {
-    fn is_secure(&self, request: &RequestFacts) -> bool {
-        request.tls.is_some() || self.believes_proxy && is_forwarded_secure(request)
+    fn is_secure(&self, request: &ExchangeRequest) -> bool {
+        request.tls.is_some() || self.trusts_proxy && is_forwarded_secure(request)
     }
 
-    fn certificate(&self, request: &RequestFacts) -> Option<Bytes> {
+    fn certificate(&self, request: &ExchangeRequest) -> Option<Bytes> {
         match &self.certificate_header {
             Some(name) => certificate_in_header(request, name),
             None => request.tls.as_ref()?.client_certificates.first().cloned(),
@@ -93,8 +93,8 @@ impl InlinePolicy for Enforcement {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         let request = &exchange.request;
         if !self.is_secure(request) {
-            return if self.wants_tls {
-                refuse(
+            return if self.requires_tls {
+                reject(
                     StatusCode::FORBIDDEN,
                     SSL_REQUIRED,
                     "Access to the resource requires SSL certificate.",
@@ -105,7 +105,7 @@ impl InlinePolicy for Enforcement {
         }
         // A pinned certificate authenticates its subscriber, but its names are unverified and match no list.
         let is_subscriber = request.is_pinned_subscriber && self.certificate_header.is_none();
-        if !self.wants_certificate || is_subscriber && self.names.is_empty() {
+        if !self.requires_certificate || is_subscriber && self.names.is_empty() {
             return Outcome::Continue;
         }
         let certificate = self.certificate(request);
@@ -113,7 +113,7 @@ impl InlinePolicy for Enforcement {
             .as_deref()
             .and_then(|der| x509_parser::parse_x509_certificate(der).ok());
         let Some((_, certificate)) = parsed else {
-            return refuse(
+            return reject(
                 StatusCode::UNAUTHORIZED,
                 AUTHENTICATION_REQUIRED,
                 "Unauthorized",
@@ -136,8 +136,8 @@ impl InlinePolicy for Enforcement {
     }
 }
 
-/// What the proxy in front says of the client's connection.
-fn is_forwarded_secure(request: &RequestFacts) -> bool {
+/// Whether the front proxy reports that the client connected over HTTPS.
+fn is_forwarded_secure(request: &ExchangeRequest) -> bool {
     let text = |name: &HeaderName| request.headers.find_text(name);
     let is_https = |proto: &str| proto.trim().trim_matches('"').eq_ignore_ascii_case("https");
     text(&FORWARDED_PROTO).is_some_and(is_https)
@@ -152,6 +152,6 @@ fn is_forwarded_secure(request: &RequestFacts) -> bool {
         })
 }
 
-fn refuse(status: StatusCode, key: &'static str, message: &'static str) -> Outcome {
+fn reject(status: StatusCode, key: &'static str, message: &'static str) -> Outcome {
     Outcome::fail(Failure::new(status).with_key(key).with_message(message))
 }

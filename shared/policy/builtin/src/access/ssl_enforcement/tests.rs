@@ -1,14 +1,14 @@
-//! Connections and certificates that are let through, and those that are not.
+//! Tests for allowed and rejected connections and certificates.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
 use serde_json::{Value, json};
-use tidegate_policy::{Exchange, Phase, TlsFacts};
+use tidegate_policy::{Exchange, Phase, TlsInfo};
 
 use super::{AUTHENTICATION_REQUIRED, CLIENT_FORBIDDEN, SSL_REQUIRED};
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "ssl-enforcement";
 
@@ -32,12 +32,12 @@ fn batch() -> rcgen::Certificate {
 
 fn over_tls(certificate: Option<&rcgen::Certificate>) -> Exchange {
     let mut exchange = exchange();
-    exchange.request.tls = Some(Arc::new(TlsFacts {
+    exchange.request.tls = Some(Arc::new(TlsInfo {
         client_certificates: certificate
             .into_iter()
             .map(|made| Bytes::from(made.der().to_vec()))
             .collect(),
-        ..TlsFacts::default()
+        ..TlsInfo::default()
     }));
     exchange
 }
@@ -52,7 +52,7 @@ fn outcome(configuration: &Value, exchange: &mut Exchange) -> Option<String> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     let acme = |name| {
         certificate(&[
@@ -72,7 +72,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn a_request_without_tls_passes_only_where_tls_is_not_asked_for() {
+fn plaintext_passes_only_if_tls_is_optional() {
     for (configuration, expected) in [
         (json!({}), Some(SSL_REQUIRED)),
         (json!({"requiresSsl": true}), Some(SSL_REQUIRED)),
@@ -89,8 +89,8 @@ fn a_request_without_tls_passes_only_where_tls_is_not_asked_for() {
 }
 
 #[test]
-fn a_proxy_in_front_is_believed_only_if_told_so() {
-    let believing = json!({"useXForwardedProto": true});
+fn trusts_forwarded_proto_only_if_configured() {
+    let trusting = json!({"useXForwardedProto": true});
     for (name, value, expected) in [
         ("x-forwarded-proto", "HTTPS", None),
         ("x-forwarded-proto", "http", Some(SSL_REQUIRED)),
@@ -106,7 +106,7 @@ fn a_proxy_in_front_is_believed_only_if_told_so() {
                 .insert(name, value.parse().unwrap());
             exchange
         };
-        let found = outcome(&believing, &mut with_header());
+        let found = outcome(&trusting, &mut with_header());
         assert_eq!(found.as_deref(), expected, "{name}: {value}");
         let found = outcome(&json!({}), &mut with_header());
         assert_eq!(found.as_deref(), Some(SSL_REQUIRED));
@@ -199,7 +199,7 @@ fn the_failure_names_the_client() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"whitelistClientCertificates": ["CN=a", "X=b"]}),
@@ -222,6 +222,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "certificateLocation",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Who knows the users of SOAP messages.
+/// Authentication providers for the users of SOAP messages.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct WssecurityAuthenticationConfig {

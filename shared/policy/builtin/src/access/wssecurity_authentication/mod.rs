@@ -1,4 +1,4 @@
-//! `policy-wssecurity-authentication`: lets only SOAP messages through whose user has a name and a password.
+//! `policy-wssecurity-authentication`: authenticates SOAP messages by username and password.
 //!
 //! Source: Web Services Security UsernameToken Profile 1.1.1.
 

@@ -8,15 +8,15 @@ use tidegate_policy::{
 
 use super::config::WssecurityAuthenticationConfig;
 use super::token;
-use crate::access::log_in::{Credentials, find_user, remember};
+use crate::access::user_auth::{Credentials, find_user, set_user_attributes};
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
 use crate::support::xml_text::decode;
 
-/// Key of the failure.
+/// Error key of this policy.
 pub const UNAUTHORIZED: &str = "WSSECURITY_AUTH_UNAUTHORIZED";
 
-/// The kind of policy.
+/// The `policy-wssecurity-authentication` policy.
 #[derive(Debug)]
 pub struct WssecurityAuthentication;
 
@@ -39,7 +39,7 @@ fn credentials(body: &[u8], content_type: Option<&str>) -> Result<Credentials, S
     token::credentials(&text)
 }
 
-fn refuse(cause: impl std::fmt::Display) -> Outcome {
+fn reject(cause: impl std::fmt::Display) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::UNAUTHORIZED)
             .with_key(UNAUTHORIZED)
@@ -56,21 +56,21 @@ impl AsyncPolicy for PasswordCheck {
     ) -> Progress<'a> {
         let half = Half::Request;
         let Some(body) = half.body(exchange).cloned() else {
-            return Progress::Done(refuse("no body"));
+            return Progress::Done(reject("no body"));
         };
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
-            let reading = services.work(Effort::on(body.len()), &(), move |()| {
+            let reading = services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
                 credentials(&body, content_type.as_deref())
             });
             let credentials = match reading.await {
                 Ok(Ok(credentials)) => credentials,
-                Ok(Err(cause)) => return refuse(cause),
-                Err(unfinished) => return internal_error(unfinished),
+                Ok(Err(cause)) => return reject(cause),
+                Err(error) => return internal_error(error),
             };
             match find_user(&self.0, &credentials, exchange, services).await {
-                Ok(identity) => remember(identity, exchange),
-                Err(cause) => refuse(cause),
+                Ok(identity) => set_user_attributes(identity, exchange),
+                Err(cause) => reject(cause),
             }
         })
     }

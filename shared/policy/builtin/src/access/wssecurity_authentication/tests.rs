@@ -1,4 +1,4 @@
-//! Messages whose users are known, and those that are refused.
+//! Messages whose users are known, and those that are rejected.
 
 use std::sync::Arc;
 

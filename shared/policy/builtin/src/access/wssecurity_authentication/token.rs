@@ -1,31 +1,31 @@
-//! The user and password of a SOAP message.
+//! Extracts the username and password of a SOAP message.
 //!
-//! Source: Web Services Security UsernameToken Profile 1.1.1 §3.1. Elements are told by their local names below
-//! `Envelope`, `Header` and `Security`. Document type declarations are refused, so there are no entities to expand and
-//! nothing is fetched.
+//! Source: Web Services Security UsernameToken Profile 1.1.1 §3.1. Elements are matched by local
+//! name under `Envelope`, `Header` and `Security`. Document type declarations are rejected, so no
+//! entities are expanded and nothing is fetched.
 
 use quick_xml::Reader;
 use quick_xml::escape::resolve_predefined_entity;
 use quick_xml::events::{BytesStart, Event};
 
-use crate::access::log_in::Credentials;
+use crate::access::user_auth::Credentials;
 
-/// Where user and password are.
+/// Element path of the username token.
 const TOKEN: [&str; 4] = ["Envelope", "Header", "Security", "UsernameToken"];
 
-/// Deepest nesting of elements.
+/// Maximum nesting depth of elements.
 const DEPTH_MAX: usize = 128;
 
 /// Longest user or password in bytes.
 const TEXT_BYTES_MAX: usize = 8 * 1024;
 
-/// End of the type of a password that is a digest, which nobody but its maker can compare.
+/// Suffix of the password type for digests, which cannot be checked without the original password.
 const DIGEST: &str = "#PasswordDigest";
 
-/// Reads the first token of a message.
+/// Parses the first username token of a message.
 ///
 /// # Errors
-/// Says what is missing or wrong.
+/// Returns a description of what is missing or invalid.
 pub(super) fn credentials(text: &str) -> Result<Credentials, String> {
     let mut reader = Reader::from_str(text);
     let mut path: Vec<String> = Vec::new();
@@ -41,7 +41,7 @@ pub(super) fn credentials(text: &str) -> Result<Credentials, String> {
                 match part(&path) {
                     Some("Username") if user.is_none() => user = Some(String::new()),
                     Some("Password") if password.is_none() => {
-                        refuse_digest(&start)?;
+                        reject_digest(&start)?;
                         password = Some(String::new());
                     }
                     Some(_) => return Err("a second user or password".to_owned()),
@@ -69,7 +69,7 @@ pub(super) fn credentials(text: &str) -> Result<Credentials, String> {
                 let text = match (character, resolve_predefined_entity(&reference)) {
                     (Some(character), _) => character.to_string(),
                     (None, Some(text)) => text.to_owned(),
-                    (None, None) => return Err("an entity that is not defined".to_owned()),
+                    (None, None) => return Err("undefined entity".to_owned()),
                 };
                 add(&path, &mut user, &mut password, &text)?;
             }
@@ -105,7 +105,7 @@ fn add(
     Ok(())
 }
 
-fn refuse_digest(start: &BytesStart<'_>) -> Result<(), String> {
+fn reject_digest(start: &BytesStart<'_>) -> Result<(), String> {
     for attribute in start.attributes() {
         let attribute = attribute.map_err(|error| error.to_string())?;
         let is_type = local(attribute.key.into_inner()) == "Type";

@@ -6,18 +6,18 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::support::variables::VariableConfig;
 
-/// Calls an AWS Lambda function beside the endpoint or in its place.
+/// Invokes an AWS Lambda function in addition to or instead of the endpoint.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct AwsLambdaConfig {
-    /// Region of the function; `us-east-1` if nothing is said.
+    /// Region of the function. Default `us-east-1`.
     #[schemars(extend("default" = "us-east-1"))]
     pub region: Option<String>,
     /// Access key, with expressions.
     pub access_key: Option<String>,
     /// Secret key, with expressions.
     pub secret_key: Option<String>,
-    /// Role to assume; Tidegate does not, so that such a step cannot be deployed.
+    /// Role to assume. Not supported: a step that sets it cannot be deployed.
     pub role_arn: Option<String>,
     /// Name of the session of the role.
     pub role_session_name: Option<String>,
@@ -30,18 +30,18 @@ pub struct AwsLambdaConfig {
     #[schemars(with = "Option<InvocationType>")]
     #[schemars(extend("default" = "RequestResponse"))]
     pub invocation_type: InvocationType,
-    /// Whether the answer carries the end of the function's log.
+    /// Whether the response includes the tail of the function's log.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<LogType>")]
     #[schemars(extend("default" = "None"))]
     pub log_type: LogType,
-    /// What the function is given, with expressions.
+    /// Payload for the function, with expressions.
     pub payload: Option<String>,
     /// Attributes to set; their expressions see `#lambdaResponse`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<VariableConfig>>")]
     pub variables: Vec<VariableConfig>,
-    /// Whether the client gets the function's answer.
+    /// Whether the function's response is sent to the client.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub send_to_consumer: bool,
@@ -52,21 +52,21 @@ pub struct AwsLambdaConfig {
 /// How a function is called.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 pub enum InvocationType {
-    /// Called, and its answer awaited.
+    /// Invoke synchronously and wait for the response.
     #[default]
     RequestResponse,
-    /// Queued.
+    /// Queue an asynchronous invocation.
     Event,
-    /// Only checked.
+    /// Only validate the invocation.
     DryRun,
 }
 
-/// What of the function's log the answer carries.
+/// How much of the function's log the response includes.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 pub enum LogType {
-    /// Nothing.
+    /// No log.
     #[default]
     None,
-    /// Its end.
+    /// The tail of the log.
     Tail,
 }

@@ -40,8 +40,8 @@ pub(super) struct Lambda {
     pub(super) log: &'static str,
     pub(super) payload: Option<Template>,
     pub(super) variables: Variables,
-    pub(super) needs_of_variables: Needs,
-    pub(super) answers_client: bool,
+    pub(super) variable_needs: Needs,
+    pub(super) sends_to_client: bool,
     pub(super) options: Arc<CallOptions>,
 }
 
@@ -58,7 +58,10 @@ impl EitherHalf for Lambda {
         };
         Progress::waiting(async move {
             match services.http.send(call).await {
-                Ok(response) => self.answered(half, exchange, response, services).await,
+                Ok(response) => {
+                    self.handle_response(half, exchange, response, services)
+                        .await
+                }
                 Err(error) => invalid_response(error),
             }
         })
@@ -109,7 +112,7 @@ impl Lambda {
         absolute(&url)
     }
 
-    async fn answered(
+    async fn handle_response(
         &self,
         half: Half,
         exchange: &mut Exchange,
@@ -133,19 +136,22 @@ impl Lambda {
             );
         }
         if !self.variables.is_empty() {
-            let effort = exchange.effort(self.needs_of_variables);
-            let effort = effort.max(Effort::on(response.body().len()));
-            let answer = response.clone();
-            let setting = exchange.work(
+            let effort = exchange.effort(self.variable_needs);
+            let effort = effort.max(Effort::for_bytes(response.body().len()));
+            let lambda_response = response.clone();
+            let setting = exchange.run_or_offload(
                 services,
                 effort,
                 &self.variables,
                 move |variables, exchange| {
-                    variables.set(exchange, &Variable::response("lambdaResponse", &answer))
+                    variables.set(
+                        exchange,
+                        &Variable::response("lambdaResponse", &lambda_response),
+                    )
                 },
             );
             let set = setting.await;
-            if let Err(cause) = set.unwrap_or_else(|unfinished| Err(unfinished.to_string())) {
+            if let Err(cause) = set.unwrap_or_else(|error| Err(error.to_string())) {
                 return Outcome::fail(
                     Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
                         .with_key(VARIABLE_EXCEPTION)
@@ -156,15 +162,15 @@ impl Lambda {
                 );
             }
         }
-        if self.answers_client {
-            answer(half, exchange, response);
+        if self.sends_to_client {
+            use_as_response(half, exchange, response);
         }
         Outcome::Continue
     }
 }
 
-/// Puts the function's answer in the endpoint's place.
-fn answer(half: Half, exchange: &mut Exchange, response: http::Response<Bytes>) {
+/// Uses the function's response instead of the endpoint's.
+fn use_as_response(half: Half, exchange: &mut Exchange, response: http::Response<Bytes>) {
     let (parts, content) = response.into_parts();
     match half {
         Half::Request => {

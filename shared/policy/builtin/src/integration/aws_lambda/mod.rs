@@ -1,4 +1,4 @@
-//! `aws-lambda`: calls a function beside the endpoint or in its place.
+//! `aws-lambda`: invokes a function in addition to or instead of the endpoint.
 
 mod config;
 mod invoke;

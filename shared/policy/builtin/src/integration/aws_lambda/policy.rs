@@ -12,22 +12,22 @@ use crate::support::half::on_either_half;
 use crate::support::outbound::absolute;
 use crate::support::variables::Variables;
 
-/// Key of the failure when the function or the service failed, or did not respond.
+/// Error key used when the function or the service failed, or did not respond.
 pub const INVALID_RESPONSE: &str = "AWS_LAMBDA_INVALID_RESPONSE";
 
-/// Key of the failure when the service rejected the payload.
+/// Error key used when the service rejected the payload.
 pub const INVALID_STATUS_CODE: &str = "AWS_LAMBDA_INVALID_STATUS_CODE";
 
-/// Key of the failure when a variable cannot be evaluated.
+/// Error key used when a variable cannot be evaluated.
 pub const VARIABLE_EXCEPTION: &str = "AWS_LAMBDA_TEMPLATE_VARIABLE_EXCEPTION";
 
-/// Longest answer of a function: the service's own limit of a synchronous call.
-const ANSWER_BYTES_MAX: u64 = 6 * 1024 * 1024;
+/// Maximum response size, which is Lambda's limit for synchronous invocations.
+const RESPONSE_BYTES_MAX: u64 = 6 * 1024 * 1024;
 
-/// Longest wait for a function. They may run longer, but no client waits for it.
+/// Invocation timeout. Functions may run longer, but clients do not wait that long.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The kind of policy.
+/// The `aws-lambda` policy.
 #[derive(Debug)]
 pub struct AwsLambda;
 
@@ -53,9 +53,10 @@ impl PolicyKind for AwsLambda {
             None | Some("") => None,
             source => Some(template("payload", source)?),
         };
-        let (variables, needs_of_variables) = Variables::compile(&config.variables, "variables")?;
-        // How long these expressions may take depends on the answer, and is decided when it is there.
-        needs |= needs_of_variables.without_evaluation();
+        let (variables, variable_needs) = Variables::compile(&config.variables, "variables")?;
+        // The cost of these expressions depends on the response, so it is estimated when that
+        // arrives.
+        needs |= variable_needs.without_cost();
         let region = region(config.region.as_deref())?;
         let policy = Lambda {
             base: base(config.endpoint.as_deref(), &region)?,
@@ -77,11 +78,11 @@ impl PolicyKind for AwsLambda {
             },
             payload,
             variables,
-            needs_of_variables,
-            answers_client: config.send_to_consumer,
+            variable_needs,
+            sends_to_client: config.send_to_consumer,
             options: Arc::new(CallOptions {
                 timeout: TIMEOUT,
-                response_bytes_max: ANSWER_BYTES_MAX,
+                response_bytes_max: RESPONSE_BYTES_MAX,
                 ..CallOptions::default()
             }),
         };
@@ -95,11 +96,11 @@ impl PolicyKind for AwsLambda {
             let expected = "nothing: use the keys of a user that may call the function";
             return Some(ConfigError::new("roleArn", "a role to assume", expected));
         }
-        let members = [
+        let fields = [
             ("accessKey", &config.access_key),
             ("secretKey", &config.secret_key),
         ];
-        let (path, _) = members.into_iter().find(|(_, key)| is_blank(key))?;
+        let (path, _) = fields.into_iter().find(|(_, key)| is_blank(key))?;
         let expected = "a key: the edge has no AWS credentials of its own";
         Some(ConfigError::new(path, "nothing", expected))
     }

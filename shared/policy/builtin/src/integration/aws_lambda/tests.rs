@@ -1,4 +1,4 @@
-//! The signed call, what becomes of the answer, and what cannot be deployed.
+//! Tests for the signed call, response handling and undeployable configurations.
 
 use std::rc::Rc;
 
@@ -7,7 +7,7 @@ use tidegate_policy::{CallError, Exchange, Invoker, Outcome, Phase};
 
 use crate::registry::find;
 use crate::testing::fakes::FakeHttp;
-use crate::testing::{example, exchange, failure, refusal, run_with, services};
+use crate::testing::{compile_error, example, exchange, failure, run_with, services};
 
 fn run(
     configuration: &Value,
@@ -30,7 +30,7 @@ fn keys(more: &Value) -> Value {
 
 #[test]
 fn the_example_of_the_readme_calls_the_function_and_sets_the_attribute() {
-    let http = FakeHttp::answering(200, &[], r#"{"price": 12}"#);
+    let http = FakeHttp::responding(200, &[], r#"{"price": 12}"#);
     let mut exchange = exchange();
     let configuration = example(include_str!("README.md"));
     assert!(run(&configuration, Phase::Request, &http, &mut exchange).is_continue());
@@ -56,7 +56,7 @@ fn the_example_of_the_readme_calls_the_function_and_sets_the_attribute() {
 
 #[test]
 fn arns_qualifiers_and_other_endpoints_are_part_of_the_url() {
-    let http = FakeHttp::answering(202, &[], "");
+    let http = FakeHttp::responding(202, &[], "");
     let configuration = keys(&json!({
         "function": "arn:aws:lambda:eu-west-1:1:function:f", "qualifier": "a b",
         "endpoint": "http://localhost:4566/", "invocationType": "Event", "logType": "Tail"}));
@@ -72,9 +72,9 @@ fn arns_qualifiers_and_other_endpoints_are_part_of_the_url() {
 }
 
 #[test]
-fn the_client_may_get_the_answer_in_either_phase() {
+fn sends_response_to_client_in_either_phase() {
     let configuration = keys(&json!({"sendToConsumer": true}));
-    let http = FakeHttp::answering(200, &[("content-type", "application/json")], "{}");
+    let http = FakeHttp::responding(200, &[("content-type", "application/json")], "{}");
     let mut before = exchange();
     assert!(run(&configuration, Phase::Request, &http, &mut before).is_continue());
     let Invoker::Mock(mock) = before.invoker else {
@@ -90,11 +90,11 @@ fn the_client_may_get_the_answer_in_either_phase() {
 }
 
 #[test]
-fn failures_tell_the_function_from_the_service() {
-    let answering = FakeHttp::answering;
+fn distinguishes_function_and_service_failures() {
+    let responding = FakeHttp::responding;
     for (http, more, status, key) in [
         (
-            answering(200, &[("X-Amz-Function-Error", "Unhandled")], ""),
+            responding(200, &[("X-Amz-Function-Error", "Unhandled")], ""),
             json!({}),
             500,
             "AWS_LAMBDA_INVALID_RESPONSE",
@@ -106,19 +106,19 @@ fn failures_tell_the_function_from_the_service() {
             "AWS_LAMBDA_INVALID_RESPONSE",
         ),
         (
-            answering(200, &[], ""),
+            responding(200, &[], ""),
             json!({"payload": "{#request.nothing}"}),
             500,
             "AWS_LAMBDA_INVALID_RESPONSE",
         ),
         (
-            answering(413, &[], ""),
+            responding(413, &[], ""),
             json!({}),
             400,
             "AWS_LAMBDA_INVALID_STATUS_CODE",
         ),
         (
-            answering(200, &[], ""),
+            responding(200, &[], ""),
             json!({"variables": [{"name": "a", "value": "{#request.nothing}"}]}),
             500,
             "AWS_LAMBDA_TEMPLATE_VARIABLE_EXCEPTION",
@@ -134,7 +134,7 @@ fn failures_tell_the_function_from_the_service() {
 #[test]
 fn a_failure_of_the_service_is_not_blamed_on_the_client() {
     for status in [403, 404, 429, 500, 502, 503] {
-        let http = FakeHttp::answering(status, &[], "");
+        let http = FakeHttp::responding(status, &[], "");
         let failure = failure(run(
             &keys(&json!({})),
             Phase::Request,
@@ -148,7 +148,7 @@ fn a_failure_of_the_service_is_not_blamed_on_the_client() {
 }
 
 #[test]
-fn roles_and_missing_keys_keep_from_deploying() {
+fn roles_and_missing_keys_block_deployment() {
     let policy = find("aws-lambda").unwrap();
     for (configuration, path) in [
         (keys(&json!({})), None),
@@ -168,7 +168,7 @@ fn roles_and_missing_keys_keep_from_deploying() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "function"),
         (keys(&json!({"region": "a/b"})), "region"),
@@ -176,6 +176,6 @@ fn wrong_configuration_is_refused_with_its_place() {
         (keys(&json!({"invocationType": "Later"})), "invocationType"),
         (keys(&json!({"payload": "{#a +}"})), "payload"),
     ] {
-        assert_eq!(refusal("aws-lambda", &configuration).path, path);
+        assert_eq!(compile_error("aws-lambda", &configuration).path, path);
     }
 }

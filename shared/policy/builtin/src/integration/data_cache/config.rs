@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::support::number::WholeNumber;
 
-/// Reads, keeps or forgets one value of a cache resource.
+/// Gets, sets or evicts one value in a cache resource.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DataCacheConfig {
@@ -14,18 +14,20 @@ pub struct DataCacheConfig {
     pub resource: String,
     /// Key of the value, with expressions.
     pub cache_key: String,
-    /// For `SET` the value to keep; else the attribute that gets the value. With expressions.
+    /// For `SET`, the value to store; otherwise the attribute that receives the value. With
+    /// expressions.
     pub value: Option<String>,
-    /// What to do unless the attribute `gravitee.attributes.policy.cache.operation` says it.
+    /// Operation to perform, unless the attribute `gravitee.attributes.policy.cache.operation`
+    /// overrides it.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Operation>")]
     #[schemars(extend("default" = "GET"))]
     pub default_operation: Operation,
-    /// How long a value is kept, in seconds, unless the attribute `gravitee.attributes.policy.cache.ttl` says
-    /// it; 3600 if nothing is said.
+    /// Time to live in seconds, unless the attribute `gravitee.attributes.policy.cache.ttl`
+    /// overrides it. Default 3600.
     #[schemars(extend("default" = 3600))]
     pub time_to_live: Option<WholeNumber>,
-    /// Attribute that tells whether the value was not there.
+    /// Attribute that is set to true on a cache miss.
     #[schemars(extend("default" = "gravitee.policy.data-cache.cache-miss"))]
     pub cache_miss_attribute_key: Option<String>,
 }
@@ -37,8 +39,8 @@ pub enum Operation {
     /// Read it.
     #[default]
     Get,
-    /// Keep it.
+    /// Store it.
     Set,
-    /// Read it and forget it.
+    /// Read it and remove it.
     Evict,
 }

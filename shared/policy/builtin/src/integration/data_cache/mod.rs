@@ -1,4 +1,4 @@
-//! `data-cache`: reads, keeps or forgets one value of a cache resource.
+//! `data-cache`: gets, sets or evicts one value in a cache resource.
 
 mod config;
 mod policy;

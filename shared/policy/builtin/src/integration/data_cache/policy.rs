@@ -7,15 +7,15 @@ use super::config::DataCacheConfig;
 use super::step::{MISS_ATTRIBUTE, Step};
 use crate::support::half::on_either_half;
 
-/// Key of the failure when the cache does not answer.
+/// Error key for an unavailable cache.
 pub const NO_CACHE: &str = "NO_CACHE";
 
-/// Key of the failure when the API has no such cache.
+/// Error key used when the API has no such cache.
 pub const NO_CACHE_RESOURCE: &str = "NO_CACHE_RESOURCE";
 
 const TIME_TO_LIVE_SECONDS: u64 = 3600;
 
-/// The kind of policy.
+/// The `data-cache` policy.
 #[derive(Debug)]
 pub struct DataCache;
 
@@ -25,12 +25,12 @@ impl PolicyKind for DataCache {
     type Config = DataCacheConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        for (member, text) in [
+        for (field, text) in [
             ("resource", &config.resource),
             ("cacheKey", &config.cache_key),
         ] {
             if text.trim().is_empty() {
-                return Err(ConfigError::new(member, "\"\"", "a name"));
+                return Err(ConfigError::new(field, "\"\"", "a name"));
             }
         }
         let resource = ConfigError::template("resource", &config.resource)?;

@@ -17,7 +17,7 @@ const TIME_TO_LIVE_ATTRIBUTE: &str = "gravitee.attributes.policy.cache.ttl";
 const VALUE_ATTRIBUTE: &str = "gravitee.policy.data-cache.value";
 pub(super) const MISS_ATTRIBUTE: &str = "gravitee.policy.data-cache.cache-miss";
 
-/// Longest key in bytes.
+/// Maximum key size in bytes.
 const KEY_BYTES_MAX: usize = 4096;
 
 #[derive(Debug)]
@@ -30,8 +30,8 @@ pub(super) struct Step {
     pub(super) miss: Text,
 }
 
-/// What one run does, all evaluated.
-enum Work {
+/// The operation to perform, with its expressions evaluated.
+enum CacheAction {
     Get {
         attribute: Text,
     },
@@ -52,7 +52,7 @@ impl EitherHalf for Step {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let (key, work) = match self.work(exchange) {
+        let (key, work) = match self.action(exchange) {
             Ok(work) => work,
             Err(cause) => {
                 return Progress::fail(
@@ -71,21 +71,21 @@ impl EitherHalf for Step {
         };
         Progress::waiting(async move {
             let result = match work {
-                Work::Nothing => Ok(()),
-                Work::Set {
+                CacheAction::Nothing => Ok(()),
+                CacheAction::Set {
                     value,
                     time_to_live,
                 } => cache.put(&key, value, Some(time_to_live), services).await,
-                Work::Get { attribute } => match cache.get(&key, services).await {
+                CacheAction::Get { attribute } => match cache.get(&key, services).await {
                     Ok(found) => {
-                        self.found(exchange, &attribute, found);
+                        self.store_result(exchange, &attribute, found);
                         Ok(())
                     }
                     Err(error) => Err(error),
                 },
-                Work::Evict { attribute } => match cache.get(&key, services).await {
+                CacheAction::Evict { attribute } => match cache.get(&key, services).await {
                     Ok(found) => {
-                        self.found(exchange, &attribute, found);
+                        self.store_result(exchange, &attribute, found);
                         cache.evict(&key, services).await
                     }
                     Err(error) => Err(error),
@@ -109,21 +109,21 @@ impl Step {
         cache.map(Arc::clone).map_err(|error| error.to_string())
     }
 
-    fn work(&self, exchange: &Exchange) -> Result<(String, Work), String> {
+    fn action(&self, exchange: &Exchange) -> Result<(String, CacheAction), String> {
         let key = evaluated(&self.key, exchange, "cacheKey")?;
         if key.len() > KEY_BYTES_MAX {
             return Err(format!("cacheKey: longer than {KEY_BYTES_MAX} bytes"));
         }
         let work = match self.operation(exchange)? {
-            Operation::Get => Work::Get {
+            Operation::Get => CacheAction::Get {
                 attribute: self.attribute(exchange)?,
             },
-            Operation::Evict => Work::Evict {
+            Operation::Evict => CacheAction::Evict {
                 attribute: self.attribute(exchange)?,
             },
             Operation::Set => match self.value(exchange)? {
-                None => Work::Nothing,
-                Some(value) => Work::Set {
+                None => CacheAction::Nothing,
+                Some(value) => CacheAction::Set {
                     value: Bytes::copy_from_slice(value.as_bytes()),
                     time_to_live: self.time_to_live(exchange),
                 },
@@ -150,7 +150,7 @@ impl Step {
         Duration::from_secs(seconds.unwrap_or(self.seconds))
     }
 
-    /// The value to keep; `None` if there is none.
+    /// Returns the value to store, if any.
     fn value(&self, exchange: &Exchange) -> Result<Option<Text>, String> {
         match &self.value {
             None => Ok(exchange.attribute(VALUE_ATTRIBUTE).to_text()),
@@ -169,7 +169,7 @@ impl Step {
         }
     }
 
-    fn found(&self, exchange: &mut Exchange, attribute: &Text, found: Option<Bytes>) {
+    fn store_result(&self, exchange: &mut Exchange, attribute: &Text, found: Option<Bytes>) {
         let is_missing = found.is_none();
         let value = found.map(|value| String::from_utf8_lossy(&value).into_owned());
         exchange.attributes.set(attribute, value.into());

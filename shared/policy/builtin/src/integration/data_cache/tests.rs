@@ -1,4 +1,4 @@
-//! Reading, keeping and forgetting values.
+//! Tests for getting, setting and evicting values.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use serde_json::json;
 use tidegate_policy::{Exchange, Phase};
 
 use crate::testing::fakes::FakeCache;
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 fn with_cache(cache: &Arc<FakeCache>) -> Exchange {
     let mut exchange = exchange();
@@ -27,7 +27,7 @@ fn filled() -> Arc<FakeCache> {
 }
 
 #[test]
-fn the_example_of_the_readme_finds_the_value_or_tells_that_it_is_missing() {
+fn readme_example_reports_hit_or_miss() {
     let configuration = example(include_str!("README.md"));
     for (cache, value) in [(filled(), Some("secret")), (Arc::default(), None)] {
         let mut exchange = with_cache(&cache);
@@ -39,7 +39,7 @@ fn the_example_of_the_readme_finds_the_value_or_tells_that_it_is_missing() {
 }
 
 #[test]
-fn a_value_is_kept_as_long_as_configured_unless_an_attribute_says_otherwise() {
+fn attribute_overrides_configured_ttl() {
     for (ttl, seconds) in [(None, 60), (Some("5"), 5), (Some("soon"), 60)] {
         let cache = Arc::<FakeCache>::default();
         let mut exchange = with_cache(&cache);
@@ -57,7 +57,7 @@ fn a_value_is_kept_as_long_as_configured_unless_an_attribute_says_otherwise() {
 }
 
 #[test]
-fn an_attribute_chooses_the_operation_and_eviction_returns_what_it_forgets() {
+fn attribute_selects_operation_and_evict_returns_value() {
     let cache = filled();
     let mut exchange = with_cache(&cache);
     let name = "gravitee.attributes.policy.cache.operation".into();
@@ -103,7 +103,7 @@ fn failures_name_what_is_missing() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"cacheKey": "k"}), "resource"),
         (json!({"resource": "r"}), "cacheKey"),
@@ -116,6 +116,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "value",
         ),
     ] {
-        assert_eq!(refusal("data-cache", &configuration).path, path);
+        assert_eq!(compile_error("data-cache", &configuration).path, path);
     }
 }

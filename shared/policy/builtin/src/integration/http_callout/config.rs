@@ -8,13 +8,13 @@ use crate::support::header::HeaderConfig;
 use crate::support::number::WholeNumber;
 use crate::support::variables::VariableConfig;
 
-/// Calls another system and keeps what it answered in attributes.
+/// Calls an external service and stores its response in attributes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct HttpCalloutConfig {
     /// URL to call, with expressions.
     pub url: String,
-    /// Method of the call; `GET` if nothing is said.
+    /// Method of the call. Default `GET`.
     #[schemars(extend("default" = "GET"))]
     pub method: Option<String>,
     /// Headers of the call.
@@ -23,7 +23,7 @@ pub struct HttpCalloutConfig {
     pub headers: Vec<HeaderConfig>,
     /// Body of the call, with expressions.
     pub body: Option<String>,
-    /// Whether the exchange goes on without waiting for the answer.
+    /// Whether the exchange continues without waiting for the response.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub fire_and_forget: bool,
@@ -31,16 +31,16 @@ pub struct HttpCalloutConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<VariableConfig>>")]
     pub variables: Vec<VariableConfig>,
-    /// Whether an answer that meets `errorCondition` ends the exchange.
+    /// Whether a response that meets `errorCondition` fails the exchange.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub exit_on_error: bool,
-    /// What makes an answer an error; a status from 400 to 599 if nothing is said.
+    /// Condition under which a response is an error. By default, a status from 400 to 599.
     pub error_condition: Option<String>,
-    /// Status of the exchange that ends; 500 if nothing is said.
+    /// Status of the error response. Default 500.
     #[schemars(extend("default" = 500))]
     pub error_status_code: Option<WholeNumber>,
-    /// Body of the exchange that ends, with expressions.
+    /// Body of the error response, with expressions.
     #[schemars(extend("default" = "Request is terminated."))]
     pub error_content: Option<String>,
     /// Whether the node's outbound proxy is used.

@@ -1,4 +1,4 @@
-//! `policy-http-callout`: calls another system and keeps what it answered in attributes.
+//! `policy-http-callout`: calls an external service and stores its response in attributes.
 
 mod config;
 mod policy;

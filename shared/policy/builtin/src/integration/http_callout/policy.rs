@@ -15,15 +15,15 @@ use crate::support::half::{EitherHalf, Half, on_either_half};
 use crate::support::outbound::{CallConfig, CompiledCall};
 use crate::support::variables::{Variable, Variables};
 
-/// Key of the failure when the answer meets the error condition.
+/// Error key for a response that meets the error condition.
 pub const EXIT_KEY: &str = "CALLOUT_EXIT_ON_ERROR";
 
-/// Key of the failure when there is no answer, or nothing can be made of it.
+/// Error key for a failed call or an unusable response.
 pub const ERROR_KEY: &str = "CALLOUT_HTTP_ERROR";
 
 const ERROR_CONDITION: &str = "{#calloutResponse.status >= 400 and #calloutResponse.status <= 599}";
 
-/// The kind of policy.
+/// The `policy-http-callout` policy.
 #[derive(Debug)]
 pub struct HttpCallout;
 
@@ -43,18 +43,19 @@ impl PolicyKind for HttpCallout {
                 ..CallOptions::default()
             },
         })?;
-        let (variables, needs_of_variables) = Variables::compile(&config.variables, "variables")?;
-        let (exit, needs_of_exit) = Exit::compile(&config)?;
-        let needs_of_answer = needs_of_variables | needs_of_exit;
-        // How long these expressions may take depends on the answer, and is decided when it is there.
-        needs |= needs_of_answer.without_evaluation();
+        let (variables, variable_needs) = Variables::compile(&config.variables, "variables")?;
+        let (exit, exit_needs) = Exit::compile(&config)?;
+        let response_needs = variable_needs | exit_needs;
+        // The cost of these expressions depends on the response, so it is estimated when that
+        // arrives.
+        needs |= response_needs.without_cost();
         let policy = Callout {
             call,
-            is_forgotten: config.fire_and_forget,
-            answer: Answer {
+            is_fire_and_forget: config.fire_and_forget,
+            handler: ResponseHandler {
                 variables,
                 exit: config.exit_on_error.then_some(exit),
-                needs: needs_of_answer,
+                needs: response_needs,
             },
         };
         Ok(on_either_half(policy, needs))
@@ -64,20 +65,20 @@ impl PolicyKind for HttpCallout {
 #[derive(Debug)]
 struct Callout {
     call: CompiledCall,
-    is_forgotten: bool,
-    answer: Answer,
+    is_fire_and_forget: bool,
+    handler: ResponseHandler,
 }
 
-/// What to do with an answer.
+/// Processes the callout's response.
 #[derive(Clone, Debug)]
-struct Answer {
+struct ResponseHandler {
     variables: Variables,
     exit: Option<Exit>,
-    /// What the expressions read besides the answer.
+    /// What the expressions read besides the response.
     needs: Needs,
 }
 
-/// What ends the exchange, and how.
+/// When and how to fail the exchange.
 #[derive(Clone, Debug)]
 struct Exit {
     condition: Condition,
@@ -129,32 +130,35 @@ impl EitherHalf for Callout {
     ) -> Progress<'a> {
         let call = match self.call.evaluate(exchange) {
             Ok(call) => call,
-            Err(cause) => return Progress::Done(self.answer.broken(cause)),
+            Err(cause) => return Progress::Done(self.handler.call_failure(cause)),
         };
-        if self.is_forgotten {
+        if self.is_fire_and_forget {
             send_and_forget(call, services);
             return Progress::CONTINUE;
         }
         Progress::waiting(async move {
             let response = match services.http.send(call).await {
                 Ok(response) => response,
-                Err(error) => return self.answer.broken(error),
+                Err(error) => return self.handler.call_failure(error),
             };
-            if self.answer.is_ignored() {
+            if self.handler.is_ignored() {
                 return Outcome::Continue;
             }
-            let effort = exchange.effort(self.answer.needs);
-            let effort = effort.max(Effort::on(response.body().len()));
-            let reading = exchange.work(services, effort, &self.answer, move |answer, exchange| {
-                answer.read(exchange, &response)
-            });
+            let effort = exchange.effort(self.handler.needs);
+            let effort = effort.max(Effort::for_bytes(response.body().len()));
+            let reading = exchange.run_or_offload(
+                services,
+                effort,
+                &self.handler,
+                move |handler, exchange| handler.read(exchange, &response),
+            );
             let read = reading.await;
-            read.unwrap_or_else(|unfinished| self.answer.broken(unfinished))
+            read.unwrap_or_else(|offload_error| self.handler.call_failure(offload_error))
         })
     }
 }
 
-impl Answer {
+impl ResponseHandler {
     fn is_ignored(&self) -> bool {
         self.variables.is_empty() && self.exit.is_none()
     }
@@ -162,21 +166,22 @@ impl Answer {
     fn read(&self, exchange: &mut Exchange, response: &http::Response<Bytes>) -> Outcome {
         let variable = Variable::response("calloutResponse", response);
         if let Some(exit) = &self.exit {
-            match exit.condition.evaluate(&variable.beside(exchange)) {
+            match exit.condition.evaluate(&variable.scope_with(exchange)) {
                 Ok(false) => {}
                 Ok(true) => return exit.outcome(exchange, &variable),
-                // Whoever asks for permission has none while the answer cannot be read.
-                Err(error) => return self.broken(format!("errorCondition: {error}")),
+                // Fail closed: the callout may be an authorisation check.
+                Err(error) => return self.call_failure(format!("errorCondition: {error}")),
             }
         }
         match self.variables.set(exchange, &variable) {
             Ok(()) => Outcome::Continue,
-            Err(cause) => self.broken(cause),
+            Err(cause) => self.call_failure(cause),
         }
     }
 
-    /// The answer did not come or is of no use: that is an error whether or not answers can be one.
-    fn broken(&self, cause: impl std::fmt::Display) -> Outcome {
+    /// Builds the failure for a missing or unusable response, which applies even without
+    /// `exitOnError`.
+    fn call_failure(&self, cause: impl std::fmt::Display) -> Outcome {
         let status = self
             .exit
             .as_ref()
@@ -195,7 +200,7 @@ impl Exit {
         let failure = Failure::new(self.status).with_key(EXIT_KEY);
         let content = match &self.content {
             None => Ok(None),
-            Some(content) => content.evaluate_text(&variable.beside(exchange)),
+            Some(content) => content.evaluate_text(&variable.scope_with(exchange)),
         };
         Outcome::fail(match content {
             Ok(Some(content)) => failure.with_message(content.into_owned()),
@@ -211,10 +216,10 @@ fn send_and_forget(call: OutboundCall, services: &Services) {
     let http = Rc::clone(&services.http);
     let task = Box::pin(async move {
         if let Err(error) = http.send(call).await {
-            tracing::debug!(%error, "callout without an answer");
+            tracing::debug!(%error, "fire-and-forget callout failed");
         }
     });
     if let Err(error) = services.tasks.spawn(task) {
-        tracing::warn!(%error, "callout not made");
+        tracing::warn!(%error, "cannot start fire-and-forget callout");
     }
 }

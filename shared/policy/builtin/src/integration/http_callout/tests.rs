@@ -1,13 +1,13 @@
-//! The call that is made, what becomes of the answer, and of no answer.
+//! Tests for the call, response handling and call failures.
 
 use std::rc::Rc;
 
 use serde_json::{Value, json};
-use tidegate_expression::Value as Expressed;
+use tidegate_expression::Value as ExpressionValue;
 use tidegate_policy::{CallError, Exchange, Outcome, Phase, Services};
 
 use crate::testing::fakes::{FakeHttp, FakeTasks};
-use crate::testing::{example, exchange, failure, refusal, run_with, services};
+use crate::testing::{compile_error, example, exchange, failure, run_with, services};
 
 fn with_http(http: &Rc<FakeHttp>) -> Services {
     let mut services = services();
@@ -27,7 +27,7 @@ fn run(configuration: &Value, http: &Rc<FakeHttp>, exchange: &mut Exchange) -> O
 
 #[test]
 fn the_example_of_the_readme_sets_the_attribute() {
-    let http = FakeHttp::answering(200, &[], r#"{"name": "Ada"}"#);
+    let http = FakeHttp::responding(200, &[], r#"{"name": "Ada"}"#);
     let mut exchange = exchange();
     let outcome = run(&example(include_str!("README.md")), &http, &mut exchange);
     assert!(outcome.is_continue());
@@ -41,8 +41,8 @@ fn the_example_of_the_readme_sets_the_attribute() {
 }
 
 #[test]
-fn an_answer_that_meets_the_condition_ends_the_exchange() {
-    let http = FakeHttp::answering(404, &[], "");
+fn matching_error_condition_fails_exchange() {
+    let http = FakeHttp::responding(404, &[], "");
     let configuration = example(include_str!("README.md"));
     let failure = failure(run(&configuration, &http, &mut exchange()));
     assert_eq!(failure.status, 403);
@@ -52,7 +52,7 @@ fn an_answer_that_meets_the_condition_ends_the_exchange() {
 
 #[test]
 fn conditions_see_headers_and_content() {
-    let http = FakeHttp::answering(200, &[("X-State", "gone")], "no");
+    let http = FakeHttp::responding(200, &[("X-State", "gone")], "no");
     for (condition, is_error) in [
         ("{#calloutResponse.headers['x-state'][0] == 'gone'}", true),
         ("{#calloutResponse.content == 'yes'}", false),
@@ -70,8 +70,8 @@ fn conditions_see_headers_and_content() {
 }
 
 #[test]
-fn a_condition_that_cannot_be_evaluated_ends_the_exchange() {
-    let http = FakeHttp::answering(200, &[], "");
+fn condition_error_fails_exchange() {
+    let http = FakeHttp::responding(200, &[], "");
     for condition in [
         "{#calloutResponse.headers['x-allowed'][0] != 'yes'}",
         "{#jsonPath(#calloutResponse.content, '$.allowed') == false}",
@@ -86,8 +86,8 @@ fn a_condition_that_cannot_be_evaluated_ends_the_exchange() {
 }
 
 #[test]
-fn without_exit_an_error_answer_sets_variables_and_null_removes_them() {
-    let http = FakeHttp::answering(500, &[], "down");
+fn without_exit_error_response_sets_variables_and_null_removes_them() {
+    let http = FakeHttp::responding(500, &[], "down");
     let configuration = json!({"url": "http://a", "variables": [
         {"name": "status", "value": "{#calloutResponse.status}"},
         {"name": "old", "value": null}, {"name": " ", "value": "x"}]});
@@ -100,7 +100,7 @@ fn without_exit_an_error_answer_sets_variables_and_null_removes_them() {
 
 #[test]
 fn a_variable_keeps_the_type_of_its_value_if_that_is_wanted() {
-    let http = FakeHttp::answering(200, &[], r#"{"roles": ["a", "b"]}"#);
+    let http = FakeHttp::responding(200, &[], r#"{"roles": ["a", "b"]}"#);
     let roles = "{#jsonPath(#calloutResponse.content, '$.roles')}";
     let configuration = json!({"url": "http://a", "variables": [
         {"name": "text", "value": roles},
@@ -110,12 +110,12 @@ fn a_variable_keeps_the_type_of_its_value_if_that_is_wanted() {
     assert!(exchange.attribute("text").as_text().is_some());
     assert_eq!(
         exchange.attribute("list"),
-        Expressed::list(["a".into(), "b".into()])
+        ExpressionValue::list(["a".into(), "b".into()])
     );
 }
 
 #[test]
-fn no_answer_is_an_error_with_the_status_that_exit_sets() {
+fn failed_call_uses_exit_status() {
     for (configuration, status) in [
         (json!({"url": "http://a"}), 500),
         (json!({"url": "http://a", "errorStatusCode": 418}), 500),
@@ -137,7 +137,7 @@ fn no_answer_is_an_error_with_the_status_that_exit_sets() {
 }
 
 #[test]
-fn a_forgotten_call_is_made_beside_the_exchange_and_its_answer_dropped() {
+fn fire_and_forget_runs_in_background() {
     let http = FakeHttp::failing(CallError::Timeout);
     let tasks = Rc::new(FakeTasks::default());
     let mut services = with_http(&http);
@@ -161,7 +161,7 @@ fn a_forgotten_call_is_made_beside_the_exchange_and_its_answer_dropped() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "url"),
         (json!({"url": "/relative"}), "url"),
@@ -188,14 +188,14 @@ fn wrong_configuration_is_refused_with_its_place() {
             "headers[0].name",
         ),
     ] {
-        let found = refusal("policy-http-callout", &configuration);
+        let found = compile_error("policy-http-callout", &configuration);
         assert_eq!(found.path, path, "{configuration}");
     }
 }
 
 #[test]
 fn the_root_path_gives_a_response_of_plain_text() {
-    let http = FakeHttp::answering(200, &[], "opaque token\n");
+    let http = FakeHttp::responding(200, &[], "opaque token\n");
     let configuration = json!({"url": "http://a/{('b c')}", "variables": [
         {"name": "token", "value": "{#jsonPath(#calloutResponse.content, '$')}"}]});
     let mut exchange = exchange();

@@ -15,33 +15,33 @@ pub struct KafkaAclConfig {
     pub authorizations: Vec<AuthorizationConfig>,
 }
 
-/// Rights of the clients for which a condition holds.
+/// Permissions of the clients that match a condition.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct AuthorizationConfig {
-    /// For which clients this is, as an expression about the connection. For all if it is empty.
+    /// Expression on the connection that selects the clients. If empty, it applies to all.
     pub condition: Option<String>,
-    /// Whether this allows or denies. What is denied stays so, whatever else allows it.
+    /// Whether this allows or denies. A denial overrides any allow.
     #[schemars(extend("default" = "ALLOW"))]
     pub permission: Option<Permission>,
-    /// What the rights are about.
+    /// The resources that this applies to.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<ResourceConfig>>")]
     pub resources: Vec<ResourceConfig>,
 }
 
-/// Whether something may be done.
+/// Whether operations are allowed or denied.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Permission {
-    /// It may.
+    /// Allows the operations.
     #[default]
     Allow,
-    /// It may not.
+    /// Denies the operations.
     Deny,
 }
 
-/// Resources of one kind, and what may be done to them.
+/// Resources of one type, and the operations on them.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ResourceConfig {
@@ -52,14 +52,14 @@ pub struct ResourceConfig {
         "TOPIC", "CLUSTER", "GROUP", "TRANSACTIONAL_ID", "TOKEN", "DELEGATION_TOKEN"
     ]))]
     pub kind: ResourceKind,
-    /// How `resourcePattern` stands for names. `LITERAL` if nothing is said.
+    /// How `resourcePattern` matches names. Defaults to `LITERAL`.
     #[serde(default)]
     #[schemars(extend("default" = "LITERAL"))]
     pub resource_pattern_type: Option<PatternKind>,
-    /// The name, its beginning or a pattern, with expressions about the connection.
+    /// The name, prefix or pattern; may contain expressions on the connection.
     #[serde(default)]
     pub resource_pattern: Option<String>,
-    /// What may be done, such as `TOPIC_READ`, or `READ` for short; `ALL` for everything.
+    /// The operations, such as `TOPIC_READ`, or `READ` for short; `ALL` for everything.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Vec<String>")]
     pub operations: Vec<String>,
@@ -82,13 +82,13 @@ pub enum ResourceKind {
     Token,
 }
 
-/// How a pattern stands for names.
+/// How a pattern matches names.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum PatternKind {
     /// All names; there is no pattern.
     Any,
-    /// Names that begin with the pattern, or that its wildcards stand for if it has any.
+    /// Names with the pattern as a prefix, or that match its wildcards if it has any.
     Match,
     /// The name itself; a lone `*` is all names.
     #[default]

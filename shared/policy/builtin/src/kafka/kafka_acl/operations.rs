@@ -6,7 +6,7 @@ use tidegate_policy::{KafkaOperation, KafkaResource};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Operations(u16);
 
-/// Names as Kafka has them.
+/// Kafka's names of the operations.
 const NAMES: &[(&str, KafkaOperation)] = &[
     ("READ", KafkaOperation::Read),
     ("WRITE", KafkaOperation::Write),
@@ -20,7 +20,7 @@ const NAMES: &[(&str, KafkaOperation)] = &[
     ("IDEMPOTENT_WRITE", KafkaOperation::IdempotentWrite),
 ];
 
-/// What names of operations may begin with.
+/// Returns the optional prefixes of operation names for a resource type.
 const fn prefixes(resource: KafkaResource) -> &'static [&'static str] {
     match resource {
         KafkaResource::Topic => &["TOPIC_"],
@@ -62,7 +62,7 @@ impl Operations {
         self.0 & Self::of(operation).0 != 0
     }
 
-    /// What whoever may do these may do as well, as Kafka's authorizer has it.
+    /// Adds the implied operations, as Kafka's authorizer does.
     pub(super) fn with_implied(self) -> Self {
         let describing = [
             KafkaOperation::Read,

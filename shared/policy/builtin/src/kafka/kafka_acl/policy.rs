@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaOperation,
-    KafkaPolicy, KafkaResource, KafkaStep, Phase, PolicyKind, Unbound,
+    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaOperation,
+    KafkaPolicy, KafkaResource, KafkaStep, Phase, PolicyKind,
 };
 
 use super::{
@@ -30,13 +30,13 @@ impl PolicyKind for KafkaAcl {
                 Authorization::compile(authorization, &format!("authorizations[{index}]"))
             })
             .collect::<Result<_, _>>()?;
-        Ok(Compiled::kafka(Lists { authorizations }))
+        Ok(Compiled::kafka(AclPolicy { authorizations }))
     }
 }
 
-/// Rights as configured.
+/// The configured ACLs.
 #[derive(Debug)]
-struct Lists {
+struct AclPolicy {
     authorizations: Box<[Authorization]>,
 }
 
@@ -66,33 +66,34 @@ impl Authorization {
         })
     }
 
-    /// Whether it is for a client. If that cannot be said, it allows nothing and denies all the same.
-    fn is_for(&self, connection: &KafkaConnection) -> bool {
+    /// Returns true if it applies to a client. If the condition fails to evaluate, a deny applies
+    /// and an allow does not.
+    fn applies_to(&self, connection: &KafkaConnection) -> bool {
         self.condition
             .evaluate(connection)
             .unwrap_or(self.permission == Permission::Deny)
     }
 }
 
-impl KafkaPolicy for Lists {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+impl KafkaPolicy for AclPolicy {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let authorizations = self.authorizations.iter();
         let rules = authorizations
-            .filter(|authorization| authorization.is_for(connection))
+            .filter(|authorization| authorization.applies_to(connection))
             .flat_map(|authorization| &authorization.rules)
             .map(|rule| rule.bind(connection))
             .collect::<Result<_, _>>()?;
-        Ok(vec![KafkaStep::Names(Arc::new(Rights { rules }))])
+        Ok(vec![KafkaStep::Names(Arc::new(Permissions { rules }))])
     }
 }
 
-/// The rights of one connection.
+/// The permissions of one connection.
 #[derive(Debug)]
-struct Rights {
+struct Permissions {
     rules: Box<[Arc<Rule>]>,
 }
 
-impl Rights {
+impl Permissions {
     fn rules(
         &self,
         permission: Permission,
@@ -100,12 +101,13 @@ impl Rights {
         operation: KafkaOperation,
     ) -> impl Iterator<Item = &Rule> {
         let rules = self.rules.iter().map(|rule| &**rule);
-        rules
-            .filter(move |rule| rule.permission == permission && rule.concerns(resource, operation))
+        rules.filter(move |rule| {
+            rule.permission == permission && rule.applies_to(resource, operation)
+        })
     }
 }
 
-impl KafkaNames for Rights {
+impl KafkaNames for Permissions {
     fn allows(&self, resource: KafkaResource, name: &str, operation: KafkaOperation) -> bool {
         let covers = |rule: &Rule| rule.covers(name);
         self.rules(Permission::Allow, resource, operation)

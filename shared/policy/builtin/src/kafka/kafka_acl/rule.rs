@@ -1,62 +1,62 @@
-//! Single rights: which names, which operations, allowed or denied.
+//! A single ACL rule: names, operations, and allow or deny.
 
 use std::sync::Arc;
 
 use regex::Regex;
 use tidegate_expression::Piece;
-use tidegate_policy::{ConfigError, KafkaConnection, KafkaOperation, KafkaResource, Unbound};
+use tidegate_policy::{BindError, ConfigError, KafkaConnection, KafkaOperation, KafkaResource};
 
 use super::config::{PatternKind, Permission, ResourceConfig, ResourceKind};
 use super::operations::Operations;
 use crate::kafka::support::ConnectionText;
 use crate::support::pattern::compile_wildcards;
 
-/// Names that a right is about.
+/// The names that a rule matches.
 #[derive(Debug)]
-enum Names {
+enum NameMatcher {
     All,
-    One(Box<str>),
-    Beginning(Box<str>),
-    Like(Regex),
+    Exact(Box<str>),
+    Prefix(Box<str>),
+    Wildcard(Regex),
 }
 
-/// A right, ready to be asked.
+/// A compiled rule.
 #[derive(Debug)]
 pub(super) struct Rule {
     pub(super) permission: Permission,
     resource: KafkaResource,
     operations: Operations,
-    names: Names,
+    names: NameMatcher,
 }
 
 impl Rule {
-    pub(super) fn concerns(&self, resource: KafkaResource, operation: KafkaOperation) -> bool {
+    pub(super) fn applies_to(&self, resource: KafkaResource, operation: KafkaOperation) -> bool {
         self.resource == resource && self.operations.has(operation)
     }
 
     pub(super) fn covers(&self, name: &str) -> bool {
         match &self.names {
-            Names::All => true,
-            Names::One(only) => **only == *name,
-            Names::Beginning(beginning) => name.starts_with(&**beginning),
-            Names::Like(pattern) => pattern.is_match(name),
+            NameMatcher::All => true,
+            NameMatcher::Exact(only) => **only == *name,
+            NameMatcher::Prefix(prefix) => name.starts_with(&**prefix),
+            NameMatcher::Wildcard(pattern) => pattern.is_match(name),
         }
     }
 
     /// Whether this covers all names that `other` does, as far as that is certain.
     pub(super) fn covers_all_of(&self, other: &Self) -> bool {
         match (&self.names, &other.names) {
-            (Names::All, _) => true,
-            (_, Names::One(name)) => self.covers(name),
-            (Names::Beginning(beginning), Names::Beginning(longer)) => {
-                longer.starts_with(&**beginning)
+            (NameMatcher::All, _) => true,
+            (_, NameMatcher::Exact(name)) => self.covers(name),
+            (NameMatcher::Prefix(prefix), NameMatcher::Prefix(longer)) => {
+                longer.starts_with(&**prefix)
             }
             _ => false,
         }
     }
 }
 
-/// A right as configured: the same for all connections, or made for each.
+/// A configured rule: constant, or evaluated for each connection.
 #[derive(Debug)]
 pub(super) enum RuleSource {
     Constant(Arc<Rule>),
@@ -89,27 +89,27 @@ impl RuleSource {
                 names,
             }))
         };
-        // The cluster has no name, and what tokens are called says nothing.
+        // The cluster has no name, and token names are meaningless.
         let has_names = !matches!(config.kind, ResourceKind::Cluster | ResourceKind::Token);
         let source = config
             .resource_pattern
             .as_deref()
             .unwrap_or_default()
             .trim();
-        let member = format!("{path}.resourcePattern");
+        let field = format!("{path}.resourcePattern");
         let kind = match config.resource_pattern_type.unwrap_or_default() {
             PatternKind::Match if !source.contains(['*', '?']) => PatternKind::Prefixed,
             PatternKind::Match => PatternKind::Expression,
             kind => kind,
         };
         if !has_names || kind == PatternKind::Any || kind == PatternKind::Literal && source == "*" {
-            return Ok(constant(Names::All));
+            return Ok(constant(NameMatcher::All));
         }
         if source.is_empty() {
             let expected = "a name or pattern (or the pattern type ANY)";
-            return Err(ConfigError::new(member, "nothing", expected));
+            return Err(ConfigError::new(field, "nothing", expected));
         }
-        let pattern = ConnectionText::compile(member.as_str(), source)?;
+        let pattern = ConnectionText::compile(field.as_str(), source)?;
         let Some(text) = pattern.as_constant() else {
             return Ok(Self::Computed {
                 permission,
@@ -119,13 +119,13 @@ impl RuleSource {
                 pattern,
             });
         };
-        let names = names(kind, &[Piece::Written(text)])
-            .map_err(|reason| ConfigError::new(member, text, reason))?;
+        let names = names(kind, &[Piece::Literal(text)])
+            .map_err(|reason| ConfigError::new(field, text, reason))?;
         Ok(constant(names))
     }
 
-    /// The right on a connection.
-    pub(super) fn bind(&self, connection: &KafkaConnection) -> Result<Arc<Rule>, Unbound> {
+    /// Evaluates the rule for a connection.
+    pub(super) fn bind(&self, connection: &KafkaConnection) -> Result<Arc<Rule>, BindError> {
         match self {
             Self::Constant(rule) => Ok(Arc::clone(rule)),
             Self::Computed {
@@ -184,29 +184,29 @@ const fn resource_of(kind: ResourceKind) -> KafkaResource {
     }
 }
 
-/// The names that a pattern stands for. Wildcards are wildcards only where they were written: a client whose team is called
-/// `*` is no member of all teams.
-fn names(kind: PatternKind, pieces: &[Piece<'_>]) -> Result<Names, String> {
+/// Builds the matcher of a pattern. Wildcards count only in its literal parts: a client whose team
+/// is called `*` does not match all teams.
+fn names(kind: PatternKind, pieces: &[Piece<'_>]) -> Result<NameMatcher, String> {
     let text = |piece: &Piece<'_>| match piece {
-        Piece::Written(text) => (*text).to_owned(),
+        Piece::Literal(text) => (*text).to_owned(),
         Piece::Computed(text) => text.as_deref().unwrap_or_default().to_owned(),
     };
     Ok(match kind {
-        PatternKind::Any => Names::All,
-        PatternKind::Literal => Names::One(pieces.iter().map(text).collect()),
-        PatternKind::Prefixed => Names::Beginning(pieces.iter().map(text).collect()),
+        PatternKind::Any => NameMatcher::All,
+        PatternKind::Literal => NameMatcher::Exact(pieces.iter().map(text).collect()),
+        PatternKind::Prefixed => NameMatcher::Prefix(pieces.iter().map(text).collect()),
         PatternKind::Match | PatternKind::Expression => {
             let source: String = pieces
                 .iter()
                 .map(|piece| {
                     let escaped = regex::escape(&text(piece));
                     match piece {
-                        Piece::Written(_) => escaped.replace(r"\*", ".*").replace(r"\?", "."),
+                        Piece::Literal(_) => escaped.replace(r"\*", ".*").replace(r"\?", "."),
                         Piece::Computed(_) => escaped,
                     }
                 })
                 .collect();
-            Names::Like(compile_wildcards(&format!("(?s){source}"))?)
+            NameMatcher::Wildcard(compile_wildcards(&format!("(?s){source}"))?)
         }
     })
 }

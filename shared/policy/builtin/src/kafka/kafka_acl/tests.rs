@@ -1,4 +1,4 @@
-//! What lists allow, deny and refuse to say.
+//! Tests of what ACLs allow and deny, and of invalid configuration.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use tidegate_policy::KafkaOperation::{
 use tidegate_policy::KafkaResource::{Cluster, Group, Topic, TransactionalId};
 use tidegate_policy::{KafkaOperation, KafkaResource, Phase};
 
-use crate::testing::{bind, connection, example, names, refusal};
+use crate::testing::{bind, compile_error, connection, example, names};
 
 const NAME: &str = "kafka-acl";
 
@@ -59,7 +59,7 @@ fn without_authorizations_nothing_is_allowed() {
 }
 
 #[test]
-fn patterns_stand_for_names() {
+fn patterns_match_names() {
     for (kind, pattern, covered, others) in [
         ("ANY", "ignored", &["a", "ignored"][..], &[][..]),
         (
@@ -93,7 +93,7 @@ fn patterns_stand_for_names() {
 }
 
 #[test]
-fn a_wildcard_that_an_expression_gives_is_a_character() {
+fn wildcard_from_expression_is_literal() {
     for (kind, pattern) in [
         ("LITERAL", "{#client.id}"),
         ("EXPRESSION", "{#client.id}"),
@@ -107,12 +107,12 @@ fn a_wildcard_that_an_expression_gives_is_a_character() {
 }
 
 #[test]
-fn a_pattern_without_a_value_ends_the_connection() {
+fn empty_pattern_closes_connection() {
     for pattern in ["{#subscription.metadata['other']}", "{#client.id}.x"] {
         let configuration = allowing(&topics("PREFIXED", pattern));
         let error = bind(NAME, &configuration, Phase::Interact, connection()).unwrap_err();
-        let member = "kafka-acl: authorizations[0].resources[0].resourcePattern";
-        assert_eq!(error.member, member);
+        let field = "kafka-acl: authorizations[0].resources[0].resourcePattern";
+        assert_eq!(error.field, field);
     }
 }
 
@@ -140,7 +140,7 @@ fn operations_imply_what_kafka_lets_them_imply() {
 }
 
 #[test]
-fn what_is_denied_stays_denied() {
+fn deny_overrides_allow() {
     let deny = |resource: Value| json!({"permission": "DENY", "resources": [resource]});
     let configuration = json!({"authorizations": [
         deny(topics("PREFIXED", "secret.")),
@@ -148,12 +148,12 @@ fn what_is_denied_stays_denied() {
     ]});
     assert!(allows(&configuration, Topic, "open", Read));
     assert!(!allows(&configuration, Topic, "secret.plan", Read));
-    // As in Kafka: who may not read something may still be told that it is there.
+    // As in Kafka, denying `READ` does not deny `DESCRIBE`.
     assert!(allows(&configuration, Topic, "secret.plan", Describe));
 }
 
 #[test]
-fn conditions_choose_clients_and_a_failing_one_never_opens_anything() {
+fn conditions_select_clients_and_fail_closed() {
     let with = |condition: &str, permission: &str| {
         json!({"authorizations": [
             {"resources": [topics("LITERAL", "always")]},
@@ -190,7 +190,7 @@ fn conditions_choose_clients_and_a_failing_one_never_opens_anything() {
 }
 
 #[test]
-fn writing_somewhere_is_known_without_a_name() {
+fn detects_any_writable_topic() {
     let write = |kind: &str, pattern: &str| json!({"type": "TOPIC", "resourcePatternType": kind, "resourcePattern": pattern, "operations": ["WRITE"]});
     let nothing = json!([]);
     for (allowed, denied, expected) in [
@@ -217,7 +217,7 @@ fn writing_somewhere_is_known_without_a_name() {
     }
 }
 
-/// Requests that manage the cluster as a whole ask for more than that nobody objects.
+/// Cluster-wide requests need an explicit grant, not just the absence of a denial.
 #[test]
 fn only_what_is_allowed_on_the_cluster_is_granted() {
     let on = |kind: &str, operation: &str| json!([{"type": kind, "resourcePatternType": "ANY", "operations": [operation]}]);
@@ -243,7 +243,7 @@ fn only_what_is_allowed_on_the_cluster_is_granted() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     let resource = "authorizations[0].resources[0]";
     for (configuration, path) in [
         (json!({"type": "QUEUE", "operations": ["READ"]}), ".type"),
@@ -257,18 +257,19 @@ fn wrong_configuration_is_refused_with_its_place() {
             ".operations[1]",
         ),
     ] {
-        let error = refusal(NAME, &allowing(&configuration));
+        let error = compile_error(NAME, &allowing(&configuration));
         assert_eq!(error.path, format!("{resource}{path}"), "{configuration}");
     }
     let condition = json!({"authorizations": [{"condition": "{#a +}"}]});
     assert_eq!(
-        refusal(NAME, &condition).path,
+        compile_error(NAME, &condition).path,
         "authorizations[0].condition"
     );
 }
 
 proptest! {
-    /// A pattern is no expression of another language: what it covers is found by a plain search.
+    /// Patterns have no regular expression semantics: they match what a naive wildcard matcher
+    /// does.
     #[test]
     fn wildcards_mean_what_a_plain_search_finds(pattern in "[ab.*?]{1,8}", name in "[ab.]{0,8}") {
         fn matches(pattern: &[u8], name: &[u8]) -> bool {

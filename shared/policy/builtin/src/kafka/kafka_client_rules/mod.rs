@@ -1,4 +1,4 @@
-//! `kafka-client-rules`: lets only some clients connect.
+//! `kafka-client-rules`: restricts which clients may connect.
 
 mod config;
 mod policy;

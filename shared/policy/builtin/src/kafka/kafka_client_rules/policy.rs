@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaClient, KafkaConnection, KafkaPolicy, KafkaStep,
-    Phase, PolicyKind, Unbound,
+    BindError, CompileContext, Compiled, ConfigError, KafkaClient, KafkaConnection, KafkaPolicy,
+    KafkaStep, Phase, PolicyKind,
 };
 
 use super::config::KafkaClientRulesConfig;
@@ -23,13 +23,13 @@ impl PolicyKind for KafkaClientRules {
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let software = config.software.iter().enumerate();
         let software = software.map(|(index, software)| {
-            let least = software.min_version.as_deref().unwrap_or_default();
-            let version = version(least);
-            if version.is_empty() && !least.is_empty() {
+            let min_version = software.min_version.as_deref().unwrap_or_default();
+            let version = version(min_version);
+            if version.is_empty() && !min_version.is_empty() {
                 let path = format!("software[{index}].minVersion");
                 return Err(ConfigError::new(
                     path,
-                    format!("{least:?}"),
+                    format!("{min_version:?}"),
                     "a version, such as 2.3",
                 ));
             }
@@ -41,7 +41,7 @@ impl PolicyKind for KafkaClientRules {
             let condition = ConfigError::condition(path, &rule.condition)?;
             let reason = match &rule.reason {
                 Some(reason) => reason.clone(),
-                None => format!("it does not hold: {}", rule.condition),
+                None => format!("condition is not met: {}", rule.condition),
             };
             Ok((condition, reason))
         });
@@ -59,8 +59,8 @@ struct Rules {
 }
 
 impl Rules {
-    /// Why a client may not connect, if it may not.
-    fn fault(&self, connection: &KafkaConnection) -> Option<String> {
+    /// Returns the reason to reject a client, if any.
+    fn rejection_reason(&self, connection: &KafkaConnection) -> Option<String> {
         if !self.software.is_empty() && !self.allows(&connection.client) {
             let KafkaClient {
                 software_name,
@@ -72,19 +72,19 @@ impl Rules {
             return Some(format!("clients may not use {name} {version}"));
         }
         let mut conditions = self.conditions.iter();
-        let broken = conditions.find(|(condition, _)| !condition.holds(connection));
-        broken.map(|(_, reason)| reason.clone())
+        let failed = conditions.find(|(condition, _)| !condition.holds(connection));
+        failed.map(|(_, reason)| reason.clone())
     }
 
     fn allows(&self, client: &KafkaClient) -> bool {
         let name = client.software_name.as_deref().unwrap_or_default();
         let found = version(client.software_version.as_deref().unwrap_or_default());
         let mut software = self.software.iter();
-        software.any(|(known, least)| **known == *name && *least <= found)
+        software.any(|(allowed_name, min_version)| **allowed_name == *name && *min_version <= found)
     }
 }
 
-/// The numbers a version begins with: 3 and 7 of `3.7-rc1`.
+/// Parses the leading numbers of a version: 3 and 7 of `3.7-rc1`.
 fn version(text: &str) -> Vec<u64> {
     let digits = text.split(|character: char| !character.is_ascii_digit() && character != '.');
     let numbers = digits.take(1).flat_map(|numbers| numbers.split('.'));
@@ -92,10 +92,10 @@ fn version(text: &str) -> Vec<u64> {
 }
 
 impl KafkaPolicy for Rules {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         Ok(self
-            .fault(connection)
-            .map(KafkaStep::Refuse)
+            .rejection_reason(connection)
+            .map(KafkaStep::Reject)
             .into_iter()
             .collect())
     }

@@ -1,13 +1,13 @@
-//! Who may connect.
+//! Tests of which clients may connect.
 
 use serde_json::{Value, json};
 use tidegate_policy::{KafkaStep, Phase};
 
-use crate::testing::{bind, connection, example, refusal};
+use crate::testing::{bind, compile_error, connection, example};
 
 const NAME: &str = "kafka-client-rules";
 
-/// Why a client with this id, software and version is refused.
+/// Returns the rejection reason for a client with this ID, software and version.
 fn reason(configuration: &Value, client: [&str; 3]) -> Option<String> {
     let mut connection = connection();
     let [id, name, version] = client.map(|text| (!text.is_empty()).then(|| text.into()));
@@ -17,8 +17,8 @@ fn reason(configuration: &Value, client: [&str; 3]) -> Option<String> {
     let bound = bind(NAME, configuration, Phase::Connect, connection).unwrap();
     match bound.as_slice() {
         [] => None,
-        [KafkaStep::Refuse(reason)] => Some(reason.clone()),
-        other => panic!("no refusal: {other:?}"),
+        [KafkaStep::Reject(reason)] => Some(reason.clone()),
+        other => panic!("not a rejection: {other:?}"),
     }
 }
 
@@ -56,12 +56,12 @@ fn the_example_of_the_readme_keeps_old_clients_away() {
 }
 
 #[test]
-fn without_rules_everybody_connects() {
+fn no_rules_admit_all_clients() {
     assert_eq!(reason(&json!({}), ["", "", ""]), None);
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (
             json!({"software": [{"name": "a", "minVersion": "new"}]}),
@@ -73,6 +73,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "conditions[0].condition",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Lets consumers have only records for which a condition holds.
+/// Delivers to consumers only the records that match a condition.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaMessageFilteringConfig {
@@ -13,6 +13,6 @@ pub struct KafkaMessageFilteringConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub filter: String,
-    /// Whether a record for which the condition cannot be evaluated is left out. False if nothing is said.
+    /// Whether to drop a record for which the condition cannot be evaluated. Defaults to false.
     pub exclude_messages_on_error: Option<bool>,
 }

@@ -1,4 +1,4 @@
-//! `kafka-message-filtering`: lets consumers have only records for which a condition holds.
+//! `kafka-message-filtering`: delivers to consumers only the records that match a condition.
 
 mod config;
 mod policy;

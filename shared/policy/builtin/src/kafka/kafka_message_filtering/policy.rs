@@ -7,7 +7,7 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaMessageFilteringConfig;
-use crate::kafka::support::{Message, RecordStep, seeing_records};
+use crate::kafka::support::{Message, RecordStep, record_policy};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -23,7 +23,7 @@ impl PolicyKind for KafkaMessageFiltering {
         if config.filter.trim().is_empty() {
             return Err(ConfigError::new("filter", "nothing", "a condition"));
         }
-        Ok(seeing_records(Filter {
+        Ok(record_policy(Filter {
             condition: ConfigError::condition("filter", &config.filter)?,
             drops_on_error: config.exclude_messages_on_error.unwrap_or(false),
         }))

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_policy::KafkaVerdict;
 
-use crate::testing::{apply, example, record, refusal};
+use crate::testing::{apply, compile_error, example, record};
 
 const NAME: &str = "kafka-message-filtering";
 
@@ -21,7 +21,7 @@ fn the_example_of_the_readme_lets_one_kind_of_event_through() {
 }
 
 #[test]
-fn a_failing_condition_lets_records_through_unless_told_otherwise() {
+fn failing_condition_keeps_records_by_default() {
     for (excludes, expected) in [
         (json!(null), KafkaVerdict::Keep),
         (json!(false), KafkaVerdict::Keep),
@@ -35,14 +35,14 @@ fn a_failing_condition_lets_records_through_unless_told_otherwise() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for configuration in [
         json!({}),
         json!({"filter": " "}),
         json!({"filter": "{#a +}"}),
     ] {
         assert_eq!(
-            refusal(NAME, &configuration).path,
+            compile_error(NAME, &configuration).path,
             "filter",
             "{configuration}"
         );

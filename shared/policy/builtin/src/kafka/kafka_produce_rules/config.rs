@@ -5,27 +5,29 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Demands something of how clients produce.
+/// Enforces producer settings.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaProduceRulesConfig {
-    /// Topics the rules are for, as clients call them. With a `*` at the end: all that begin so. All topics if it is empty.
+    /// Topics that the rules apply to, by their client-side names. A trailing `*` matches a prefix.
+    /// If empty, all topics.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub topics: Vec<String>,
-    /// Acknowledgements a producer may wait for: -1 for all replicas in sync, 1 for the leader, 0 for none. Any if it is empty.
+    /// Allowed `acks` values: -1 for all in-sync replicas, 1 for the leader, 0 for none. If empty,
+    /// all are allowed.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<i16>>")]
     pub acks: Vec<i16>,
-    /// How batches may be compressed. In any way if it is empty.
+    /// Allowed compression codecs. If empty, all are allowed.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<CompressionName>>")]
     pub compression: Vec<CompressionName>,
-    /// Most bytes of a batch, as it is sent.
+    /// Maximum size of a batch as sent, in bytes.
     pub batch_bytes_max: Option<u64>,
-    /// Whether producers must be idempotent. False if nothing is said.
+    /// Whether producers must be idempotent. Defaults to false.
     pub idempotent: Option<bool>,
-    /// Whether batches must belong to a transaction. False if nothing is said.
+    /// Whether batches must belong to a transaction. Defaults to false.
     pub transactional: Option<bool>,
 }
 
@@ -33,7 +35,7 @@ pub struct KafkaProduceRulesConfig {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub enum CompressionName {
-    /// Not at all.
+    /// No compression.
     None,
     /// Gzip.
     Gzip,

@@ -1,4 +1,4 @@
-//! `kafka-produce-rules`: demands something of how clients produce. Only headers of batches are looked at.
+//! `kafka-produce-rules`: enforces producer settings. Only batch headers are inspected.
 
 mod config;
 mod policy;

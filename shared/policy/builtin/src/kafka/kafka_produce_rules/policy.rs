@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaBatch, KafkaConnection, KafkaPolicy,
-    KafkaProducing, KafkaStep, Phase, PolicyKind, Unbound,
+    BindError, CompileContext, Compiled, ConfigError, KafkaBatch, KafkaConnection, KafkaPolicy,
+    KafkaProducing, KafkaStep, Phase, PolicyKind,
 };
 
 use super::config::KafkaProduceRulesConfig;
@@ -46,7 +46,7 @@ struct Rules {
 }
 
 impl KafkaPolicy for Shared {
-    fn bind(&self, _connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, _connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let rules = Arc::clone(&self.0);
         Ok(vec![KafkaStep::Producing(rules)])
     }
@@ -64,12 +64,15 @@ impl KafkaProducing for Rules {
                 -1 => "all".to_owned(),
                 acks => acks.to_string(),
             });
-            return Err(demand("acks", allowed));
+            return Err(must_be_one_of("acks", allowed));
         }
         let allowed = config.compression.iter().map(|allowed| allowed.text());
         if !config.compression.is_empty() && !allowed.clone().any(|name| name == batch.compression)
         {
-            return Err(demand("compression.type", allowed.map(str::to_owned)));
+            return Err(must_be_one_of(
+                "compression.type",
+                allowed.map(str::to_owned),
+            ));
         }
         let most = config.batch_bytes_max.unwrap_or(u64::MAX);
         if u64::try_from(batch.bytes).unwrap_or(u64::MAX) > most {
@@ -85,8 +88,8 @@ impl KafkaProducing for Rules {
     }
 }
 
-/// What a client has to configure.
-fn demand(setting: &str, allowed: impl Iterator<Item = String>) -> String {
+/// Builds the error message that lists the allowed values of a producer setting.
+fn must_be_one_of(setting: &str, allowed: impl Iterator<Item = String>) -> String {
     let allowed: Vec<String> = allowed.collect();
     format!("{setting} must be {}", allowed.join(" or "))
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tidegate_policy::{KafkaBatch, KafkaStep, Phase};
 
-use crate::testing::{bind, connection, example, refusal};
+use crate::testing::{bind, compile_error, connection, example};
 
 const NAME: &str = "kafka-produce-rules";
 
@@ -81,13 +81,17 @@ fn producers_can_be_made_to_be_idempotent_or_transactional() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (json!({"acks": [1, 2]}), "acks[1]"),
         (json!({"acks": ["all"]}), "acks[0]"),
         (json!({"compression": ["zip"]}), "compression[0]"),
         (json!({"topics": ["a b"]}), "topics[0]"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

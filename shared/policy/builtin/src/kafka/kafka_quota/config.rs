@@ -6,13 +6,15 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::limits::counting::{OnUnreachable, SharingMode};
 
-/// Limits how much clients produce, fetch or ask in a second.
+/// Limits connections, requests, or produced or fetched bytes per second.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaQuotaConfig {
-    /// What is counted apart besides plan and subscription, with expressions about the connection.
+    /// Additional key to count by, besides the plan and subscription; may contain expressions on
+    /// the connection.
     pub key: Option<String>,
-    /// Whether `key` stands alone: then all plans, subscriptions and APIs that use the same key share the limit.
+    /// Whether to count by `key` alone, so that all plans, subscriptions and APIs with the same key
+    /// share the limit.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub use_key_only: bool,
@@ -20,25 +22,25 @@ pub struct KafkaQuotaConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<KafkaLimitConfig>")]
     pub limit: KafkaLimitConfig,
-    /// How edges share the limit: `lease` if nothing is said.
+    /// How edges share the limit. Defaults to `lease`.
     #[schemars(extend("default" = "lease"))]
     pub mode: Option<SharingMode>,
-    /// What an edge does while it cannot reach who counts: `open` if nothing is said.
+    /// What an edge does while the counter store is unreachable. Defaults to `open`.
     #[schemars(extend("default" = "open"))]
     pub on_unreachable: Option<OnUnreachable>,
-    /// How long `last_lease` goes on, in milliseconds; 30000 if nothing is said.
+    /// How long `last_lease` lasts, in milliseconds. Defaults to 30000.
     pub last_lease_ms: Option<u64>,
 }
 
-/// Most that may pass in a second.
+/// Limit per second.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaLimitConfig {
-    /// The limit; 0 if `dynamicValue` says it.
+    /// The limit; 0 to use `dynamicValue`.
     pub value: Option<i64>,
-    /// An expression for the limit, about the connection.
+    /// Expression on the connection that yields the limit.
     pub dynamic_value: Option<String>,
-    /// What a limit on bytes is given in: bytes if nothing is said.
+    /// Unit of a byte limit. Defaults to bytes.
     // A derived schema would reject the aliases.
     #[schemars(with = "Option<String>", extend("default" = "BYTES", "enum" = [
         "BYTES", "KILOBYTES", "MEGABYTES", "Bytes", "Kilobytes", "Megabytes", "bytes", "kilobytes", "megabytes", null

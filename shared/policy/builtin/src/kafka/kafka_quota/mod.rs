@@ -1,4 +1,5 @@
-//! `kafka-quota`: limits how much clients produce, fetch or ask in a second. The phase says what is counted.
+//! `kafka-quota`: limits connections, requests, or produced or fetched bytes per second. The phase
+//! determines which.
 
 mod config;
 mod policy;

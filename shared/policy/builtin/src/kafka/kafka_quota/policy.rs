@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use tidegate_expression::{Scope, Template};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaMeasure, KafkaPolicy, KafkaRate,
-    KafkaStep, Phase, PolicyKind, Unbound, Window,
+    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaMeasure, KafkaPolicy,
+    KafkaRate, KafkaStep, Phase, PolicyKind, Window,
 };
 
 use super::config::{ByteUnit, KafkaQuotaConfig};
-use crate::limits::counting::{Number, OwnKey, Sharing, SharingConfig};
+use crate::limits::counting::{CustomKey, Number, Sharing, SharingConfig};
 
 /// Limits are per second, as those of brokers.
 const WINDOW: Window = Window::Millis(1000);
@@ -46,10 +46,10 @@ impl PolicyKind for KafkaQuota {
         let key = config.key.as_deref().filter(|key| !key.trim().is_empty());
         Ok(Compiled::kafka(Quota {
             measure,
-            own: key
+            custom_key: key
                 .map(|key| ConfigError::template("key", key))
                 .transpose()?,
-            is_alone: config.use_key_only,
+            use_key_only: config.use_key_only,
             limit: Number::compile(
                 config.limit.value.unwrap_or(0),
                 config.limit.dynamic_value.as_deref(),
@@ -62,7 +62,7 @@ impl PolicyKind for KafkaQuota {
     }
 }
 
-/// How much one of the limit is.
+/// Returns the multiplier of the limit's unit.
 fn unit(measure: KafkaMeasure, unit: Option<ByteUnit>) -> Result<u64, ConfigError> {
     let is_of_bytes = matches!(measure, KafkaMeasure::Produced | KafkaMeasure::Fetched);
     Ok(match unit.unwrap_or_default() {
@@ -83,22 +83,22 @@ fn unit(measure: KafkaMeasure, unit: Option<ByteUnit>) -> Result<u64, ConfigErro
 #[derive(Debug)]
 struct Quota {
     measure: KafkaMeasure,
-    own: Option<Template>,
-    is_alone: bool,
+    custom_key: Option<Template>,
+    use_key_only: bool,
     limit: Number,
     unit: u64,
     sharing: Sharing,
 }
 
 impl Quota {
-    /// Who shares the limit: the plan and the subscription unless an own key stands alone. One that gives nothing counts as
-    /// none, as for other limits.
-    fn entity(&self, connection: &KafkaConnection) -> Result<String, Unbound> {
-        let own = match &self.own {
+    /// Returns the counter key: the plan and subscription plus the custom key, or the custom key
+    /// alone. An empty custom key is ignored, as for other limits.
+    fn counter_key(&self, connection: &KafkaConnection) -> Result<String, BindError> {
+        let own = match &self.custom_key {
             None => None,
             Some(own) => own
                 .evaluate_text(connection)
-                .map_err(|error| Unbound::new("key", error.to_string(), "text"))?,
+                .map_err(|error| BindError::new("key", error.to_string(), "text"))?,
         };
         let api = connection.api.id.as_str();
         let plan = connection
@@ -107,22 +107,23 @@ impl Quota {
             .map_or(api, |plan| plan.id.as_str());
         let subscription = connection.subscription.as_ref();
         let subscription = subscription.map_or("", |subscription| subscription.id.as_str());
-        let own = OwnKey {
+        let own = CustomKey {
             text: own.as_deref().unwrap_or_default(),
-            is_alone: self.is_alone,
+            is_key_only: self.use_key_only,
         };
-        Ok(own.within(plan, subscription, ""))
+        Ok(own.full_key(plan, subscription, ""))
     }
 }
 
 impl KafkaPolicy for Quota {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let scope: &dyn Scope = &**connection;
         let limit = self.limit.evaluate(scope);
         let expected = "a whole number above 0";
-        let limit = limit.map_err(|reason| Unbound::new("limit.dynamicValue", reason, expected))?;
+        let limit =
+            limit.map_err(|reason| BindError::new("limit.dynamicValue", reason, expected))?;
         if limit == 0 {
-            return Err(Unbound::new("limit.dynamicValue", "0", expected));
+            return Err(BindError::new("limit.dynamicValue", "0", expected));
         }
         let per_second = limit.saturating_mul(self.unit);
         let measure = match self.measure {
@@ -131,10 +132,10 @@ impl KafkaPolicy for Quota {
             KafkaMeasure::Produced => "produced",
             KafkaMeasure::Fetched => "fetched",
         };
-        let entity = self.entity(connection)?;
+        let counter_key = self.counter_key(connection)?;
         Ok(vec![KafkaStep::Rate(KafkaRate {
             measure: self.measure,
-            key: format!("kafka:{measure}:{per_second}:{entity}").into(),
+            key: format!("kafka:{measure}:{per_second}:{counter_key}").into(),
             per_second,
             mode: self.sharing.mode(WINDOW),
             unreachable: self.sharing.unreachable,

@@ -1,9 +1,9 @@
-//! What is counted, for whom and up to where.
+//! Tests of quota measures, keys and limits.
 
 use serde_json::{Value, json};
 use tidegate_policy::{KafkaMeasure, KafkaRate, KafkaStep, Mode, Phase, Unreachable};
 
-use crate::testing::{bind, compile, connection, example, refusal};
+use crate::testing::{bind, compile, compile_error, connection, example};
 
 const NAME: &str = "kafka-quota";
 
@@ -31,7 +31,7 @@ fn the_example_of_the_readme_limits_bytes_of_an_application() {
 }
 
 #[test]
-fn the_phase_says_what_is_counted() {
+fn phase_determines_measure() {
     let configuration = json!({"limit": {"value": 5}});
     for (phase, measure, name) in [
         (Phase::Connect, KafkaMeasure::Connections, "connections"),
@@ -72,7 +72,7 @@ fn keys_and_limits_can_be_computed() {
 }
 
 #[test]
-fn a_limit_that_is_none_ends_the_connection() {
+fn invalid_limit_closes_connection() {
     for value in [
         "{#api.properties['none']}",
         "{(1 - 1)}",
@@ -81,12 +81,12 @@ fn a_limit_that_is_none_ends_the_connection() {
     ] {
         let configuration = json!({"limit": {"dynamicValue": value}});
         let error = bind(NAME, &configuration, Phase::Connect, connection()).unwrap_err();
-        assert_eq!(error.member, "kafka-quota: limit.dynamicValue", "{value}");
+        assert_eq!(error.field, "kafka-quota: limit.dynamicValue", "{value}");
     }
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (json!({}), "limit.value"),
         (json!({"limit": {"value": -1}}), "limit.value"),
@@ -105,7 +105,11 @@ fn wrong_configuration_is_refused_with_its_place() {
             "lastLeaseMs",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
     let kilobytes = json!({"limit": {"value": 1, "unit": "KILOBYTES"}});
     let error = compile(NAME, &kilobytes, Phase::Connect).unwrap_err();

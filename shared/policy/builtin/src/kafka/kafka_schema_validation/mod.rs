@@ -1,4 +1,4 @@
-//! `kafka-schema-validation`: lets only records through whose values follow a schema.
+//! `kafka-schema-validation`: accepts only records whose values conform to a schema.
 
 mod config;
 mod policy;

@@ -7,9 +7,9 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaSchemaValidationConfig;
-use super::registered::{Found, Registered};
+use super::registered::{RegistryCache, SchemaLookup};
 use super::schema::Schema;
-use crate::kafka::support::{NamePattern, RecordStep, seeing_records};
+use crate::kafka::support::{NamePattern, RecordStep, record_policy};
 use crate::support::schema_registry::unframed;
 use crate::transformation::avro_json::SerializationFormat;
 
@@ -29,7 +29,7 @@ impl PolicyKind for KafkaSchemaValidation {
             .map(|(index, topic)| NamePattern::topic(topic, || format!("topics[{index}]")))
             .collect::<Result<_, _>>()?;
         let skips = config.skip_invalid.unwrap_or(false) && ctx.phase == Phase::MessageResponse;
-        Ok(seeing_records(Validation {
+        Ok(record_policy(Validation {
             topics,
             schemas: Schemas::new(&config)?,
             skips_invalid: skips,
@@ -41,17 +41,17 @@ impl PolicyKind for KafkaSchemaValidation {
 #[derive(Debug)]
 enum Schemas {
     Inline { schema: Schema, is_framed: bool },
-    Registered(Registered),
+    Registered(RegistryCache),
 }
 
-/// Why a value does not pass.
-enum Fault {
-    /// It does not follow its schema, for this reason. Nothing of the value is in the text.
+/// Why a value fails validation.
+enum ValidationError {
+    /// The value does not conform, for this reason. The text contains nothing of the value.
     Invalid(String),
-    /// Nobody can say whether it does.
+    /// The schema is unusable, so the value cannot be validated.
     Unusable(String),
     /// Its schema has to be fetched.
-    Missing,
+    SchemaNotCached,
 }
 
 impl Schemas {
@@ -67,12 +67,12 @@ impl Schemas {
                 is_framed: format == Some(SerializationFormat::Confluent),
             }),
             (None, Some(_)) if format == Some(SerializationFormat::Simple) => {
-                let expected = "confluent: the id of the schema stands in its header";
+                let expected = "confluent: the schema ID is in its header";
                 Err(ConfigError::new("serializationFormat", "simple", expected))
             }
             (None, Some(name)) if !name.trim().is_empty() => {
                 let has_subjects = config.subject_name_strategy.is_some();
-                Ok(Self::Registered(Registered::new(name, has_subjects)))
+                Ok(Self::Registered(RegistryCache::new(name, has_subjects)))
             }
             (Some(_), Some(_)) => {
                 let expected = "no schema of its own beside resourceName";
@@ -86,22 +86,30 @@ impl Schemas {
     }
 
     /// Checks the value of a record in `topic`.
-    fn check(&self, value: &[u8], topic: &str, now_ms: u64) -> Result<(), Fault> {
+    fn check(&self, value: &[u8], topic: &str, now_ms: u64) -> Result<(), ValidationError> {
         let registered = match self {
             Self::Inline { schema, is_framed } => {
-                return schema.check(value, *is_framed).map_err(Fault::Invalid);
+                return schema
+                    .check(value, *is_framed)
+                    .map_err(ValidationError::Invalid);
             }
             Self::Registered(registered) => registered,
         };
-        let (id, _) = unframed(value).map_err(Fault::Invalid)?;
+        let (id, _) = unframed(value).map_err(ValidationError::Invalid)?;
         match registered.find(id, topic, now_ms) {
-            Some(Found::Schema(schema)) => schema.check(value, true).map_err(Fault::Invalid),
-            Some(Found::Elsewhere) => Err(Fault::Invalid(format!(
+            Some(SchemaLookup::Schema(schema)) => {
+                schema.check(value, true).map_err(ValidationError::Invalid)
+            }
+            Some(SchemaLookup::OtherTopic) => Err(ValidationError::Invalid(format!(
                 "schema {id} does not belong to {topic}"
             ))),
-            Some(Found::Nothing) => Err(Fault::Invalid(format!("there is no schema {id}"))),
-            Some(Found::Unusable(reason)) => Err(Fault::Unusable(format!("schema {id}: {reason}"))),
-            None => Err(Fault::Missing),
+            Some(SchemaLookup::NotFound) => {
+                Err(ValidationError::Invalid(format!("there is no schema {id}")))
+            }
+            Some(SchemaLookup::Unusable(reason)) => {
+                Err(ValidationError::Unusable(format!("schema {id}: {reason}")))
+            }
+            None => Err(ValidationError::SchemaNotCached),
         }
     }
 }
@@ -116,19 +124,19 @@ struct Validation {
 impl RecordStep for Validation {
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
         let mut topics = self.topics.iter();
-        let is_concerned =
+        let applies =
             self.topics.is_empty() || topics.any(|topic| topic.rest(&record.topic).is_some());
-        // A record without a value deletes what has its key.
-        let Some(value) = record.value.as_deref().filter(|_| is_concerned) else {
+        // A record without a value is a tombstone.
+        let Some(value) = record.value.as_deref().filter(|_| applies) else {
             return KafkaVerdict::Keep;
         };
         let now_ms = connection.ambient().now_ms();
         match self.schemas.check(value, &record.topic, now_ms) {
             Ok(()) => KafkaVerdict::Keep,
-            Err(Fault::Missing) => KafkaVerdict::Undecided,
-            Err(Fault::Invalid(_reason)) if self.skips_invalid => KafkaVerdict::Drop,
-            Err(Fault::Invalid(reason) | Fault::Unusable(reason)) => {
-                KafkaVerdict::Refuse(format!("a record does not follow its schema: {reason}"))
+            Err(ValidationError::SchemaNotCached) => KafkaVerdict::Undecided,
+            Err(ValidationError::Invalid(_reason)) if self.skips_invalid => KafkaVerdict::Drop,
+            Err(ValidationError::Invalid(reason) | ValidationError::Unusable(reason)) => {
+                KafkaVerdict::Reject(format!("a record does not follow its schema: {reason}"))
             }
         }
     }

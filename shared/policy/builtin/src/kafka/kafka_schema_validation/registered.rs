@@ -1,4 +1,5 @@
-//! The schemas of a registry. Nobody waits while records are looked at: what is missing then is fetched between two looks.
+//! Cache of a schema registry. Record validation never blocks: missing schemas are fetched between
+//! two attempts.
 
 use std::collections::{BTreeSet, HashMap};
 use std::mem;
@@ -9,164 +10,171 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use futures::future::{Either, select};
 use parking_lot::Mutex;
-use tidegate_policy::{ApiFacts, ResourceError, Services};
+use tidegate_policy::{ApiInfo, ResourceError, Services};
 
 use super::schema::Schema;
-use crate::support::schema_registry::{self, NoSchema};
+use crate::support::schema_registry::{self, SchemaFetchError};
 
-/// Most schemas that are fetched at a time.
-const WANTED_MAX: usize = 64;
-/// Most ids of which something is remembered: clients choose ids.
-const KNOWN_MAX: usize = 1024;
-/// How long the registry is not asked again for what it did not have.
-const VAIN_MS: u64 = 10_000;
-/// How long it may not have a schema that was just registered: its nodes hear of it one after the other.
-const LAG_MS: u64 = 1_000;
-/// How long a registry is left alone that did not answer.
-const REST_MS: u64 = 1_000;
-/// Longest time that a client waits for schemas, however many they are: by default it gives up after 30 seconds.
-const FETCH_TIME: Duration = Duration::from_secs(20);
+/// Maximum number of schema IDs queued for fetching.
+const PENDING_MAX: usize = 64;
+/// Maximum number of cached IDs; clients choose the IDs.
+const CACHE_ENTRIES_MAX: usize = 1024;
+/// How long a failed lookup is cached.
+const NEGATIVE_TTL_MS: u64 = 10_000;
+/// Grace period in which a newly registered schema may be missing, while it replicates among the
+/// registry's nodes.
+const REPLICATION_LAG_MS: u64 = 1_000;
+/// Backoff after the registry fails to respond.
+const RETRY_BACKOFF_MS: u64 = 1_000;
+/// Total timeout for fetching schemas; clients give up after 30 seconds by default.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What the registry has for an id.
+/// Result of looking up a schema ID.
 #[derive(Clone, Debug)]
-pub(super) enum Found {
+pub(super) enum SchemaLookup {
     Schema(Arc<Schema>),
     /// A schema of another topic.
-    Elsewhere,
-    Nothing,
+    OtherTopic,
+    NotFound,
     /// A schema that cannot be used, for this reason.
     Unusable(String),
 }
 
-/// What is known of an id.
+/// Cache entry of a schema ID.
 #[derive(Clone, Debug)]
-struct Known {
-    found: Found,
-    /// Where the schema belongs, if that matters.
+struct CacheEntry {
+    found: SchemaLookup,
+    /// The schema's subjects, if they are checked.
     subjects: Arc<[String]>,
-    /// From when on that counts, in milliseconds since 1970.
+    /// When a negative result takes effect, in Unix milliseconds.
     from_ms: u64,
-    /// When the registry may say something else of what it did not have, in milliseconds since 1970.
+    /// When a negative result expires, in Unix milliseconds.
     until_ms: u64,
 }
 
-/// A registry, and what is known of it.
+/// A schema registry and its cache.
 #[derive(Debug)]
-pub(super) struct Registered {
+pub(super) struct RegistryCache {
     /// Its name among the resources of the API.
     resource: String,
-    /// Whether records may only follow schemas of their topic.
+    /// Whether records must use a schema registered for their topic.
     has_subjects: bool,
-    known: ArcSwap<HashMap<u32, Known>>,
-    /// Ids that nobody has asked for yet.
-    wanted: Mutex<BTreeSet<u32>>,
-    /// Whose turn it is to ask: the others wait for what it brings. Only who has it writes to `known`.
-    turn: futures::lock::Mutex<()>,
-    /// When the registry may be asked again after a failure.
-    asked_from_ms: AtomicU64,
+    cache: ArcSwap<HashMap<u32, CacheEntry>>,
+    /// IDs waiting to be fetched.
+    pending: Mutex<BTreeSet<u32>>,
+    /// Allows one fetch at a time; other callers wait for its result. Only the holder writes to
+    /// `cache`.
+    fetch_lock: futures::lock::Mutex<()>,
+    /// Earliest time of the next request after a failure.
+    retry_at_ms: AtomicU64,
 }
 
-impl Registered {
+impl RegistryCache {
     pub(super) fn new(resource: &str, has_subjects: bool) -> Self {
         Self {
             resource: resource.to_owned(),
             has_subjects,
-            known: ArcSwap::default(),
-            wanted: Mutex::default(),
-            turn: futures::lock::Mutex::default(),
-            asked_from_ms: AtomicU64::new(0),
+            cache: ArcSwap::default(),
+            pending: Mutex::default(),
+            fetch_lock: futures::lock::Mutex::default(),
+            retry_at_ms: AtomicU64::new(0),
         }
     }
 
-    /// What is known of an id in a record of `topic`. If that is nothing, [`Registered::fetch`] asks for it.
-    pub(super) fn find(&self, id: u32, topic: &str, now_ms: u64) -> Option<Found> {
-        if let Some(known) = self.known.load().get(&id) {
-            let found = match &known.found {
-                Found::Schema(_) if self.has_subjects && !known.is_of(topic) => Found::Elsewhere,
+    /// Looks up a schema ID for a record of `topic`. On a miss, queues it for
+    /// [`RegistryCache::fetch`].
+    pub(super) fn find(&self, id: u32, topic: &str, now_ms: u64) -> Option<SchemaLookup> {
+        if let Some(cached) = self.cache.load().get(&id) {
+            let found = match &cached.found {
+                SchemaLookup::Schema(_) if self.has_subjects && !cached.is_for_topic(topic) => {
+                    SchemaLookup::OtherTopic
+                }
                 found => found.clone(),
             };
-            // An id never changes its meaning.
-            let is_lasting = matches!(found, Found::Schema(_));
-            if is_lasting || (known.from_ms..known.until_ms).contains(&now_ms) {
+            // A schema ID is immutable.
+            let is_permanent = matches!(found, SchemaLookup::Schema(_));
+            if is_permanent || (cached.from_ms..cached.until_ms).contains(&now_ms) {
                 return Some(found);
             }
         }
-        let mut wanted = self.wanted.lock();
-        if wanted.len() < WANTED_MAX {
-            wanted.insert(id);
+        let mut pending = self.pending.lock();
+        if pending.len() < PENDING_MAX {
+            pending.insert(id);
         }
         None
     }
 
-    /// Asks the registry for what was missing. What it has not said in time is wanted again at the next look.
-    pub(super) async fn fetch(&self, api: &ApiFacts, services: &Services) {
-        let asking = Box::pin(self.fetch_wanted(api, services));
-        let late = services.tasks.sleep(FETCH_TIME);
-        if let Either::Right(((), _unfinished)) = select(asking, late).await {
+    /// Fetches the queued IDs. Any that time out are queued again by the next lookup.
+    pub(super) async fn fetch(&self, api: &ApiInfo, services: &Services) {
+        let fetching = Box::pin(self.fetch_pending(api, services));
+        let deadline = services.tasks.sleep(FETCH_TIMEOUT);
+        if let Either::Right(((), _unfinished)) = select(fetching, deadline).await {
             let (api, resource) = (&*api.id, &*self.resource);
             tracing::warn!(
                 resource,
                 tidegate.api.id = api,
-                "a schema registry takes too long"
+                "schema registry request timed out"
             );
         }
     }
 
-    async fn fetch_wanted(&self, api: &ApiFacts, services: &Services) {
-        let _turn = self.turn.lock().await;
-        let wanted = mem::take(&mut *self.wanted.lock());
+    async fn fetch_pending(&self, api: &ApiInfo, services: &Services) {
+        let _guard = self.fetch_lock.lock().await;
+        let pending = mem::take(&mut *self.pending.lock());
         let now_ms = || services.ambient.now_ms();
-        for id in wanted {
-            if now_ms() < self.asked_from_ms.load(Ordering::Relaxed) {
+        for id in pending {
+            if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
                 return;
             }
-            let (found, subjects) = match self.ask(id, api, services).await {
-                Ok((schema, subjects)) => (Found::Schema(Arc::new(schema)), subjects),
-                Err(NoSchema::Unusable(reason)) => (Found::Unusable(reason), Vec::new()),
-                Err(NoSchema::Resource(ResourceError::Unexpected(_))) => {
-                    (Found::Nothing, Vec::new())
+            let (found, subjects) = match self.fetch_one(id, api, services).await {
+                Ok((schema, subjects)) => (SchemaLookup::Schema(Arc::new(schema)), subjects),
+                Err(SchemaFetchError::Unusable(reason)) => {
+                    (SchemaLookup::Unusable(reason), Vec::new())
                 }
-                Err(NoSchema::Resource(error)) => {
+                Err(SchemaFetchError::Resource(ResourceError::Unexpected(_))) => {
+                    (SchemaLookup::NotFound, Vec::new())
+                }
+                Err(SchemaFetchError::Resource(error)) => {
                     let (api, resource) = (&*api.id, &*self.resource);
-                    tracing::warn!(%error, resource, tidegate.api.id = api, "no schema from a registry");
-                    let rested_ms = now_ms() + REST_MS;
-                    self.asked_from_ms.store(rested_ms, Ordering::Relaxed);
+                    tracing::warn!(%error, resource, tidegate.api.id = api, "cannot fetch a schema from the registry");
+                    let retry_at_ms = now_ms() + RETRY_BACKOFF_MS;
+                    self.retry_at_ms.store(retry_at_ms, Ordering::Relaxed);
                     return;
                 }
             };
-            let answered_ms = now_ms();
-            let from_ms = if matches!(found, Found::Nothing) {
-                self.missing_from_ms(id, answered_ms)
+            let fetched_ms = now_ms();
+            let from_ms = if matches!(found, SchemaLookup::NotFound) {
+                self.missing_from_ms(id, fetched_ms)
             } else {
                 0
             };
-            let known = Known {
+            let cached = CacheEntry {
                 found,
                 subjects: subjects.into(),
                 from_ms,
-                until_ms: answered_ms + VAIN_MS,
+                until_ms: fetched_ms + NEGATIVE_TTL_MS,
             };
-            self.remember(id, known);
+            self.insert(id, cached);
         }
     }
 
-    /// From when on an id counts as one without a schema, of which the registry has none at `now_ms`.
+    /// Returns when an ID that the registry lacks at `now_ms` starts to count as missing.
     fn missing_from_ms(&self, id: u32, now_ms: u64) -> u64 {
-        let known = self.known.load();
-        let missing = known.get(&id).filter(|known| {
-            let is_missing = matches!(known.found, Found::Nothing);
-            is_missing && now_ms < known.until_ms
+        let cached = self.cache.load();
+        let missing = cached.get(&id).filter(|cached| {
+            let is_missing = matches!(cached.found, SchemaLookup::NotFound);
+            is_missing && now_ms < cached.until_ms
         });
-        missing.map_or(now_ms + LAG_MS, |known| known.from_ms)
+        missing.map_or(now_ms + REPLICATION_LAG_MS, |cached| cached.from_ms)
     }
 
     /// Gets the schema of an id, and its subjects if they matter.
-    async fn ask(
+    async fn fetch_one(
         &self,
         id: u32,
-        api: &ApiFacts,
+        api: &ApiInfo,
         services: &Services,
-    ) -> Result<(Schema, Vec<String>), NoSchema> {
+    ) -> Result<(Schema, Vec<String>), SchemaFetchError> {
         let (resource, resources) = (&self.resource, &api.resources);
         let schema = schema_registry::fetch(resource, id, resources, services).await?;
         let subjects = match self.has_subjects {
@@ -176,22 +184,22 @@ impl Registered {
         Ok((schema, subjects))
     }
 
-    fn remember(&self, id: u32, newest: Known) {
-        let mut known = (**self.known.load()).clone();
-        if known.len() >= KNOWN_MAX {
-            known.retain(|_, known| matches!(known.found, Found::Schema(_)));
+    fn insert(&self, id: u32, newest: CacheEntry) {
+        let mut cache = (**self.cache.load()).clone();
+        if cache.len() >= CACHE_ENTRIES_MAX {
+            cache.retain(|_, cache| matches!(cache.found, SchemaLookup::Schema(_)));
         }
-        if known.len() >= KNOWN_MAX {
-            known.clear();
+        if cache.len() >= CACHE_ENTRIES_MAX {
+            cache.clear();
         }
-        known.insert(id, newest);
-        self.known.store(Arc::new(known));
+        cache.insert(id, newest);
+        self.cache.store(Arc::new(cache));
     }
 }
 
-impl Known {
-    /// Whether the schema is one for the values in a topic.
-    fn is_of(&self, topic: &str) -> bool {
+impl CacheEntry {
+    /// Returns true if the schema is registered for the values of a topic.
+    fn is_for_topic(&self, topic: &str) -> bool {
         let mut subjects = self.subjects.iter();
         subjects.any(|subject| subject.strip_suffix("-value") == Some(topic))
     }

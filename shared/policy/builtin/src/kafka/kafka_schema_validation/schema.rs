@@ -1,4 +1,4 @@
-//! One schema, whatever its language.
+//! A schema of any format.
 
 use tidegate_policy::ConfigError;
 
@@ -16,10 +16,10 @@ pub(super) enum Schema {
 }
 
 impl Schema {
-    /// Compiles the text of a schema, which may refer to some others.
+    /// Compiles a schema, which may reference `others`.
     ///
     /// # Errors
-    /// It is none in this language.
+    /// The text is not a valid schema of this format.
     pub(super) fn new(
         text: &str,
         format: SchemaFormat,
@@ -32,22 +32,22 @@ impl Schema {
         }
     }
 
-    /// Checks a value, with the id of a schema before the data if `is_framed`.
+    /// Validates a value, which starts with a schema ID if `is_framed`.
     ///
     /// # Errors
-    /// Says what is wrong. Nothing of the value is in the text.
+    /// Describes the violation, without any of the value.
     pub(super) fn check(&self, value: &[u8], is_framed: bool) -> Result<(), String> {
         let data = if is_framed { unframed(value)?.1 } else { value };
         match self {
             Self::Json(schema) => {
-                let json = serde_json::from_slice(data).map_err(|_none| "it is no JSON")?;
-                schema.fault(&json).map_or(Ok(()), Err)
+                let json = serde_json::from_slice(data).map_err(|_none| "it is not valid JSON")?;
+                schema.first_error(&json).map_or(Ok(()), Err)
             }
             Self::Avro(schema) => {
                 let read = schema.to_json(data, JsonForm::Avro);
                 read.map(drop).map_err(|error| error.to_string())
             }
-            // Behind the id it says which message of the schema it is.
+            // The message index follows the schema ID.
             Self::Protobuf(schema) => schema
                 .to_json(value, is_framed, &JsonOptions::default())
                 .map(drop),
@@ -56,11 +56,11 @@ impl Schema {
 }
 
 fn compile<S: RegisteredSchema>(text: &str, others: &[Referenced]) -> Result<S, ConfigError> {
-    S::linked(text, others).map_err(|error| ConfigError::new("schema", error, S::FORM))
+    S::linked(text, others).map_err(|error| ConfigError::new("schema", error, S::DESCRIPTION))
 }
 
 impl RegisteredSchema for Schema {
-    const FORM: &'static str = "a schema";
+    const DESCRIPTION: &'static str = "a schema";
 
     fn linked(text: &str, others: &[Referenced]) -> Result<Self, String> {
         Self::registered(text, None, others)

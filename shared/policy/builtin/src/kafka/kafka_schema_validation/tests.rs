@@ -16,7 +16,7 @@ use tidegate_policy::{
 };
 
 use crate::testing::fakes::FakeTasks;
-use crate::testing::{apply, bind, connection, example, record, refusal, services};
+use crate::testing::{apply, bind, compile_error, connection, example, record, services};
 
 const NAME: &str = "kafka-schema-validation";
 
@@ -30,10 +30,10 @@ fn the_example_of_the_readme_asks_orders_for_an_id() {
     assert_eq!(verdict(&configuration, r#"{"id": 1}"#), KafkaVerdict::Keep);
     for (value, reason) in [
         ("{}", "is a required property"),
-        ("secret", "it is no JSON"),
+        ("secret", "it is not valid JSON"),
     ] {
         match verdict(&configuration, value) {
-            KafkaVerdict::Refuse(found) => {
+            KafkaVerdict::Reject(found) => {
                 assert!(
                     found.ends_with(reason) && !found.contains("secret"),
                     "{found}"
@@ -54,7 +54,7 @@ fn the_example_of_the_readme_asks_orders_for_an_id() {
 }
 
 #[test]
-fn consumers_can_miss_what_does_not_follow() {
+fn consumers_can_skip_invalid_records() {
     let configuration = json!({"schema": "{\"type\": \"integer\"}", "skipInvalid": true});
     assert_eq!(verdict(&configuration, "1"), KafkaVerdict::Keep);
     assert_eq!(verdict(&configuration, "\"1\""), KafkaVerdict::Drop);
@@ -75,7 +75,7 @@ fn avro_is_checked_behind_the_id_of_its_schema() {
     }
 }
 
-/// A registry that counts how often it is asked, does not answer about 10, and says nothing at all about 12.
+/// A registry that counts its requests, is unavailable for ID 10, and hangs for ID 12.
 #[derive(Debug, Default)]
 struct Registry(AtomicU32);
 
@@ -109,12 +109,12 @@ impl ContentProvider for Registry {
 }
 
 /// The step of a connection to an API with a registry.
-fn before(registry: &Arc<Registry>, configuration: &Value) -> Arc<dyn KafkaRecords> {
-    between(connection(), registry, configuration)
+fn step_with_registry(registry: &Arc<Registry>, configuration: &Value) -> Arc<dyn KafkaRecords> {
+    step_on_connection(connection(), registry, configuration)
 }
 
 /// The same for a connection that is there already.
-fn between(
+fn step_on_connection(
     mut connection: KafkaConnection,
     registry: &Arc<Registry>,
     configuration: &Value,
@@ -137,9 +137,9 @@ fn framed(id: u8, data: &str) -> KafkaRecord {
 }
 
 #[test]
-fn records_wait_for_the_schemas_that_they_name_and_those_are_asked_for_once() {
+fn fetches_each_schema_once() {
     let registry = Arc::new(Registry::default());
-    let step = before(&registry, &json!({"resourceName": "schemas"}));
+    let step = step_with_registry(&registry, &json!({"resourceName": "schemas"}));
     let verdict = |id: u8, data: &str| step.apply(&mut framed(id, data));
     for (id, data) in [(7, "{}"), (8, ""), (9, ""), (11, "")] {
         assert_eq!(verdict(id, data), KafkaVerdict::Undecided, "{id}");
@@ -154,11 +154,11 @@ fn records_wait_for_the_schemas_that_they_name_and_those_are_asked_for_once() {
         (9, "abc", ""),
     ] {
         match verdict(id, data) {
-            KafkaVerdict::Refuse(found) => assert!(found.ends_with(reason), "{id}: {found}"),
+            KafkaVerdict::Reject(found) => assert!(found.ends_with(reason), "{id}: {found}"),
             other => panic!("{id}: {other:?}"),
         }
     }
-    // A registry that does not answer is left alone for a while.
+    // An unavailable registry is backed off.
     for _ in 0..2 {
         assert_eq!(verdict(10, ""), KafkaVerdict::Undecided);
         block_on(step.prepare(&services()));
@@ -167,9 +167,9 @@ fn records_wait_for_the_schemas_that_they_name_and_those_are_asked_for_once() {
 }
 
 #[test]
-fn clients_do_not_wait_for_ever_for_a_registry() {
+fn registry_fetch_times_out() {
     let registry = Arc::new(Registry::default());
-    let step = before(&registry, &json!({"resourceName": "schemas"}));
+    let step = step_with_registry(&registry, &json!({"resourceName": "schemas"}));
     for id in [8, 12] {
         assert_eq!(
             step.apply(&mut framed(id, "\u{4}ab")),
@@ -181,7 +181,7 @@ fn clients_do_not_wait_for_ever_for_a_registry() {
     services.tasks = Rc::<FakeTasks>::clone(&tasks);
     block_on(step.prepare(&services));
     assert_eq!(tasks.sleeps(), [Duration::from_secs(20)]);
-    // What was said in time counts.
+    // Schemas fetched before the timeout are kept.
     assert_eq!(step.apply(&mut framed(8, "\u{4}ab")), KafkaVerdict::Keep);
     assert_eq!(step.apply(&mut framed(12, "")), KafkaVerdict::Undecided);
 }
@@ -210,7 +210,7 @@ fn a_schema_may_be_missing_for_a_moment_after_it_was_registered() {
     let known = connection();
     let connection = KafkaConnection::new(known.api, known.node, Arc::clone(&clock) as _);
     let configuration = json!({"resourceName": "schemas"});
-    let step = between(connection, &Arc::default(), &configuration);
+    let step = step_on_connection(connection, &Arc::default(), &configuration);
     let services = Services::isolated(Arc::clone(&clock) as _);
     let verdict = || step.apply(&mut framed(11, ""));
     for _ in 0..3 {
@@ -219,7 +219,7 @@ fn a_schema_may_be_missing_for_a_moment_after_it_was_registered() {
         clock.0.fetch_add(400, Ordering::Relaxed);
     }
     match verdict() {
-        KafkaVerdict::Refuse(reason) => {
+        KafkaVerdict::Reject(reason) => {
             assert!(reason.ends_with("there is no schema 11"), "{reason}");
         }
         other => panic!("{other:?}"),
@@ -230,7 +230,7 @@ fn a_schema_may_be_missing_for_a_moment_after_it_was_registered() {
 fn records_may_have_to_follow_a_schema_of_their_topic() {
     let configuration =
         json!({"resourceName": "schemas", "subjectNameStrategy": "TopicNameStrategy"});
-    let step = before(&Arc::default(), &configuration);
+    let step = step_with_registry(&Arc::default(), &configuration);
     let verdict = |topic: &str| {
         let mut record = framed(7, r#"{"id": 1}"#);
         record.topic = topic.into();
@@ -240,13 +240,13 @@ fn records_may_have_to_follow_a_schema_of_their_topic() {
     block_on(step.prepare(&services()));
     assert_eq!(verdict("orders"), KafkaVerdict::Keep);
     match verdict("payments") {
-        KafkaVerdict::Refuse(reason) => assert!(reason.ends_with("to payments"), "{reason}"),
+        KafkaVerdict::Reject(reason) => assert!(reason.ends_with("to payments"), "{reason}"),
         other => panic!("{other:?}"),
     }
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (json!({}), "schema"),
         (json!({"schema": "{}", "resourceName": "schemas"}), "schema"),
@@ -268,6 +268,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (json!({"schema": "{}", "format": "XML"}), "format"),
         (json!({"schema": "{}", "topics": [""]}), "topics[0]"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

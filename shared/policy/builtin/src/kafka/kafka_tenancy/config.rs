@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Gives each tenant a name space of its own on one cluster.
+/// Gives each tenant its own namespace on one cluster.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaTenancyConfig {
@@ -13,22 +13,24 @@ pub struct KafkaTenancyConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub tenant: String,
-    /// What stands between the tenant and a name on the broker. No tenant may have it in its name. A dot if nothing is said.
+    /// Separator between the tenant and a name on the broker. Tenant names must not contain it.
+    /// Defaults to a dot.
     #[schemars(extend("default" = "."))]
     pub separator: Option<String>,
     /// Whether dots and underscores of a tenant are escaped on the broker, so that topics of two tenants never collide.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub escape_tenant: bool,
-    /// What each tenant has its own of. Everything if nothing is said.
+    /// Resource types that are namespaced per tenant. Defaults to all.
     pub resources: Option<Vec<TenantResource>>,
-    /// Topics that all tenants share under their own names. With a `*` at the end: all that begin so.
+    /// Topics that all tenants share, without a prefix. A trailing `*` matches all topics that
+    /// start with the text.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub shared_topics: Vec<String>,
 }
 
-/// What tenants can have their own of.
+/// Resource types that can be namespaced.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum TenantResource {

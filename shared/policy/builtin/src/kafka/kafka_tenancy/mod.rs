@@ -1,4 +1,4 @@
-//! `kafka-tenancy`: gives each tenant a name space of its own on one cluster.
+//! `kafka-tenancy`: gives each tenant its own namespace on one cluster.
 
 mod config;
 mod policy;

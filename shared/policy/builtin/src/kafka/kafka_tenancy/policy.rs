@@ -4,15 +4,15 @@ use std::borrow::Cow;
 use std::sync::{Arc, Once};
 
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaPolicy, KafkaResource,
-    KafkaStep, Phase, PolicyKind, Unbound,
+    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaPolicy,
+    KafkaResource, KafkaStep, Phase, PolicyKind,
 };
 
 use super::config::{KafkaTenancyConfig, TenantResource};
 use super::prefix::PrefixFormat;
 use crate::kafka::support::{ConnectionText, NamePattern};
 
-/// What stands between tenant and name if nothing is said.
+/// Default separator between the tenant and a name.
 const SEPARATOR: &str = ".";
 
 /// The kind of policy.
@@ -61,7 +61,7 @@ struct Tenancy {
     scope: Arc<TenantScope>,
 }
 
-/// What tenants have their own of, the same for all.
+/// Which resources are namespaced; the same for all tenants.
 #[derive(Debug)]
 struct TenantScope {
     resources: Vec<TenantResource>,
@@ -69,8 +69,8 @@ struct TenantScope {
 }
 
 impl KafkaPolicy for Tenancy {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
-        let tenant = self.tenant.of(connection)?;
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
+        let tenant = self.tenant.evaluate(connection)?;
         let unusable = |expected| self.tenant.unusable(format!("{tenant:?}"), expected);
         let prefix = self.format.prefix(&tenant).map_err(unusable)?.into();
         if self.format.can_collide(&tenant) {
@@ -87,7 +87,7 @@ impl KafkaPolicy for Tenancy {
     }
 }
 
-/// The name space of one connection.
+/// The namespace of one connection.
 #[derive(Debug)]
 struct Tenant {
     prefix: Box<str>,
@@ -95,8 +95,8 @@ struct Tenant {
 }
 
 impl Tenant {
-    /// Whether each tenant has its own resource of this name; here names are those of clients.
-    fn owns(&self, resource: KafkaResource, name: &str) -> bool {
+    /// Returns true if the resource with this client-side name is namespaced.
+    fn is_namespaced(&self, resource: KafkaResource, name: &str) -> bool {
         let resource = match resource {
             KafkaResource::Topic => TenantResource::Topic,
             KafkaResource::Group => TenantResource::Group,
@@ -104,30 +104,30 @@ impl Tenant {
             KafkaResource::Cluster | KafkaResource::DelegationToken => return false,
         };
         self.scope.resources.contains(&resource)
-            && (resource != TenantResource::Topic || !self.shares(name))
+            && (resource != TenantResource::Topic || !self.is_shared_topic(name))
     }
 
-    fn shares(&self, topic: &str) -> bool {
+    fn is_shared_topic(&self, topic: &str) -> bool {
         let mut shared = self.scope.shared.iter();
         shared.any(|pattern| pattern.rest(topic).is_some())
     }
 }
 
 impl KafkaNames for Tenant {
-    fn inward<'a>(&self, resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
-        if self.owns(resource, name) {
+    fn to_broker<'a>(&self, resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+        if self.is_namespaced(resource, name) {
             return Some(Cow::Owned(format!("{}{name}", self.prefix)));
         }
-        // What all share is out of reach where the tenant has its own names.
-        let is_reached = self.outward(resource, name).as_deref() == Some(name);
-        is_reached.then_some(Cow::Borrowed(name))
+        // A shared name is unreachable if it lies in the tenant's own namespace.
+        let is_reachable = self.to_client(resource, name).as_deref() == Some(name);
+        is_reachable.then_some(Cow::Borrowed(name))
     }
 
-    fn outward<'a>(&self, resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
+    fn to_client<'a>(&self, resource: KafkaResource, name: &'a str) -> Option<Cow<'a, str>> {
         let own = name.strip_prefix(&*self.prefix);
-        match own.filter(|own| self.owns(resource, own)) {
+        match own.filter(|own| self.is_namespaced(resource, own)) {
             Some(own) => Some(Cow::Borrowed(own)),
-            None => (!self.owns(resource, name)).then_some(Cow::Borrowed(name)),
+            None => (!self.is_namespaced(resource, name)).then_some(Cow::Borrowed(name)),
         }
     }
 

@@ -7,7 +7,7 @@ use tidegate_policy::ConfigError;
 
 use crate::kafka::support::is_topic;
 
-/// The characters that brokers do not tell apart when they create a topic.
+/// The characters that brokers treat as equal when they create a topic.
 const COLLIDING: [char; 2] = ['.', '_'];
 
 /// How a tenant becomes a prefix.
@@ -41,7 +41,8 @@ impl PrefixFormat {
     /// Returns the prefix of a tenant.
     ///
     /// # Errors
-    /// The prefix could overlap that of another tenant. Says what was expected.
+    /// Fails if the prefix could overlap that of another tenant. The error describes the expected
+    /// form.
     pub(super) fn prefix(&self, tenant: &str) -> Result<String, &'static str> {
         let separator = &*self.separator;
         if self.escapes {

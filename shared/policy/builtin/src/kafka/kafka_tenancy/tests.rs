@@ -1,4 +1,4 @@
-//! Name spaces that do not touch.
+//! Tests of tenant isolation.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -6,12 +6,12 @@ use tidegate_policy::KafkaResource::{Cluster, Group, Topic, TransactionalId};
 use tidegate_policy::{KafkaConnection, Phase};
 
 use super::prefix::PrefixFormat;
-use crate::testing::{bind, connection, example, names, refusal};
+use crate::testing::{bind, compile_error, connection, example, names};
 
 const NAME: &str = "kafka-tenancy";
 
-/// A connection whose client calls itself this.
-fn called(name: &str) -> KafkaConnection {
+/// A connection with this client ID.
+fn with_client_id(name: &str) -> KafkaConnection {
     let mut connection = connection();
     connection.client.id = Some(name.into());
     connection
@@ -19,8 +19,8 @@ fn called(name: &str) -> KafkaConnection {
 
 fn by_client(more: &Value) -> Value {
     let mut configuration = json!({"tenant": "{#client.id}"});
-    let members = configuration.as_object_mut().unwrap();
-    members.extend(more.as_object().unwrap().clone());
+    let fields = configuration.as_object_mut().unwrap();
+    fields.extend(more.as_object().unwrap().clone());
     configuration
 }
 
@@ -34,11 +34,11 @@ fn the_example_of_the_readme_gives_a_team_its_names() {
         (TransactionalId, "till-1", "blue.till-1"),
         (Cluster, "", ""),
     ] {
-        assert_eq!(names.inward(resource, client).as_deref(), Some(broker));
-        assert_eq!(names.outward(resource, broker).as_deref(), Some(client));
+        assert_eq!(names.to_broker(resource, client).as_deref(), Some(broker));
+        assert_eq!(names.to_client(resource, broker).as_deref(), Some(client));
     }
     for (resource, foreign) in [(Topic, "red.orders"), (Topic, "orders"), (Group, "red.g")] {
-        assert_eq!(names.outward(resource, foreign), None, "{foreign}");
+        assert_eq!(names.to_client(resource, foreign), None, "{foreign}");
     }
 }
 
@@ -47,11 +47,11 @@ fn some_names_can_be_left_alone() {
     let names = names(
         NAME,
         &by_client(&json!({"resources": ["TOPIC"]})),
-        called("a"),
+        with_client_id("a"),
     );
-    assert_eq!(names.inward(Topic, "x").as_deref(), Some("a.x"));
-    assert_eq!(names.inward(Group, "x").as_deref(), Some("x"));
-    assert_eq!(names.outward(Group, "b.x").as_deref(), Some("b.x"));
+    assert_eq!(names.to_broker(Topic, "x").as_deref(), Some("a.x"));
+    assert_eq!(names.to_broker(Group, "x").as_deref(), Some("x"));
+    assert_eq!(names.to_client(Group, "b.x").as_deref(), Some("b.x"));
 }
 
 #[test]
@@ -61,10 +61,10 @@ fn tenants_without_a_proper_name_are_not_served() {
             NAME,
             &by_client(&json!({})),
             Phase::Interact,
-            called(tenant),
+            with_client_id(tenant),
         );
         assert_eq!(
-            bound.unwrap_err().member,
+            bound.unwrap_err().field,
             "kafka-tenancy: tenant",
             "{tenant:?}"
         );
@@ -76,7 +76,15 @@ fn tenants_without_a_proper_name_are_not_served() {
 #[test]
 fn a_tenant_may_not_overlap_the_separator() {
     let configuration = by_client(&json!({"separator": "__"}));
-    let is_served = |tenant| bind(NAME, &configuration, Phase::Interact, called(tenant)).is_ok();
+    let is_served = |tenant| {
+        bind(
+            NAME,
+            &configuration,
+            Phase::Interact,
+            with_client_id(tenant),
+        )
+        .is_ok()
+    };
     assert!(is_served("a") && is_served("_a") && is_served("a_b"));
     assert!(!is_served("a_"));
 }
@@ -90,16 +98,24 @@ fn tenants_are_escaped_on_request_only() {
         (true, "team-eu", "team-eu.merger"),
     ] {
         let configuration = by_client(&json!({"escapeTenant": escapes}));
-        let names = names(NAME, &configuration, called(tenant));
-        assert_eq!(names.inward(Topic, "merger").as_deref(), Some(broker));
-        assert_eq!(names.outward(Topic, broker).as_deref(), Some("merger"));
+        let names = names(NAME, &configuration, with_client_id(tenant));
+        assert_eq!(names.to_broker(Topic, "merger").as_deref(), Some(broker));
+        assert_eq!(names.to_client(Topic, broker).as_deref(), Some("merger"));
     }
     let configuration = by_client(&json!({"escapeTenant": true}));
-    assert!(bind(NAME, &configuration, Phase::Interact, called("team--5feu")).is_err());
+    assert!(
+        bind(
+            NAME,
+            &configuration,
+            Phase::Interact,
+            with_client_id("team--5feu")
+        )
+        .is_err()
+    );
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (json!({}), "tenant"),
         (json!({"tenant": "{#a +}"}), "tenant"),
@@ -122,7 +138,11 @@ fn wrong_configuration_is_refused_with_its_place() {
             "resources[0]",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }
 
@@ -143,7 +163,8 @@ proptest! {
         }
     }
 
-    /// No name of one tenant leads to what a name of another one leads to, but for shared topics; and all lead back.
+    /// Names of different tenants never map to the same topic, except for shared topics, and all
+    /// names round-trip.
     #[test]
     fn tenants_never_meet(
         tenants in ("[ab-]{1,3}", "[ab-]{1,3}"),
@@ -151,11 +172,11 @@ proptest! {
         shared in "[ab]{1,2}",
     ) {
         let configuration = by_client(&json!({"sharedTopics": [format!("{shared}*")]}));
-        let first = names(NAME, &configuration, called(&tenants.0));
-        let second = names(NAME, &configuration, called(&tenants.1));
-        let inward = (first.inward(Topic, &clients.0), second.inward(Topic, &clients.1));
+        let first = names(NAME, &configuration, with_client_id(&tenants.0));
+        let second = names(NAME, &configuration, with_client_id(&tenants.1));
+        let inward = (first.to_broker(Topic, &clients.0), second.to_broker(Topic, &clients.1));
         if let Some(broker) = &inward.0 {
-            let back = first.outward(Topic, broker);
+            let back = first.to_client(Topic, broker);
             prop_assert_eq!(back.as_deref(), Some(clients.0.as_str()));
         }
         let is_shared = clients.0.starts_with(&shared) || clients.1.starts_with(&shared);

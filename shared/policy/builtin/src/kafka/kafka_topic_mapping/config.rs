@@ -5,27 +5,30 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Gives topics other names for clients than they have on the broker.
+/// Maps client-side topic names to broker-side names.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaTopicMappingConfig {
-    /// Names on both sides. The first mapping that fits decides.
+    /// Pairs of client and broker names. The first matching mapping applies.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<TopicMappingConfig>>")]
     pub mappings: Vec<TopicMappingConfig>,
-    /// Whether clients reach only topics that are mapped. If not, others keep their names. False if nothing is said.
+    /// Whether clients can reach only mapped topics. If not, other topics keep their names.
+    /// Defaults to false.
     pub only_mapped: Option<bool>,
 }
 
-/// A topic, or all topics whose names begin alike.
+/// Mapping of one topic, or of all topics with a prefix.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TopicMappingConfig {
-    /// Name that clients use, with expressions about the connection. With a `*` at the end all names that begin so.
+    /// Name that clients use; may contain expressions on the connection. A trailing `*` matches a
+    /// prefix.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub client: String,
-    /// Name on the broker, with expressions about the connection. With a `*` at its end if the other one has it.
+    /// Name on the broker; may contain expressions on the connection. It ends with `*` if the
+    /// client name does.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub broker: String,

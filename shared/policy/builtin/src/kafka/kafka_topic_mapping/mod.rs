@@ -1,4 +1,4 @@
-//! `kafka-topic-mapping`: gives topics other names for clients than they have on the broker.
+//! `kafka-topic-mapping`: maps client-side topic names to broker-side names.
 
 mod config;
 mod policy;

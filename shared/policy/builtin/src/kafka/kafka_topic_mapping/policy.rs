@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaPolicy, KafkaStep, Phase,
-    PolicyKind, Unbound,
+    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaPolicy, KafkaStep,
+    Phase, PolicyKind,
 };
 
 use super::{
     config::{KafkaTopicMappingConfig, TopicMappingConfig},
-    topics::{Fault, Mapping, Topics},
+    topics::{Mapping, MappingError, Topics},
 };
 use crate::kafka::support::{ConnectionText, NamePattern};
 
@@ -38,7 +38,7 @@ impl PolicyKind for KafkaTopicMapping {
             }));
         };
         let topics = Topics::new(constant, only_mapped)
-            .map_err(|fault| ConfigError::new(fault.path(), fault.found, fault.expected))?;
+            .map_err(|error| ConfigError::new(error.path(), error.found, error.expected))?;
         Ok(Compiled::kafka(Mappings::Constant(Arc::new(topics))))
     }
 }
@@ -61,7 +61,7 @@ struct MappingSource {
 
 #[derive(Debug)]
 struct PatternSource {
-    /// `None` for the empty beginning of all names.
+    /// `None` for the empty prefix, which matches all names.
     text: Option<ConnectionText>,
     is_prefix: bool,
 }
@@ -82,7 +82,7 @@ impl MappingSource {
         })
     }
 
-    fn bind(&self, connection: &KafkaConnection) -> Result<Mapping, Unbound> {
+    fn bind(&self, connection: &KafkaConnection) -> Result<Mapping, BindError> {
         Ok(Mapping {
             client: self.client.bind(connection)?,
             broker: self.broker.bind(connection)?,
@@ -91,11 +91,11 @@ impl MappingSource {
 }
 
 impl PatternSource {
-    fn compile(source: &str, member: String) -> Result<Self, ConfigError> {
+    fn compile(source: &str, field: String) -> Result<Self, ConfigError> {
         let (text, is_prefix) = NamePattern::split(source.trim());
         let text = match text.is_empty() && is_prefix {
             true => None,
-            false => Some(ConnectionText::compile(member, text)?),
+            false => Some(ConnectionText::compile(field, text)?),
         };
         Ok(Self { text, is_prefix })
     }
@@ -114,22 +114,22 @@ impl PatternSource {
         }
     }
 
-    fn bind(&self, connection: &KafkaConnection) -> Result<NamePattern, Unbound> {
+    fn bind(&self, connection: &KafkaConnection) -> Result<NamePattern, BindError> {
         match &self.text {
             None => Ok(self.pattern("")),
-            Some(text) => Ok(self.pattern(text.of(connection)?)),
+            Some(text) => Ok(self.pattern(text.evaluate(connection)?)),
         }
     }
 }
 
-impl Fault {
+impl MappingError {
     fn path(&self) -> String {
-        format!("mappings[{}].{}", self.index, self.member)
+        format!("mappings[{}].{}", self.index, self.field)
     }
 }
 
 impl KafkaPolicy for Mappings {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let topics = match self {
             Self::Constant(topics) => Arc::clone(topics),
             Self::Computed {
@@ -139,7 +139,7 @@ impl KafkaPolicy for Mappings {
                 let mappings = mappings.iter().map(|mapping| mapping.bind(connection));
                 let topics = Topics::new(mappings.collect::<Result<_, _>>()?, *only_mapped);
                 let topics = topics
-                    .map_err(|fault| Unbound::new(fault.path(), fault.found, fault.expected))?;
+                    .map_err(|error| BindError::new(error.path(), error.found, error.expected))?;
                 Arc::new(topics)
             }
         };

@@ -1,11 +1,11 @@
-//! Names there and back again.
+//! Round-trip tests of topic mappings.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use tidegate_policy::KafkaResource::{Group, Topic};
 use tidegate_policy::{KafkaNames, Phase};
 
-use crate::testing::{bind, connection, example, names, refusal};
+use crate::testing::{bind, compile_error, connection, example, names};
 
 const NAME: &str = "kafka-topic-mapping";
 
@@ -17,11 +17,11 @@ fn mappings(pairs: &[(&str, &str)]) -> Value {
 }
 
 fn inward(names: &dyn KafkaNames, name: &str) -> Option<String> {
-    names.inward(Topic, name).map(Into::into)
+    names.to_broker(Topic, name).map(Into::into)
 }
 
 fn outward(names: &dyn KafkaNames, name: &str) -> Option<String> {
-    names.outward(Topic, name).map(Into::into)
+    names.to_client(Topic, name).map(Into::into)
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn the_example_of_the_readme_renames_topics_and_nothing_else() {
         assert_eq!(inward(&*names, client).as_deref(), Some(broker));
         assert_eq!(outward(&*names, broker).as_deref(), Some(client));
     }
-    assert_eq!(names.inward(Group, "orders").as_deref(), Some("orders"));
+    assert_eq!(names.to_broker(Group, "orders").as_deref(), Some("orders"));
     assert!(names.renames());
 }
 
@@ -69,7 +69,7 @@ fn topics_that_are_not_mapped_can_be_hidden() {
 }
 
 #[test]
-fn mappings_that_cannot_be_followed_are_refused() {
+fn rejects_invalid_mappings() {
     for (pairs, path) in [
         (&[("a", "x"), ("a", "y")][..], "mappings[1].client"),
         (&[("a", "x"), ("b", "x")], "mappings[1].broker"),
@@ -80,13 +80,17 @@ fn mappings_that_cannot_be_followed_are_refused() {
         (&[("a", "..")], "mappings[0].broker"),
         (&[("a", "{#x +}")], "mappings[0].broker"),
     ] {
-        assert_eq!(refusal(NAME, &mappings(pairs)).path, path, "{pairs:?}");
+        assert_eq!(
+            compile_error(NAME, &mappings(pairs)).path,
+            path,
+            "{pairs:?}"
+        );
     }
 }
 
 #[test]
-fn what_expressions_give_is_checked_for_each_connection() {
-    for (pairs, member) in [
+fn computed_mappings_are_validated_per_connection() {
+    for (pairs, field) in [
         (
             &[("a", "{#subscription.metadata['other']}")][..],
             "mappings[0].broker",
@@ -105,7 +109,7 @@ fn what_expressions_give_is_checked_for_each_connection() {
         ),
     ] {
         let error = bind(NAME, &mappings(pairs), Phase::Interact, connection()).unwrap_err();
-        assert_eq!(error.member, format!("{NAME}: {member}"), "{pairs:?}");
+        assert_eq!(error.field, format!("{NAME}: {field}"), "{pairs:?}");
     }
 }
 

@@ -8,7 +8,7 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaTransformHeadersConfig;
-use crate::kafka::support::{Message, RecordStep, seeing_records};
+use crate::kafka::support::{Message, RecordStep, record_policy};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ impl PolicyKind for KafkaTransformHeaders {
             let value = ConfigError::template(format!("{path}.value"), &header.value)?;
             Ok((name, value))
         });
-        Ok(seeing_records(Transformation {
+        Ok(record_policy(Transformation {
             set: set.collect::<Result<_, ConfigError>>()?,
             keep: names(&config.whitelist_headers, "whitelistHeaders")?,
             remove: names(&config.remove_headers, "removeHeaders")?,
@@ -62,7 +62,7 @@ struct Transformation {
 }
 
 impl Transformation {
-    /// Tells whether something has changed. Each value sees the headers set before it.
+    /// Returns true if the headers changed. Each value sees the headers set before it.
     fn transform(
         &self,
         record: &mut KafkaRecord,
@@ -100,7 +100,7 @@ impl RecordStep for Transformation {
         match self.transform(record, connection) {
             Ok(true) => KafkaVerdict::Change,
             Ok(false) => KafkaVerdict::Keep,
-            Err(reason) => KafkaVerdict::Refuse(reason),
+            Err(reason) => KafkaVerdict::Reject(reason),
         }
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_policy::{KafkaRecord, KafkaVerdict};
 
-use crate::testing::{apply, example, record, refusal};
+use crate::testing::{apply, compile_error, example, record};
 
 const NAME: &str = "kafka-transform-headers";
 
@@ -49,15 +49,15 @@ fn records_without_anything_to_change_are_left_alone() {
 }
 
 #[test]
-fn a_value_that_fails_refuses_the_record() {
+fn failing_expression_rejects_record() {
     let configuration =
         json!({"addHeaders": [{"name": "x", "value": "{#message.headers['none'][0]}"}]});
     let found = apply(NAME, &configuration, &mut record("k", "v", &[]));
-    assert!(matches!(found, KafkaVerdict::Refuse(_)), "{found:?}");
+    assert!(matches!(found, KafkaVerdict::Reject(_)), "{found:?}");
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn invalid_config_is_rejected_with_its_path() {
     for (configuration, path) in [
         (json!({"addHeaders": [{"name": " "}]}), "addHeaders[0].name"),
         (
@@ -66,6 +66,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         ),
         (json!({"removeHeaders": ["a", ""]}), "removeHeaders[1]"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

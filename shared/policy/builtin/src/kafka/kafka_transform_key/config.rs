@@ -3,12 +3,14 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Gives records another key.
+/// Replaces the key of records.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct KafkaTransformKeyConfig {
-    /// The key, with expressions about the record and the connection. Records keep theirs if it is empty.
+    /// The new key; may contain expressions on the record and the connection. If empty, records
+    /// keep their key.
     pub key: Option<String>,
-    /// Whether a record loses its key if an expression fails or gives nothing. If not, it is refused. False if nothing is said.
+    /// Whether to set the key to null if an expression fails or yields nothing. If not, the record
+    /// is rejected. Defaults to false.
     pub set_unresolved_keys_to_null: Option<bool>,
 }

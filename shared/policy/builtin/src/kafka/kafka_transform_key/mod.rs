@@ -1,4 +1,4 @@
-//! `kafka-transform-key`: gives records another key.
+//! `kafka-transform-key`: replaces the key of records.
 
 mod config;
 mod policy;

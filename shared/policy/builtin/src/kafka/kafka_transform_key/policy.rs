@@ -8,7 +8,7 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaTransformKeyConfig;
-use crate::kafka::support::{Message, RecordStep, seeing_records};
+use crate::kafka::support::{Message, RecordStep, record_policy};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -22,7 +22,7 @@ impl PolicyKind for KafkaTransformKey {
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let key = config.key.as_deref().filter(|key| !key.trim().is_empty());
-        Ok(seeing_records(Key {
+        Ok(record_policy(Key {
             template: key
                 .map(|key| ConfigError::template("key", key))
                 .transpose()?,
@@ -47,13 +47,13 @@ impl RecordStep for Key {
         record.key = match key.and_then(|key| bytes(&key).ok_or_else(|| "it is null".to_owned())) {
             Ok(key) => Some(key),
             Err(_reason) if self.may_be_missing => None,
-            Err(reason) => return KafkaVerdict::Refuse(format!("no key for the record: {reason}")),
+            Err(reason) => return KafkaVerdict::Reject(format!("no key for the record: {reason}")),
         };
         KafkaVerdict::Change
     }
 }
 
-/// A value as it stands in a record; `None` for null.
+/// Converts a value to record bytes; `None` for null.
 fn bytes(value: &Value) -> Option<Bytes> {
     if let Value::Object(object) = value
         && let Some(bytes) = object.as_bytes()

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_policy::KafkaVerdict;
 
-use crate::testing::{apply, example, record, refusal};
+use crate::testing::{apply, compile_error, example, record};
 
 const NAME: &str = "kafka-transform-key";
 
@@ -28,13 +28,13 @@ fn the_example_of_the_readme_makes_the_customer_the_key() {
 }
 
 #[test]
-fn records_without_a_key_are_refused_unless_they_may_be() {
+fn unresolved_key_rejects_record_by_default() {
     for key in [
         "{#message.headers['none']}",
         "{#message.headers['none'][0]}",
     ] {
         let found = apply(NAME, &json!({"key": key}), &mut record("k", "v", &[]));
-        assert!(matches!(found, KafkaVerdict::Refuse(_)), "{key}: {found:?}");
+        assert!(matches!(found, KafkaVerdict::Reject(_)), "{key}: {found:?}");
     }
 }
 
@@ -47,5 +47,5 @@ fn bytes_stay_bytes_and_without_an_expression_nothing_happens() {
     for configuration in [json!({}), json!({"key": ""}), json!({"key": null})] {
         assert_eq!(apply(NAME, &configuration, &mut record), KafkaVerdict::Keep);
     }
-    assert_eq!(refusal(NAME, &json!({"key": "{#a +}"})).path, "key");
+    assert_eq!(compile_error(NAME, &json!({"key": "{#a +}"})).path, "key");
 }

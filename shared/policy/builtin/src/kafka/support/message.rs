@@ -1,4 +1,4 @@
-//! Records as expressions see them: `#message`, beside what they see of the connection.
+//! Expression scope of a record: `#message`, in addition to the connection's variables.
 
 use bytes::Bytes;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value, ValueMap, parse_json};
@@ -39,7 +39,7 @@ impl Message<'_> {
         Lookup::found(value, 1)
     }
 
-    /// Where a record is from, with names as message APIs have them.
+    /// Returns record metadata, under the names that message APIs use.
     fn metadata(&self, name: &str) -> Option<Value> {
         let record = self.record;
         Some(match name {
@@ -90,7 +90,7 @@ impl Scope for Message<'_> {
     }
 }
 
-/// Bytes as text; what is no UTF-8 in them becomes question marks.
+/// Converts bytes to text, replacing invalid UTF-8.
 fn text(bytes: Option<&Bytes>) -> Value {
     bytes.map_or(Value::Null, |bytes| {
         (&*String::from_utf8_lossy(bytes)).into()

@@ -1,4 +1,5 @@
-//! What policies of native Kafka APIs share: names that each connection has its own of, and records as expressions see them.
+//! Shared by the policies of native Kafka APIs: per-connection names, and records as expression
+//! scopes.
 
 mod message;
 mod name;
@@ -9,5 +10,5 @@ mod text;
 
 pub(crate) use message::Message;
 pub(crate) use name::{NamePattern, TOPIC_FORM, is_topic};
-pub(crate) use record_step::{RecordStep, seeing_records};
+pub(crate) use record_step::{RecordStep, record_policy};
 pub(crate) use text::ConnectionText;

@@ -2,24 +2,24 @@
 
 use tidegate_policy::ConfigError;
 
-/// Longest name of a topic that Kafka allows, in bytes.
+/// Maximum length of a Kafka topic name, in bytes.
 const TOPIC_BYTES_MAX: usize = 249;
 
-/// What a name of a topic looks like, for messages.
+/// Description of a valid topic name, for error messages.
 pub(crate) const TOPIC_FORM: &str =
     "the name of a topic: 1 to 249 letters, digits, dots, underscores and dashes";
 
-/// One name, or all that begin alike.
+/// An exact name or a prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NamePattern {
-    /// The name, or its beginning.
+    /// The name or prefix.
     pub(crate) text: Box<str>,
-    /// Whether names that only begin with the text are meant, too.
+    /// Whether the text is a prefix.
     pub(crate) is_prefix: bool,
 }
 
 impl NamePattern {
-    /// Reads a topic, or with a `*` at the end the beginning of some.
+    /// Parses a topic name, or a prefix if it ends with `*`.
     pub(crate) fn topic(source: &str, path: impl Fn() -> String) -> Result<Self, ConfigError> {
         let (text, is_prefix) = Self::split(source.trim());
         if !is_topic(text) {
@@ -29,23 +29,23 @@ impl NamePattern {
         Ok(Self { text, is_prefix })
     }
 
-    /// Cuts the `*` off that a text of the configuration may end with, and tells whether there was one. A `*` that an
-    /// expression gives is none: expressions end with a brace.
+    /// Strips a trailing `*` from configured text, and returns whether there was one. A `*`
+    /// produced by an expression does not count: expressions end with a brace.
     pub(crate) fn split(source: &str) -> (&str, bool) {
         match source.strip_suffix('*') {
-            Some(beginning) => (beginning, true),
+            Some(prefix) => (prefix, true),
             None => (source, false),
         }
     }
 
-    /// What comes after the text in a name that is meant; `None` for other names.
+    /// Returns the rest of a matching name after the text; `None` if it does not match.
     pub(crate) fn rest<'n>(&self, name: &'n str) -> Option<&'n str> {
         let rest = name.strip_prefix(&*self.text)?;
         (self.is_prefix || rest.is_empty()).then_some(rest)
     }
 }
 
-/// Whether a topic may be called this, as Kafka decides it. The beginning of a name is one, too.
+/// Returns true for a topic name that Kafka accepts. The same check is used for prefixes.
 pub(crate) fn is_topic(name: &str) -> bool {
     let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
     (1..=TOPIC_BYTES_MAX).contains(&name.len())

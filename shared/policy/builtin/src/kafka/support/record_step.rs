@@ -1,19 +1,19 @@
-//! Steps that see every record.
+//! Adapter for steps that process every record.
 
 use std::fmt;
 use std::sync::Arc;
 
 use tidegate_policy::{
-    BoxFuture, Compiled, KafkaConnection, KafkaPolicy, KafkaRecord, KafkaRecords, KafkaStep,
-    KafkaVerdict, Services, Unbound,
+    BindError, BoxFuture, Compiled, KafkaConnection, KafkaPolicy, KafkaRecord, KafkaRecords,
+    KafkaStep, KafkaVerdict, Services,
 };
 
-/// What a step does with a record, the same way on all connections.
+/// A record step that is shared by all connections.
 pub(crate) trait RecordStep: fmt::Debug + Send + Sync + 'static {
-    /// Looks at a record of a connection.
+    /// Processes one record of a connection.
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict;
 
-    /// Gets what was missing for a connection; see [`KafkaRecords::prepare`].
+    /// Fetches missing data for a connection; see [`KafkaRecords::prepare`].
     fn prepare<'a>(
         &'a self,
         _connection: &'a KafkaConnection,
@@ -23,8 +23,8 @@ pub(crate) trait RecordStep: fmt::Debug + Send + Sync + 'static {
     }
 }
 
-/// Wraps a step that sees every record.
-pub(crate) fn seeing_records(step: impl RecordStep) -> Compiled {
+/// Wraps a record step as a compiled policy.
+pub(crate) fn record_policy(step: impl RecordStep) -> Compiled {
     Compiled::kafka(Shared(Arc::new(step)))
 }
 
@@ -32,7 +32,7 @@ pub(crate) fn seeing_records(step: impl RecordStep) -> Compiled {
 struct Shared(Arc<dyn RecordStep>);
 
 impl KafkaPolicy for Shared {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         let bound = Bound {
             step: Arc::clone(&self.0),
             connection: Arc::clone(connection),

@@ -13,18 +13,18 @@ use crate::configuration::null_as_default;
     bound(deserialize = "U: Deserialize<'de> + Default")
 )]
 pub struct WindowConfig<U: Default> {
-    /// What is counted apart besides plan and subscription, with expressions.
+    /// Additional counter key besides plan and subscription, with expressions.
     pub key: Option<String>,
-    /// Whether `key` stands alone: then the counter is shared by all plans, subscriptions and APIs that use
-    /// the same key.
+    /// Whether only `key` identifies the counter, which is then shared by all plans, subscriptions
+    /// and APIs that use the same key.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub use_key_only: bool,
-    /// Most requests in the period; 0 if `dynamicLimit` says it.
+    /// Maximum number of requests in the period; 0 to use `dynamicLimit`.
     pub limit: Option<i64>,
-    /// An expression for the most requests in the period.
+    /// Expression for the maximum number of requests in the period.
     pub dynamic_limit: Option<String>,
-    /// Length of the period in units; 0 if `dynamicPeriodTime` says it.
+    /// Length of the period in units; 0 to use `dynamicPeriodTime`.
     pub period_time: Option<i64>,
     /// Unit of the period.
     pub period_time_unit: Option<U>,
@@ -32,14 +32,14 @@ pub struct WindowConfig<U: Default> {
     pub dynamic_period_time: Option<String>,
 }
 
-/// What happens to a request that nobody can count.
+/// What happens to a request that cannot be counted.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 pub enum ErrorStrategy {
-    /// It goes on.
+    /// It is allowed.
     #[default]
     #[serde(rename = "FALLBACK_PASS_TROUGH", alias = "FALLBACK_PASS_THROUGH")]
     PassThrough,
-    /// It is refused with 500.
+    /// It is rejected with 500.
     #[serde(rename = "BLOCK_ON_INTERNAL_ERROR")]
     Block,
 }
@@ -48,14 +48,17 @@ pub enum ErrorStrategy {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub enum SharingMode {
-    /// Each edge decides with tokens that the control plane dealt out before. The limit holds for all edges together.
+    /// Each edge decides locally with tokens leased from the control plane. The limit holds across
+    /// all edges.
     #[default]
     Lease,
-    /// The control plane decides about every request. The limit holds, and nothing of it lies unused at an edge.
+    /// The control plane decides each request. The limit holds, and no tokens are left unused at an
+    /// edge.
     Exact,
-    /// Each edge decides with what it last heard of the others. A limit may be passed for a moment.
+    /// Each edge decides with the last known counts of the others. The limit may be exceeded
+    /// briefly.
     Async,
-    /// The limit holds for each edge by itself.
+    /// The limit applies to each edge separately.
     Local,
 }
 
@@ -70,22 +73,22 @@ impl SharingMode {
     }
 }
 
-/// What an edge does while it cannot reach who counts.
+/// What an edge does while it cannot reach the counter's owner.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum OnUnreachable {
-    /// It uses the tokens it has, then refuses with 500.
+    /// Uses its remaining leased tokens, then rejects with 500.
     Closed,
-    /// It goes on for a while at the part of the limit it had, then refuses with 500.
+    /// Continues for a while with its last share of the limit, then rejects with 500.
     LastLease,
-    /// It lets all requests through and tells later how many there were.
+    /// Allows all requests and reports their count later.
     Open,
 }
 
 impl OnUnreachable {
-    /// What a step asks for: its own field, else what Gravitee's `errorStrategy` means.
-    pub(super) fn chosen(given: Option<Self>, strategy: ErrorStrategy) -> Self {
-        given.unwrap_or(match strategy {
+    /// Returns the step's own setting, or else the equivalent of Gravitee's `errorStrategy`.
+    pub(super) fn resolve(configured: Option<Self>, strategy: ErrorStrategy) -> Self {
+        configured.unwrap_or(match strategy {
             ErrorStrategy::PassThrough => Self::Open,
             ErrorStrategy::Block => Self::Closed,
         })

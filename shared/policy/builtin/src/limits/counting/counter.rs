@@ -10,44 +10,45 @@ use tidegate_policy::{
 use super::config::WindowConfig;
 use super::headers;
 use super::key::CounterKey;
-use super::number::{Number, is_written};
+use super::number::{Number, is_present};
 use super::period::PeriodUnit;
 use super::sharing::{Sharing, SharingConfig};
 
-/// The words in which a counting policy speaks.
+/// Names, error keys and messages of one counting policy.
 #[derive(Debug)]
-pub(crate) struct Words {
-    /// Member of the configuration that holds the window; empty for the configuration itself.
-    pub(crate) member: &'static str,
-    /// What the counter's key ends with, before limit and period.
+pub(crate) struct PolicyLabels {
+    /// Configuration field that holds the window; empty if it is at the top level.
+    pub(crate) field: &'static str,
+    /// Suffix of the counter key, before limit and period.
     pub(crate) suffix: &'static str,
-    /// Whether steps with different limits count apart. A limit that is changed then begins anew, so that this is for
-    /// short periods only.
+    /// Whether steps with different limits use separate counters. Changing the limit then resets
+    /// the count, so this suits short periods only.
     pub(crate) is_limit_in_key: bool,
     /// Name of the policy in standard headers.
     pub(crate) policy: &'static str,
-    /// Key of the failure when the limit is passed.
-    pub(crate) too_many: &'static str,
-    /// First sentence of its text.
-    pub(crate) exceeded: &'static str,
-    /// Key of the failure when an expression cannot be evaluated.
-    pub(crate) server_error: &'static str,
-    /// Key of the failure when nobody can count and the strategy is to block.
-    pub(crate) blocked: &'static str,
-    /// Text of the failure when nobody can count and the strategy is to block.
+    /// Error key for an exceeded limit.
+    pub(crate) too_many_key: &'static str,
+    /// First sentence of that error's message.
+    pub(crate) exceeded_message: &'static str,
+    /// Error key used when an expression cannot be evaluated.
+    pub(crate) server_error_key: &'static str,
+    /// Error key used when the counter is unreachable and the strategy is to block.
+    pub(crate) blocked_key: &'static str,
+    /// Message used when the counter is unreachable and the strategy is to block.
     pub(crate) blocked_message: &'static str,
 }
 
-impl Words {
-    /// The place of a member of the window.
-    pub(super) fn place(&self, member: &str) -> String {
-        match self.member {
-            "" => member.to_owned(),
-            window => format!("{window}.{member}"),
+impl PolicyLabels {
+    /// Returns the configuration path of a window field.
+    pub(super) fn field_path(&self, field: &str) -> String {
+        match self.field {
+            "" => field.to_owned(),
+            window => format!("{window}.{field}"),
         }
     }
 
-    /// The end of the counter's key, such as `:rl:100/10s`: 100 in 10 seconds. What a request computes is `*`.
+    /// Returns the counter key's suffix, such as `:rl:100/10s` for 100 in 10 seconds. Computed
+    /// values appear as `*`.
     fn key_suffix(&self, limit: &Number, period: &Number, unit: impl PeriodUnit) -> String {
         let text = |number: &Number| match number {
             Number::Fixed(number) => number.to_string(),
@@ -65,7 +66,7 @@ impl Words {
 /// A limit, its window and the key of its counter, ready to run.
 #[derive(Debug)]
 pub(crate) struct Counting<U: 'static> {
-    words: &'static Words,
+    labels: &'static PolicyLabels,
     key: CounterKey,
     limit: Number,
     period: Number,
@@ -73,10 +74,10 @@ pub(crate) struct Counting<U: 'static> {
     sharing: Sharing,
 }
 
-/// What this request may do and in which time.
+/// The limit and period that apply to one request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Allowance<U> {
-    /// Most that fits in the period.
+    /// Maximum count in the period.
     pub(crate) limit: u64,
     /// Number of units of the period.
     pub(crate) period: u64,
@@ -93,13 +94,14 @@ pub(crate) struct WeightedRequest {
 }
 
 impl<U: PeriodUnit> Counting<U> {
-    /// Compiles the window at the member that `words` names; tells which bodies its expressions read.
+    /// Compiles the window at the field that `labels` names. Also returns which bodies its
+    /// expressions read.
     pub(crate) fn compile(
-        words: &'static Words,
+        labels: &'static PolicyLabels,
         config: &WindowConfig<U>,
         sharing: &SharingConfig,
     ) -> Result<(Self, Needs), ConfigError> {
-        let at = |member: &str| words.place(member);
+        let at = |field: &str| labels.field_path(field);
         let limit = Number::compile(
             config.limit.unwrap_or(0),
             config.dynamic_limit.as_deref(),
@@ -107,7 +109,7 @@ impl<U: PeriodUnit> Counting<U> {
             &at("dynamicLimit"),
         )?;
         let (period, unit) = match config.period_time {
-            None | Some(..=0) if is_written(config.dynamic_period_time.as_deref()) => {
+            None | Some(..=0) if is_present(config.dynamic_period_time.as_deref()) => {
                 let path = at("dynamicPeriodTime");
                 let source = config.dynamic_period_time.as_deref();
                 (Number::compile(0, source, &path, &path)?, U::COMPUTED)
@@ -127,11 +129,11 @@ impl<U: PeriodUnit> Counting<U> {
             };
             sharing.check(window)?;
         }
-        let suffix = words.key_suffix(&limit, &period, unit);
-        let key = CounterKey::compile(words, config.key.as_deref(), config.use_key_only, suffix)?;
+        let suffix = labels.key_suffix(&limit, &period, unit);
+        let key = CounterKey::compile(labels, config.key.as_deref(), config.use_key_only, suffix)?;
         let needs = key.needs() | limit.needs() | period.needs();
         let counting = Self {
-            words,
+            labels,
             key,
             limit,
             period,
@@ -153,7 +155,7 @@ impl<U: PeriodUnit> Counting<U> {
         }
     }
 
-    /// Checks that edges can share a limit in a window as the step says.
+    /// Checks that the step's sharing mode supports `window`.
     pub(crate) fn check(&self, window: Window) -> Result<(), ConfigError> {
         self.sharing.check(window)
     }
@@ -163,7 +165,7 @@ impl<U: PeriodUnit> Counting<U> {
         let evaluate = |number: &Number, name: &str| {
             number
                 .evaluate(exchange)
-                .map_err(|cause| self.broken(&format!("{name}: {cause}")))
+                .map_err(|cause| self.evaluation_failure(&format!("{name}: {cause}")))
         };
         Ok(Allowance {
             limit: evaluate(&self.limit, "limit")?,
@@ -172,8 +174,8 @@ impl<U: PeriodUnit> Counting<U> {
         })
     }
 
-    /// Counts this request against `limit` in `window` and hands the decision to `finish`. Waits only if it is made
-    /// elsewhere.
+    /// Counts this request against `limit` in `window` and passes the decision to `finish`. Waits
+    /// only for a remote decision.
     pub(crate) fn count<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -200,7 +202,7 @@ impl<U: PeriodUnit> Counting<U> {
     ) -> Progress<'a> {
         let key = match self.key.text(exchange) {
             Ok(key) => key,
-            Err(cause) => return Progress::Done(Outcome::Fail(self.broken(&cause))),
+            Err(cause) => return Progress::Done(Outcome::Fail(self.evaluation_failure(&cause))),
         };
         let take = services.limiter.take(&LimitRequest {
             key: &key,
@@ -220,7 +222,8 @@ impl<U: PeriodUnit> Counting<U> {
         }
     }
 
-    /// What becomes of a request: it goes on, fails because nobody could count, or for the reason that `exceeded` makes.
+    /// Maps a decision to an outcome: continue, fail because the counter is unreachable, or fail
+    /// with `exceeded`.
     pub(crate) fn outcome(
         &self,
         decision: &Decision,
@@ -231,19 +234,19 @@ impl<U: PeriodUnit> Counting<U> {
                 is_allowed: true, ..
             } => Outcome::Continue,
             Decision {
-                standing: Some(_), ..
+                status: Some(_), ..
             } => Outcome::fail(exceeded()),
-            Decision { standing: None, .. } => Outcome::fail(
+            Decision { status: None, .. } => Outcome::fail(
                 Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
-                    .with_key(self.words.blocked)
-                    .with_message(Text::constant(self.words.blocked_message))
-                    .with_cause("nobody who counts can be reached"),
+                    .with_key(self.labels.blocked_key)
+                    .with_message(Text::constant(self.labels.blocked_message))
+                    .with_cause("counter owner is unreachable"),
             ),
         }
     }
 
-    /// Tells the client in standard headers where it stands; see [`headers::tell`].
-    pub(crate) fn tell(
+    /// Sets the standard rate-limit headers; see [`headers::set_standard_headers`].
+    pub(crate) fn set_standard_headers(
         &self,
         exchange: &mut Exchange,
         limit: u64,
@@ -251,9 +254,9 @@ impl<U: PeriodUnit> Counting<U> {
         decision: &Decision,
     ) {
         let is_approximate = matches!(self.sharing.mode(window), Mode::Async { .. });
-        headers::tell(
+        headers::set_standard_headers(
             exchange,
-            self.words.policy,
+            self.labels.policy,
             is_approximate,
             limit,
             window,
@@ -261,11 +264,11 @@ impl<U: PeriodUnit> Counting<U> {
         );
     }
 
-    /// The failure of a request beyond its limit, which `reached` spells out.
+    /// Builds the failure for an exceeded limit, which `reached` describes.
     pub(crate) fn exceeded(&self, reached: &str, allowance: &Allowance<U>) -> Failure {
-        let first = self.words.exceeded;
+        let first = self.labels.exceeded_message;
         let mut failure = Failure::new(StatusCode::TOO_MANY_REQUESTS)
-            .with_key(self.words.too_many)
+            .with_key(self.labels.too_many_key)
             .with_message(format!("{first} You reached the limit of {reached}"));
         failure.parameters = vec![
             (Text::constant("limit"), allowance.limit.into()),
@@ -278,10 +281,10 @@ impl<U: PeriodUnit> Counting<U> {
         failure
     }
 
-    fn broken(&self, cause: &str) -> Box<Failure> {
+    fn evaluation_failure(&self, cause: &str) -> Box<Failure> {
         Box::new(
             Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
-                .with_key(self.words.server_error)
+                .with_key(self.labels.server_error_key)
                 .with_message(Text::constant("Internal Server Error"))
                 .with_cause(cause),
         )
@@ -289,14 +292,14 @@ impl<U: PeriodUnit> Counting<U> {
 }
 
 impl<U: PeriodUnit> Allowance<U> {
-    /// The window of the period. A computed period longer than can be said does not end.
+    /// Returns the period's window. A computed period that overflows never expires.
     pub(crate) fn window(&self) -> Window {
         let window = self.unit.window(self.period);
         window.unwrap_or(Window::Millis(u64::MAX))
     }
 
-    /// `<limit> requests per <time> <unit>`, as the texts of failures say it.
-    pub(crate) fn sentence(&self) -> String {
+    /// Formats `<limit> requests per <time> <unit>` for error messages.
+    pub(crate) fn describe(&self) -> String {
         format!(
             "{} requests per {} {}",
             self.limit,

@@ -1,5 +1,4 @@
-//! What responses tell a client about its limits: Gravitee's headers, and those of
-//! draft-ietf-httpapi-ratelimit-headers.
+//! Rate-limit response headers: Gravitee's, and those of draft-ietf-httpapi-ratelimit-headers.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -9,13 +8,13 @@ use http::{HeaderName, HeaderValue};
 use tidegate_expression::Scope as _;
 use tidegate_policy::{Decision, Exchange, Headers, Window};
 
-const POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
-const STANDING: HeaderName = HeaderName::from_static("ratelimit");
+const RATELIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
+const RATELIMIT: HeaderName = HeaderName::from_static("ratelimit");
 
 /// Largest number that clients must read in a standard header. Source: RFC 9651 §3.3.1.
 const NUMBER_MAX: u64 = 999_999_999_999_999;
 
-/// Names of Gravitee's headers that tell where a client stands.
+/// Names of Gravitee's rate-limit headers.
 #[derive(Debug)]
 pub(crate) struct LimitHeaders {
     pub(crate) limit: HeaderName,
@@ -24,12 +23,13 @@ pub(crate) struct LimitHeaders {
 }
 
 impl LimitHeaders {
-    /// Sets the headers on the response. If nobody could count, the whole limit remains and the end of the window is -1.
+    /// Sets the headers on the response. If the counter was unreachable, the full limit remains and
+    /// the reset time is -1.
     pub(super) fn set(&self, exchange: &mut Exchange, limit: u64, decision: &Decision) {
-        let (remaining, reset) = match decision.standing {
-            Some(standing) => (
-                limit.saturating_sub(standing.count),
-                HeaderValue::from(standing.reset_ms),
+        let (remaining, reset) = match decision.status {
+            Some(status) => (
+                limit.saturating_sub(status.count),
+                HeaderValue::from(status.reset_ms),
             ),
             None => (limit, HeaderValue::from_static("-1")),
         };
@@ -40,9 +40,9 @@ impl LimitHeaders {
     }
 }
 
-/// Adds the limit of `policy` to `RateLimit-Policy`, and where the client stands to `RateLimit`, perhaps only as far as the edge
-/// has heard. A request beyond the limit is also told in `Retry-After` when to come back.
-pub(super) fn tell(
+/// Adds the limit of `policy` to `RateLimit-Policy`, and the client's status, which may be
+/// approximate, to `RateLimit`. A rejected request also gets `Retry-After`.
+pub(super) fn set_standard_headers(
     exchange: &mut Exchange,
     policy: &str,
     is_approximate: bool,
@@ -50,12 +50,12 @@ pub(super) fn tell(
     window: Window,
     decision: &Decision,
 ) {
-    // Not when the request came: its body may have taken long.
+    // Use the current time, not the arrival time: reading the body may have taken a while.
     let now_ms = exchange.ambient().now_ms();
     let headers = &mut exchange.response.headers;
     let name = name(headers, policy);
     let mut item = format!("\"{name}\";q={}", limit.min(NUMBER_MAX));
-    // Whole seconds are all that the header can say; the length of a month differs.
+    // The header supports only whole seconds, and months vary in length.
     let seconds = match window {
         Window::Millis(length) => length / 1000,
         Window::Days(days) => u64::from(days) * 86_400,
@@ -65,33 +65,34 @@ pub(super) fn tell(
         // Writing to a string does not fail.
         let _ = write!(item, ";w={}", seconds.min(NUMBER_MAX));
     }
-    add(headers, POLICY, item);
-    let Some(standing) = decision.standing else {
+    add(headers, RATELIMIT_POLICY, item);
+    let Some(status) = decision.status else {
         return;
     };
-    let remaining = limit.saturating_sub(standing.count).min(NUMBER_MAX);
-    let seconds = standing.reset_ms.saturating_sub(now_ms).div_ceil(1000);
+    let remaining = limit.saturating_sub(status.count).min(NUMBER_MAX);
+    let seconds = status.reset_ms.saturating_sub(now_ms).div_ceil(1000);
     let seconds = seconds.min(NUMBER_MAX);
     let mark = if is_approximate { ";approximate" } else { "" };
     let item = format!("\"{name}\";r={remaining};t={seconds}{mark}");
-    add(headers, STANDING, item);
+    add(headers, RATELIMIT, item);
     if !decision.is_allowed {
         headers.set(RETRY_AFTER, seconds.into());
     }
 }
 
-/// What a limit is called. Clients find its item in the other list by that, so the second one of a policy has another name.
+/// Returns the item name that links the two headers. A second limit of the same policy gets a
+/// numbered name.
 fn name<'a>(headers: &Headers, policy: &'a str) -> Cow<'a, str> {
-    let Some(told) = headers.find_text(&POLICY) else {
+    let Some(existing) = headers.find_text(&RATELIMIT_POLICY) else {
         return Cow::Borrowed(policy);
     };
-    match told.matches(&format!("\"{policy}")).count() {
+    match existing.matches(&format!("\"{policy}")).count() {
         0 => Cow::Borrowed(policy),
         others => Cow::Owned(format!("{policy}-{}", others + 1)),
     }
 }
 
-/// Adds an item to a list that may be there already: a request may meet several limits.
+/// Appends an item to a list header, since several limits may apply to one request.
 fn add(headers: &mut Headers, name: HeaderName, item: String) {
     let list = match headers.find_text(&name) {
         Some(before) => format!("{before}, {item}"),

@@ -1,7 +1,7 @@
-//! The key of a counter.
+//! Counter keys.
 //!
-//! Without an own key, all steps of one policy with the same limit and period that a plan and a subscription meet share
-//! one counter, in whichever flow they stand.
+//! Without a custom key, all steps of one policy with the same limit and period share one counter
+//! per plan and subscription, whichever flow they are in.
 
 use std::borrow::Cow;
 use std::net::Ipv6Addr;
@@ -12,49 +12,50 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use tidegate_expression::{Needs, Template};
 use tidegate_policy::{ConfigError, Exchange};
 
-use super::counter::Words;
+use super::counter::PolicyLabels;
 
-/// Longest own key that is kept as it is, in bytes.
-const OWN_BYTES_MAX: usize = 1024;
+/// Maximum size of a custom key that is stored verbatim, in bytes.
+const CUSTOM_BYTES_MAX: usize = 1024;
 
-/// What is kept of a longer one beside its hash: enough to know it again.
-const OWN_BYTES_SHOWN: usize = 64;
+/// Prefix of a longer key that is kept with its hash, so that it stays recognisable.
+const CUSTOM_PREFIX_BYTES: usize = 64;
 
 /// How the key of a counter is made.
 #[derive(Debug)]
 pub(crate) struct CounterKey {
-    own: Option<Template>,
-    is_alone: bool,
+    custom: Option<Template>,
+    is_key_only: bool,
     suffix: Box<str>,
 }
 
 impl CounterKey {
-    /// Compiles the key; with `is_alone` the own key stands without plan and subscription. `suffix` tells apart what must
-    /// not share a counter.
+    /// Compiles the key. With `is_key_only`, the custom key is used without plan and subscription.
+    /// `suffix` separates limits that must not share a counter.
     pub(crate) fn compile(
-        words: &Words,
-        own: Option<&str>,
-        is_alone: bool,
+        labels: &PolicyLabels,
+        custom: Option<&str>,
+        is_key_only: bool,
         suffix: String,
     ) -> Result<Self, ConfigError> {
-        let own = own
-            .filter(|own| !own.trim().is_empty())
-            .map(|own| ConfigError::template(words.place("key"), own))
+        let custom = custom
+            .filter(|custom| !custom.trim().is_empty())
+            .map(|custom| ConfigError::template(labels.field_path("key"), custom))
             .transpose()?;
         Ok(Self {
-            own,
-            is_alone,
+            custom,
+            is_key_only,
             suffix: suffix.into(),
         })
     }
 
     pub(super) fn needs(&self) -> Needs {
-        self.own.as_ref().map_or(Needs::NONE, Template::needs)
+        self.custom.as_ref().map_or(Needs::NONE, Template::needs)
     }
 
-    /// Makes the key of this request, seldom with more than one allocation besides what an expression needs.
+    /// Builds the key for this request, usually with one allocation besides those of the
+    /// expression.
     pub(crate) fn text(&self, exchange: &Exchange) -> Result<String, String> {
-        let own = match &self.own {
+        let custom = match &self.custom {
             None => None,
             Some(template) => template
                 .evaluate_text(exchange)
@@ -69,31 +70,32 @@ impl CounterKey {
         };
         let subscription = exchange.subscription.as_ref();
         let subscription = subscription.map_or("", |subscription| subscription.id.as_str());
-        let own = OwnKey {
-            text: own.as_deref().unwrap_or_default(),
-            is_alone: self.is_alone,
+        let custom = CustomKey {
+            text: custom.as_deref().unwrap_or_default(),
+            is_key_only: self.is_key_only,
         };
-        Ok(own.within(plan, subscription, &self.suffix))
+        Ok(custom.full_key(plan, subscription, &self.suffix))
     }
 }
 
-/// What a step counts apart, as an expression gave it; empty if it gave nothing.
+/// The evaluated custom key; empty if there is none.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct OwnKey<'a> {
+pub(crate) struct CustomKey<'a> {
     pub(crate) text: &'a str,
-    /// Whether it stands without plan and subscription.
-    pub(crate) is_alone: bool,
+    /// Whether it is used without plan and subscription.
+    pub(crate) is_key_only: bool,
 }
 
-impl OwnKey<'_> {
-    /// The whole key: `plan/subscription:own` and the suffix, or `key=own` and the suffix. So no client can name the counter
-    /// of a subscription by an own key that it chooses.
-    pub(crate) fn within(self, plan: &str, subscription: &str, suffix: &str) -> String {
-        let own = bounded(self.text);
+impl CustomKey<'_> {
+    /// Builds the full key: `plan/subscription:custom` or `key=custom`, then the suffix. The
+    /// prefixes stop a client from choosing a custom key that collides with a subscription's
+    /// counter.
+    pub(crate) fn full_key(self, plan: &str, subscription: &str, suffix: &str) -> String {
+        let custom = bounded(self.text);
         let subscription = subscriber(subscription);
-        let length = plan.len() + subscription.len() + own.len() + suffix.len() + "key=".len();
+        let length = plan.len() + subscription.len() + custom.len() + suffix.len() + "key=".len();
         let mut key = String::with_capacity(length);
-        if self.is_alone && !own.is_empty() {
+        if self.is_key_only && !custom.is_empty() {
             key.push_str("key=");
         } else {
             key.push_str(plan);
@@ -101,28 +103,28 @@ impl OwnKey<'_> {
                 key.push('/');
                 key.push_str(&subscription);
             }
-            if !own.is_empty() {
+            if !custom.is_empty() {
                 key.push(':');
             }
         }
-        key.push_str(&own);
+        key.push_str(&custom);
         key.push_str(suffix);
         key
     }
 }
 
-/// A key of bounded length: a hash stands for what is too long.
-fn bounded(own: &str) -> Cow<'_, str> {
-    if own.len() <= OWN_BYTES_MAX {
-        return Cow::Borrowed(own);
+/// Bounds a key's length by replacing the excess with a hash.
+fn bounded(custom: &str) -> Cow<'_, str> {
+    if custom.len() <= CUSTOM_BYTES_MAX {
+        return Cow::Borrowed(custom);
     }
-    let start = &own[..own.floor_char_boundary(OWN_BYTES_SHOWN)];
-    let hash = digest::digest(&digest::SHA256, own.as_bytes());
+    let start = &custom[..custom.floor_char_boundary(CUSTOM_PREFIX_BYTES)];
+    let hash = digest::digest(&digest::SHA256, custom.as_bytes());
     Cow::Owned(format!("{start}…{}", URL_SAFE_NO_PAD.encode(hash)))
 }
 
-/// The subscription of a plan without keys is an address. Of an IPv6 address its network counts: a host has as many others in
-/// there as it likes.
+/// On a keyless plan, the subscription is the client's address. IPv6 addresses are grouped by /64,
+/// because a host can use any address in it.
 fn subscriber(subscription: &str) -> Cow<'_, str> {
     if !subscription.contains(':') {
         return Cow::Borrowed(subscription);
@@ -141,15 +143,15 @@ mod tests {
     use super::*;
 
     fn key(subscription: &str, text: &str) -> String {
-        let own = OwnKey {
+        let custom = CustomKey {
             text,
-            is_alone: false,
+            is_key_only: false,
         };
-        own.within("free", subscription, ":rl")
+        custom.full_key("free", subscription, ":rl")
     }
 
     #[test]
-    fn a_host_has_one_counter_whichever_of_its_addresses_it_uses() {
+    fn ipv6_host_has_one_counter() {
         for (subscription, expected) in [
             ("192.0.2.7", "free/192.0.2.7:rl"),
             ("2001:db8:1:2::7", "free/2001:db8:1:2::/64:rl"),
@@ -162,10 +164,10 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_any_length_are_told_apart_and_kept_short() {
+    fn long_keys_stay_distinct_and_short() {
         let long = "ä".repeat(500_000);
         let keys = [long.clone(), format!("{long}1"), format!("{long}2")];
-        let mut keys: Vec<String> = keys.iter().map(|own| key("s", own)).collect();
+        let mut keys: Vec<String> = keys.iter().map(|custom| key("s", custom)).collect();
         assert!(keys.iter().all(|key| key.len() < 200), "{keys:?}");
         keys.dedup();
         assert_eq!(keys.len(), 3);
@@ -173,13 +175,13 @@ mod tests {
     }
 
     #[test]
-    fn no_own_key_names_the_counter_of_a_subscription() {
+    fn custom_key_cannot_collide_with_subscription() {
         let alone = |text| {
-            let own = OwnKey {
+            let custom = CustomKey {
                 text,
-                is_alone: true,
+                is_key_only: true,
             };
-            own.within("free", "s", ":rl")
+            custom.full_key("free", "s", ":rl")
         };
         assert_eq!(key("s", ""), "free/s:rl");
         assert_eq!(alone("free/s"), "key=free/s:rl");

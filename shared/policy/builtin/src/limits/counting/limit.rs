@@ -1,4 +1,5 @@
-//! A limit of requests in a window of time: what `rate-limit` and `quota` are, each with its own units and words.
+//! A request limit per time window, shared by `rate-limit` and `quota`, which differ in units and
+//! labels.
 
 use tidegate_policy::{AsyncPolicy, Decision, Exchange, Outcome, Progress, Services};
 
@@ -8,14 +9,14 @@ use super::{
     period::PeriodUnit,
 };
 
-/// Lets as many requests through as the window allows.
+/// Allows requests up to the window's limit.
 #[derive(Debug)]
 pub(crate) struct WindowLimit<U: 'static> {
     pub(crate) counting: Counting<U>,
-    /// Headers that tell where the client stands, if it shall know.
+    /// Rate-limit headers to set, if enabled.
     pub(crate) headers: Option<&'static LimitHeaders>,
-    /// Hears of every decision before it is followed.
-    pub(crate) note: fn(&mut Exchange, &Allowance<U>, &Decision),
+    /// Called with each decision before it is applied.
+    pub(crate) on_decision: fn(&mut Exchange, &Allowance<U>, &Decision),
 }
 
 impl<U: PeriodUnit> AsyncPolicy for WindowLimit<U> {
@@ -47,12 +48,16 @@ impl<U: PeriodUnit> WindowLimit<U> {
     ) -> Outcome {
         if let Some(headers) = self.headers {
             headers.set(exchange, allowance.limit, decision);
-            self.counting
-                .tell(exchange, allowance.limit, allowance.window(), decision);
+            self.counting.set_standard_headers(
+                exchange,
+                allowance.limit,
+                allowance.window(),
+                decision,
+            );
         }
-        (self.note)(exchange, allowance, decision);
+        (self.on_decision)(exchange, allowance, decision);
         self.counting.outcome(decision, || {
-            self.counting.exceeded(&allowance.sentence(), allowance)
+            self.counting.exceeded(&allowance.describe(), allowance)
         })
     }
 }

@@ -1,5 +1,5 @@
-//! What `rate-limit`, `quota`, `spike-arrest` and `policy-graphql-ratelimit` share: the key of a counter, the limit and
-//! the period, how edges share it, and what clients are told.
+//! Shared code of `rate-limit`, `quota`, `spike-arrest` and `policy-graphql-ratelimit`: counter
+//! keys, limit and period, sharing between edges, and response headers.
 
 mod config;
 mod counter;
@@ -14,9 +14,9 @@ mod sharing;
 mod tests;
 
 pub(crate) use config::{ErrorStrategy, OnUnreachable, SharingMode, WindowConfig};
-pub(crate) use counter::{Allowance, Counting, WeightedRequest, Words};
+pub(crate) use counter::{Allowance, Counting, PolicyLabels, WeightedRequest};
 pub(crate) use headers::LimitHeaders;
-pub(crate) use key::OwnKey;
+pub(crate) use key::CustomKey;
 pub(crate) use limit::WindowLimit;
 pub(crate) use notices::exact_but_open;
 pub(crate) use number::Number;

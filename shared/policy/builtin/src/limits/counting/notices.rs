@@ -24,13 +24,14 @@ struct Fields {
     error_strategy: Option<ErrorStrategy>,
 }
 
-/// Warns of the mode `exact` in a step that lets requests through when the owner of its counter is slow or unreachable.
+/// Warns about mode `exact` in a step that fails open when the counter's owner is slow or
+/// unreachable.
 pub(crate) fn exact_but_open(policy: &str, configuration: &Value, path: &str) -> Option<Notice> {
     if !POLICIES.contains(&policy) {
         return None;
     }
     let fields = Fields::deserialize(&*normalized(configuration).ok()?).ok()?;
-    let chosen = OnUnreachable::chosen(
+    let chosen = OnUnreachable::resolve(
         fields.on_unreachable,
         fields.error_strategy.unwrap_or_default(),
     );

@@ -23,7 +23,7 @@ impl Number {
         if let Some(fixed) = u64::try_from(fixed).ok().filter(|fixed| *fixed > 0) {
             return Ok(Self::Fixed(fixed));
         }
-        let Some(source) = computed.filter(|source| is_written(Some(source))) else {
+        let Some(source) = computed.filter(|source| is_present(Some(source))) else {
             let expected = "a number above 0, or an expression in its dynamic sibling";
             return Err(ConfigError::new(fixed_path, fixed.to_string(), expected));
         };
@@ -31,7 +31,7 @@ impl Number {
         let Some(literal) = template.as_literal() else {
             return Ok(Self::Computed(Box::new(template)));
         };
-        whole(&Value::from(literal))
+        to_whole_number(&Value::from(literal))
             .map(Self::Fixed)
             .ok_or_else(|| {
                 ConfigError::new(computed_path, format!("{literal:?}"), "a whole number")
@@ -53,17 +53,19 @@ impl Number {
                 let value = template
                     .evaluate(scope)
                     .map_err(|error| error.to_string())?;
-                whole(&value).ok_or(Cow::Borrowed("the expression gives no whole number"))
+                to_whole_number(&value).ok_or(Cow::Borrowed(
+                    "the expression does not evaluate to a whole number",
+                ))
             }
         }
     }
 }
 
 /// A whole number that is not negative.
-fn whole(value: &Value) -> Option<u64> {
+fn to_whole_number(value: &Value) -> Option<u64> {
     value.to_i64().and_then(|number| u64::try_from(number).ok())
 }
 
-pub(super) fn is_written(source: Option<&str>) -> bool {
+pub(super) fn is_present(source: Option<&str>) -> bool {
     source.is_some_and(|source| !source.trim().is_empty())
 }

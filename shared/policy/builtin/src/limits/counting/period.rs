@@ -6,12 +6,12 @@ use tidegate_policy::Window;
 
 /// A unit in which a period is configured.
 pub(crate) trait PeriodUnit: Copy + Default + fmt::Debug + Send + Sync + 'static {
-    /// The unit of a period that an expression gives.
+    /// Unit of a period computed by an expression.
     const COMPUTED: Self;
 
     /// Name as configured, such as `SECONDS`.
     fn name(self) -> &'static str;
 
-    /// The window of `time` units, or `None` if it is longer than can be said.
+    /// Returns the window of `time` units, or `None` on overflow.
     fn window(self, time: u64) -> Option<Window>;
 }

@@ -1,23 +1,24 @@
-//! How edges share a limit, and the standard headers.
+//! Tests for sharing modes and the standard headers.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use tidegate_policy::{
-    Decision, LimitRequest, Limiter, Mode, Outcome, Phase, Services, Standing, Take, Unreachable,
+    Decision, LimitRequest, Limiter, Mode, Outcome, Phase, RateLimitStatus, Services, Take,
+    Unreachable,
 };
 
-use crate::testing::{exchange, refusal, run_with, services};
+use crate::testing::{compile_error, exchange, run_with, services};
 
-/// Notes how counters are shared, and gives one answer to all.
+/// Records the sharing settings and returns a fixed decision.
 #[derive(Debug)]
-struct Noted {
+struct RecordingLimiter {
     sharing: Mutex<Option<(Mode, Unreachable)>>,
     decision: Decision,
 }
 
-impl Limiter for Noted {
+impl Limiter for RecordingLimiter {
     fn take(&self, request: &LimitRequest<'_>) -> Take {
         *self.sharing.lock().unwrap() = Some((request.mode, request.unreachable));
         Take::Decided(self.decision)
@@ -28,32 +29,32 @@ impl Limiter for Noted {
     }
 }
 
-fn noting(decision: Decision) -> (Services, Arc<Noted>) {
-    let limiter = Arc::new(Noted {
+fn recording(decision: Decision) -> (Services, Arc<RecordingLimiter>) {
+    let limiter = Arc::new(RecordingLimiter {
         sharing: Mutex::default(),
         decision,
     });
     let mut services = services();
-    services.limiter = Arc::<Noted>::clone(&limiter);
+    services.limiter = Arc::<RecordingLimiter>::clone(&limiter);
     (services, limiter)
 }
 
-fn with(members: &Value, others: Value) -> Value {
+fn with(fields: &Value, others: Value) -> Value {
     let mut configuration = others;
-    let members = members.as_object().unwrap().clone();
-    configuration.as_object_mut().unwrap().extend(members);
+    let fields = fields.as_object().unwrap().clone();
+    configuration.as_object_mut().unwrap().extend(fields);
     configuration
 }
 
 #[test]
-fn a_step_says_how_edges_share_its_limit_in_our_words_or_in_gravitees() {
-    let (services, limiter) = noting(Decision {
+fn accepts_native_and_gravitee_sharing_settings() {
+    let (services, limiter) = recording(Decision {
         is_allowed: true,
-        standing: None,
+        status: None,
     });
     let last_lease = |for_ms| Unreachable::LastLease { for_ms };
     let merging = |merge_ms| Mode::Async { merge_ms };
-    for (members, mode, unreachable) in [
+    for (fields, mode, unreachable) in [
         (json!({}), Mode::Lease, Unreachable::Open),
         (json!({"mode": "exact"}), Mode::Exact, Unreachable::Open),
         (json!({"mode": "local"}), Mode::Local, Unreachable::Open),
@@ -86,7 +87,7 @@ fn a_step_says_how_edges_share_its_limit_in_our_words_or_in_gravitees() {
         ),
     ] {
         let minute = json!({"rate": {"limit": 5, "periodTimeUnit": "MINUTES"}});
-        let configuration = with(&members, minute);
+        let configuration = with(&fields, minute);
         let (mut exchange, phase) = (exchange(), Phase::Request);
         let _ = run_with(
             "rate-limit",
@@ -96,15 +97,15 @@ fn a_step_says_how_edges_share_its_limit_in_our_words_or_in_gravitees() {
             &services,
         );
         let found = limiter.sharing.lock().unwrap().take();
-        assert_eq!(found, Some((mode, unreachable)), "{members}");
+        assert_eq!(found, Some((mode, unreachable)), "{fields}");
     }
 }
 
 #[test]
 fn edges_do_not_merge_in_a_period_too_short_for_it() {
-    let (services, limiter) = noting(Decision {
+    let (services, limiter) = recording(Decision {
         is_allowed: true,
-        standing: None,
+        status: None,
     });
     let second = json!({"async": true, "rate": {"limit": 5}});
     let _ = run_with(
@@ -119,8 +120,8 @@ fn edges_do_not_merge_in_a_period_too_short_for_it() {
 }
 
 #[test]
-fn what_contradicts_itself_or_has_no_meaningful_bound_is_refused() {
-    for (members, path) in [
+fn rejects_contradictory_or_unbounded_settings() {
+    for (fields, path) in [
         (json!({"mode": "strict"}), "mode"),
         (json!({"mode": "async"}), "mode"),
         (json!({"mode": "exact", "async": true}), "async"),
@@ -141,25 +142,25 @@ fn what_contradicts_itself_or_has_no_meaningful_bound_is_refused() {
         for (policy, others) in [
             ("rate-limit", json!({"rate": {"limit": 5}})),
             (
-                // A slice of it has a second.
+                // Its slices are one second long.
                 "spike-arrest",
                 json!({"spike": {"limit": 60, "periodTimeUnit": "MINUTES"}}),
             ),
             ("policy-graphql-ratelimit", json!({"limit": 5})),
         ] {
-            let found = refusal(policy, &with(&members, others));
-            assert_eq!(found.path, path, "{policy} {members}: {found}");
+            let found = compile_error(policy, &with(&fields, others));
+            assert_eq!(found.path, path, "{policy} {fields}: {found}");
         }
     }
     let long = json!({"mode": "async", "mergeIntervalMs": 200_000, "quota": {"limit": 5, "periodTimeUnit": "HOURS"}});
-    assert_eq!(refusal("quota", &long).path, "mergeIntervalMs");
+    assert_eq!(compile_error("quota", &long).path, "mergeIntervalMs");
 }
 
 #[test]
 fn standard_headers_list_every_limit_that_a_request_meets() {
-    let (services, _) = noting(Decision {
+    let (services, _) = recording(Decision {
         is_allowed: false,
-        standing: Some(Standing {
+        status: Some(RateLimitStatus {
             count: 3,
             reset_ms: services().ambient.now_ms() + 2_500,
         }),
@@ -199,9 +200,9 @@ fn standard_headers_list_every_limit_that_a_request_meets() {
 
 #[test]
 fn huge_limits_leave_standard_headers_readable() {
-    let (services, _) = noting(Decision {
+    let (services, _) = recording(Decision {
         is_allowed: true,
-        standing: Some(Standing {
+        status: Some(RateLimitStatus {
             count: 0,
             reset_ms: u64::MAX,
         }),
@@ -228,11 +229,11 @@ fn huge_limits_leave_standard_headers_readable() {
 }
 
 #[test]
-fn a_request_that_nobody_can_count_goes_on_or_is_refused_as_the_limiter_says() {
+fn uncounted_request_follows_limiter_decision() {
     for is_allowed in [true, false] {
-        let (services, _) = noting(Decision {
+        let (services, _) = recording(Decision {
             is_allowed,
-            standing: None,
+            status: None,
         });
         let configuration = json!({"addHeaders": true, "rate": {"limit": 5}});
         let mut exchange = exchange();

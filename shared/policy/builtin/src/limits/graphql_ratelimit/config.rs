@@ -8,39 +8,40 @@ use crate::limits::counting::{ErrorStrategy, OnUnreachable, SharingConfig, Shari
 use crate::limits::rate_limit::ShortUnit;
 use crate::support::number::WholeNumber;
 
-/// Limits the cost of the GraphQL queries that pass in seconds or minutes.
+/// Limits the total cost of GraphQL queries per period of seconds or minutes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct GraphqlRatelimitConfig {
-    /// Most cost in the period.
+    /// Maximum cost in the period.
     #[schemars(required)]
     pub limit: Option<i64>,
-    /// Length of the period in units; 1 if nothing is said.
+    /// Length of the period in units. Default 1.
     #[schemars(extend("default" = 1))]
     pub period_time: Option<i64>,
-    /// Unit of the period; seconds if nothing is said.
+    /// Unit of the period. Default seconds.
     #[schemars(extend("default" = "SECONDS"))]
     pub period_time_unit: Option<ShortUnit>,
-    /// Whether the response tells where the client stands.
+    /// Whether to add rate-limit headers to the response.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub add_headers: bool,
-    /// Most cost of one query; 0 for no such limit.
+    /// Maximum cost of one query; 0 for no limit.
     #[schemars(extend("default" = 0))]
     pub max_cost: Option<WholeNumber>,
-    /// How edges share the limit: `lease` if nothing is said.
+    /// How edges share the limit. Default `lease`.
     pub mode: Option<SharingMode>,
-    /// How often edges merge in the mode `async`, in milliseconds; 5000 if nothing is said, less for short periods.
+    /// Merge interval in `async` mode, in milliseconds. Default 5000, or less for short periods.
     pub merge_interval_ms: Option<u64>,
-    /// What an edge does while it cannot reach who counts; if nothing is said, `errorStrategy` says it.
+    /// What an edge does while it cannot reach the counter's owner. By default, `errorStrategy`
+    /// decides.
     pub on_unreachable: Option<OnUnreachable>,
-    /// How long `last_lease` goes on, in milliseconds; 30000 if nothing is said.
+    /// How long `last_lease` lasts, in milliseconds. Default 30000.
     pub last_lease_ms: Option<u64>,
-    /// Gravitee's word for the mode `async`.
+    /// Gravitee's equivalent of the mode `async`.
     #[serde(rename = "async", deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub is_async: bool,
-    /// Gravitee's word for `onUnreachable`: `open`, or `closed` to block.
+    /// Gravitee's equivalent of `onUnreachable`: `open`, or `closed` to block.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<ErrorStrategy>")]
     #[schemars(extend("default" = "FALLBACK_PASS_TROUGH"))]

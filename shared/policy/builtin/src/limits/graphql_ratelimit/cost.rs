@@ -1,9 +1,9 @@
-//! What a GraphQL query costs: one for the operation and one for each field; what stands below a field with
-//! `first`, `last` or `limit` costs so many times.
+//! GraphQL query cost: one for the operation and one per field. Selections under a field with
+//! `first`, `last` or `limit` are multiplied by that value.
 //!
-//! Fragments cost what they contain, each time they are spread. Costs saturate, so that a query of nested
-//! fragments is expensive and not slow. The parser bounds the nesting of one definition, but fragments make chains of
-//! them, and every operation walks them anew: so the walk has bounds of its own.
+//! A fragment costs its contents each time it is spread. Costs saturate, so nested fragments make a
+//! query expensive but not slow to evaluate. The parser bounds the nesting of one definition, but
+//! fragments chain definitions and each operation walks them again, so the walk has its own limits.
 
 use std::collections::HashMap;
 
@@ -14,19 +14,19 @@ use graphql_parser::query::{
 };
 use thiserror::Error;
 
-/// Arguments that say how many things a field gives.
+/// Arguments that give the number of items that a field returns.
 const MULTIPLIERS: [&str; 3] = ["first", "last", "limit"];
 
-/// Longest text of the queries of one request in bytes.
+/// Maximum total size of one request's queries, in bytes.
 const QUERY_BYTES_MAX: usize = 256 * 1024;
 
-/// Deepest nesting of a query, that of its fragments included.
+/// Maximum nesting depth of a query, that of its fragments included.
 const DEPTH_MAX: usize = 200;
 
-/// Most fields and fragments that are looked at for one request.
+/// Maximum number of fields and fragments visited for one request.
 const SELECTIONS_MAX: usize = 200_000;
 
-/// Why a query has no cost.
+/// Why a query's cost cannot be computed.
 #[derive(Debug, Error, PartialEq, Eq)]
 pub(super) enum CostError {
     #[error("there are more than {QUERY_BYTES_MAX} bytes of queries")]
@@ -47,7 +47,7 @@ pub(super) enum CostError {
     Cycle(String),
 }
 
-/// A query as it came.
+/// A query as received.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Query<'q> {
     pub(super) text: &'q str,
@@ -55,7 +55,7 @@ pub(super) struct Query<'q> {
     pub(super) variables: Option<&'q serde_json::Value>,
 }
 
-/// What may still be read for one request: its queries share it, however many it has.
+/// Remaining work budget of one request, shared by all its queries.
 #[derive(Debug)]
 pub(super) struct Budget {
     bytes: usize,
@@ -71,10 +71,10 @@ impl Default for Budget {
     }
 }
 
-/// Returns what a query costs. Without the name of an operation the most expensive one counts.
+/// Returns the cost of a query. Without an operation name, the most expensive operation counts.
 pub(super) fn cost(query: Query<'_>, budget: &mut Budget) -> Result<u64, CostError> {
-    let left = budget.bytes.checked_sub(query.text.len());
-    budget.bytes = left.ok_or(CostError::TooLong)?;
+    let remaining = budget.bytes.checked_sub(query.text.len());
+    budget.bytes = remaining.ok_or(CostError::TooLong)?;
     let document: Document<'_, &str> =
         parse_query(query.text).map_err(|error| CostError::Syntax(error.to_string()))?;
     let mut fragments = HashMap::new();
@@ -83,7 +83,7 @@ pub(super) fn cost(query: Query<'_>, budget: &mut Budget) -> Result<u64, CostErr
             fragments.insert(fragment.name, fragment);
         }
     }
-    let mut most = None;
+    let mut cost_max = None;
     for definition in &document.definitions {
         let Definition::Operation(operation) = definition else {
             continue;
@@ -92,19 +92,22 @@ pub(super) fn cost(query: Query<'_>, budget: &mut Budget) -> Result<u64, CostErr
         if query.operation.is_some() && query.operation != name {
             continue;
         }
-        let mut walk = Walk {
+        let mut walker = CostWalker {
             variables: query.variables,
-            defaults: defaults.iter().map(|known| (known.name, known)).collect(),
+            defaults: defaults
+                .iter()
+                .map(|variable| (variable.name, variable))
+                .collect(),
             fragments: &fragments,
-            // A fragment costs something else with the defaults of another operation.
+            // A fragment's cost depends on the operation's variable defaults.
             spread: HashMap::new(),
             depth: 0,
             budget,
         };
-        let cost = walk.set(selections)?.saturating_add(1);
-        most = most.max(Some(cost));
+        let cost = walker.set(selections)?.saturating_add(1);
+        cost_max = cost_max.max(Some(cost));
     }
-    most.ok_or_else(|| match query.operation {
+    cost_max.ok_or_else(|| match query.operation {
         Some(name) => CostError::UnknownOperation(name.to_owned()),
         None => CostError::NoOperation,
     })
@@ -130,11 +133,11 @@ fn parts<'d, 'q>(operation: &'d OperationDefinition<'q, &'q str>) -> Parts<'d, '
 /// A fragment that the operation spreads.
 #[derive(Clone, Copy)]
 enum Spread {
-    Open,
-    Known(u64),
+    InProgress,
+    Computed(u64),
 }
 
-struct Walk<'d, 'q> {
+struct CostWalker<'d, 'q> {
     variables: Option<&'d serde_json::Value>,
     defaults: HashMap<&'q str, &'d VariableDefinition<'q, &'q str>>,
     fragments: &'d HashMap<&'q str, &'d FragmentDefinition<'q, &'q str>>,
@@ -143,13 +146,13 @@ struct Walk<'d, 'q> {
     budget: &'d mut Budget,
 }
 
-impl<'q> Walk<'_, 'q> {
+impl<'q> CostWalker<'_, 'q> {
     fn set(&mut self, set: &SelectionSet<'q, &'q str>) -> Result<u64, CostError> {
         if self.depth == DEPTH_MAX {
             return Err(CostError::TooDeep);
         }
-        let left = self.budget.selections.checked_sub(set.items.len());
-        self.budget.selections = left.ok_or(CostError::TooManyFields)?;
+        let remaining = self.budget.selections.checked_sub(set.items.len());
+        self.budget.selections = remaining.ok_or(CostError::TooManyFields)?;
         self.depth += 1;
         let mut total: u64 = 0;
         for selection in &set.items {
@@ -178,19 +181,19 @@ impl<'q> Walk<'_, 'q> {
 
     fn fragment(&mut self, name: &'q str) -> Result<u64, CostError> {
         match self.spread.get(name) {
-            Some(Spread::Known(cost)) => return Ok(*cost),
-            Some(Spread::Open) => return Err(CostError::Cycle(name.to_owned())),
+            Some(Spread::Computed(cost)) => return Ok(*cost),
+            Some(Spread::InProgress) => return Err(CostError::Cycle(name.to_owned())),
             None => {}
         }
         let fragment = self.fragments.get(name);
         let fragment = fragment.ok_or_else(|| CostError::UnknownFragment(name.to_owned()))?;
-        self.spread.insert(name, Spread::Open);
+        self.spread.insert(name, Spread::InProgress);
         let cost = self.set(&fragment.selection_set)?;
-        self.spread.insert(name, Spread::Known(cost));
+        self.spread.insert(name, Spread::Computed(cost));
         Ok(cost)
     }
 
-    /// The number of an argument, looked up if it is a variable; what is no number does not count.
+    /// Returns an argument's numeric value, resolving variables. Non-numeric values are ignored.
     fn number(&self, value: &Value<'q, &'q str>) -> Option<u64> {
         match value {
             Value::Int(number) => positive(number.as_i64()?),

@@ -1,4 +1,5 @@
-//! `policy-graphql-ratelimit`: counts what GraphQL queries cost instead of requests.
+//! `policy-graphql-ratelimit`: limits the cost of GraphQL queries instead of the number of
+//! requests.
 
 mod config;
 mod cost;

@@ -10,27 +10,27 @@ use tidegate_policy::{
 use super::config::GraphqlRatelimitConfig;
 use super::cost::CostError;
 use super::request::{cost_of_body, cost_of_parameters, is_graphql};
-use crate::limits::counting::{Allowance, Counting, WeightedRequest, WindowConfig, Words};
+use crate::limits::counting::{Allowance, Counting, PolicyLabels, WeightedRequest, WindowConfig};
 use crate::limits::rate_limit::ShortUnit;
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
 
-/// Key of the failure when one query costs too much.
+/// Error key used when one query costs too much.
 pub const MAX_COST_KEY: &str = "GRAPHQL_RATE_LIMIT_REACH_MAX_COST";
 
-const WORDS: Words = Words {
-    member: "",
+const LABELS: PolicyLabels = PolicyLabels {
+    field: "",
     suffix: ":grl",
     is_limit_in_key: true,
     policy: "graphql",
-    too_many: "GRAPHQL_RATE_LIMIT_TOO_MANY_REQUESTS",
-    exceeded: "Rate limit exceeded!",
-    server_error: "GRAPHQL_RATE_LIMIT_SERVER_ERROR",
-    blocked: "GRAPHQL_RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
+    too_many_key: "GRAPHQL_RATE_LIMIT_TOO_MANY_REQUESTS",
+    exceeded_message: "Rate limit exceeded!",
+    server_error_key: "GRAPHQL_RATE_LIMIT_SERVER_ERROR",
+    blocked_key: "GRAPHQL_RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
     blocked_message: "Rate limit blocked the query due to internal error",
 };
 
-/// The kind of policy.
+/// The `policy-graphql-ratelimit` policy.
 #[derive(Debug)]
 pub struct GraphqlRatelimit;
 
@@ -46,7 +46,7 @@ impl PolicyKind for GraphqlRatelimit {
             period_time_unit: config.period_time_unit,
             ..WindowConfig::default()
         };
-        let (counting, mut needs) = Counting::compile(&WORDS, &window, &config.sharing())?;
+        let (counting, mut needs) = Counting::compile(&LABELS, &window, &config.sharing())?;
         needs.request_content = true;
         let max = config.max_cost.map_or(0, |max| max.0);
         let policy = Step {
@@ -77,19 +77,19 @@ impl AsyncPolicy for Step {
         };
         let is_graphql = is_graphql(exchange);
         Progress::waiting(async move {
-            let weighing = services.work(Effort::on(body.len()), &(), move |()| {
+            let weighing = services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
                 cost_of_body(&body, is_graphql)
             });
             match weighing.await {
                 Ok(weight) => self.count(weight, exchange, services).outcome().await,
-                Err(unfinished) => internal_error(unfinished),
+                Err(error) => internal_error(error),
             }
         })
     }
 }
 
 impl Step {
-    /// Counts a request that costs so much.
+    /// Counts a request with the given cost.
     fn count<'a>(
         &'a self,
         weight: Result<u64, CostError>,
@@ -131,11 +131,15 @@ impl Step {
         decision: &Decision,
     ) -> Outcome {
         if self.has_headers {
-            self.counting
-                .tell(exchange, allowance.limit, allowance.window(), decision);
+            self.counting.set_standard_headers(
+                exchange,
+                allowance.limit,
+                allowance.window(),
+                decision,
+            );
         }
         self.counting.outcome(decision, || {
-            self.counting.exceeded(&allowance.sentence(), allowance)
+            self.counting.exceeded(&allowance.describe(), allowance)
         })
     }
 }

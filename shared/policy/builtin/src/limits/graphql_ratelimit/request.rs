@@ -13,7 +13,7 @@ use crate::validation::threat::media_type;
 /// Media type of a body that is a query.
 const GRAPHQL: &str = "application/graphql";
 
-/// Most queries in one batch.
+/// Maximum number of queries in one batch.
 const BATCH_MAX: usize = 100;
 
 /// Whether the body is a query, not JSON.
@@ -22,7 +22,7 @@ pub(super) fn is_graphql(exchange: &Exchange) -> bool {
     essence.is_some_and(|kind| kind.eq_ignore_ascii_case(GRAPHQL))
 }
 
-/// What a body costs, which is a query or has some in JSON.
+/// Returns the cost of a body, which is a raw query or JSON that contains queries.
 pub(super) fn cost_of_body(body: &[u8], is_graphql: bool) -> Result<u64, CostError> {
     if is_graphql {
         let text =

@@ -7,7 +7,7 @@ use tidegate_policy::{Exchange, Phase};
 use super::cost::{Budget, CostError, Query, cost};
 use super::request::{cost_of_body, cost_of_parameters, is_graphql};
 use crate::support::half::Half;
-use crate::testing::{chain, example, exchange, failure, refusal, services};
+use crate::testing::{chain, compile_error, example, exchange, failure, services};
 
 fn plain(text: &str) -> Result<u64, CostError> {
     let query = Query {
@@ -19,7 +19,7 @@ fn plain(text: &str) -> Result<u64, CostError> {
 }
 
 #[test]
-fn fields_cost_one_and_lists_as_often_as_they_are_asked_for() {
+fn fields_cost_one_and_lists_multiply() {
     for (query, expected) in [
         ("{ a }", 2),
         ("query { a b { c } }", 4),
@@ -59,7 +59,7 @@ fn operations_are_chosen_and_variables_looked_up() {
 }
 
 #[test]
-fn hostile_queries_are_refused_or_expensive_but_never_slow() {
+fn hostile_queries_are_rejected_or_expensive_but_never_slow() {
     let deep = "{a".repeat(10_000) + &"}".repeat(10_000);
     assert!(matches!(plain(&deep), Err(CostError::Syntax(_))));
     assert!(matches!(
@@ -202,7 +202,7 @@ fn the_example_of_the_readme_limits_one_query_and_all_of_them() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "limit"),
         (json!({"limit": 1, "maxCost": -1}), "maxCost"),
@@ -211,7 +211,7 @@ fn wrong_configuration_is_refused_with_its_place() {
             "periodTimeUnit",
         ),
     ] {
-        let found = refusal("policy-graphql-ratelimit", &configuration);
+        let found = compile_error("policy-graphql-ratelimit", &configuration);
         assert_eq!(found.path, path);
     }
 }

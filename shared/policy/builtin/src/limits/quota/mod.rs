@@ -1,4 +1,4 @@
-//! `quota`: so many requests in hours, days, weeks or months.
+//! `quota`: limits requests per period of hours, days, weeks or months.
 
 mod config;
 mod policy;

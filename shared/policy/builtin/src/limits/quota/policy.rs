@@ -6,18 +6,18 @@ use tidegate_policy::{
 };
 
 use super::config::{LongUnit, QuotaConfig};
-use crate::limits::counting::{Allowance, Counting, LimitHeaders, WindowLimit, Words};
+use crate::limits::counting::{Allowance, Counting, LimitHeaders, PolicyLabels, WindowLimit};
 
-const WORDS: Words = Words {
-    member: "quota",
+const LABELS: PolicyLabels = PolicyLabels {
+    field: "quota",
     suffix: ":q",
-    // Who gets a larger quota keeps what was used of the old one.
+    // Raising a quota must keep the usage so far.
     is_limit_in_key: false,
     policy: "quota",
-    too_many: "QUOTA_TOO_MANY_REQUESTS",
-    exceeded: "Quota exceeded!",
-    server_error: "QUOTA_SERVER_ERROR",
-    blocked: "QUOTA_BLOCK_ON_INTERNAL_ERROR",
+    too_many_key: "QUOTA_TOO_MANY_REQUESTS",
+    exceeded_message: "Quota exceeded!",
+    server_error_key: "QUOTA_SERVER_ERROR",
+    blocked_key: "QUOTA_BLOCK_ON_INTERNAL_ERROR",
     blocked_message: "Quota blocked the query due to internal error",
 };
 
@@ -27,7 +27,7 @@ static HEADERS: LimitHeaders = LimitHeaders {
     reset: HeaderName::from_static("x-quota-reset"),
 };
 
-/// The kind of policy.
+/// The `quota` policy.
 #[derive(Debug)]
 pub struct Quota;
 
@@ -37,26 +37,26 @@ impl PolicyKind for Quota {
     type Config = QuotaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&WORDS, &config.quota, &config.sharing())?;
+        let (counting, needs) = Counting::compile(&LABELS, &config.quota, &config.sharing())?;
         let policy = WindowLimit {
             counting,
             headers: config.add_headers.then_some(&HEADERS),
-            note: set_attributes,
+            on_decision: set_attributes,
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
 }
 
-/// Tells the steps behind this one where the client stands.
+/// Exposes the quota status to later steps as attributes.
 fn set_attributes(exchange: &mut Exchange, allowance: &Allowance<LongUnit>, decision: &Decision) {
-    let Some(standing) = decision.standing else {
+    let Some(status) = decision.status else {
         return;
     };
     let attributes = &mut exchange.attributes;
-    let remaining = allowance.limit.saturating_sub(standing.count);
-    // Beyond the most attributes of an exchange they are left out: counting goes on.
-    attributes.set_platform("quota.count", standing.count);
+    let remaining = allowance.limit.saturating_sub(status.count);
+    // If the exchange's attribute limit is reached, these are dropped; counting is unaffected.
+    attributes.set_platform("quota.count", status.count);
     attributes.set_platform("quota.remaining", remaining);
     attributes.set_platform("quota.limit", allowance.limit);
-    attributes.set_platform("quota.reset.time", standing.reset_ms);
+    attributes.set_platform("quota.reset.time", status.reset_ms);
 }

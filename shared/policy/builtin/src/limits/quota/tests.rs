@@ -5,7 +5,7 @@ use tidegate_policy::{Phase, Window};
 
 use super::LongUnit;
 use crate::limits::counting::PeriodUnit;
-use crate::testing::{chain, example, exchange, failure, refusal, run, run_with, services};
+use crate::testing::{chain, compile_error, example, exchange, failure, run, run_with, services};
 
 #[test]
 fn the_example_of_the_readme_sets_headers_and_attributes() {
@@ -37,7 +37,7 @@ fn headers_can_be_turned_off() {
 }
 
 #[test]
-fn a_request_beyond_the_quota_is_refused_and_does_not_count() {
+fn request_over_quota_is_rejected_and_not_counted() {
     let services = services();
     let configuration = json!({"quota": {"limit": 1, "periodTime": 2, "periodTimeUnit": "DAYS"}});
     let chain = chain("quota", &configuration, Phase::Request);
@@ -95,7 +95,7 @@ fn units_are_windows_of_the_calendar() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"quota": {"periodTime": 1}}), "quota.limit"),
         (
@@ -107,6 +107,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "quota.periodTime",
         ),
     ] {
-        assert_eq!(refusal("quota", &configuration).path, path);
+        assert_eq!(compile_error("quota", &configuration).path, path);
     }
 }

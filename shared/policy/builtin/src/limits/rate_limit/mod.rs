@@ -1,4 +1,4 @@
-//! `rate-limit`: so many requests in so many seconds or minutes.
+//! `rate-limit`: limits requests per period of seconds or minutes.
 
 mod config;
 mod policy;

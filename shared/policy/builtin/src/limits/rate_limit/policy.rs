@@ -4,17 +4,17 @@ use http::HeaderName;
 use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
 
 use super::config::RateLimitConfig;
-use crate::limits::counting::{Counting, LimitHeaders, WindowLimit, Words};
+use crate::limits::counting::{Counting, LimitHeaders, PolicyLabels, WindowLimit};
 
-const WORDS: Words = Words {
-    member: "rate",
+const LABELS: PolicyLabels = PolicyLabels {
+    field: "rate",
     suffix: ":rl",
     is_limit_in_key: true,
     policy: "rate-limit",
-    too_many: "RATE_LIMIT_TOO_MANY_REQUESTS",
-    exceeded: "Rate limit exceeded!",
-    server_error: "RATE_LIMIT_SERVER_ERROR",
-    blocked: "RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
+    too_many_key: "RATE_LIMIT_TOO_MANY_REQUESTS",
+    exceeded_message: "Rate limit exceeded!",
+    server_error_key: "RATE_LIMIT_SERVER_ERROR",
+    blocked_key: "RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR",
     blocked_message: "Rate limit blocked the query due to internal error",
 };
 
@@ -24,7 +24,7 @@ static HEADERS: LimitHeaders = LimitHeaders {
     reset: HeaderName::from_static("x-rate-limit-reset"),
 };
 
-/// The kind of policy.
+/// The `rate-limit` policy.
 #[derive(Debug)]
 pub struct RateLimit;
 
@@ -34,11 +34,11 @@ impl PolicyKind for RateLimit {
     type Config = RateLimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&WORDS, &config.rate, &config.sharing())?;
+        let (counting, needs) = Counting::compile(&LABELS, &config.rate, &config.sharing())?;
         let policy = WindowLimit {
             counting,
             headers: config.add_headers.then_some(&HEADERS),
-            note: |_exchange, _allowance, _decision| {},
+            on_decision: |_exchange, _allowance, _decision| {},
         };
         Ok(Compiled::asynchronous(policy, needs))
     }

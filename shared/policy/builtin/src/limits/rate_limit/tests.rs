@@ -6,18 +6,18 @@ use std::time::Duration;
 use futures::executor::block_on;
 use serde_json::{Value, json};
 use tidegate_policy::{
-    Decision, Exchange, LimitRequest, Limiter, Phase, PlanFacts, Services, SubscriptionFacts, Take,
+    Decision, Exchange, LimitRequest, Limiter, Phase, PlanInfo, Services, SubscriptionInfo, Take,
 };
 
-use crate::testing::{chain, example, exchange, failure, refusal, run_with, services};
+use crate::testing::{chain, compile_error, example, exchange, failure, run_with, services};
 
 fn subscribed(plan: &str, subscription: &str) -> Exchange {
     let mut exchange = exchange();
-    exchange.plan = Some(Arc::new(PlanFacts {
+    exchange.plan = Some(Arc::new(PlanInfo {
         id: plan.into(),
         name: plan.into(),
     }));
-    exchange.subscription = Some(Arc::new(SubscriptionFacts {
+    exchange.subscription = Some(Arc::new(SubscriptionInfo {
         id: subscription.into(),
         application: "app".into(),
         client_id: None,
@@ -30,13 +30,13 @@ fn rate(limit: u64) -> Value {
     json!({"rate": {"limit": limit}})
 }
 
-/// Notes keys and lets all through after a wait.
+/// Records keys and allows every request asynchronously.
 #[derive(Debug, Default)]
-struct Elsewhere {
+struct RemoteLimiter {
     keys: Mutex<Vec<String>>,
 }
 
-impl Elsewhere {
+impl RemoteLimiter {
     fn services() -> (Services, Arc<Self>) {
         let limiter = Arc::new(Self::default());
         let mut services = services();
@@ -45,13 +45,13 @@ impl Elsewhere {
     }
 }
 
-impl Limiter for Elsewhere {
+impl Limiter for RemoteLimiter {
     fn take(&self, request: &LimitRequest<'_>) -> Take {
         self.keys.lock().unwrap().push(request.key.to_owned());
         Take::Waiting(Box::pin(async {
             Decision {
                 is_allowed: true,
-                standing: None,
+                status: None,
             }
         }))
     }
@@ -62,7 +62,7 @@ impl Limiter for Elsewhere {
 }
 
 #[test]
-fn the_example_of_the_readme_lets_two_pass_and_refuses_the_third() {
+fn readme_example_allows_two_and_rejects_third() {
     let services = services();
     let chain = chain(
         "rate-limit",
@@ -124,8 +124,8 @@ fn steps_with_one_limit_share_a_counter_and_others_count_apart() {
 }
 
 #[test]
-fn keys_name_plan_subscription_and_own_key() {
-    let (services, limiter) = Elsewhere::services();
+fn keys_include_plan_subscription_and_custom_key() {
+    let (services, limiter) = RemoteLimiter::services();
     let mut without_plan = exchange();
     let mut client = exchange();
     client
@@ -235,7 +235,7 @@ fn a_computed_limit_of_zero_lets_nothing_pass() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), ""),
         (json!({"rate": {}}), "rate.limit"),
@@ -266,7 +266,7 @@ fn wrong_configuration_is_refused_with_its_place() {
         ),
     ] {
         assert_eq!(
-            refusal("rate-limit", &configuration).path,
+            compile_error("rate-limit", &configuration).path,
             path,
             "{configuration}"
         );

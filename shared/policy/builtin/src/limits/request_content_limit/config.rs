@@ -7,6 +7,6 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RequestContentLimitConfig {
-    /// Most bytes of a body.
+    /// Maximum body size in bytes.
     pub limit: u64,
 }

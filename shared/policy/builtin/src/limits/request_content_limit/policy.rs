@@ -10,7 +10,7 @@ use tidegate_policy::{
 
 use super::config::RequestContentLimitConfig;
 
-/// The kind of policy.
+/// The `request-content-limit` policy.
 #[derive(Debug)]
 pub struct RequestContentLimit;
 
@@ -68,7 +68,7 @@ impl InlinePolicy for ContentLimit {
                 ),
             };
         }
-        if !request.has_unmeasured_body {
+        if !request.has_unsized_body {
             let mut failure = Failure::new(StatusCode::LENGTH_REQUIRED)
                 .with_key("REQUEST_CONTENT_LIMIT_LENGTH_REQUIRED")
                 .with_message(
@@ -78,7 +78,7 @@ impl InlinePolicy for ContentLimit {
             failure.parameters.push(self.limit_parameter());
             return Outcome::fail(failure);
         }
-        // A body that a step before this one needed is here already.
+        // The body may already be buffered for an earlier step.
         if let Some(length) = request.content.bytes().map(|bytes| bytes.len() as u64)
             && length > self.bytes_max
         {

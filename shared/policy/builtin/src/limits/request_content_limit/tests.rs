@@ -5,7 +5,7 @@ use http::header::CONTENT_LENGTH;
 use serde_json::json;
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "request-content-limit";
 
@@ -14,7 +14,7 @@ fn limited(exchange: &mut Exchange) -> Outcome {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     exchange
         .request
@@ -54,7 +54,7 @@ fn a_known_length_decides_at_once() {
 #[test]
 fn a_body_that_streams_is_counted_and_the_narrowest_limit_holds() {
     let mut exchange = exchange();
-    exchange.request.has_unmeasured_body = true;
+    exchange.request.has_unsized_body = true;
     let wide = run(NAME, &json!({"limit": 20}), Phase::Request, &mut exchange);
     assert!(wide.is_continue());
     assert!(limited(&mut exchange).is_continue());
@@ -68,7 +68,7 @@ fn a_body_that_streams_is_counted_and_the_narrowest_limit_holds() {
 #[test]
 fn a_body_that_was_read_before_is_measured() {
     let mut exchange = exchange();
-    exchange.request.has_unmeasured_body = true;
+    exchange.request.has_unsized_body = true;
     exchange.request.content = Bytes::from_static(b"eleven byte").into();
     assert_eq!(failure(limited(&mut exchange)).status, 413);
 }
@@ -84,6 +84,6 @@ fn no_length_and_no_body_is_411() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
-    assert_eq!(refusal(NAME, &json!({"limit": -1})).path, "limit");
+fn rejects_invalid_config_with_path() {
+    assert_eq!(compile_error(NAME, &json!({"limit": -1})).path, "limit");
 }

@@ -13,23 +13,24 @@ use crate::limits::rate_limit::ShortUnit;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SpikeArrestConfig {
-    /// How edges share the limit: `lease` if nothing is said.
+    /// How edges share the limit. Default `lease`.
     pub mode: Option<SharingMode>,
-    /// How often edges merge in the mode `async`, in milliseconds; 5000 if nothing is said, less for short periods.
+    /// Merge interval in `async` mode, in milliseconds. Default 5000, or less for short periods.
     pub merge_interval_ms: Option<u64>,
-    /// What an edge does while it cannot reach who counts; if nothing is said, `errorStrategy` says it.
+    /// What an edge does while it cannot reach the counter's owner. By default, `errorStrategy`
+    /// decides.
     pub on_unreachable: Option<OnUnreachable>,
-    /// How long `last_lease` goes on, in milliseconds; 30000 if nothing is said.
+    /// How long `last_lease` lasts, in milliseconds. Default 30000.
     pub last_lease_ms: Option<u64>,
-    /// Gravitee's word for the mode `async`.
+    /// Gravitee's equivalent of the mode `async`.
     #[serde(default, rename = "async", deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub is_async: bool,
-    /// Whether the response tells the limit of a slice, its length and its end.
+    /// Whether to add headers with a slice's limit, length and reset time.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub add_headers: bool,
-    /// Gravitee's word for `onUnreachable`: `open`, or `closed` to block.
+    /// Gravitee's equivalent of `onUnreachable`: `open`, or `closed` to block.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<ErrorStrategy>")]
     #[schemars(extend("default" = "FALLBACK_PASS_TROUGH"))]

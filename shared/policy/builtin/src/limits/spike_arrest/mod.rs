@@ -1,4 +1,4 @@
-//! `spike-arrest`: the requests of a period, spread over short slices of it.
+//! `spike-arrest`: spreads a period's request limit over short slices.
 
 mod config;
 mod policy;

@@ -8,18 +8,18 @@ use tidegate_policy::{
 };
 
 use super::config::SpikeArrestConfig;
-use crate::limits::counting::{Allowance, Counting, Words};
+use crate::limits::counting::{Allowance, Counting, PolicyLabels};
 use crate::limits::rate_limit::ShortUnit;
 
-const WORDS: Words = Words {
-    member: "spike",
+const LABELS: PolicyLabels = PolicyLabels {
+    field: "spike",
     suffix: ":sa",
     is_limit_in_key: true,
     policy: "spike-arrest",
-    too_many: "SPIKE_ARREST_TOO_MANY_REQUESTS",
-    exceeded: "Spike limit exceeded!",
-    server_error: "SPIKE_ARREST_SERVER_ERROR",
-    blocked: "SPIKE_ARREST_BLOCK_ON_INTERNAL_ERROR",
+    too_many_key: "SPIKE_ARREST_TOO_MANY_REQUESTS",
+    exceeded_message: "Spike limit exceeded!",
+    server_error_key: "SPIKE_ARREST_SERVER_ERROR",
+    blocked_key: "SPIKE_ARREST_BLOCK_ON_INTERNAL_ERROR",
     blocked_message: "Spike arrest blocked the query due to internal error",
 };
 
@@ -30,7 +30,7 @@ const RESET: HeaderName = HeaderName::from_static("x-spike-arrest-reset");
 /// Shortest slice in milliseconds.
 const SLICE_MS_MIN: u128 = 100;
 
-/// The kind of policy.
+/// The `spike-arrest` policy.
 #[derive(Debug)]
 pub struct SpikeArrest;
 
@@ -40,7 +40,7 @@ impl PolicyKind for SpikeArrest {
     type Config = SpikeArrestConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&WORDS, &config.spike, &config.sharing())?;
+        let (counting, needs) = Counting::compile(&LABELS, &config.spike, &config.sharing())?;
         if let Some(allowance) = counting.fixed() {
             counting.check(Slice::of(&allowance).window())?;
         }
@@ -52,7 +52,7 @@ impl PolicyKind for SpikeArrest {
     }
 }
 
-/// A part of the period and what fits in it.
+/// One slice of the period and its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Slice {
     pub(super) limit: u64,
@@ -128,7 +128,7 @@ impl Step {
         if self.has_headers {
             set_headers(exchange, slice, decision);
             self.counting
-                .tell(exchange, slice.limit, slice.window(), decision);
+                .set_standard_headers(exchange, slice.limit, slice.window(), decision);
         }
         self.counting
             .outcome(decision, || self.exceeded(allowance, slice))
@@ -155,8 +155,8 @@ fn set_headers(exchange: &mut Exchange, slice: Slice, decision: &Decision) {
     if let Ok(period) = HeaderValue::try_from(format!("{}ms", slice.period_ms)) {
         headers.set(SLICE_PERIOD, period);
     }
-    let reset = match decision.standing {
-        Some(standing) => HeaderValue::from(standing.reset_ms),
+    let reset = match decision.status {
+        Some(status) => HeaderValue::from(status.reset_ms),
         None => HeaderValue::from_static("-1"),
     };
     headers.set(RESET, reset);

@@ -1,10 +1,10 @@
-//! Slices, and what a client is told of them.
+//! Tests for slices and their response headers.
 
 use serde_json::json;
 use tidegate_policy::Phase;
 
 use super::policy::Slice;
-use crate::testing::{chain, example, exchange, failure, refusal, services};
+use crate::testing::{chain, compile_error, example, exchange, failure, services};
 
 #[test]
 fn a_period_is_cut_into_slices_of_at_least_100_milliseconds() {
@@ -81,7 +81,7 @@ fn the_example_of_the_readme_lets_one_pass_in_each_slice() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"spike": {}}), "spike.limit"),
         (
@@ -89,6 +89,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "spike.periodTime",
         ),
     ] {
-        assert_eq!(refusal("spike-arrest", &configuration).path, path);
+        assert_eq!(compile_error("spike-arrest", &configuration).path, path);
     }
 }

@@ -7,11 +7,11 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Makes messages of the form of CloudEvents; what is not said is taken from headers of the message.
+/// Converts messages to CloudEvents. Unset attributes are taken from the message's headers.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct CloudEventsConfig {
-    /// Id of the event, with expressions; else the header `ce_id`, else a random one.
+    /// ID of the event, with expressions; else the header `ce_id`, else a random one.
     pub id: Option<String>,
     /// Type of the event, with expressions; else the header `ce_type`.
     #[serde(rename = "type")]

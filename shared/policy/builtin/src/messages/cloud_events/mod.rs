@@ -1,7 +1,7 @@
-//! `cloud-events`: gives messages the form of CloudEvents. Source: CloudEvents 1.0.2.
+//! `cloud-events`: converts messages to CloudEvents. Source: CloudEvents 1.0.2.
 //!
-//! The policy is for phases of message APIs, which no edge serves yet: here its configuration is checked, so that such
-//! APIs are kept and corrected like others.
+//! The policy runs in the phases of message APIs, which no edge serves yet. Only its configuration
+//! is validated, so that such APIs can be stored and corrected like others.
 
 mod config;
 mod policy;

@@ -21,7 +21,7 @@ const CORE: [&str; 9] = [
     "data",
 ];
 
-/// The kind of policy.
+/// The `cloud-events` policy.
 #[derive(Debug)]
 pub struct CloudEvents;
 
@@ -31,13 +31,13 @@ impl PolicyKind for CloudEvents {
     type Config = CloudEventsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let members = [
+        let fields = [
             ("id", &config.id),
             ("type", &config.kind),
             ("source", &config.source),
             ("subject", &config.subject),
         ];
-        for (path, source) in members {
+        for (path, source) in fields {
             if let Some(source) = source {
                 ConfigError::template(path, source)?;
             }
@@ -57,12 +57,12 @@ impl PolicyKind for CloudEvents {
             }
             ConfigError::template(path, source)?;
         }
-        Ok(Compiled::inline(Checked, Needs::NONE))
+        Ok(Compiled::inline(ValidatedOnly, Needs::NONE))
     }
 }
 
-/// A configuration that was checked. No phase of HTTP APIs runs it.
+/// Placeholder for a validated configuration. No HTTP phase runs it.
 #[derive(Debug)]
-struct Checked;
+struct ValidatedOnly;
 
-impl InlinePolicy for Checked {}
+impl InlinePolicy for ValidatedOnly {}

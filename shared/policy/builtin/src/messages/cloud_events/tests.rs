@@ -1,9 +1,9 @@
-//! Configurations that are kept and that are refused.
+//! Tests for valid and invalid configurations.
 
 use serde_json::json;
 use tidegate_policy::Phase;
 
-use crate::testing::{compile, example, refusal};
+use crate::testing::{compile, compile_error, example};
 
 const NAME: &str = "cloud-events";
 
@@ -16,7 +16,7 @@ fn the_example_of_the_readme_compiles_for_messages() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"type": "{#a +}"}), "type"),
         (json!({"id": [5]}), "id"),
@@ -27,6 +27,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "extensions.tenant",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

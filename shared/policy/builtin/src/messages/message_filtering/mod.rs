@@ -1,7 +1,7 @@
-//! `message-filtering`: lets only messages through for which a condition holds.
+//! `message-filtering`: forwards only messages that match a condition.
 //!
-//! The policy is for phases of message APIs, which no edge serves yet: here its configuration is checked, so that such
-//! APIs are kept and corrected like others.
+//! The policy runs in the phases of message APIs, which no edge serves yet. Only its configuration
+//! is validated, so that such APIs can be stored and corrected like others.
 
 mod config;
 mod policy;

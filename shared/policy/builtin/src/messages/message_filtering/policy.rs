@@ -5,7 +5,7 @@ use tidegate_policy::{CompileContext, Compiled, ConfigError, InlinePolicy, Phase
 
 use super::config::MessageFilteringConfig;
 
-/// The kind of policy.
+/// The `message-filtering` policy.
 #[derive(Debug)]
 pub struct MessageFiltering;
 
@@ -19,12 +19,12 @@ impl PolicyKind for MessageFiltering {
             return Err(ConfigError::new("filter", "nothing", "a condition"));
         }
         ConfigError::condition("filter", &config.filter)?;
-        Ok(Compiled::inline(Checked, Needs::NONE))
+        Ok(Compiled::inline(ValidatedOnly, Needs::NONE))
     }
 }
 
-/// A configuration that was checked. No phase of HTTP APIs runs it.
+/// Placeholder for a validated configuration. No HTTP phase runs it.
 #[derive(Debug)]
-struct Checked;
+struct ValidatedOnly;
 
-impl InlinePolicy for Checked {}
+impl InlinePolicy for ValidatedOnly {}

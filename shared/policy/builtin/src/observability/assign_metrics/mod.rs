@@ -1,4 +1,4 @@
-//! `policy-assign-metrics`: adds fields to the exchange's record.
+//! `policy-assign-metrics`: adds custom fields to the exchange's access-log record.
 
 mod config;
 mod policy;

@@ -8,10 +8,10 @@ use tidegate_policy::{
 use super::config::AssignMetricsConfig;
 use crate::support::failures::internal_error;
 
-/// Most fields that policies may add to one record.
+/// Maximum number of fields that policies may add to one record.
 pub(crate) const METRICS_MAX: usize = 256;
 
-/// The kind of policy.
+/// The `policy-assign-metrics` policy.
 #[derive(Debug)]
 pub struct AssignMetrics;
 

@@ -4,7 +4,7 @@ use serde_json::json;
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-assign-metrics";
 
@@ -13,7 +13,7 @@ fn metrics(exchange: &mut Exchange) -> Vec<(Text, Value)> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
@@ -45,7 +45,7 @@ fn a_value_that_fails_gives_500() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"metrics": [{"name": "", "value": "1"}]}),
@@ -56,6 +56,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "metrics[0].value",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

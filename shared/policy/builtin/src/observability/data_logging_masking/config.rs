@@ -25,7 +25,7 @@ pub struct DataLoggingMaskingConfig {
 pub struct HeaderRuleConfig {
     /// Name of the header; case does not matter.
     pub path: String,
-    /// What stands for each character; `*` if nothing is said.
+    /// Replacement for each character. Default `*`.
     #[serde(default)]
     #[schemars(extend("default" = "*"))]
     pub replacer: Option<String>,
@@ -35,8 +35,8 @@ pub struct HeaderRuleConfig {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BodyRuleConfig {
-    /// Where the rule applies in a JSON body, such as `$.customer.email` or `$.cards[*].number`; the whole
-    /// body, of any type, if nothing is said.
+    /// Where the rule applies in a JSON body, such as `$.customer.email` or `$.cards[*].number`. By
+    /// default, the whole body, of any type.
     #[serde(default)]
     pub path: Option<String>,
     /// What is hidden.
@@ -44,10 +44,10 @@ pub struct BodyRuleConfig {
     #[schemars(with = "Option<MaskedKind>")]
     #[schemars(extend("default" = "CUSTOM"))]
     pub kind: MaskedKind,
-    /// Regular expression of what is hidden, for `CUSTOM`; everything at `path` if nothing is said.
+    /// Regular expression to mask, for `CUSTOM`. By default, everything at `path`.
     #[serde(default)]
     pub regex: Option<String>,
-    /// What stands for each character; `*` if nothing is said.
+    /// Replacement for each character. Default `*`.
     #[serde(default)]
     #[schemars(extend("default" = "*"))]
     pub replacer: Option<String>,
@@ -62,7 +62,7 @@ pub enum MaskedKind {
     Custom,
     /// Numbers of payment cards.
     CreditCard,
-    /// Addresses of electronic mail.
+    /// Email addresses.
     Email,
     /// IP addresses.
     Ip,

@@ -30,13 +30,13 @@ impl LogMask for Mask {
             .iter()
             .find(|(known, _)| known.as_str().eq_ignore_ascii_case(name));
         match rule {
-            Some((_, replacer)) => Cow::Owned(hidden(value, replacer)),
+            Some((_, replacer)) => Cow::Owned(mask_all(value, replacer)),
             None => Cow::Borrowed(value),
         }
     }
 
-    /// Rules with a path are for JSON; a body that is none and that only such rules are for is hidden whole,
-    /// since nobody can tell where the secrets are.
+    /// Rules with a path apply to JSON. If there are such rules and the body is not JSON, it is
+    /// masked entirely, because the secrets cannot be located.
     fn body<'a>(&self, _content_type: Option<&str>, body: &'a str) -> Cow<'a, str> {
         let mut masked = Cow::Borrowed(body);
         let with_path = || self.bodies.iter().filter(|rule| rule.path.is_some());
@@ -45,13 +45,13 @@ impl LogMask for Mask {
                 Ok(mut json) => {
                     for rule in with_path() {
                         if let Some(path) = &rule.path {
-                            path.each(&mut json, &mut |value| rule.hide(value));
+                            path.each(&mut json, &mut |value| rule.mask_value(value));
                         }
                     }
                     Cow::Owned(json.to_string())
                 }
                 Err(_no_json) if body.trim().is_empty() => Cow::Borrowed(body),
-                Err(_no_json) => Cow::Owned(hidden(body, REPLACER)),
+                Err(_no_json) => Cow::Owned(mask_all(body, REPLACER)),
             };
         }
         for rule in self.bodies.iter().filter(|rule| rule.path.is_none()) {
@@ -64,29 +64,32 @@ impl LogMask for Mask {
 impl BodyRule {
     fn masked(&self, text: &str) -> String {
         let Some(pattern) = &self.regex else {
-            return hidden(text, &self.replacer);
+            return mask_all(text, &self.replacer);
         };
         let mut masked = String::with_capacity(text.len());
         let mut end = 0;
         for found in pattern.find_all(text) {
             let Ok(found) = found else {
-                // Nobody can tell what is left to hide.
-                return hidden(text, &self.replacer);
+                // The search failed, so mask everything.
+                return mask_all(text, &self.replacer);
             };
             let range = found.range();
             masked.push_str(&text[end..range.start]);
-            masked.push_str(&hidden(found.group(0).unwrap_or_default(), &self.replacer));
+            masked.push_str(&mask_all(
+                found.group(0).unwrap_or_default(),
+                &self.replacer,
+            ));
             end = range.end;
         }
         masked.push_str(&text[end..]);
         masked
     }
 
-    /// Hides a value of JSON with all it contains; a number becomes text when a part of it is hidden.
-    fn hide(&self, value: &mut Value) {
+    /// Masks a JSON value recursively. A number becomes a string if part of it is masked.
+    fn mask_value(&self, value: &mut Value) {
         match value {
-            Value::Array(items) => items.iter_mut().for_each(|item| self.hide(item)),
-            Value::Object(members) => members.values_mut().for_each(|member| self.hide(member)),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.mask_value(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.mask_value(field)),
             Value::String(text) => *text = self.masked(text),
             Value::Null => {}
             scalar => {
@@ -101,6 +104,6 @@ impl BodyRule {
 }
 
 /// Writes the replacer for each character.
-fn hidden(text: &str, replacer: &str) -> String {
+fn mask_all(text: &str, replacer: &str) -> String {
     replacer.repeat(text.chars().count())
 }

@@ -1,4 +1,5 @@
-//! `policy-data-logging-masking`: hides parts of logged headers and bodies; what is sent stays.
+//! `policy-data-logging-masking`: masks parts of logged headers and bodies. The traffic itself is
+//! unchanged.
 
 mod config;
 mod mask;

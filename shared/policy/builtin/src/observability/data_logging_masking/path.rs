@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-/// Most steps of a path.
+/// Maximum number of steps of a path.
 const STEPS_MAX: usize = 32;
 
 /// A compiled path.
@@ -13,11 +13,11 @@ pub(super) struct Path(Vec<Step>);
 
 #[derive(Debug)]
 enum Step {
-    Member(String),
+    Field(String),
     Element(usize),
-    Every,
+    Wildcard,
     /// `..`: the rest applies at every depth.
-    Anywhere,
+    Descendants,
 }
 
 impl Path {
@@ -31,14 +31,14 @@ impl Path {
                 return Err(format!("at most {STEPS_MAX} steps"));
             }
             if let Some(after) = rest.strip_prefix("..") {
-                if matches!(steps.last(), Some(Step::Anywhere)) || after.is_empty() {
+                if matches!(steps.last(), Some(Step::Descendants)) || after.is_empty() {
                     return Err(expected());
                 }
-                // One such step alone: several would look at a document many times over.
-                if steps.iter().any(|step| matches!(step, Step::Anywhere)) {
+                // Allow only one: several would traverse the document many times.
+                if steps.iter().any(|step| matches!(step, Step::Descendants)) {
                     return Err("at most one '..'".to_owned());
                 }
-                steps.push(Step::Anywhere);
+                steps.push(Step::Descendants);
                 rest = after;
                 if rest.starts_with('[') {
                     continue;
@@ -56,15 +56,16 @@ impl Path {
             let (name, after) = rest.split_at(length);
             match name {
                 "" => return Err(expected()),
-                "*" => steps.push(Step::Every),
-                name => steps.push(Step::Member(name.to_owned())),
+                "*" => steps.push(Step::Wildcard),
+                name => steps.push(Step::Field(name.to_owned())),
             }
             rest = after;
         }
         Ok(Self(steps))
     }
 
-    /// Calls `change` with every value that the path leads to, save those within another one. It must not move values.
+    /// Calls `change` on every matched value, except those nested in another match. `change` must
+    /// not move values.
     pub(super) fn each(&self, value: &mut Value, change: &mut dyn FnMut(&mut Value)) {
         walk(&self.0, value, &mut HashSet::new(), change);
     }
@@ -76,37 +77,37 @@ fn bracket(inside: &str) -> Option<(Step, usize)> {
         if let Some(text) = inside.strip_prefix(quote) {
             let end = text.find(quote)?;
             let is_closed = text[end + 1..].starts_with(']');
-            return is_closed.then(|| (Step::Member(text[..end].to_owned()), end + 3));
+            return is_closed.then(|| (Step::Field(text[..end].to_owned()), end + 3));
         }
     }
     let end = inside.find(']')?;
     let step = match inside[..end].trim() {
-        "*" => Step::Every,
+        "*" => Step::Wildcard,
         index => Step::Element(index.parse().ok()?),
     };
     Some((step, end + 1))
 }
 
-/// `changed` holds the places of the values that were changed with all that is in them.
+/// `changed` holds the addresses of values that were already changed, including their contents.
 fn walk(
     steps: &[Step],
     value: &mut Value,
     changed: &mut HashSet<*const Value>,
     change: &mut dyn FnMut(&mut Value),
 ) {
-    let place = std::ptr::from_ref(value);
-    if changed.contains(&place) {
+    let address = std::ptr::from_ref(value);
+    if changed.contains(&address) {
         return;
     }
     let Some((step, rest)) = steps.split_first() else {
-        changed.insert(place);
+        changed.insert(address);
         change(value);
         return;
     };
     match (step, value) {
-        (Step::Member(name), Value::Object(members)) => {
-            if let Some(member) = members.get_mut(name) {
-                walk(rest, member, changed, change);
+        (Step::Field(name), Value::Object(fields)) => {
+            if let Some(field) = fields.get_mut(name) {
+                walk(rest, field, changed, change);
             }
         }
         (Step::Element(index), Value::Array(items)) => {
@@ -114,23 +115,23 @@ fn walk(
                 walk(rest, item, changed, change);
             }
         }
-        (Step::Every, Value::Object(members)) => {
-            members
+        (Step::Wildcard, Value::Object(fields)) => {
+            fields
                 .values_mut()
-                .for_each(|member| walk(rest, member, changed, change));
+                .for_each(|field| walk(rest, field, changed, change));
         }
-        (Step::Every, Value::Array(items)) => {
+        (Step::Wildcard, Value::Array(items)) => {
             items
                 .iter_mut()
                 .for_each(|item| walk(rest, item, changed, change));
         }
-        (Step::Anywhere, value) => {
+        (Step::Descendants, value) => {
             walk(rest, value, changed, change);
             match value {
-                Value::Object(members) => {
-                    members
+                Value::Object(fields) => {
+                    fields
                         .values_mut()
-                        .for_each(|member| walk(steps, member, changed, change));
+                        .for_each(|field| walk(steps, field, changed, change));
                 }
                 Value::Array(items) => items
                     .iter_mut()

@@ -13,10 +13,10 @@ use super::mask::{BodyRule, Mask};
 use super::path::Path;
 use crate::support::pattern::compile;
 
-/// What stands for a character where a rule names nothing.
+/// Default replacement for each masked character.
 pub(super) const REPLACER: &str = "*";
 
-/// Longest replacer in bytes: it is written once for each character.
+/// Maximum replacer size in bytes: it is written once for each character.
 const REPLACER_BYTES_MAX: usize = 16;
 
 const CREDIT_CARD: &str = r"\b[0-9](?:[ -]?[0-9]){12,18}\b";
@@ -24,7 +24,7 @@ const EMAIL: &str = r"[A-Za-z0-9._%+-]+@[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+";
 const IP: &str = r"\b[0-9]{1,3}(?:\.[0-9]{1,3}){3}\b|[0-9A-Fa-f]{0,4}(?::[0-9A-Fa-f]{0,4}){2,7}";
 const URI: &str = r#"[A-Za-z][A-Za-z0-9+.-]*://[^\s"'<>]+"#;
 
-/// The kind of policy.
+/// The `policy-data-logging-masking` policy.
 #[derive(Debug)]
 pub struct DataLoggingMasking;
 
@@ -36,12 +36,12 @@ impl PolicyKind for DataLoggingMasking {
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let mut headers = Vec::with_capacity(config.header_rules.len());
         for (index, rule) in config.header_rules.iter().enumerate() {
-            let place = format!("headerRules[{index}]");
+            let rule_path = format!("headerRules[{index}]");
             let name = HeaderName::from_bytes(rule.path.trim().as_bytes()).map_err(|_error| {
                 let found = format!("{:?}", rule.path);
-                ConfigError::new(format!("{place}.path"), found, "a header name")
+                ConfigError::new(format!("{rule_path}.path"), found, "a header name")
             })?;
-            headers.push((name, replacer(rule.replacer.as_deref(), &place)?));
+            headers.push((name, replacer(rule.replacer.as_deref(), &rule_path)?));
         }
         let bodies = config.body_rules.iter().enumerate();
         let bodies = bodies.map(|(index, rule)| compile_body(rule, &format!("bodyRules[{index}]")));
@@ -53,24 +53,24 @@ impl PolicyKind for DataLoggingMasking {
     }
 }
 
-fn replacer(configured: Option<&str>, place: &str) -> Result<Box<str>, ConfigError> {
+fn replacer(configured: Option<&str>, rule_path: &str) -> Result<Box<str>, ConfigError> {
     let replacer = configured.unwrap_or(REPLACER);
     if replacer.len() > REPLACER_BYTES_MAX {
-        let path = format!("{place}.replacer");
+        let path = format!("{rule_path}.replacer");
         let expected = format!("at most {REPLACER_BYTES_MAX} bytes");
         return Err(ConfigError::new(path, format!("{replacer:?}"), expected));
     }
     Ok(replacer.into())
 }
 
-fn compile_body(rule: &BodyRuleConfig, place: &str) -> Result<BodyRule, ConfigError> {
-    let given = |text: &Option<String>| text.clone().filter(|text| !text.trim().is_empty());
-    let path = given(&rule.path).map(|text| {
+fn compile_body(rule: &BodyRuleConfig, rule_path: &str) -> Result<BodyRule, ConfigError> {
+    let non_blank = |text: &Option<String>| text.clone().filter(|text| !text.trim().is_empty());
+    let path = non_blank(&rule.path).map(|text| {
         Path::parse(text.trim()).map_err(|expected| {
-            ConfigError::new(format!("{place}.path"), format!("{text:?}"), expected)
+            ConfigError::new(format!("{rule_path}.path"), format!("{text:?}"), expected)
         })
     });
-    let custom = given(&rule.regex);
+    let custom = non_blank(&rule.regex);
     let source = match rule.kind {
         MaskedKind::Custom => custom.as_deref(),
         MaskedKind::CreditCard => Some(CREDIT_CARD),
@@ -81,13 +81,17 @@ fn compile_body(rule: &BodyRuleConfig, place: &str) -> Result<BodyRule, ConfigEr
     let regex = source.map(|source| {
         compile(source).map_err(|error| {
             let expected = format!("a regular expression ({error})");
-            ConfigError::new(format!("{place}.regex"), format!("{source:?}"), expected)
+            ConfigError::new(
+                format!("{rule_path}.regex"),
+                format!("{source:?}"),
+                expected,
+            )
         })
     });
     Ok(BodyRule {
         path: path.transpose()?,
         regex: regex.transpose()?,
-        replacer: replacer(rule.replacer.as_deref(), place)?,
+        replacer: replacer(rule.replacer.as_deref(), rule_path)?,
     })
 }
 

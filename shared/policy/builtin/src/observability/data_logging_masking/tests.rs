@@ -1,4 +1,4 @@
-//! What is hidden in logs, and that what is sent stays.
+//! Tests that logs are masked and traffic is unchanged.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_policy::{LogMask, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-data-logging-masking";
 
@@ -26,7 +26,7 @@ fn body(rule: &Value, body: &str) -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mask = mask(&example(include_str!("README.md")));
     assert_eq!(mask.header("authorization", "Bearer x"), "--------");
     assert_eq!(mask.header("X-Tenant", "acme"), "acme");
@@ -86,9 +86,9 @@ fn kinds_are_found_in_any_text() {
     assert_eq!(body(&json!({}), "all"), "***");
 }
 
-/// A value that was hidden once for each level around it grew beyond all memory.
+/// Regression test: masking a value once per enclosing level exhausted memory.
 #[test]
-fn what_stands_in_a_hidden_value_is_hidden_once() {
+fn nested_values_are_masked_once() {
     let mut nested = json!("x");
     for _ in 0..100 {
         nested = json!({"a": nested, "b": "y"});
@@ -102,14 +102,14 @@ fn what_stands_in_a_hidden_value_is_hidden_once() {
 }
 
 #[test]
-fn a_body_that_a_path_does_not_fit_is_hidden_whole() {
+fn non_json_body_is_fully_masked() {
     let rule = json!({"path": "$.password"});
     assert_eq!(body(&rule, "password=abc"), "************");
     assert_eq!(body(&rule, ""), "");
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"headerRules": [{"path": "a b"}]}),
@@ -134,6 +134,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "bodyRules[0].type",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

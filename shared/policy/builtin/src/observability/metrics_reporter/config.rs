@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::support::header::HeaderConfig;
 
-/// Where the account of an exchange is sent, and what it says.
+/// Destination and content of the report for an exchange.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MetricsReporterConfig {

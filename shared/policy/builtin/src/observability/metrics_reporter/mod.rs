@@ -1,8 +1,9 @@
-//! `metrics-reporter`: sends an account of the exchange to another system when the response is complete.
+//! `metrics-reporter`: sends a report of the exchange to an external service once the response is
+//! complete.
 
-mod account;
 mod config;
 mod policy;
+mod scope;
 #[cfg(test)]
 mod tests;
 

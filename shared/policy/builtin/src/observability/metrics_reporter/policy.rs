@@ -10,12 +10,12 @@ use tidegate_policy::{
     Outcome, Phase, PolicyKind, Reporter, Services,
 };
 
-use super::account::Snapshot;
 use super::config::MetricsReporterConfig;
+use super::scope::Snapshot;
 use crate::support::freemarker::body_error;
 use crate::support::outbound::{CallConfig, CompiledCall};
 
-/// The kind of policy.
+/// The `metrics-reporter` policy.
 #[derive(Debug)]
 pub struct MetricsReporter;
 
@@ -39,7 +39,7 @@ impl PolicyKind for MetricsReporter {
             },
         })?;
         let body = Template::compile(&config.body).map_err(body_error)?;
-        // Bodies are no part of the account, whatever the template names.
+        // Reports never include bodies, whatever the template references.
         let step = Step {
             call,
             body: Arc::new(body),
@@ -59,7 +59,7 @@ struct Step {
 }
 
 impl InlinePolicy for Step {
-    /// A report that cannot be made is told the log alone: the client's response is complete.
+    /// A failure to build the report is only logged and does not affect the client's response.
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
         match self.call.evaluate(exchange) {
             Ok(call) => {
@@ -76,7 +76,7 @@ impl InlinePolicy for Step {
     }
 }
 
-/// A report that waits for the end of its exchange.
+/// A report that is sent when its exchange finishes.
 #[derive(Debug)]
 struct Report {
     snapshot: Snapshot,
@@ -86,10 +86,10 @@ struct Report {
 
 impl Reporter for Report {
     fn report(&self, record: &serde_json::Value, services: &Services) {
-        let account = self
+        let scope = self
             .snapshot
             .complete(record, Arc::clone(&services.ambient));
-        let body = match self.body.render(&account) {
+        let body = match self.body.render(&scope) {
             Ok(body) => body,
             Err(error) => {
                 tracing::debug!(%error, "exchange not reported");

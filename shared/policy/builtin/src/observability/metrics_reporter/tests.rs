@@ -1,4 +1,4 @@
-//! What is sent when an exchange is over, and what is not.
+//! Tests for the reports sent after an exchange.
 
 use std::rc::Rc;
 
@@ -8,7 +8,7 @@ use tidegate_expression::Text;
 use tidegate_policy::{CallError, Exchange, OutboundCall, Phase, Services};
 
 use crate::testing::fakes::{FakeHttp, FakeTasks};
-use crate::testing::{example, exchange, refusal, run_with, services};
+use crate::testing::{compile_error, example, exchange, run_with, services};
 
 const NAME: &str = "metrics-reporter";
 
@@ -20,9 +20,9 @@ fn record() -> Value {
     })
 }
 
-/// Runs the step and ends the exchange.
+/// Runs the step and finishes the exchange.
 fn reported(configuration: &Value, exchange: &mut Exchange) -> Vec<OutboundCall> {
-    let http = FakeHttp::answering(500, &[], "");
+    let http = FakeHttp::responding(500, &[], "");
     let tasks = Rc::new(FakeTasks::default());
     let services = Services {
         http: Rc::clone(&http) as _,
@@ -41,7 +41,7 @@ fn reported(configuration: &Value, exchange: &mut Exchange) -> Vec<OutboundCall>
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     exchange.request.id = Text::constant("r-1");
     let calls = reported(&example(include_str!("README.md")), &mut exchange);
@@ -117,7 +117,7 @@ fn url_and_headers_are_evaluated_at_the_step() {
 }
 
 #[test]
-fn what_cannot_be_reported_fails_nothing() {
+fn report_errors_do_not_fail_exchange() {
     for configuration in [
         json!({"url": "{#nothing}", "body": "x"}),
         json!({"url": "http://m.test", "body": "${request.metrics.errorKey}"}),
@@ -128,7 +128,7 @@ fn what_cannot_be_reported_fails_nothing() {
             "{configuration}"
         );
     }
-    // Neither does a system that is not there, or a node with too much to do.
+    // Nor does an unreachable service or an overloaded node.
     let mut exchange = exchange();
     let configuration = json!({"url": "http://m.test", "body": "x"});
     let services = Services {
@@ -147,7 +147,7 @@ fn what_cannot_be_reported_fails_nothing() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"body": "x"}), "url"),
         (json!({"url": "not absolute", "body": "x"}), "url"),
@@ -161,6 +161,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "headers[0].name",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -6,14 +6,14 @@ use tidegate_policy::Exchange;
 const ACTION_HEADER: HeaderName = HeaderName::from_static("x-gravitee-cache");
 const ACTION_PARAMETER: &str = "cache";
 
-/// What the client asks of the cache.
+/// Cache action requested by the client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     ByPass,
     Refresh,
 }
 
-/// Takes what the client asks of the cache out of the request: the endpoint never sees it.
+/// Removes the client's cache action from the request, so that the endpoint never sees it.
 pub(super) fn take_action(exchange: &mut Exchange) -> Option<Action> {
     let request = &mut exchange.request;
     let from_header = request.headers.take_value(&ACTION_HEADER);

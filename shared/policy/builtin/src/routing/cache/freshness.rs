@@ -1,18 +1,18 @@
-//! How long a response says it may be kept. Source: RFC 9111 §4.2 and §5.2.2.
+//! Freshness lifetime of a response. Source: RFC 9111 §4.2 and §5.2.2.
 
 use std::time::{Duration, SystemTime};
 
 use http::HeaderMap;
 use http::header::{CACHE_CONTROL, EXPIRES};
 
-/// What a response says about being kept.
+/// Freshness lifetime given by a response's headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Freshness {
-    /// Nothing.
-    Unsaid,
-    /// So long.
+    /// No lifetime is specified.
+    Unspecified,
+    /// Cacheable for this long.
     For(Duration),
-    /// Not at all.
+    /// Not cacheable.
     Never,
 }
 
@@ -41,7 +41,7 @@ pub(super) fn freshness(headers: &HeaderMap, now_ms: u64) -> Freshness {
 
 fn expires(headers: &HeaderMap, now_ms: u64) -> Freshness {
     let Some(value) = headers.get(EXPIRES) else {
-        return Freshness::Unsaid;
+        return Freshness::Unspecified;
     };
     let now = SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(now_ms));
     let end = value
@@ -50,7 +50,7 @@ fn expires(headers: &HeaderMap, now_ms: u64) -> Freshness {
         .and_then(|text| httpdate::parse_http_date(text).ok());
     match (now, end) {
         (Some(now), Some(end)) => match end.duration_since(now) {
-            Ok(left) if !left.is_zero() => Freshness::For(left),
+            Ok(remaining) if !remaining.is_zero() => Freshness::For(remaining),
             _ => Freshness::Never,
         },
         // A date that cannot be read is in the past (RFC 9111 §5.3).

@@ -16,24 +16,25 @@ use super::stored;
 use super::variant::variant;
 use crate::support::variables::Variable;
 
-/// Responses to what one client has or wants a part of; no other client can use them.
-const OF_ONE_REQUEST: [StatusCode; 2] = [StatusCode::PARTIAL_CONTENT, StatusCode::NOT_MODIFIED];
+/// Statuses of responses to range and conditional requests, which no other client can use.
+const UNCACHEABLE_STATUSES: [StatusCode; 2] =
+    [StatusCode::PARTIAL_CONTENT, StatusCode::NOT_MODIFIED];
 
-/// Which responses are kept and how long.
+/// Which responses are cached and for how long.
 #[derive(Debug)]
-pub(super) struct Storage {
+pub(super) struct CacheRules {
     pub(super) condition: Option<Condition>,
     pub(super) time_to_live: Duration,
-    pub(super) heeds_headers: bool,
+    pub(super) honours_cache_headers: bool,
 }
 
-/// One exchange with its key.
+/// Cache lookup for one exchange.
 #[derive(Debug)]
 pub(super) struct Lookup {
     pub(super) cache: Arc<dyn CacheResource>,
     pub(super) key: String,
     pub(super) is_refresh: bool,
-    pub(super) storage: Arc<Storage>,
+    pub(super) rules: Arc<CacheRules>,
 }
 
 impl Interceptor for Lookup {
@@ -44,43 +45,43 @@ impl Interceptor for Lookup {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            if !self.is_refresh && self.answer(exchange, services).await {
+            if !self.is_refresh && self.serve_cached(exchange, services).await {
                 return Ok(());
             }
-            // What request steps put on the response is theirs, not the endpoint's.
-            let own = std::mem::take(&mut exchange.response.headers);
+            // Headers set by request steps are not the endpoint's and must not be cached.
+            let step_headers = std::mem::take(&mut exchange.response.headers);
             let result = inner.call(exchange).await;
             let result = match result {
-                Ok(()) => self.keep(exchange, services, inner).await,
+                Ok(()) => self.store(exchange, services, inner).await,
                 Err(failure) => Err(failure),
             };
-            join(&mut exchange.response.headers, own.into_map());
+            append_headers(&mut exchange.response.headers, step_headers.into_map());
             result
         })
     }
 }
 
 impl Lookup {
-    /// Answers with a response that was kept; tells whether there was one.
-    async fn answer(&self, exchange: &mut Exchange, services: &Services) -> bool {
+    /// Serves a cached response. Returns whether there was one.
+    async fn serve_cached(&self, exchange: &mut Exchange, services: &Services) -> bool {
         let found = match self.cache.get(&self.key, services).await {
             Ok(found) => found,
             Err(error) => {
-                tracing::debug!(%error, "cache not asked");
+                tracing::debug!(%error, "cache lookup failed");
                 None
             }
         };
         let stored = found.as_ref().and_then(stored::decode).filter(|stored| {
-            let wanted = variant(&stored.headers, &exchange.request.headers);
-            wanted.as_ref() == Some(&stored.variant)
+            let expected = variant(&stored.headers, &exchange.request.headers);
+            expected.as_ref() == Some(&stored.variant)
         });
         let Some(stored) = stored else {
             return false;
         };
         let response = &mut exchange.response;
         response.status = stored.status;
-        let own = std::mem::replace(&mut response.headers, stored.headers.into());
-        join(&mut response.headers, own.into_map());
+        let step_headers = std::mem::replace(&mut response.headers, stored.headers.into());
+        append_headers(&mut response.headers, step_headers.into_map());
         // The response to a HEAD has a length and no body.
         if !stored.body.is_empty() {
             response.content.set(stored.body);
@@ -88,26 +89,29 @@ impl Lookup {
         true
     }
 
-    /// Keeps the endpoint's response if it may be.
-    async fn keep(
+    /// Stores the endpoint's response if it is cacheable.
+    async fn store(
         &self,
         exchange: &mut Exchange,
         services: &Services,
         inner: &mut dyn Invocation,
     ) -> Result<(), Box<Failure>> {
-        let storage = &self.storage;
-        let Some(time_to_live) = storage.time_to_live(exchange) else {
+        let rules = &self.rules;
+        let Some(time_to_live) = rules.time_to_live(exchange) else {
             return Ok(());
         };
         inner.read_response(exchange).await?;
-        if let Some(condition) = &storage.condition {
+        if let Some(condition) = &rules.condition {
             let length = exchange.response.content.bytes().map_or(0, Bytes::len);
-            let effort = exchange.effort(condition.needs()).max(Effort::on(length));
-            let asked = exchange.work(services, effort, condition, |condition, exchange| {
-                holds_for_response(condition, exchange)
-            });
+            let effort = exchange
+                .effort(condition.needs())
+                .max(Effort::for_bytes(length));
+            let evaluating =
+                exchange.run_or_offload(services, effort, condition, |condition, exchange| {
+                    holds_for_response(condition, exchange)
+                });
             // An overloaded edge does not cache the response.
-            if !asked.await.unwrap_or(false) {
+            if !evaluating.await.unwrap_or(false) {
                 return Ok(());
             }
         }
@@ -118,34 +122,34 @@ impl Lookup {
         let Some(value) = value else {
             return Ok(());
         };
-        let kept = self
+        let storing = self
             .cache
             .put(&self.key, value, Some(time_to_live), services);
-        if let Err(error) = kept.await {
-            tracing::debug!(%error, "response not kept");
+        if let Err(error) = storing.await {
+            tracing::debug!(%error, "cannot store the response in the cache");
         }
         Ok(())
     }
 }
 
-impl Storage {
-    /// How long the response may be kept by what its head says, or `None` if it may not.
+impl CacheRules {
+    /// Returns the TTL that the response head allows, or `None` if it is not cacheable.
     fn time_to_live(&self, exchange: &Exchange) -> Option<Duration> {
         let response = &exchange.response;
         if self.condition.is_none() && !response.status.is_success()
             || response.status.is_informational()
-            || OF_ONE_REQUEST.contains(&response.status)
+            || UNCACHEABLE_STATUSES.contains(&response.status)
             || is_too_long(&response.headers)
         {
             return None;
         }
-        if !self.heeds_headers {
+        if !self.honours_cache_headers {
             return Some(self.time_to_live);
         }
         match freshness(&response.headers, exchange.request.timestamp_ms) {
             Freshness::Never => None,
-            Freshness::Unsaid => Some(self.time_to_live),
-            Freshness::For(said) => Some(said.min(self.time_to_live)),
+            Freshness::Unspecified => Some(self.time_to_live),
+            Freshness::For(max_age) => Some(max_age.min(self.time_to_live)),
         }
     }
 }
@@ -157,7 +161,7 @@ fn holds_for_response(condition: &Condition, exchange: &Exchange) -> bool {
     *response.status_mut() = exchange.response.status;
     *response.headers_mut() = HeaderMap::clone(&exchange.response.headers);
     let variable = Variable::response("upstreamResponse", &response);
-    condition.holds(&variable.beside(exchange))
+    condition.holds(&variable.scope_with(exchange))
 }
 
 fn is_too_long(headers: &HeaderMap) -> bool {
@@ -166,9 +170,9 @@ fn is_too_long(headers: &HeaderMap) -> bool {
     length.is_some_and(|length| length > stored::BODY_BYTES_MAX)
 }
 
-fn join(headers: &mut HeaderMap, own: HeaderMap) {
+fn append_headers(headers: &mut HeaderMap, step_headers: HeaderMap) {
     let mut last = None;
-    for (name, value) in own {
+    for (name, value) in step_headers {
         last = name.or(last);
         if let Some(name) = &last {
             headers.append(name, value);

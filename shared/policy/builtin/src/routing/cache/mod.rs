@@ -1,4 +1,4 @@
-//! `cache`: answers from a cache resource instead of calling the endpoint again.
+//! `cache`: serves responses from a cache resource instead of calling the endpoint again.
 
 mod action;
 mod config;

@@ -7,21 +7,21 @@ use std::time::Duration;
 use http::{HeaderName, Method, StatusCode};
 use tidegate_expression::{Template, Text};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, RequestFacts, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure,
+    Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::action::{Action, take_action};
 use super::config::{CacheConfig, CacheScope};
-use super::lookup::{Lookup, Storage};
+use super::lookup::{CacheRules, Lookup};
 
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const TIME_TO_LIVE_SECONDS: u64 = 600;
 
-/// Longest key in bytes; a longer one is not looked up.
+/// Maximum key size in bytes; a longer one is not looked up.
 const KEY_BYTES_MAX: usize = 16 * 1024;
 
-/// The kind of policy.
+/// The `cache` policy.
 #[derive(Debug)]
 pub struct Cache;
 
@@ -50,7 +50,7 @@ impl PolicyKind for Cache {
             needs |= key.needs();
         }
         if let Some(condition) = &condition {
-            needs |= condition.needs().without_evaluation();
+            needs |= condition.needs().without_cost();
         }
         // The interceptor reads the response itself, and only if it has to.
         needs.response_content = false;
@@ -61,10 +61,10 @@ impl PolicyKind for Cache {
             key,
             methods: methods(config.methods.as_deref())?,
             is_per_application: config.scope == CacheScope::Application,
-            storage: Arc::new(Storage {
+            rules: Arc::new(CacheRules {
                 condition,
                 time_to_live: Duration::from_secs(seconds),
-                heeds_headers: config.use_response_cache_headers,
+                honours_cache_headers: config.use_response_cache_headers,
             }),
         };
         Ok(Compiled::asynchronous(step, needs))
@@ -95,7 +95,7 @@ struct Step {
     key: Option<Template>,
     methods: Box<[Method]>,
     is_per_application: bool,
-    storage: Arc<Storage>,
+    rules: Arc<CacheRules>,
 }
 
 impl AsyncPolicy for Step {
@@ -137,13 +137,13 @@ impl Step {
             cache,
             key,
             is_refresh,
-            storage: Arc::clone(&self.storage),
+            rules: Arc::clone(&self.rules),
         }))
     }
 
     fn key(&self, exchange: &Exchange) -> Result<String, String> {
         let request = &exchange.request;
-        let own = match &self.key {
+        let custom = match &self.key {
             None => None,
             Some(key) => key
                 .evaluate_text(exchange)
@@ -154,13 +154,14 @@ impl Step {
             .as_ref()
             .filter(|_| self.is_per_application)
             .map_or("", |subscription| subscription.application.as_str());
-        let own = own.as_deref().unwrap_or_default();
+        let custom = custom.as_deref().unwrap_or_default();
         let hosts = hosts(request);
-        // The client writes hosts, path and query, and may choose its own part: the lengths keep them apart.
+        // The client controls the hosts, path and query, and possibly the custom key. Length
+        // prefixes keep them unambiguous.
         let mut key = format!(
-            "{}_{application}_{}_{own}_{}_{hosts}_{}_{}",
+            "{}_{application}_{}_{custom}_{}_{hosts}_{}_{}",
             exchange.api.id,
-            own.len(),
+            custom.len(),
             hosts.len(),
             request.method,
             request.path.raw()
@@ -173,8 +174,9 @@ impl Step {
     }
 }
 
-/// The hosts that a request names. Many endpoints put them into links, which must not reach other clients.
-fn hosts(request: &RequestFacts) -> String {
+/// Returns the request's hosts. Many endpoints put them into links, which must not reach other
+/// clients.
+fn hosts(request: &ExchangeRequest) -> String {
     let mut hosts = request.host().to_owned();
     for host in request.headers.find_all(&FORWARDED_HOST) {
         hosts.push(',');

@@ -1,4 +1,4 @@
-//! The form in which a response is kept: its head, then its body as it is.
+//! Encoding of a cached response: its head, followed by the raw body.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use http::header::{
@@ -7,14 +7,14 @@ use http::header::{
 use http::{HeaderMap, HeaderValue, StatusCode};
 use serde::{Deserialize, Serialize};
 
-/// Longest body that is kept, in bytes.
+/// Maximum size of a cached body, in bytes.
 pub(super) const BODY_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// Longest head that is kept, in bytes.
+/// Maximum size of a cached head, in bytes.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// Fields that belong to one connection (RFC 9110 §7.6.1) or one client, not to the response.
-const NOT_KEPT: [HeaderName; 8] = [
+const UNCACHED_HEADERS: [HeaderName; 8] = [
     CONNECTION,
     HeaderName::from_static("keep-alive"),
     PROXY_AUTHENTICATE,
@@ -25,12 +25,12 @@ const NOT_KEPT: [HeaderName; 8] = [
     UPGRADE,
 ];
 
-/// A response that was kept.
+/// A cached response.
 #[derive(Debug, PartialEq)]
-pub(super) struct Stored {
+pub(super) struct CachedResponse {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
-    /// The requests that it answers, see [`variant`](super::variant::variant).
+    /// Identifies the requests that it can serve; see [`variant`](super::variant::variant).
     pub(super) variant: Vec<u8>,
     pub(super) body: Bytes,
 }
@@ -43,7 +43,7 @@ struct Head<'h> {
     variant: &'h [u8],
 }
 
-/// Writes a response, unless it is longer than what is kept.
+/// Encodes a response; returns `None` if it is too large to cache.
 pub(super) fn encode(
     status: StatusCode,
     headers: &HeaderMap,
@@ -52,7 +52,7 @@ pub(super) fn encode(
 ) -> Option<Bytes> {
     let headers = headers
         .iter()
-        .filter(|(name, _)| !NOT_KEPT.contains(name))
+        .filter(|(name, _)| !UNCACHED_HEADERS.contains(name))
         .map(|(name, value)| (name.as_str(), value.as_bytes()));
     let head = Head {
         status: status.as_u16(),
@@ -70,8 +70,8 @@ pub(super) fn encode(
     Some(bytes.freeze())
 }
 
-/// Reads a response; `None` if these bytes are something else.
-pub(super) fn decode(bytes: &Bytes) -> Option<Stored> {
+/// Decodes a response; returns `None` if the bytes are not one.
+pub(super) fn decode(bytes: &Bytes) -> Option<CachedResponse> {
     let length = bytes.first_chunk::<4>()?;
     let end = usize::try_from(u32::from_be_bytes(*length))
         .ok()?
@@ -84,7 +84,7 @@ pub(super) fn decode(bytes: &Bytes) -> Option<Stored> {
             .try_append(name, HeaderValue::from_bytes(value).ok()?)
             .ok()?;
     }
-    Some(Stored {
+    Some(CachedResponse {
         status: StatusCode::from_u16(head.status).ok()?,
         headers,
         variant: head.variant.to_vec(),

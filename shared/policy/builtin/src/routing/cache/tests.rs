@@ -1,4 +1,4 @@
-//! What is kept, for whom and how long, and what clients may ask.
+//! Tests for cacheability, keys, TTLs and client actions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,13 +7,13 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use tidegate_policy::{Exchange, Phase, SubscriptionFacts};
+use tidegate_policy::{Exchange, Phase, SubscriptionInfo};
 
 use super::freshness::{Freshness, freshness};
 use super::stored::{self, BODY_BYTES_MAX};
 use crate::registry::find;
-use crate::testing::fakes::{Answer, BusyThreads, FakeCache, FakeEndpoint};
-use crate::testing::{example, exchange, failure, refusal, run, services};
+use crate::testing::fakes::{BusyThreads, FakeCache, FakeEndpoint, FakeReply};
+use crate::testing::{compile_error, example, exchange, failure, run, services};
 
 fn with_cache(cache: &Arc<FakeCache>) -> Exchange {
     let mut exchange = exchange();
@@ -21,10 +21,10 @@ fn with_cache(cache: &Arc<FakeCache>) -> Exchange {
     exchange
 }
 
-/// Runs the step and what it puts around the endpoint; gives the number of calls.
-fn pass(configuration: &Value, exchange: &mut Exchange, answer: Answer) -> usize {
+/// Runs the step and its interceptor; returns the number of endpoint calls.
+fn pass(configuration: &Value, exchange: &mut Exchange, reply: FakeReply) -> usize {
     assert!(run("cache", configuration, Phase::Request, exchange).is_continue());
-    let mut endpoint = FakeEndpoint::new([answer]);
+    let mut endpoint = FakeEndpoint::new([reply]);
     if exchange.interceptors.is_empty() {
         return 1;
     }
@@ -36,10 +36,10 @@ fn simple() -> Value {
     json!({"cacheName": "responses"})
 }
 
-const OK: Answer = Answer::Response(200, &[("x-from", "endpoint")], "hello");
+const OK: FakeReply = FakeReply::Response(200, &[("x-from", "endpoint")], "hello");
 
 #[test]
-fn the_example_of_the_readme_answers_the_second_request_from_the_cache() {
+fn readme_example_serves_second_request_from_cache() {
     let cache = Arc::<FakeCache>::default();
     let configuration = example(include_str!("README.md"));
     assert_eq!(pass(&configuration, &mut with_cache(&cache), OK), 1);
@@ -60,7 +60,7 @@ fn the_example_of_the_readme_answers_the_second_request_from_the_cache() {
 }
 
 #[test]
-fn a_long_response_is_not_kept_if_nobody_has_time_to_ask_the_condition() {
+fn does_not_cache_when_condition_offload_is_overloaded() {
     let condition = "{#upstreamResponse.content != ''}";
     let configuration = json!({"cacheName": "responses", "responseCondition": condition});
     let mut services = services();
@@ -69,8 +69,8 @@ fn a_long_response_is_not_kept_if_nobody_has_time_to_ask_the_condition() {
         let cache = Arc::<FakeCache>::default();
         let mut exchange = with_cache(&cache);
         assert!(run("cache", &configuration, Phase::Request, &mut exchange).is_continue());
-        let answer = Answer::Response(200, &[], "x".repeat(length).leak());
-        let mut endpoint = FakeEndpoint::new([answer]);
+        let reply = FakeReply::Response(200, &[], "x".repeat(length).leak());
+        let mut endpoint = FakeEndpoint::new([reply]);
         endpoint.around(&mut exchange, &services).unwrap();
         assert_eq!(exchange.response.content.bytes().unwrap().len(), length);
         assert_eq!(cache.entries.lock().unwrap().len(), kept, "{length} bytes");
@@ -78,7 +78,7 @@ fn a_long_response_is_not_kept_if_nobody_has_time_to_ask_the_condition() {
 }
 
 #[test]
-fn headers_that_request_steps_set_are_not_kept() {
+fn request_step_headers_are_not_cached() {
     let cache = Arc::<FakeCache>::default();
     let mut first = with_cache(&cache);
     let limit = HeaderValue::from_static("9");
@@ -103,8 +103,8 @@ fn headers_that_request_steps_set_are_not_kept() {
 fn clients_may_bypass_or_refresh_and_the_endpoint_never_sees_it() {
     let cache = Arc::<FakeCache>::default();
     assert_eq!(pass(&simple(), &mut with_cache(&cache), OK), 1);
-    for (action, is_kept) in [("BY_PASS", false), ("refresh", true)] {
-        let fresh = Answer::Response(200, &[], action);
+    for (action, is_cached) in [("BY_PASS", false), ("refresh", true)] {
+        let fresh = FakeReply::Response(200, &[], action);
         let mut by_header = with_cache(&cache);
         by_header
             .request
@@ -120,12 +120,12 @@ fn clients_may_bypass_or_refresh_and_the_endpoint_never_sees_it() {
         let mut later = with_cache(&cache);
         assert_eq!(pass(&simple(), &mut later, OK), 0);
         let body = later.response.content.bytes().unwrap();
-        assert_eq!(body == action, is_kept);
+        assert_eq!(body == action, is_cached);
     }
 }
 
 #[test]
-fn a_query_cannot_stand_in_for_the_key_of_another_user() {
+fn query_cannot_collide_with_another_users_key() {
     let cache = Arc::<FakeCache>::default();
     let by_user = json!({"cacheName": "responses", "key": "{#request.headers['X-Tenant'][0]}"});
     let of = |user: &str, more: Option<&str>| {
@@ -145,13 +145,13 @@ fn a_query_cannot_stand_in_for_the_key_of_another_user() {
 }
 
 #[test]
-fn a_host_that_one_client_makes_up_reaches_no_other() {
+fn forged_host_does_not_poison_cache() {
     let cache = Arc::<FakeCache>::default();
     for name in ["host", "x-forwarded-host"] {
-        let mut made_up = with_cache(&cache);
+        let mut forged = with_cache(&cache);
         let host = HeaderValue::from_static("evil.example.com");
-        made_up.request.headers.insert(name, host);
-        assert_eq!(pass(&simple(), &mut made_up, OK), 1, "{name}");
+        forged.request.headers.insert(name, host);
+        assert_eq!(pass(&simple(), &mut forged, OK), 1, "{name}");
     }
     assert_eq!(pass(&simple(), &mut with_cache(&cache), OK), 1);
     assert_eq!(pass(&simple(), &mut with_cache(&cache), OK), 0);
@@ -162,7 +162,7 @@ fn applications_methods_and_queries_are_kept_apart() {
     let cache = Arc::<FakeCache>::default();
     let of = |application: &str| {
         let mut exchange = with_cache(&cache);
-        exchange.subscription = Some(Arc::new(SubscriptionFacts {
+        exchange.subscription = Some(Arc::new(SubscriptionInfo {
             id: "s".into(),
             application: application.into(),
             client_id: None,
@@ -189,9 +189,9 @@ fn applications_methods_and_queries_are_kept_apart() {
 }
 
 #[test]
-fn a_response_is_kept_if_its_status_or_the_condition_says_so() {
+fn caches_by_status_or_condition() {
     let teapot = "{#upstreamResponse.status == 418 and #upstreamResponse.content == 'hello'}";
-    for (condition, status, is_kept) in [
+    for (condition, status, is_cached) in [
         (Value::Null, 201, true),
         (Value::Null, 404, false),
         (json!(teapot), 418, true),
@@ -204,18 +204,18 @@ fn a_response_is_kept_if_its_status_or_the_condition_says_so() {
     ] {
         let cache = Arc::<FakeCache>::default();
         let configuration = json!({"cacheName": "responses", "responseCondition": condition});
-        let answer = Answer::Response(status, &[("x-from", "endpoint")], "hello");
-        pass(&configuration, &mut with_cache(&cache), answer);
+        let reply = FakeReply::Response(status, &[("x-from", "endpoint")], "hello");
+        pass(&configuration, &mut with_cache(&cache), reply);
         let is_found = !cache.entries.lock().unwrap().is_empty();
-        assert_eq!(is_found, is_kept, "{configuration} {status}");
+        assert_eq!(is_found, is_cached, "{configuration} {status}");
     }
 }
 
 #[test]
-fn headers_of_the_response_may_shorten_the_time_or_forbid_keeping() {
+fn response_headers_shorten_ttl_or_forbid_caching() {
     let now_ms = 784_111_777_000;
     for (name, value, expected) in [
-        ("x", "", Freshness::Unsaid),
+        ("x", "", Freshness::Unspecified),
         (
             "cache-control",
             "public, max-age=30",
@@ -244,7 +244,7 @@ fn headers_of_the_response_may_shorten_the_time_or_forbid_keeping() {
 }
 
 #[test]
-fn a_cache_that_is_down_is_a_cache_without_the_response() {
+fn unavailable_cache_is_a_miss() {
     let down = Arc::new(FakeCache {
         is_down: true,
         ..FakeCache::default()
@@ -259,18 +259,18 @@ fn a_missing_cache_is_a_failure() {
 }
 
 #[test]
-fn long_bodies_are_not_kept() {
+fn large_bodies_are_not_cached() {
     let body = vec![0; BODY_BYTES_MAX + 1];
     assert!(stored::encode(StatusCode::OK, &HeaderMap::new(), b"", &body).is_none());
     let long: &'static [(&str, &str)] = &[("content-length", "99999999")];
     let cache = Arc::<FakeCache>::default();
-    let answer = Answer::Response(200, long, "");
-    assert_eq!(pass(&simple(), &mut with_cache(&cache), answer), 1);
+    let reply = FakeReply::Response(200, long, "");
+    assert_eq!(pass(&simple(), &mut with_cache(&cache), reply), 1);
     assert!(cache.entries.lock().unwrap().is_empty());
 }
 
 #[test]
-fn fields_of_one_connection_or_client_are_not_kept() {
+fn hop_by_hop_headers_and_cookies_are_not_cached() {
     let mut headers = HeaderMap::new();
     headers.append("x", HeaderValue::from_static("1"));
     headers.append("x", HeaderValue::from_static("2"));
@@ -288,22 +288,22 @@ fn fields_of_one_connection_or_client_are_not_kept() {
 }
 
 #[test]
-fn parts_and_confirmations_are_for_one_client() {
+fn does_not_cache_206_or_304() {
     for status in [206, 304] {
         let cache = Arc::<FakeCache>::default();
-        let answer = Answer::Response(status, &[], "ello");
+        let reply = FakeReply::Response(status, &[], "ello");
         let configuration = json!({"cacheName": "responses",
             "responseCondition": "{#upstreamResponse.status < 400}"});
         for configuration in [&simple(), &configuration] {
-            pass(configuration, &mut with_cache(&cache), answer.clone());
+            pass(configuration, &mut with_cache(&cache), reply.clone());
             assert!(cache.entries.lock().unwrap().is_empty(), "{status}");
         }
     }
 }
 
 #[test]
-fn a_response_answers_requests_with_the_fields_that_it_depends_on() {
-    let asked_in = |cache: &Arc<FakeCache>, language: &'static str, coding: &'static str| {
+fn honours_vary() {
+    let requested_in = |cache: &Arc<FakeCache>, language: &'static str, coding: &'static str| {
         let mut exchange = with_cache(cache);
         for (name, value) in [("accept-language", language), ("accept-encoding", coding)] {
             let value = HeaderValue::from_static(value);
@@ -311,35 +311,35 @@ fn a_response_answers_requests_with_the_fields_that_it_depends_on() {
         }
         exchange
     };
-    for (vary, answers_same, answers_other) in [
+    for (vary, serves_same, serves_other) in [
         ("Accept-Encoding", true, true),
         ("accept-encoding, Accept-Language", true, false),
         ("*", false, false),
     ] {
         let cache = Arc::<FakeCache>::default();
         let headers: &'static [(&str, &str)] = vec![("vary", vary)].leak();
-        let answer = Answer::Response(200, headers, "hello");
-        for (language, coding, is_answered) in [
+        let reply = FakeReply::Response(200, headers, "hello");
+        for (language, coding, is_served) in [
             ("de", "gzip", false),
-            ("de", "br", answers_same),
-            ("fr", "gzip", answers_other),
+            ("de", "br", serves_same),
+            ("fr", "gzip", serves_other),
         ] {
-            let mut exchange = asked_in(&cache, language, coding);
-            let calls = pass(&simple(), &mut exchange, answer.clone());
-            assert_eq!(calls == 0, is_answered, "{vary}: {language}, {coding}");
+            let mut exchange = requested_in(&cache, language, coding);
+            let calls = pass(&simple(), &mut exchange, reply.clone());
+            assert_eq!(calls == 0, is_served, "{vary}: {language}, {coding}");
         }
     }
 }
 
 proptest! {
     #[test]
-    fn bytes_of_something_else_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..64)) {
+    fn decode_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..64)) {
         let _ = stored::decode(&Bytes::from(bytes));
     }
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"cacheName": "c", "methods": ["GET", "a b"]}),
@@ -352,7 +352,7 @@ fn wrong_configuration_is_refused_with_its_place() {
             "responseCondition",
         ),
     ] {
-        assert_eq!(refusal("cache", &configuration).path, path);
+        assert_eq!(compile_error("cache", &configuration).path, path);
     }
 }
 

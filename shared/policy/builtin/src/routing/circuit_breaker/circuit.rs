@@ -1,11 +1,12 @@
-//! The circuit as a state machine: closed, open, and half open while it is tried.
+//! Circuit breaker state machine: closed, open and half-open.
 //!
-//! It looks at the last calls, from the first one on. Once it has been open long enough a few calls try it;
-//! the first of them to end decides. Time comes from outside, in nanoseconds of a clock that only grows.
+//! Rates are computed over a sliding window of recent calls, starting with the first call. After
+//! the open period, a few trial calls are admitted, and the first to finish decides. The caller
+//! supplies the time, in nanoseconds of a monotonic clock.
 
 use std::time::Duration;
 
-/// Calls that may try a circuit at a time.
+/// Maximum number of concurrent trial calls while half-open.
 const TRIALS_MAX: usize = 10;
 
 /// When a circuit opens and for how long.
@@ -15,15 +16,15 @@ pub(super) struct Thresholds {
     pub(super) failed_percent: u64,
     /// Percentage of slow calls.
     pub(super) slow_percent: u64,
-    /// How many of the last calls are looked at, at least 1.
+    /// Size of the sliding window, at least 1.
     pub(super) window: usize,
     /// How long the circuit stays open.
     pub(super) open_for: Duration,
 }
 
-/// How a call went.
+/// Outcome of a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Call {
+pub(super) struct CallOutcome {
     pub(super) is_failed: bool,
     pub(super) is_slow: bool,
 }
@@ -33,7 +34,7 @@ pub(super) struct Call {
 pub(super) struct Circuit {
     thresholds: Thresholds,
     state: State,
-    /// Grows with each change of state: calls that began before one do not count after it.
+    /// Incremented on each state change; calls that started before a change are ignored.
     generation: u64,
 }
 
@@ -44,16 +45,16 @@ enum State {
     HalfOpen { trials: usize },
 }
 
-/// The last calls, the oldest replaced first.
+/// Ring buffer of recent call outcomes.
 #[derive(Debug, Default)]
 struct Window {
-    calls: Vec<Call>,
+    calls: Vec<CallOutcome>,
     next: usize,
     failed: u64,
     slow: u64,
 }
 
-/// The right to call; it is given back with [`Circuit::ended`] or [`Circuit::left`].
+/// Permission for one call; return it with [`Circuit::record`] or [`Circuit::release`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Permit {
     generation: u64,
@@ -68,14 +69,14 @@ impl Circuit {
         }
     }
 
-    /// Asks to call; `None` while the circuit is open.
-    pub(super) fn begin(&mut self, now_nanos: u64) -> Option<Permit> {
+    /// Acquires a permit; returns `None` while the circuit is open.
+    pub(super) fn try_acquire(&mut self, now_nanos: u64) -> Option<Permit> {
         if let State::Open { since_nanos } = self.state {
             let open_for = Duration::from_nanos(now_nanos.saturating_sub(since_nanos));
             if open_for < self.thresholds.open_for {
                 return None;
             }
-            self.change(State::HalfOpen { trials: 0 });
+            self.transition(State::HalfOpen { trials: 0 });
         }
         if let State::HalfOpen { trials } = &mut self.state {
             if *trials >= TRIALS_MAX {
@@ -88,8 +89,8 @@ impl Circuit {
         })
     }
 
-    /// Notes how a call went.
-    pub(super) fn ended(&mut self, permit: Permit, call: Call, now_nanos: u64) {
+    /// Records a call's outcome.
+    pub(super) fn record(&mut self, permit: Permit, call: CallOutcome, now_nanos: u64) {
         if permit.generation != self.generation {
             return;
         }
@@ -97,27 +98,27 @@ impl Circuit {
             State::Open { .. } => return,
             State::Closed(window) => {
                 window.push(call, self.thresholds.window);
-                window.passes(&self.thresholds)
+                window.exceeds(&self.thresholds)
             }
             State::HalfOpen { .. } => {
                 let mut first = Window::default();
                 first.push(call, 1);
-                let opens = first.passes(&self.thresholds);
+                let opens = first.exceeds(&self.thresholds);
                 if !opens {
-                    self.change(State::Closed(Window::default()));
+                    self.transition(State::Closed(Window::default()));
                 }
                 opens
             }
         };
         if opens {
-            self.change(State::Open {
+            self.transition(State::Open {
                 since_nanos: now_nanos,
             });
         }
     }
 
-    /// Gives a permit back without a word on how the call went: its client left.
-    pub(super) fn left(&mut self, permit: Permit) {
+    /// Releases a permit without an outcome, for example because the client disconnected.
+    pub(super) fn release(&mut self, permit: Permit) {
         if permit.generation == self.generation
             && let State::HalfOpen { trials } = &mut self.state
         {
@@ -125,14 +126,14 @@ impl Circuit {
         }
     }
 
-    fn change(&mut self, state: State) {
+    fn transition(&mut self, state: State) {
         self.state = state;
         self.generation += 1;
     }
 }
 
 impl Window {
-    fn push(&mut self, call: Call, size: usize) {
+    fn push(&mut self, call: CallOutcome, size: usize) {
         if self.calls.len() < size {
             self.calls.push(call);
         } else {
@@ -145,7 +146,7 @@ impl Window {
         self.slow += u64::from(call.is_slow);
     }
 
-    fn passes(&self, thresholds: &Thresholds) -> bool {
+    fn exceeds(&self, thresholds: &Thresholds) -> bool {
         let total = self.calls.len() as u64;
         let reaches = |count: u64, percent: u64| count > 0 && count * 100 >= percent * total;
         reaches(self.failed, thresholds.failed_percent)

@@ -9,19 +9,19 @@ use crate::support::number::WholeNumber;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct CircuitBreakerConfig {
-    /// Percentage of failed calls that opens the circuit; 50 if nothing is said.
+    /// Percentage of failed calls that opens the circuit. Default 50.
     #[schemars(extend("default" = 50))]
     pub failure_rate_threshold: Option<WholeNumber>,
-    /// Percentage of slow calls that opens the circuit; 100 if nothing is said.
+    /// Percentage of slow calls that opens the circuit. Default 100.
     #[schemars(extend("default" = 100))]
     pub slow_call_rate_threshold: Option<WholeNumber>,
-    /// Time from which a call is slow, in milliseconds; 1000 if nothing is said.
+    /// Duration above which a call is slow, in milliseconds. Default 1000.
     #[schemars(extend("default" = 1000))]
     pub slow_call_duration_threshold: Option<WholeNumber>,
-    /// How many of the last calls are looked at, at most 10000; 100 if nothing is said.
+    /// Number of recent calls in the sliding window, at most 10000. Default 100.
     #[schemars(extend("default" = 100))]
     pub window_size: Option<WholeNumber>,
-    /// How long the circuit stays open, in milliseconds; 1000 if nothing is said.
+    /// How long the circuit stays open, in milliseconds. Default 1000.
     #[schemars(extend("default" = 1000))]
     pub wait_duration_in_open_state: Option<WholeNumber>,
     /// URL that is called while the circuit is open, with expressions.

@@ -11,21 +11,21 @@ use tidegate_policy::{
     Phase, PolicyKind, Services,
 };
 
-use super::circuit::{Call, Circuit, Permit, Thresholds};
+use super::circuit::{CallOutcome, Circuit, Permit, Thresholds};
 use super::config::CircuitBreakerConfig;
-use crate::routing::around::around_call;
+use crate::routing::intercept::around_call;
 use crate::support::number::WholeNumber;
 
-/// Key of the failure while the circuit is open.
+/// Error key for an open circuit.
 pub const OPEN_KEY: &str = "CIRCUIT_BREAKER_OPEN_STATE";
 
-/// Longest time of the configuration in milliseconds: a day.
+/// Maximum configurable duration in milliseconds: one day.
 const MILLIS_MAX: u64 = 86_400_000;
 
-/// Most calls that are looked at.
+/// Maximum size of the sliding window, in calls.
 const WINDOW_MAX: u64 = 10_000;
 
-/// The kind of policy.
+/// The `policy-circuit-breaker` policy.
 #[derive(Debug)]
 pub struct CircuitBreaker;
 
@@ -70,7 +70,7 @@ impl PolicyKind for CircuitBreaker {
         let needs = redirect.as_ref().map_or(Needs::NONE, Template::needs);
         let breaker = Breaker {
             circuit: Mutex::new(Circuit::new(thresholds)),
-            slow_from: Duration::from_millis(slow_ms),
+            slow_threshold: Duration::from_millis(slow_ms),
             redirect,
         };
         Ok(around_call(breaker, needs))
@@ -96,7 +96,7 @@ fn bounded(
 #[derive(Debug)]
 struct Breaker {
     circuit: Mutex<Circuit>,
-    slow_from: Duration,
+    slow_threshold: Duration,
     redirect: Option<Template>,
 }
 
@@ -108,13 +108,13 @@ impl Interceptor for Breaker {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            let begun = services.ambient.nanos();
-            let permit = self.circuit.lock().begin(begun);
+            let started = services.ambient.nanos();
+            let permit = self.circuit.lock().try_acquire(started);
             let Some(permit) = permit else {
                 self.redirect(exchange, services).await?;
                 return inner.call(exchange).await;
             };
-            let permit = Held {
+            let permit = PermitGuard {
                 breaker: self,
                 permit: Some(permit),
             };
@@ -122,14 +122,16 @@ impl Interceptor for Breaker {
             if let Err(failure) = &result
                 && failure.status.is_client_error()
             {
-                // What a client does wrong says nothing of the endpoint: the permit goes back without a verdict.
+                // A client error is not the endpoint's failure, so release the permit without
+                // recording a result.
                 return result;
             }
             let now = services.ambient.nanos();
-            permit.ended(
-                Call {
+            permit.record(
+                CallOutcome {
                     is_failed: result.is_err() || exchange.response.status.is_server_error(),
-                    is_slow: Duration::from_nanos(now.saturating_sub(begun)) > self.slow_from,
+                    is_slow: Duration::from_nanos(now.saturating_sub(started))
+                        > self.slow_threshold,
                 },
                 now,
             );
@@ -139,7 +141,7 @@ impl Interceptor for Breaker {
 }
 
 impl Breaker {
-    /// Sends the request elsewhere, if that is configured.
+    /// Redirects the request to the fallback URL, if one is configured.
     async fn redirect(
         &self,
         exchange: &mut Exchange,
@@ -154,10 +156,11 @@ impl Breaker {
             return Err(Box::new(open()));
         };
         let effort = exchange.effort(template.needs());
-        let evaluating = exchange.work(services, effort, template, |template, exchange| {
-            let url = template.evaluate_text(exchange);
-            url.map(|url| url.map(Cow::into_owned))
-        });
+        let evaluating =
+            exchange.run_or_offload(services, effort, template, |template, exchange| {
+                let url = template.evaluate_text(exchange);
+                url.map(|url| url.map(Cow::into_owned))
+            });
         let url = evaluating
             .await?
             .map_err(|error| Box::new(open().with_cause(error)))?
@@ -173,24 +176,24 @@ impl Breaker {
     }
 }
 
-/// A permit that is given back even if the call is dropped.
-struct Held<'b> {
+/// Releases the permit even if the call is dropped.
+struct PermitGuard<'b> {
     breaker: &'b Breaker,
     permit: Option<Permit>,
 }
 
-impl Held<'_> {
-    fn ended(mut self, call: Call, now_nanos: u64) {
+impl PermitGuard<'_> {
+    fn record(mut self, call: CallOutcome, now_nanos: u64) {
         if let Some(permit) = self.permit.take() {
-            self.breaker.circuit.lock().ended(permit, call, now_nanos);
+            self.breaker.circuit.lock().record(permit, call, now_nanos);
         }
     }
 }
 
-impl Drop for Held<'_> {
+impl Drop for PermitGuard<'_> {
     fn drop(&mut self) {
         if let Some(permit) = self.permit.take() {
-            self.breaker.circuit.lock().left(permit);
+            self.breaker.circuit.lock().release(permit);
         }
     }
 }

@@ -5,19 +5,19 @@ use std::time::Duration;
 use serde_json::json;
 use tidegate_policy::Phase;
 
-use super::circuit::{Call, Circuit, Thresholds};
-use crate::testing::fakes::{Answer, FakeEndpoint};
-use crate::testing::{chain, example, exchange, refusal, services};
+use super::circuit::{CallOutcome, Circuit, Thresholds};
+use crate::testing::fakes::{FakeEndpoint, FakeReply};
+use crate::testing::{chain, compile_error, example, exchange, services};
 
-const GOOD: Call = Call {
+const GOOD: CallOutcome = CallOutcome {
     is_failed: false,
     is_slow: false,
 };
-const FAILED: Call = Call {
+const FAILED: CallOutcome = CallOutcome {
     is_failed: true,
     is_slow: false,
 };
-const SLOW: Call = Call {
+const SLOW: CallOutcome = CallOutcome {
     is_failed: false,
     is_slow: true,
 };
@@ -31,19 +31,19 @@ fn circuit(window: usize) -> Circuit {
     })
 }
 
-fn is_open_after(calls: &[Call], window: usize) -> bool {
+fn is_open_after(calls: &[CallOutcome], window: usize) -> bool {
     let mut circuit = circuit(window);
     for call in calls {
-        match circuit.begin(0) {
-            Some(permit) => circuit.ended(permit, *call, 0),
+        match circuit.try_acquire(0) {
+            Some(permit) => circuit.record(permit, *call, 0),
             None => return true,
         }
     }
-    circuit.begin(0).is_none()
+    circuit.try_acquire(0).is_none()
 }
 
 #[test]
-fn the_share_of_failed_or_slow_calls_among_the_last_opens_the_circuit() {
+fn failure_or_slow_rate_opens_circuit() {
     for (calls, window, is_open) in [
         (&[][..], 4, false),
         (&[GOOD, GOOD], 4, false),
@@ -59,25 +59,25 @@ fn the_share_of_failed_or_slow_calls_among_the_last_opens_the_circuit() {
 }
 
 #[test]
-fn after_its_time_a_few_calls_try_the_circuit_and_the_first_to_end_decides() {
+fn first_half_open_trial_decides() {
     let mut circuit = circuit(4);
-    let permit = circuit.begin(0).unwrap();
-    circuit.ended(permit, FAILED, 10);
-    assert!(circuit.begin(109).is_none());
-    let trials: Vec<_> = (0..10).map(|_| circuit.begin(110).unwrap()).collect();
-    assert!(circuit.begin(110).is_none(), "an eleventh trial");
-    circuit.left(trials[0]);
-    let again = circuit.begin(110).unwrap();
-    circuit.ended(trials[1], FAILED, 120);
-    assert!(circuit.begin(130).is_none(), "open again");
-    circuit.ended(again, GOOD, 140);
+    let permit = circuit.try_acquire(0).unwrap();
+    circuit.record(permit, FAILED, 10);
+    assert!(circuit.try_acquire(109).is_none());
+    let trials: Vec<_> = (0..10).map(|_| circuit.try_acquire(110).unwrap()).collect();
+    assert!(circuit.try_acquire(110).is_none(), "an eleventh trial");
+    circuit.release(trials[0]);
+    let again = circuit.try_acquire(110).unwrap();
+    circuit.record(trials[1], FAILED, 120);
+    assert!(circuit.try_acquire(130).is_none(), "open again");
+    circuit.record(again, GOOD, 140);
     assert!(
-        circuit.begin(150).is_none(),
+        circuit.try_acquire(150).is_none(),
         "a call of before does not close it"
     );
-    let trial = circuit.begin(220).unwrap();
-    circuit.ended(trial, GOOD, 230);
-    assert!(circuit.begin(231).is_some(), "closed");
+    let trial = circuit.try_acquire(220).unwrap();
+    circuit.record(trial, GOOD, 230);
+    assert!(circuit.try_acquire(231).is_some(), "closed");
 }
 
 #[test]
@@ -88,10 +88,10 @@ fn the_example_of_the_readme_calls_the_other_url_while_open() {
         &example(include_str!("README.md")),
         Phase::Request,
     );
-    for (answer, endpoint_attribute) in [
-        (Answer::Response(500, &[], ""), None),
+    for (response, endpoint_attribute) in [
+        (FakeReply::Response(500, &[], ""), None),
         (
-            Answer::Response(200, &[], ""),
+            FakeReply::Response(200, &[], ""),
             Some("https://standby.example.com/items"),
         ),
     ] {
@@ -99,7 +99,7 @@ fn the_example_of_the_readme_calls_the_other_url_while_open() {
         let outcome =
             futures::executor::block_on(chain.run(Phase::Request, &mut exchange, &services));
         assert!(outcome.is_continue());
-        let mut endpoint = FakeEndpoint::new([answer]);
+        let mut endpoint = FakeEndpoint::new([response]);
         endpoint.around(&mut exchange, &services).unwrap();
         assert_eq!(endpoint.calls, 1);
         let found = exchange.attribute("request.endpoint");
@@ -117,7 +117,7 @@ fn an_open_circuit_without_another_url_is_503() {
         let outcome =
             futures::executor::block_on(chain.run(Phase::Request, &mut exchange, &services));
         assert!(outcome.is_continue());
-        let mut endpoint = FakeEndpoint::new([Answer::Failure(502)]);
+        let mut endpoint = FakeEndpoint::new([FakeReply::Failure(502)]);
         let failure = endpoint.around(&mut exchange, &services).unwrap_err();
         calls += endpoint.calls;
         assert_eq!(failure.status, status);
@@ -128,7 +128,7 @@ fn an_open_circuit_without_another_url_is_503() {
 }
 
 #[test]
-fn what_clients_do_wrong_opens_no_circuit() {
+fn client_errors_do_not_open_circuit() {
     let services = services();
     let chain = chain("policy-circuit-breaker", &json!({}), Phase::Request);
     for status in [400, 408, 413, 499] {
@@ -136,7 +136,7 @@ fn what_clients_do_wrong_opens_no_circuit() {
         let outcome =
             futures::executor::block_on(chain.run(Phase::Request, &mut exchange, &services));
         assert!(outcome.is_continue());
-        let mut endpoint = FakeEndpoint::new([Answer::Failure(status)]);
+        let mut endpoint = FakeEndpoint::new([FakeReply::Failure(status)]);
         let failure = endpoint.around(&mut exchange, &services).unwrap_err();
         assert_eq!(failure.status, status);
         assert_eq!(endpoint.calls, 1, "the circuit is closed");
@@ -144,13 +144,13 @@ fn what_clients_do_wrong_opens_no_circuit() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"failureRateThreshold": 101}), "failureRateThreshold"),
         (json!({"windowSize": 0}), "windowSize"),
         (json!({"redirectToURL": "{#a +}"}), "redirectToURL"),
     ] {
-        let found = refusal("policy-circuit-breaker", &configuration);
+        let found = compile_error("policy-circuit-breaker", &configuration);
         assert_eq!(found.path, path);
     }
 }

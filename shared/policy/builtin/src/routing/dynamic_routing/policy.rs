@@ -13,7 +13,7 @@ use crate::support::failures::internal_error;
 use crate::support::outbound::encoded_url;
 use crate::support::pattern::{Groups, PathPattern};
 
-/// The kind of policy.
+/// The `dynamic-routing` policy.
 #[derive(Debug)]
 pub struct DynamicRouting;
 
@@ -77,9 +77,13 @@ impl Rules {
         let sent = exchange.request.path.info();
         let decoded = percent_decode_str(sent).decode_utf8_lossy();
         for rule in &self.0 {
-            let wrong = |error: String| format!("pattern: {error}");
-            let pattern = rule.pattern.of(exchange).map_err(wrong)?;
-            let find = |path| pattern.find(path).map_err(|error| wrong(error.to_string()));
+            let pattern_error = |error: String| format!("pattern: {error}");
+            let pattern = rule.pattern.resolve(exchange).map_err(pattern_error)?;
+            let find = |path| {
+                pattern
+                    .find(path)
+                    .map_err(|error| pattern_error(error.to_string()))
+            };
             let found = match find(sent)? {
                 Some(found) => Some(found),
                 None => find(&decoded)?,

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use tidegate_expression::{Value, ValueMap};
 use tidegate_policy::{Exchange, Outcome, Phase, RequestPath};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "dynamic-routing";
 
@@ -36,7 +36,7 @@ fn rule(pattern: &str, url: &str) -> Json {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     for (info, expected) in [
         ("/eu/a/b", "eu:/a/b"),
@@ -126,7 +126,7 @@ fn what_cannot_be_evaluated_gives_500() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (rule("(", "a"), "rules[0].pattern"),
         (rule("a)|(b", "a"), "rules[0].pattern"),
@@ -135,6 +135,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (rule("a", "{#a +}"), "rules[0].url"),
         (json!({"rules": [{"pattern": "a"}]}), "rules[0]"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -14,15 +14,15 @@ pub struct HttpRedirectConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Vec<RedirectRule>")]
     pub rules: Vec<RedirectRule>,
-    /// Read and not used: patterns are compiled when the API is deployed.
+    /// Ignored: patterns are compiled when the API is deployed.
     pub cache: Option<PatternCacheConfig>,
 }
 
-/// A cache of patterns, of no use here.
+/// Pattern cache settings, which are ignored.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PatternCacheConfig {
-    /// Most patterns.
+    /// Maximum number of patterns.
     pub max_items: Option<u64>,
     /// Milliseconds that a pattern is kept.
     pub time_to_live: Option<u64>,

@@ -1,4 +1,4 @@
-//! `http-redirect`: answers with a redirect where the path matches a pattern.
+//! `http-redirect`: responds with a redirect if the path matches a pattern.
 
 mod config;
 mod policy;

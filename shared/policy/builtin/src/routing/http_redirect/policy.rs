@@ -14,7 +14,7 @@ use crate::support::failures::internal_error;
 use crate::support::outbound::encoded_url;
 use crate::support::pattern::{Groups, PathPattern};
 
-/// The kind of policy.
+/// The `http-redirect` policy.
 #[derive(Debug)]
 pub struct HttpRedirect;
 
@@ -27,15 +27,19 @@ impl PolicyKind for HttpRedirect {
         let mut needs = Needs::NONE;
         let mut rules = Vec::with_capacity(config.rules.len());
         for (index, rule) in config.rules.iter().enumerate() {
-            let place = |member: &str| format!("rules[{index}].{member}");
-            let pattern = PathPattern::compile(&rule.path, &place("path"))?;
-            let location = ConfigError::template(place("location"), rule.location.trim())?;
+            let field_path = |field: &str| format!("rules[{index}].{field}");
+            let pattern = PathPattern::compile(&rule.path, &field_path("path"))?;
+            let location = ConfigError::template(field_path("location"), rule.location.trim())?;
             let status = rule
                 .status
                 .map_or(StatusCode::MOVED_PERMANENTLY, |status| status.0);
             if !(300..=308).contains(&status.as_u16()) {
                 let expected = "a status from 300 to 308";
-                return Err(ConfigError::new(place("status"), status.as_str(), expected));
+                return Err(ConfigError::new(
+                    field_path("status"),
+                    status.as_str(),
+                    expected,
+                ));
             }
             needs |= pattern.needs() | location.needs();
             rules.push(Rule {
@@ -62,11 +66,11 @@ impl Rules {
     fn redirect(&self, exchange: &Exchange) -> Result<Option<Response>, String> {
         let path = exchange.request.path.info();
         for rule in &self.0 {
-            let wrong = |error: String| format!("path: {error}");
-            let pattern = rule.pattern.of(exchange).map_err(wrong)?;
+            let path_error = |error: String| format!("path: {error}");
+            let pattern = rule.pattern.resolve(exchange).map_err(path_error)?;
             let found = pattern
                 .find(path)
-                .map_err(|error| wrong(error.to_string()))?;
+                .map_err(|error| path_error(error.to_string()))?;
             let Some(found) = found else {
                 continue;
             };
@@ -75,7 +79,7 @@ impl Rules {
                 .evaluate_text(&Groups::new(exchange, &pattern, &found))
                 .map_err(|error| format!("location: {error}"))?
                 .ok_or("location: null")?;
-            // A value that a client chose must not end the header.
+            // Encode it, so that a client-controlled value cannot inject headers.
             let location = encoded_url(&location);
             let location =
                 HeaderValue::from_str(&location).map_err(|error| format!("location: {error}"))?;

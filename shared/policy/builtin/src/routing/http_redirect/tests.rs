@@ -4,7 +4,7 @@ use http::uri::PathAndQuery;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Outcome, Phase, RequestPath};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "http-redirect";
 
@@ -29,7 +29,7 @@ fn redirect(configuration: &Value, path: &str) -> Option<(u16, String)> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     for (path, expected) in [
         (
@@ -66,7 +66,7 @@ fn the_first_rule_is_taken_and_patterns_may_be_computed() {
 }
 
 #[test]
-fn a_location_cannot_end_its_header() {
+fn location_cannot_inject_headers() {
     let configuration = json!({"rules": [
         {"path": "/(.*)", "location": "/{T(java.net.URLDecoder).decode(#group[0])}"}
     ]});
@@ -88,7 +88,7 @@ fn what_cannot_be_evaluated_fails() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (rule, path) in [
         (json!({"path": "(", "location": "/"}), "rules[0].path"),
         (
@@ -106,6 +106,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (json!({"path": "a"}), "rules[0]"),
     ] {
         let configuration = json!({"rules": [rule]});
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -5,14 +5,14 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Ends the exchange with an error.
+/// Fails the exchange with an error.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct InterruptConfig {
-    /// Where the step acts; nothing said is the phase it stands in.
+    /// When the step runs. By default, in the phase that contains it.
     #[serde(default)]
     pub scope: Option<InterruptScope>,
-    /// Status of the error response, from 300 to 599; 500 if nothing is said.
+    /// Status of the error response, from 300 to 599. Default 500.
     #[serde(default)]
     #[schemars(range(min = 300, max = 599))]
     #[schemars(extend("default" = 500))]
@@ -29,7 +29,7 @@ pub struct InterruptConfig {
     pub variables: Vec<InterruptVariableConfig>,
 }
 
-/// Where the step acts; the `_CONTENT` ones wait for the whole body.
+/// When the step runs; the `_CONTENT` scopes wait for the whole body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum InterruptScope {

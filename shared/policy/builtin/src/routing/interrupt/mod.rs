@@ -1,4 +1,4 @@
-//! `policy-interrupt`: ends the exchange with an error of its own key.
+//! `policy-interrupt`: fails the exchange with a custom error key.
 
 mod config;
 mod policy;

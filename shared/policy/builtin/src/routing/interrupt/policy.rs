@@ -9,7 +9,7 @@ use tidegate_policy::{
 
 use super::config::{InterruptConfig, InterruptScope};
 
-/// The kind of policy.
+/// The `policy-interrupt` policy.
 #[derive(Debug)]
 pub struct Interrupt;
 
@@ -50,7 +50,7 @@ impl PolicyKind for Interrupt {
             }
         };
         if phase != ctx.phase {
-            return Ok(Compiled::inline(Elsewhere, Needs::NONE));
+            return Ok(Compiled::inline(NoOp, Needs::NONE));
         }
         let policy = Interruption {
             status,
@@ -62,11 +62,11 @@ impl PolicyKind for Interrupt {
     }
 }
 
-/// A step whose scope is the other phase.
+/// No-op for a step whose scope is the other phase.
 #[derive(Debug)]
-struct Elsewhere;
+struct NoOp;
 
-impl InlinePolicy for Elsewhere {}
+impl InlinePolicy for NoOp {}
 
 #[derive(Debug)]
 struct Interruption {

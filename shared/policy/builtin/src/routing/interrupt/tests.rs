@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use tidegate_expression::Value;
 use tidegate_policy::{CompileContext, Failure, Outcome, Phase, PolicyKind};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-interrupt";
 
@@ -16,7 +16,7 @@ fn interrupted(configuration: &Json, phase: Phase) -> Option<Failure> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     let failure = interrupted(&configuration, Phase::Request).unwrap();
     assert_eq!(failure.status, 500);
@@ -34,7 +34,7 @@ fn key_and_message_are_optional() {
 }
 
 #[test]
-fn a_step_acts_in_the_phase_of_its_scope_and_without_one_where_it_stands() {
+fn scope_selects_phase_and_defaults_to_own() {
     for (scope, on_request, on_response) in [
         (json!(null), true, true),
         (json!("REQUEST"), true, false),
@@ -82,7 +82,7 @@ fn variables_that_fail_are_left_out() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"errorKey": "K", "message": "m", "statusCode": 200}),
@@ -97,6 +97,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "variables[0].value",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

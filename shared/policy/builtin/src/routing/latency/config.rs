@@ -5,14 +5,14 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Makes the request wait before it goes on.
+/// Delays the request.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct LatencyConfig {
-    /// How long the request waits; 100 if nothing is said, at most an hour.
+    /// Length of the delay, at most an hour. Default 100.
     #[schemars(extend("default" = 100))]
     pub time: Option<u64>,
-    /// Unit of `time`; milliseconds if nothing is said.
+    /// Unit of `time`. Default milliseconds.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<LatencyUnit>")]
     #[schemars(extend("default" = "MILLISECONDS"))]
@@ -23,7 +23,7 @@ pub struct LatencyConfig {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum LatencyUnit {
-    /// Thousandths of a second.
+    /// Milliseconds.
     #[default]
     Milliseconds,
     /// Seconds.

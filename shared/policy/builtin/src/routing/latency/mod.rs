@@ -1,4 +1,4 @@
-//! `latency`: makes the request wait.
+//! `latency`: delays the request.
 
 mod config;
 mod policy;

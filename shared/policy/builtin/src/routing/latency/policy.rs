@@ -9,10 +9,10 @@ use tidegate_policy::{
 
 use super::config::{LatencyConfig, LatencyUnit};
 
-/// Longest wait: far above any request timeout.
+/// Maximum delay, far above any request timeout.
 const TIME_MAX: Duration = Duration::from_secs(3600);
 
-/// The kind of policy.
+/// The `latency` policy.
 #[derive(Debug)]
 pub struct Latency;
 

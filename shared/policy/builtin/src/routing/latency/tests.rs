@@ -8,7 +8,7 @@ use futures::executor::block_on;
 use serde_json::{Value, json};
 use tidegate_policy::{BoxFuture, Chain, Overloaded, Phase, Tasks};
 
-use crate::testing::{compile, example, exchange, refusal, services};
+use crate::testing::{compile, compile_error, example, exchange, services};
 
 #[derive(Debug, Default)]
 struct Sleeps(RefCell<Vec<Duration>>);
@@ -51,14 +51,14 @@ fn a_request_waits_as_long_as_configured() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"time": -1}), "time"),
         (json!({"time": 3601, "timeUnit": "SECONDS"}), "time"),
         (json!({"timeUnit": "DAYS"}), "timeUnit"),
     ] {
         assert_eq!(
-            refusal("latency", &configuration).path,
+            compile_error("latency", &configuration).path,
             path,
             "{configuration}"
         );

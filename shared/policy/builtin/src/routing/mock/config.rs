@@ -7,11 +7,11 @@ use crate::configuration::null_as_default;
 use crate::support::header::HeaderConfig;
 use crate::support::status::Status;
 
-/// Answers with a fixed response instead of calling an endpoint.
+/// Returns a fixed response instead of calling an endpoint.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MockConfig {
-    /// Status of the response, from 200 to 599, as a number or as text; 200 if nothing is said.
+    /// Status of the response, from 200 to 599, as a number or as text. Default 200.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Status>", extend("default" = 200))]
     pub status: Status,

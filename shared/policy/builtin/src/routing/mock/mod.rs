@@ -1,7 +1,7 @@
-//! `mock`: a fixed response in place of the endpoint.
+//! `mock`: a fixed response instead of the endpoint's.
 //!
-//! The step replaces the invoker and ends nothing: request steps after it run, and response steps run
-//! on the mocked response.
+//! The step only replaces the invoker: later request steps still run, and response steps run on the
+//! mocked response.
 
 mod config;
 mod policy;

@@ -14,7 +14,7 @@ use tidegate_policy::{
 use super::config::MockConfig;
 use crate::support::header::{CompiledHeader, compile_headers};
 
-/// The kind of policy.
+/// The `mock` policy.
 #[derive(Debug)]
 pub struct Mock;
 
@@ -40,7 +40,7 @@ impl PolicyKind for Mock {
             content,
             needs,
         }));
-        Ok(Compiled::inline(step, needs.without_evaluation()))
+        Ok(Compiled::inline(step, needs.without_cost()))
     }
 }
 
@@ -93,7 +93,7 @@ impl MockResponder {
     fn response(&self, exchange: &Exchange) -> Result<MockResponse, String> {
         let mut headers = HeaderMap::new();
         for header in &self.headers {
-            // As the reference engine has it, a value that fails leaves its header out.
+            // As in the reference engine, a header whose value fails to evaluate is omitted.
             if let Ok(Some(value)) = header.value(exchange) {
                 header.put(value, &mut headers)?;
             }

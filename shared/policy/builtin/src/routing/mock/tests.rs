@@ -4,7 +4,7 @@ use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tidegate_policy::{Failure, Invoker, MockResponse, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 fn respond(configuration: &Value) -> Result<MockResponse, Box<Failure>> {
     let mut exchange = exchange();
@@ -24,7 +24,7 @@ fn mocked(configuration: &Value) -> MockResponse {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let response = mocked(&example(include_str!("README.md")));
     assert_eq!(response.status, 201);
     assert_eq!(response.headers["x-page"], "2");
@@ -101,7 +101,7 @@ fn a_mock_that_reads_the_body_needs_it() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"status": 99}), "status"),
         (json!({"status": "2oo"}), "status"),
@@ -112,7 +112,7 @@ fn wrong_configuration_is_refused_with_its_place() {
         ),
     ] {
         assert_eq!(
-            refusal("mock", &configuration).path,
+            compile_error("mock", &configuration).path,
             path,
             "{configuration}"
         );

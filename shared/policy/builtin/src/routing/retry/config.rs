@@ -10,18 +10,18 @@ use crate::support::number::WholeNumber;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RetryConfig {
-    /// Whether to call again, seen from `#response`.
+    /// Retry condition on `#response`.
     pub condition: String,
-    /// How often to call again, at most 100; 1 if nothing is said.
+    /// Maximum number of retries, at most 100. Default 1.
     #[schemars(extend("default" = 1))]
     pub max_retries: Option<WholeNumber>,
-    /// Wait before each further call in milliseconds.
+    /// Delay before each retry in milliseconds.
     #[schemars(extend("default" = 0))]
     pub delay: Option<WholeNumber>,
-    /// Time for each call in milliseconds; 1000 if nothing is said.
+    /// Timeout of each attempt in milliseconds. Default 1000.
     #[schemars(extend("default" = 1000))]
     pub timeout: Option<WholeNumber>,
-    /// Whether the last response is given when no call was good.
+    /// Whether to return the last response when all attempts fail.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub last_response: bool,

@@ -11,16 +11,16 @@ use tidegate_policy::{
 };
 
 use super::config::RetryConfig;
-use crate::routing::around::around_call;
+use crate::routing::intercept::around_call;
 use crate::support::number::WholeNumber;
 
-/// Most further calls.
+/// Maximum number of retries.
 const RETRIES_MAX: u64 = 100;
 
-/// Longest wait and longest call in milliseconds: an hour.
+/// Maximum delay and per-attempt timeout in milliseconds: one hour.
 const MILLIS_MAX: u64 = 3_600_000;
 
-/// The kind of policy.
+/// The `retry` policy.
 #[derive(Debug)]
 pub struct Retry;
 
@@ -39,14 +39,14 @@ impl PolicyKind for Retry {
             request_content: true,
             ..Needs::NONE
         };
-        let attempts = Attempts {
+        let interceptor = RetryInterceptor {
             condition,
             retries: bounded(config.max_retries, "maxRetries", 1, RETRIES_MAX)?,
             delay: Duration::from_millis(bounded(config.delay, "delay", 0, MILLIS_MAX)?),
             timeout: Duration::from_millis(bounded(config.timeout, "timeout", 1000, MILLIS_MAX)?),
-            gives_last: config.last_response,
+            returns_last_response: config.last_response,
         };
-        Ok(around_call(attempts, needs))
+        Ok(around_call(interceptor, needs))
     }
 }
 
@@ -56,7 +56,7 @@ fn bounded(
     default: u64,
     max: u64,
 ) -> Result<u64, ConfigError> {
-    // Zero is how forms write nothing.
+    // Forms write zero for an unset value.
     let number = number.map(|number| number.0).filter(|number| *number > 0);
     let number = number.unwrap_or(default);
     if number <= max {
@@ -70,25 +70,25 @@ fn bounded(
 }
 
 #[derive(Debug)]
-struct Attempts {
+struct RetryInterceptor {
     condition: Condition,
     retries: u64,
     delay: Duration,
     timeout: Duration,
-    gives_last: bool,
+    returns_last_response: bool,
 }
 
-/// How a call ended.
+/// Outcome of one attempt.
 enum Attempt {
-    /// With a response that need not be improved.
-    Good,
-    /// With a response for which the condition holds.
-    Bad,
-    /// Without a response.
+    /// A response that needs no retry.
+    Accepted,
+    /// A response that meets the retry condition.
+    Retryable,
+    /// No response.
     Failed(Box<Failure>),
 }
 
-impl Interceptor for Attempts {
+impl Interceptor for RetryInterceptor {
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -96,12 +96,12 @@ impl Interceptor for Attempts {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            // A further call begins with the headers that request steps put on the response.
-            let own = exchange.response.headers.clone();
+            // Each retry starts with the response headers that request steps set.
+            let step_headers = exchange.response.headers.clone();
             let mut retries_left = self.retries;
             loop {
                 let attempt = self.attempt(exchange, services, inner).await;
-                if matches!(attempt, Attempt::Good) {
+                if matches!(attempt, Attempt::Accepted) {
                     return Ok(());
                 }
                 if retries_left == 0 {
@@ -109,7 +109,7 @@ impl Interceptor for Attempts {
                 }
                 retries_left -= 1;
                 inner.discard_response(exchange);
-                exchange.response.headers.clone_from(&own);
+                exchange.response.headers.clone_from(&step_headers);
                 if !self.delay.is_zero() {
                     services.tasks.sleep(self.delay).await;
                 }
@@ -118,8 +118,8 @@ impl Interceptor for Attempts {
     }
 }
 
-impl Attempts {
-    /// Calls once, within the time of a call.
+impl RetryInterceptor {
+    /// Makes one attempt, within the per-attempt timeout.
     async fn attempt(
         &self,
         exchange: &mut Exchange,
@@ -131,21 +131,21 @@ impl Attempts {
             if self.condition.needs().response_content {
                 inner.read_response(exchange).await?;
             }
-            let is_bad = exchange.meets(&self.condition, services).await;
-            // An overloaded edge should not call again.
-            Ok(is_bad.unwrap_or(false))
+            let should_retry = exchange.evaluate_condition(&self.condition, services).await;
+            // An overloaded edge should not retry.
+            Ok(should_retry.unwrap_or(false))
         });
-        let answered: Result<bool, Box<Failure>> =
+        let result: Result<bool, Box<Failure>> =
             match select(call, services.tasks.sleep(self.timeout)).await {
-                Either::Left((answered, _)) => answered,
+                Either::Left((result, _)) => result,
                 Either::Right(((), _)) => Err(Box::new(
                     Failure::new(StatusCode::BAD_GATEWAY).with_cause("no response in time"),
                 )),
             };
-        match answered {
+        match result {
             Err(failure) => Attempt::Failed(failure),
-            Ok(true) => Attempt::Bad,
-            Ok(false) => Attempt::Good,
+            Ok(true) => Attempt::Retryable,
+            Ok(false) => Attempt::Accepted,
         }
     }
 
@@ -156,9 +156,9 @@ impl Attempts {
         inner: &mut dyn Invocation,
     ) -> Result<(), Box<Failure>> {
         let cause = match last {
-            Attempt::Good => return Ok(()),
-            Attempt::Bad if self.gives_last => return Ok(()),
-            Attempt::Bad => None,
+            Attempt::Accepted => return Ok(()),
+            Attempt::Retryable if self.returns_last_response => return Ok(()),
+            Attempt::Retryable => None,
             Attempt::Failed(failure) => failure.cause,
         };
         inner.discard_response(exchange);

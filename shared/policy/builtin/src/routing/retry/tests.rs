@@ -1,4 +1,4 @@
-//! When the endpoint is called again, and what is given in the end.
+//! Tests for retry conditions and the final result.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -6,20 +6,20 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Failure, Phase};
 
-use crate::testing::fakes::{Answer, FakeEndpoint, FakeTasks};
-use crate::testing::{example, exchange, refusal, run, services};
+use crate::testing::fakes::{FakeEndpoint, FakeReply, FakeTasks};
+use crate::testing::{compile_error, example, exchange, run, services};
 
-const DOWN: Answer = Answer::Response(503, &[], "down");
-const UP: Answer = Answer::Response(200, &[], "up");
+const DOWN: FakeReply = FakeReply::Response(503, &[], "down");
+const UP: FakeReply = FakeReply::Response(200, &[], "up");
 
-struct Ran {
+struct RetryRun {
     result: Result<(), Box<Failure>>,
     exchange: Exchange,
     endpoint: FakeEndpoint,
     sleeps: Vec<Duration>,
 }
 
-fn ran(configuration: &Value, answers: &[Answer]) -> Ran {
+fn ran(configuration: &Value, replies: &[FakeReply]) -> RetryRun {
     let mut exchange = exchange();
     let own = http::HeaderValue::from_static("1");
     exchange.response.headers.insert("x-own", own);
@@ -27,9 +27,9 @@ fn ran(configuration: &Value, answers: &[Answer]) -> Ran {
     let tasks = Rc::new(FakeTasks::default());
     let mut services = services();
     services.tasks = Rc::<FakeTasks>::clone(&tasks);
-    let mut endpoint = FakeEndpoint::new(answers.iter().cloned());
+    let mut endpoint = FakeEndpoint::new(replies.iter().cloned());
     let result = endpoint.around(&mut exchange, &services);
-    Ran {
+    RetryRun {
         result,
         exchange,
         endpoint,
@@ -53,15 +53,18 @@ fn the_example_of_the_readme_calls_until_the_response_is_good() {
 fn calls_that_fail_or_take_too_long_are_tried_again() {
     let configuration = json!({"condition": "{#response.status >= 500}",
                                "maxRetries": "2", "delay": "", "lastResponse": "false"});
-    let ran = ran(&configuration, &[Answer::Failure(502), Answer::Silence, UP]);
+    let ran = ran(
+        &configuration,
+        &[FakeReply::Failure(502), FakeReply::Hang, UP],
+    );
     ran.result.unwrap();
     assert_eq!(ran.endpoint.calls, 3);
     assert_eq!(ran.exchange.response.status, 200);
 }
 
 #[test]
-fn when_no_call_was_good_the_client_gets_502_or_the_last_response() {
-    let configuration = |gives_last: bool| json!({"condition": "{#response.status >= 500}", "lastResponse": gives_last});
+fn exhausted_retries_return_502_or_last_response() {
+    let configuration = |returns_last: bool| json!({"condition": "{#response.status >= 500}", "lastResponse": returns_last});
     let without = ran(&configuration(false), &[DOWN, DOWN]);
     let failure = without.result.unwrap_err();
     assert_eq!(failure.status, 502);
@@ -71,7 +74,7 @@ fn when_no_call_was_good_the_client_gets_502_or_the_last_response() {
     let with = ran(&configuration(true), &[DOWN, DOWN]);
     with.result.unwrap();
     assert_eq!(with.exchange.response.status, 503);
-    let silent = ran(&configuration(true), &[DOWN, Answer::Failure(504)]);
+    let silent = ran(&configuration(true), &[DOWN, FakeReply::Failure(504)]);
     assert_eq!(silent.result.unwrap_err().status, 502);
 }
 
@@ -107,7 +110,7 @@ fn the_request_body_is_kept_for_further_calls() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "condition"),
         (json!({"condition": "{#a +}"}), "condition"),
@@ -121,6 +124,6 @@ fn wrong_configuration_is_refused_with_its_place() {
             "timeout",
         ),
     ] {
-        assert_eq!(refusal("retry", &configuration).path, path);
+        assert_eq!(compile_error("retry", &configuration).path, path);
     }
 }

@@ -7,6 +7,6 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SharedPolicyGroupConfig {
-    /// Id or cross id of the group; it must be deployed.
+    /// ID or cross ID of the group; it must be deployed.
     pub shared_policy_group_id: Option<String>,
 }

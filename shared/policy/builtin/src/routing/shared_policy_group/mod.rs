@@ -1,7 +1,7 @@
 //! `shared-policy-group-policy`: runs the steps of a shared policy group in place.
 //!
-//! A group is compiled into every API that uses it, so that what its policies count or keep is the API's own.
-//! Source: Gravitee APIM 4.6.
+//! A group is compiled into every API that uses it, so its counters and state are per API. Source:
+//! Gravitee APIM 4.6.
 
 mod config;
 mod policy;

@@ -6,20 +6,20 @@ use futures::FutureExt as _;
 use http::StatusCode;
 use tidegate_model::asset::{GroupPhase, SharedPolicyGroup};
 use tidegate_policy::{
-    AsyncPolicy, Chain, CompileContext, Compiled, CompiledPolicy, ConfigError, Exchange, Failure,
-    KafkaConnection, KafkaPolicy, KafkaStep, Needs, Outcome, Phase, PolicyKind, Progress, Services,
-    Unbound,
+    AsyncPolicy, BindError, Chain, CompileContext, Compiled, CompiledPolicy, ConfigError, Exchange,
+    Failure, KafkaConnection, KafkaPolicy, KafkaStep, Needs, Outcome, Phase, PolicyKind, Progress,
+    Services,
 };
 
 use super::config::SharedPolicyGroupConfig;
 
-/// The groups that steps may name.
+/// Lookup of the groups that steps can reference.
 pub trait PolicyGroups {
-    /// The deployed group that an API calls `reference`.
+    /// Returns the deployed group identified by `reference`.
     fn find(&self, reference: &str) -> Option<&SharedPolicyGroup>;
 }
 
-/// Where no group is known, such as inside of one.
+/// An empty lookup, used for example inside a group.
 #[derive(Clone, Copy, Debug)]
 pub struct NoGroups;
 
@@ -29,10 +29,10 @@ impl PolicyGroups for NoGroups {
     }
 }
 
-/// The kind of policy.
+/// The `shared-policy-group-policy` policy.
 ///
-/// A step of it is compiled together with its group (see [`compile_steps`](crate::compile_steps)); what this makes on
-/// its own fails every request, because it does not know its steps.
+/// A step is compiled together with its group (see [`compile_steps`](crate::compile_steps)).
+/// Compiled on its own, it has no steps and fails every request.
 #[derive(Debug)]
 pub struct SharedPolicyGroupPolicy;
 
@@ -54,14 +54,14 @@ impl PolicyKind for SharedPolicyGroupPolicy {
             let expected = "the id or cross id of a shared policy group";
             return Err(ConfigError::new("sharedPolicyGroupId", id, expected));
         }
-        Ok(Compiled::asynchronous(Missing, Needs::NONE))
+        Ok(Compiled::asynchronous(UnresolvedGroup, Needs::NONE))
     }
 }
 
 #[derive(Debug)]
-struct Missing;
+struct UnresolvedGroup;
 
-impl AsyncPolicy for Missing {
+impl AsyncPolicy for UnresolvedGroup {
     fn on_request<'a>(&'a self, _: &'a mut Exchange, _: &'a Services) -> Progress<'a> {
         Progress::fail(Failure::new(StatusCode::INTERNAL_SERVER_ERROR))
     }
@@ -80,15 +80,15 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// A group of steps for native Kafka APIs is one itself.
+    /// A group of only Kafka steps compiles to a Kafka policy.
     pub(crate) fn compiled(chain: Chain) -> CompiledPolicy {
-        let are_all = |is_such: fn(&CompiledPolicy) -> bool| {
+        let all_steps = |predicate: fn(&CompiledPolicy) -> bool| {
             let mut policies = chain.steps().iter().map(|step| &step.policy);
-            policies.all(is_such)
+            policies.all(predicate)
         };
         let is_inline = chain.needs() == Needs::NONE
-            && are_all(|policy| matches!(policy, CompiledPolicy::Inline(_)));
-        let is_for_kafka = are_all(|policy| matches!(policy, CompiledPolicy::Kafka(_)));
+            && all_steps(|policy| matches!(policy, CompiledPolicy::Inline(_)));
+        let is_for_kafka = all_steps(|policy| matches!(policy, CompiledPolicy::Kafka(_)));
         let group = Arc::new(Self { chain, is_inline });
         match is_for_kafka {
             true => CompiledPolicy::Kafka(group),
@@ -115,7 +115,7 @@ impl Group {
 }
 
 impl KafkaPolicy for Group {
-    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, Unbound> {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         self.chain.bind(connection)
     }
 }

@@ -1,8 +1,8 @@
-//! Steps of a group in the place of the step that names it.
+//! Tests that a group's steps replace the referencing step.
 
 use futures::executor::block_on;
 use serde_json::{Value, json};
-use tidegate_expression::Evaluation;
+use tidegate_expression::EvalCost;
 use tidegate_model::{Api, Asset, AssetKind, Violation, asset::SharedPolicyGroup};
 use tidegate_policy::{Chain, CompileContext, Outcome, Phase};
 
@@ -40,7 +40,7 @@ fn compiled(
     step.as_object_mut()
         .unwrap()
         .extend(change.as_object().unwrap().clone());
-    let flow = json!({"name": "f", phase.flow_member(): [step, set("after", "x")]});
+    let flow = json!({"name": "f", phase.flow_field(): [step, set("after", "x")]});
     let api = json!({"name": "a", "type": "proxy", "flows": [flow]});
     let api = Api::from_canonical(&api).unwrap();
     let ctx = CompileContext {
@@ -95,7 +95,7 @@ fn the_steps_run_in_place_and_only_under_the_condition_of_the_step() {
 }
 
 #[test]
-fn a_step_that_waits_and_one_that_ends_the_request_do_so_in_a_group() {
+fn async_and_failing_steps_work_in_group() {
     let waits = json!({"policy": "latency", "configuration": {"time": 0}});
     let ends =
         json!({"policy": "policy-interrupt", "configuration": {"errorKey": "K", "message": "m"}});
@@ -110,7 +110,7 @@ fn a_step_that_waits_and_one_that_ends_the_request_do_so_in_a_group() {
 }
 
 #[test]
-fn a_group_needs_the_bodies_of_its_steps_and_leaves_the_time_to_them() {
+fn group_inherits_body_needs_but_not_evaluation_cost() {
     let reads =
         json!({"policy": "mock", "condition": "{#request.content != ''}", "configuration": {}});
     let chain = compiled(
@@ -120,11 +120,11 @@ fn a_group_needs_the_bodies_of_its_steps_and_leaves_the_time_to_them() {
     );
     let needs = chain.unwrap().needs();
     assert!(needs.request_content);
-    assert_eq!(needs.evaluation, Evaluation::Instant);
+    assert_eq!(needs.cost, EvalCost::Negligible);
 }
 
 #[test]
-fn a_group_that_is_missing_or_for_another_phase_is_refused_by_name() {
+fn missing_or_wrong_phase_group_is_rejected_by_name() {
     let steps = json!([set("a", "1")]);
     let missing = compiled(&NoGroups, Phase::Request, &json!({})).unwrap_err();
     assert_eq!(

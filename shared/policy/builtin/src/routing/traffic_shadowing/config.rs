@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::support::header::HeaderConfig;
 
-/// Sends a copy of the request elsewhere and ignores the answer.
+/// Mirrors the request to another target and ignores its response.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TrafficShadowingConfig {

@@ -1,4 +1,4 @@
-//! `traffic-shadowing`: sends a copy of the request elsewhere and ignores the answer.
+//! `traffic-shadowing`: mirrors the request to another target and ignores its response.
 
 mod config;
 mod policy;

@@ -13,11 +13,11 @@ use tidegate_policy::{
 };
 
 use super::config::TrafficShadowingConfig;
-use crate::routing::around::around_call;
+use crate::routing::intercept::around_call;
 use crate::support::header::{CompiledHeader, compile_headers};
 use crate::support::outbound::{absolute, encoded_url};
 
-/// The kind of policy.
+/// The `traffic-shadowing` policy.
 #[derive(Debug)]
 pub struct TrafficShadowing;
 
@@ -65,7 +65,7 @@ impl Interceptor for Shadow {
         Box::pin(async move {
             // Copied when the endpoint is called, after all request steps.
             let effort = exchange.effort(self.needs);
-            let copying = exchange.work(services, effort, self, |shadow, exchange| {
+            let copying = exchange.run_or_offload(services, effort, self, |shadow, exchange| {
                 shadow.copy(exchange)
             });
             match copying.await {
@@ -91,7 +91,7 @@ impl Shadow {
             headers.remove(name);
         }
         for header in &self.headers {
-            // As the reference engine has it, a value that fails leaves its header out.
+            // As in the reference engine, a header whose value fails to evaluate is omitted.
             if let Ok(Some(value)) = header.value(exchange) {
                 header.put(value, &mut headers)?;
             }
@@ -108,8 +108,9 @@ impl Shadow {
     }
 }
 
-/// The URL of the copy: an absolute URL as it is, the URL of a named endpoint or group with the path below the API's, or
-/// with the path that follows `name:`. The query of the request joins in.
+/// Returns the URL of the copy: an absolute URL unchanged, or the URL of a named endpoint or group
+/// followed by the path after `name:`, or else by the path below the API's. The request's query is
+/// appended.
 fn destination(exchange: &Exchange, target: &str) -> Result<Uri, String> {
     let request = &exchange.request;
     let mut url = match target.split_once(':').unwrap_or((target, "")) {
@@ -150,7 +151,7 @@ fn send(call: OutboundCall, services: &Services) {
     let http = Rc::clone(&services.http);
     let task = Box::pin(async move {
         if let Err(error) = http.send(call).await {
-            tracing::debug!(%error, "shadow without an answer");
+            tracing::debug!(%error, "shadow request failed");
         }
     });
     if let Err(error) = services.tasks.spawn(task) {

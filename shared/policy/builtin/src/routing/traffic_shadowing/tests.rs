@@ -1,4 +1,4 @@
-//! What the copy looks like, and that the client never notices it.
+//! Tests for the mirrored request, and that it does not affect the client.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use tidegate_expression::ValueMap;
 use tidegate_policy::{CallError, Exchange, OutboundCall, Phase};
 
-use crate::testing::fakes::{Answer, FakeEndpoint, FakeHttp, FakeTasks};
-use crate::testing::{example, exchange, refusal, run, services};
+use crate::testing::fakes::{FakeEndpoint, FakeHttp, FakeReply, FakeTasks};
+use crate::testing::{compile_error, example, exchange, run, services};
 
 fn with_endpoint() -> Exchange {
     let mut exchange = exchange();
@@ -29,7 +29,7 @@ fn copies(configuration: &Value, exchange: &mut Exchange) -> Vec<OutboundCall> {
     let mut services = services();
     services.http = Rc::<FakeHttp>::clone(&http);
     services.tasks = Rc::<FakeTasks>::clone(&tasks);
-    let mut endpoint = FakeEndpoint::new([Answer::Response(204, &[], "")]);
+    let mut endpoint = FakeEndpoint::new([FakeReply::Response(204, &[], "")]);
     endpoint.around(exchange, &services).unwrap();
     assert_eq!(exchange.response.status, 204);
     tasks.run();
@@ -96,7 +96,7 @@ fn a_chosen_method_is_the_method_of_the_copy() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), "target"),
         (json!({"target": "{#a +}"}), "target"),
@@ -105,6 +105,9 @@ fn wrong_configuration_is_refused_with_its_place() {
             "headers[0].name",
         ),
     ] {
-        assert_eq!(refusal("traffic-shadowing", &configuration).path, path);
+        assert_eq!(
+            compile_error("traffic-shadowing", &configuration).path,
+            path
+        );
     }
 }

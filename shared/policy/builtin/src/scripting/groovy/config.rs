@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Runs Groovy scripts; kept and checked, but Tidegate does not run Groovy.
+/// Groovy scripts. The step is stored and validated, but Tidegate does not run Groovy.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct GroovyConfig {

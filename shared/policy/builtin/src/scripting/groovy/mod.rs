@@ -1,4 +1,4 @@
-//! `groovy`: known, kept and checked, but never deployed: Groovy needs a Java virtual machine.
+//! `groovy`: stored and validated but never deployed, because Groovy needs a Java virtual machine.
 
 mod config;
 mod policy;

@@ -8,7 +8,7 @@ use tidegate_policy::{
 
 use super::config::GroovyConfig;
 
-/// The kind of policy.
+/// The `groovy` policy.
 #[derive(Debug)]
 pub struct Groovy;
 
@@ -18,7 +18,7 @@ impl PolicyKind for Groovy {
     type Config = GroovyConfig;
 
     fn compile(_config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(Compiled::inline(Refusal, Needs::NONE))
+        Ok(Compiled::inline(Unsupported, Needs::NONE))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
@@ -32,9 +32,9 @@ impl PolicyKind for Groovy {
                 &config.on_response_content_script,
             ),
         ];
-        // A step without any script does nothing in the reference engine either; it is refused all the same,
-        // so that a script that is added later is no surprise.
-        let (member, _) = scripts
+        // A step without a script is a no-op in the reference engine. Reject it anyway, so that
+        // adding a script later causes no surprise.
+        let (field, _) = scripts
             .into_iter()
             .find(|(_, script)| {
                 script
@@ -43,18 +43,19 @@ impl PolicyKind for Groovy {
             })
             .unwrap_or(scripts[0]);
         Some(ConfigError::new(
-            member,
+            field,
             "a Groovy script",
             "a `javascript` step or expressions (Tidegate runs no Groovy; disable the step to deploy without it)",
         ))
     }
 }
 
-/// Never runs, since no such step is deployed; if one did, the request would fail instead of skipping it.
+/// Fails the request. Never runs, since such steps are not deployed, but would fail closed if one
+/// were.
 #[derive(Debug)]
-struct Refusal;
+struct Unsupported;
 
-impl Refusal {
+impl Unsupported {
     fn outcome() -> Outcome {
         Outcome::fail(
             Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
@@ -65,7 +66,7 @@ impl Refusal {
     }
 }
 
-impl InlinePolicy for Refusal {
+impl InlinePolicy for Unsupported {
     fn on_request(&self, _exchange: &mut Exchange) -> Outcome {
         Self::outcome()
     }

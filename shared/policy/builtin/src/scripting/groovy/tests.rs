@@ -1,20 +1,20 @@
-//! Kept, checked, never deployed.
+//! Tests that Groovy steps are valid but undeployable.
 
 use serde_json::json;
 use tidegate_policy::Phase;
 
 use crate::registry::find;
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 #[test]
-fn the_example_of_the_readme_is_valid_and_undeployable_with_its_place() {
+fn readme_example_is_valid_but_undeployable() {
     let configuration = example(include_str!("README.md"));
     let found = find("groovy").unwrap().undeployable(&configuration);
     assert_eq!(found.unwrap().path, "script");
 }
 
 #[test]
-fn the_script_that_is_there_is_named() {
+fn error_names_the_configured_script() {
     let policy = find("groovy").unwrap();
     let configuration = json!({"script": " ", "onResponseContentScript": "1"});
     let found = policy.undeployable(&configuration).unwrap();
@@ -30,6 +30,9 @@ fn a_step_that_ran_would_fail() {
 }
 
 #[test]
-fn wrong_types_are_refused_with_their_place() {
-    assert_eq!(refusal("groovy", &json!({"script": [1]})).path, "script");
+fn rejects_wrong_types_with_path() {
+    assert_eq!(
+        compile_error("groovy", &json!({"script": [1]})).path,
+        "script"
+    );
 }

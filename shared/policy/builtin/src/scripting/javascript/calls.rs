@@ -80,10 +80,10 @@ fn called(token: &str, after: &str) -> Option<&'static str> {
     names.find(|name| *name == token)
 }
 
-/// Enough of a JavaScript lexer to tell code from literals.
+/// A minimal JavaScript lexer that distinguishes code from literals.
 #[derive(Default)]
 struct Tokens<'s> {
-    /// The last two tokens other than white space and comments.
+    /// The last two tokens other than whitespace and comments.
     last: &'s str,
     before_last: &'s str,
     /// For each open bracket, the token before it; a backtick for the `${` of a template literal.

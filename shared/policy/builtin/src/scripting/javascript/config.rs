@@ -9,7 +9,7 @@ use crate::configuration::null_as_default;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct JavascriptConfig {
-    /// Script of the step, in whichever phase it stands; with it the scripts below are not run.
+    /// Script for the step's phase. If set, the scripts below are not run.
     pub script: Option<String>,
     /// Whether `script` sees the body.
     #[serde(deserialize_with = "null_as_default")]

@@ -1,4 +1,4 @@
-//! What a script is given and what it gives back, as JSON.
+//! JSON input and output of a script.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,8 +18,8 @@ use crate::observability::assign_metrics::METRICS_MAX;
 use crate::support::json::to_json;
 use crate::transformation::transform_queryparams::{parameter_name, parameter_value};
 
-/// Names of facts that scripts read as attributes.
-const FACTS: [&str; 8] = [
+/// Exchange metadata that scripts read as attributes.
+const METADATA_ATTRIBUTES: [&str; 8] = [
     "api",
     "api.name",
     "application",
@@ -53,48 +53,50 @@ pub(super) struct Changes {
     metrics: Option<Map<String, Json>>,
 }
 
-/// What a script sees of an exchange. Bodies may be long, so that they are written where the script runs.
+/// A script's view of an exchange. Bodies may be large, so they are serialised on the script's
+/// thread.
 #[derive(Debug)]
 pub(super) struct Input {
-    facts: Json,
+    context: Json,
     request: Option<Bytes>,
     response: Option<Bytes>,
     replay: Replay,
 }
 
 impl Input {
-    /// Takes what `script` sees.
+    /// Captures the data that `script` can read.
     pub(super) fn of(exchange: &Exchange, script: &Script, replay: &Replay) -> Self {
         Self {
-            facts: facts(exchange, script),
+            context: exchange_context(exchange, script),
             request: exchange.request.content.bytes().cloned(),
             response: exchange.response.content.bytes().cloned(),
             replay: replay.clone(),
         }
     }
 
-    /// Writes it as the prelude reads it.
+    /// Serialises the input for the prelude.
     pub(super) fn write(mut self) -> String {
         for (half, body) in [("request", &self.request), ("response", &self.response)] {
             let text = body.as_deref().map(String::from_utf8_lossy);
-            self.facts[half]["content"] = json!(text);
+            self.context[half]["content"] = json!(text);
         }
-        self.facts["replay"] = self.replay.to_json();
-        self.facts.to_string()
+        self.context["replay"] = self.replay.to_json();
+        self.context.to_string()
     }
 }
 
-/// All but the bodies.
-fn facts(exchange: &Exchange, script: &Script) -> Json {
+/// Captures everything except the bodies.
+fn exchange_context(exchange: &Exchange, script: &Script) -> Json {
     let request = &exchange.request;
     let query = request.query.parameters().iter();
     let query = query.map(|parameter| (parameter.name.as_str(), parameter.value.as_deref()));
     let path = request.path_parameters.iter();
     let path = path.map(|parameter| (&*parameter.name, parameter.value.as_str()));
-    // These may be long, and few scripts ask for them. The first letter is left out to match the getter too.
-    let is_wanted = |name: &str| script.text.contains(&name[1..]);
+    // These may be large, and few scripts use them. The first letter is skipped so that the getter
+    // matches too.
+    let is_referenced = |name: &str| script.text.contains(&name[1..]);
     let shared = |name: &str, map: &Arc<ValueMap>| {
-        is_wanted(name).then(|| to_json(&Value::Map(Arc::clone(map))))
+        is_referenced(name).then(|| to_json(&Value::Map(Arc::clone(map))))
     };
     let mut request_headers = headers(&request.headers);
     if !request.headers.contains_key(HOST) && !request.host().is_empty() {
@@ -105,7 +107,7 @@ fn facts(exchange: &Exchange, script: &Script) -> Json {
         .iter()
         .map(|(name, value)| (name.to_string(), to_json(value)))
         .collect();
-    let facts: Map<String, Json> = FACTS
+    let metadata: Map<String, Json> = METADATA_ATTRIBUTES
         .iter()
         .map(|name| ((*name).to_owned(), to_json(&exchange.attribute(name))))
         .collect();
@@ -134,10 +136,10 @@ fn facts(exchange: &Exchange, script: &Script) -> Json {
             "headers": headers(&exchange.response.headers),
         },
         "calls": script.calls,
-        "tls": is_wanted("sslSession").then(|| request_details::tls(request)),
-        "metrics": is_wanted("metrics").then(|| request_details::metrics(exchange)),
+        "tls": is_referenced("sslSession").then(|| request_details::tls(request)),
+        "metrics": is_referenced("metrics").then(|| request_details::metrics(exchange)),
         "attributes": attributes,
-        "facts": facts,
+        "facts": metadata,
         "properties": shared("properties", &exchange.api.properties),
         "dictionaries": shared("dictionaries", &exchange.api.dictionaries),
     })
@@ -149,7 +151,7 @@ impl Changes {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
-    /// The failure that the script asked for.
+    /// Returns the failure that the script requested, if any.
     pub(super) fn failure(&self) -> Option<Failure> {
         if !self.is_failed {
             return None;
@@ -182,8 +184,8 @@ impl Changes {
             }
         }
         if let Some(code) = self.status {
-            exchange.response.status =
-                status(code).ok_or_else(|| format!("response.status: {code} is no status"))?;
+            exchange.response.status = status(code)
+                .ok_or_else(|| format!("response.status: {code} is not a valid status"))?;
         }
         if let Some(metrics) = &self.metrics {
             if metrics.len() > METRICS_MAX {

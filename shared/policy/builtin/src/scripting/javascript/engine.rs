@@ -1,7 +1,9 @@
-//! Runs one script in an engine of its own: nothing survives it, and it reaches nothing but its data.
+//! Runs one script in a fresh engine. No state survives the run, and the script can access only its
+//! input.
 //!
-//! Memory, stack and time are limited; only what is built into the language can take longer, as it never asks whether to
-//! go on: that is what `threads` is for. There are no modules, files or sockets: the engine has only the language itself.
+//! Memory, stack and time are limited. Native built-ins can exceed the time limit because they
+//! never poll the interrupt handler; `threads` deals with those. The engine has no modules, files
+//! or sockets.
 
 use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
@@ -16,22 +18,22 @@ use tidegate_expression::Ambient;
 use tidegate_expression::limits::TEXT_BYTES_MAX;
 use tidegate_pattern::{Pattern, ReplaceError};
 
-/// Most memory of a script in bytes, its data included.
+/// Maximum memory of a script in bytes, including its data.
 const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// Most stack of a script in bytes.
+/// Maximum stack size of a script in bytes.
 const STACK_BYTES_MAX: usize = 256 * 1024;
 
-/// Longest run of a script. There are few threads for such work.
+/// Maximum run time of a script. Few threads are available for scripts.
 const TIME_MAX: Duration = Duration::from_millis(100);
 
-/// Most times the engine may ask whether to go on, about every ten thousand steps: a bound that holds
-/// whatever the clock says.
-const QUESTIONS_MAX: u32 = 20_000;
+/// Maximum number of interrupt polls, which occur about every ten thousand steps. This bound does
+/// not depend on the clock.
+const INTERRUPT_POLLS_MAX: u32 = 20_000;
 
-/// How a run ended.
+/// Outcome of a run.
 #[derive(Debug)]
-pub(super) enum Ending {
+pub(super) enum RunOutcome {
     /// The script finished, with the JSON that the prelude collected.
     Finished(String),
     /// The script waits for the HTTP calls in this JSON array.
@@ -41,11 +43,12 @@ pub(super) enum Ending {
 /// Returns whether the script must stop.
 type MustStop = Rc<dyn Fn() -> bool>;
 
-/// Checks that a script can be parsed as it will run. It begins by throwing, so that nothing of it runs.
+/// Checks a script's syntax under the options it will run with. A leading `throw` prevents any of
+/// it from running.
 pub(super) fn check(script: &str) -> Result<(), String> {
     let stopped = format!("throw 0; {script}");
     let mut options = options();
-    // The directive is none behind another statement.
+    // After the `throw`, a `use strict` directive has no effect, so apply it explicitly.
     options.strict = ["'use strict'", "\"use strict\""]
         .iter()
         .any(|directive| script.trim_start().starts_with(directive));
@@ -71,12 +74,12 @@ pub(super) fn run(
     script: &str,
     input: &str,
     ambient: &Arc<dyn Ambient>,
-) -> Result<Ending, String> {
+) -> Result<RunOutcome, String> {
     let calls = Rc::new(OnceCell::new());
     let must_stop: MustStop = {
-        let (calls, ambient, begun) = (Rc::clone(&calls), Arc::clone(ambient), ambient.nanos());
+        let (calls, ambient, started) = (Rc::clone(&calls), Arc::clone(ambient), ambient.nanos());
         Rc::new(move || {
-            let elapsed = Duration::from_nanos(ambient.nanos().saturating_sub(begun));
+            let elapsed = Duration::from_nanos(ambient.nanos().saturating_sub(started));
             calls.get().is_some() || elapsed > TIME_MAX
         })
     };
@@ -92,8 +95,8 @@ pub(super) fn run(
     });
     // A script can catch the exception that suspends it, so nothing that it did afterwards counts.
     match calls.get() {
-        Some(calls) => Ok(Ending::Suspended(calls.clone())),
-        None => collected.map(Ending::Finished),
+        Some(calls) => Ok(RunOutcome::Suspended(calls.clone())),
+        None => collected.map(RunOutcome::Finished),
     }
 }
 
@@ -112,7 +115,7 @@ fn host<'js>(
     let check_time_too = check_time.clone();
     let matches = move |ctx: Ctx<'js>, subject: String, pattern: String| {
         check_time(&ctx)?;
-        let pattern = Pattern::whole(&pattern).map_err(|error| throw(&ctx, text(error)))?;
+        let pattern = Pattern::compile_whole(&pattern).map_err(|error| throw(&ctx, text(error)))?;
         let is_match = pattern.is_match(&subject);
         is_match.map_err(|error| throw(&ctx, text(error)))
     };
@@ -145,10 +148,10 @@ fn with_engine<T>(
     let runtime = Runtime::new().map_err(text)?;
     runtime.set_memory_limit(MEMORY_BYTES_MAX);
     runtime.set_max_stack_size(STACK_BYTES_MAX);
-    let questions = Cell::new(0_u32);
+    let polls = Cell::new(0_u32);
     runtime.set_interrupt_handler(Some(Box::new(move || {
-        questions.set(questions.get() + 1);
-        must_stop() || questions.get() > QUESTIONS_MAX
+        polls.set(polls.get() + 1);
+        must_stop() || polls.get() > INTERRUPT_POLLS_MAX
     })));
     let context = Context::full(&runtime).map_err(text)?;
     context.with(|ctx| work(&ctx))

@@ -16,7 +16,7 @@ use tidegate_policy::{CallError, OutboundCall, Services};
 use super::data::{headers, parsed};
 use crate::support::outbound::absolute;
 
-/// Most calls of one script for one request. Also bounds how often it runs again.
+/// Maximum number of calls per script and request. Also bounds the number of replays.
 const CALLS_MAX: usize = 10;
 
 /// A request that a script wants sent.
@@ -42,7 +42,7 @@ impl Call {
     }
 }
 
-/// Everything that makes a run of a script repeat the runs before it.
+/// State that makes each run of a script reproduce the previous runs.
 #[derive(Clone, Debug)]
 pub(super) struct Replay {
     seed: u64,
@@ -142,7 +142,7 @@ mod tests {
 
     #[test]
     fn a_script_waits_for_responses_and_each_call_is_sent_once() {
-        let http = FakeHttp::answering(201, &[("x-id", "7")], r#"{"token":"t1"}"#);
+        let http = FakeHttp::responding(201, &[("x-id", "7")], r#"{"token":"t1"}"#);
         let script = "
             var nonce = Math.random() + '/' + Date.now() + '/' + new Date().getTime();
             request.headers.add('x-nonce', nonce);
@@ -201,7 +201,7 @@ mod tests {
                 0,
             ),
         ] {
-            let http = FakeHttp::answering(200, &[], "");
+            let http = FakeHttp::responding(200, &[], "");
             assert_eq!(failure(run(script, &http).0).status, 500, "{script}");
             assert_eq!(http.calls().len(), sent, "{script}");
         }

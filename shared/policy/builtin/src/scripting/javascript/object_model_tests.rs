@@ -5,14 +5,14 @@ use std::sync::Arc;
 use http::uri::PathAndQuery;
 use serde_json::json;
 use tidegate_expression::{Value, ValueMap};
-use tidegate_policy::{Exchange, PathParameter, Phase, RequestFacts, TlsFacts};
+use tidegate_policy::{Exchange, ExchangeRequest, PathParameter, Phase, TlsInfo};
 
 use crate::testing::{exchange, run};
 
 fn full_exchange() -> Exchange {
     let mut exchange = exchange();
     let target = PathAndQuery::from_static("/shop/items?page=2&tag=a&tag=b&size=10");
-    let mut request = RequestFacts::new(http::Method::GET, target, Arc::from("/shop/"));
+    let mut request = ExchangeRequest::new(http::Method::GET, target, Arc::from("/shop/"));
     for (name, value) in [("x-tenant", "acme"), ("x-many", "one"), ("x-many", "two")] {
         request.headers.append(name, value.parse().unwrap());
     }
@@ -101,10 +101,10 @@ fn the_tls_session_names_the_client_only_if_it_has_a_certificate() {
         try { name = s.getPeerPrincipal().getName() + s.peerCertificates[0].getSubjectDN() } catch (e) { name = e.message }
         [s.protocol, s.getCipherSuite(), name]";
     let mut exchange = full_exchange();
-    exchange.request.tls = Some(Arc::new(TlsFacts {
+    exchange.request.tls = Some(Arc::new(TlsInfo {
         version: "TLSv1.3",
         cipher_suite: "AES",
-        ..TlsFacts::default()
+        ..TlsInfo::default()
     }));
     assert_eq!(
         value_of(script, &mut exchange),

@@ -14,17 +14,17 @@ use super::{
     calls,
     config::JavascriptConfig,
     data::{Changes, Input},
-    engine::{self, Ending},
+    engine::{self, RunOutcome},
     http_client::{self, Replay},
     prelude,
-    threads::{Left, THREADS},
+    threads::{AbandonedCount, THREADS},
 };
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Key of the failure when a script throws, is stopped, or leaves what cannot be sent.
+/// Error key for a script that throws, is interrupted, or produces something that cannot be sent.
 pub const FAILURE_KEY: &str = "JAVASCRIPT_EXECUTION_FAILURE";
 
-/// The kind of policy.
+/// The `javascript` policy.
 #[derive(Debug)]
 pub struct Javascript;
 
@@ -35,12 +35,12 @@ impl PolicyKind for Javascript {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let [script, request, request_content, response, response_content] =
-            members(&config).map(|(member, text)| Script::compile(text, member));
+            script_fields(&config).map(|(field, text)| Script::compile(text, field));
         let (script, request, response) = (script?, request?, response?);
         let (request_content, response_content) = (request_content?, response_content?);
         let is_older_form = script.is_none();
         let (head, body) = match (script, ctx.phase) {
-            // What was not read is not replaced.
+            // The body can be replaced only if it was read.
             (script @ Some(_), _) if config.read_content && config.override_content => {
                 (None, script)
             }
@@ -60,8 +60,8 @@ impl PolicyKind for Javascript {
     }
 }
 
-/// The members of the configuration that hold scripts.
-fn members(config: &JavascriptConfig) -> [(&'static str, Option<&str>); 5] {
+/// Returns the configuration fields that hold scripts.
+fn script_fields(config: &JavascriptConfig) -> [(&'static str, Option<&str>); 5] {
     [
         ("script", config.script.as_deref()),
         ("onRequestScript", config.on_request_script.as_deref()),
@@ -77,7 +77,7 @@ fn members(config: &JavascriptConfig) -> [(&'static str, Option<&str>); 5] {
     ]
 }
 
-/// A script that can be parsed.
+/// A script that has passed the syntax check.
 #[derive(Debug)]
 pub(super) struct Script {
     pub(super) text: String,
@@ -85,13 +85,13 @@ pub(super) struct Script {
     prelude: String,
     /// Properties that it calls as methods.
     pub(super) calls: Vec<&'static str>,
-    /// Its runs that could not be stopped.
-    left: Left,
+    /// Number of its runs that were abandoned and are still running.
+    abandoned: AbandonedCount,
 }
 
 impl Script {
-    /// Checks the script of a member; a blank one is none.
-    fn compile(text: Option<&str>, member: &str) -> Result<Option<Arc<Self>>, ConfigError> {
+    /// Checks the script in a field. Returns `None` if it is blank.
+    fn compile(text: Option<&str>, field: &str) -> Result<Option<Arc<Self>>, ConfigError> {
         let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
             return Ok(None);
         };
@@ -102,10 +102,10 @@ impl Script {
                 text,
                 prelude,
                 calls,
-                left: Left::default(),
+                abandoned: AbandonedCount::default(),
             }))),
             Err(error) => Err(ConfigError::new(
-                member,
+                field,
                 error.trim(),
                 "a script that can be parsed",
             )),
@@ -116,9 +116,9 @@ impl Script {
 /// The scripts of a step in its phase.
 #[derive(Debug)]
 struct Scripts {
-    /// Its value means nothing.
+    /// Script whose value is ignored.
     head: Option<Arc<Script>>,
-    /// Its value replaces the body.
+    /// Script whose value replaces the body.
     body: Option<Arc<Script>>,
 }
 
@@ -152,7 +152,7 @@ impl EitherHalf for Scripts {
     }
 }
 
-/// Runs a script and gives its value.
+/// Runs a script and returns its value.
 async fn run(
     script: &Arc<Script>,
     exchange: &mut Exchange,
@@ -161,21 +161,24 @@ async fn run(
     let mut replay = Replay::new(&*services.ambient);
     let changes = loop {
         let input = Input::of(exchange, script, &replay);
-        match run_once(script, input, services).await.map_err(broken)? {
+        match run_once(script, input, services)
+            .await
+            .map_err(script_failure)?
+        {
             Step::Finished(changes) => break changes,
-            Step::Suspended(calls) => replay.send(calls, services).await.map_err(broken)?,
+            Step::Suspended(calls) => replay.send(calls, services).await.map_err(script_failure)?,
         }
     };
-    changes.apply(exchange).map_err(broken)?;
+    changes.apply(exchange).map_err(script_failure)?;
     match (changes.failure(), replay.first_error()) {
         (Some(failure), _) => Err(Outcome::fail(failure)),
         // As in Gravitee: a check that only looks at responses must not pass when its server is down.
-        (None, Some(error)) => Err(broken(format!("httpClient: {error}"))),
+        (None, Some(error)) => Err(script_failure(format!("httpClient: {error}"))),
         (None, None) => Ok(changes.value),
     }
 }
 
-/// The parsed [`Ending`] of a run.
+/// The parsed [`RunOutcome`] of a run.
 enum Step {
     Finished(Box<Changes>),
     Suspended(Vec<http_client::Call>),
@@ -185,20 +188,22 @@ enum Step {
 async fn run_once(script: &Arc<Script>, input: Input, services: &Services) -> Result<Step, String> {
     let (script, ambient) = (Arc::clone(script), Arc::clone(&services.ambient));
     let running = services.run_script(move || {
-        let (left, input) = (Arc::clone(&script.left), input.write());
+        let (abandoned, input) = (Arc::clone(&script.abandoned), input.write());
         let run = move || engine::run(&script.prelude, &script.text, &input, &ambient);
-        let ending = THREADS.run(&left, run);
-        match ending.map_err(|unfinished| unfinished.to_string())?? {
-            Ending::Finished(json) => Changes::parse(&json).map(Box::new).map(Step::Finished),
-            Ending::Suspended(json) => serde_json::from_str(&json)
+        let outcome = THREADS.run(&abandoned, run);
+        match outcome.map_err(|offload_error| offload_error.to_string())?? {
+            RunOutcome::Finished(json) => Changes::parse(&json).map(Box::new).map(Step::Finished),
+            RunOutcome::Suspended(json) => serde_json::from_str(&json)
                 .map(Step::Suspended)
                 .map_err(|error| error.to_string()),
         }
     });
-    running.await.map_err(|unfinished| unfinished.to_string())?
+    running
+        .await
+        .map_err(|offload_error| offload_error.to_string())?
 }
 
-fn broken(cause: String) -> Outcome {
+fn script_failure(cause: String) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
             .with_key(FAILURE_KEY)

@@ -2,7 +2,7 @@
 
 use http::header::USER_AGENT;
 use serde_json::{Map, Value as Json, json};
-use tidegate_policy::{Exchange, RequestFacts};
+use tidegate_policy::{Exchange, ExchangeRequest};
 
 use crate::support::json::to_json;
 
@@ -26,7 +26,7 @@ const PENDING_TEXTS: [&str; 8] = [
 ];
 
 /// Returns the TLS session and the subject of the client's certificate; null without TLS.
-pub(super) fn tls(request: &RequestFacts) -> Json {
+pub(super) fn tls(request: &ExchangeRequest) -> Json {
     let Some(tls) = &request.tls else {
         return Json::Null;
     };

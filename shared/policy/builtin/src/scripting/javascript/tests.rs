@@ -1,4 +1,4 @@
-//! What scripts see, what they change, and what stops them.
+//! Tests for script input, changes and limits.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,7 +9,7 @@ use tidegate_policy::{Exchange, Outcome, Phase, Query, Services};
 
 use super::engine;
 use crate::testing::fakes::BusyThreads;
-use crate::testing::{compile, example, exchange, failure, refusal, run, run_with, services};
+use crate::testing::{compile, compile_error, example, exchange, failure, run, run_with, services};
 
 fn on_request(script: &str, exchange: &mut Exchange) -> Outcome {
     let configuration = json!({"onRequestScript": script});
@@ -30,7 +30,7 @@ fn the_example_of_the_readme_changes_headers_attributes_and_body() {
 }
 
 #[test]
-fn a_result_that_failed_ends_the_exchange() {
+fn failed_result_fails_exchange() {
     let configuration = example(include_str!("README.md"));
     let mut exchange = exchange();
     exchange.request.headers.clear();
@@ -62,7 +62,7 @@ fn scripts_see_the_exchange() {
         ("context.dictionaries()['none'] === undefined", "true"),
         ("request.version", "HTTP_1_1"),
         ("response.status() + response.status", "400"),
-        ("print('nobody reads this')", "undefined"),
+        ("print('discarded')", "undefined"),
         ("request.content === null", "true"),
         (
             "typeof require + typeof fetch + typeof std",
@@ -105,7 +105,7 @@ fn responses_are_changed_in_their_phase() {
 }
 
 #[test]
-fn one_script_serves_both_phases_and_says_whether_it_reads_and_replaces_the_body() {
+fn single_script_runs_in_both_phases_with_body_flags() {
     let mut exchange = exchange();
     exchange.response.content.set("tea".into());
     let replacing = json!({"script": "response.content + '!'", "readContent": true,
@@ -159,7 +159,7 @@ fn nothing_survives_a_run() {
     }
 }
 
-/// A clock that moves a millisecond with each look at it.
+/// A clock that advances one millisecond on each read.
 #[derive(Debug, Default)]
 struct Ticking(AtomicU64);
 
@@ -189,7 +189,7 @@ fn scripts_that_throw_or_take_too_much_fail_the_request() {
         "'x'.repeat(1e9)",
         "'a'.repeat(3e6).includes('a'.repeat(1e6) + 'b')",
         "var a = []; for (;;) a.push('xxxxxxxxxxxxxxxxxxxxxxxxxx' + a.length)",
-        // Memory that ends inside of what is built in must not end the process.
+        // Running out of memory inside a built-in must not crash the process.
         "new Array(4e6).fill({})",
         "'a,'.repeat(6e6).split(',')",
         "JSON.parse('[' + '[1],'.repeat(3e6) + '1]')",
@@ -214,20 +214,20 @@ fn scripts_that_throw_or_take_too_much_fail_the_request() {
 }
 
 #[test]
-fn scripts_that_cannot_be_parsed_are_refused_with_their_place() {
+fn rejects_syntax_errors_with_path() {
     for (member, script) in [
         ("onRequestScript", "if ("),
         ("onResponseContentScript", "}); throw 1; (function () {"),
         ("onRequestScript", "return 1"),
         ("onRequestScript", "'use strict'; with (request) {}"),
-        // Whatever ran of this would never end.
+        // This would never finish if any of it ran.
         (
             "onRequestScript",
             "}), [].includes.call({length: 2**53}, 1), (function(){",
         ),
     ] {
         let configuration = json!({member: script});
-        assert_eq!(refusal("javascript", &configuration).path, member);
+        assert_eq!(compile_error("javascript", &configuration).path, member);
     }
 }
 
@@ -245,7 +245,7 @@ fn nothing_of_a_script_runs_when_it_is_checked() {
 }
 
 #[test]
-fn scripts_leave_the_threads_of_other_work_alone() {
+fn scripts_use_their_own_thread_pool() {
     let configuration = json!({"onRequestScript": "1"});
     let run = |services: &Services| {
         let mut exchange = exchange();

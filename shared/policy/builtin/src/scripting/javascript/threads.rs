@@ -1,8 +1,9 @@
-//! Runs scripts on threads that can be given up: what is built into the language never asks whether to go on, and no
-//! thread can be stopped from outside.
+//! Runs scripts on threads that can be abandoned. Native built-ins never poll for interrupts, and a
+//! thread cannot be killed.
 //!
-//! Whoever waits for a run that does not end goes on without it, and the thread is left to the script. A script that has
-//! such a thread does not run until it ends, so that it costs its own API; all scripts together have a bound besides.
+//! If a run times out, the caller continues and abandons the thread. That script does not run again
+//! until the thread exits, so it affects only its own API. The total number of abandoned threads is
+//! also limited.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -13,82 +14,84 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-/// The threads of scripts of this process. An engine that can be stopped stops long before the wait is over, also on a busy
-/// machine; each thread that is left may keep a core busy.
+/// The process's script threads. An interruptible script stops long before the timeout, even on a
+/// busy machine. Each abandoned thread may keep a core busy.
 pub(super) static THREADS: Threads = Threads::new(Duration::from_secs(5), 8);
 
-/// Why a run brought no value.
+/// Why a run produced no value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub(super) enum Unfinished {
-    /// It is still under way, and nobody waits for it any more.
-    #[error("the script cannot be stopped and was given up")]
-    GivenUp,
-    /// An earlier one is still under way.
-    #[error("an earlier run of the script cannot be stopped and has not ended")]
-    Held,
-    /// Too many scripts are still under way.
-    #[error("too many threads are held by scripts that cannot be stopped")]
+pub(super) enum ScriptRunError {
+    /// The run timed out and was abandoned.
+    #[error("the script could not be interrupted and was abandoned")]
+    Abandoned,
+    /// An earlier, abandoned run of this script is still running.
+    #[error("an abandoned run of the script is still running")]
+    StillRunning,
+    /// Too many abandoned runs are still running.
+    #[error("too many abandoned script threads")]
     Exhausted,
-    /// It panicked, or the system gave it no thread.
-    #[error("the thread of the script failed")]
+    /// The run panicked, or its thread could not be spawned.
+    #[error("the script thread failed")]
     Failed,
 }
 
 /// Starts a thread for each run and waits for it.
 #[derive(Debug)]
 pub(super) struct Threads {
-    wait: Duration,
-    left_max: usize,
-    left: AtomicUsize,
+    timeout: Duration,
+    abandoned_max: usize,
+    abandoned: AtomicUsize,
 }
 
-/// How many threads are left to one script.
-pub(super) type Left = Arc<AtomicUsize>;
+/// Number of abandoned threads of one script.
+pub(super) type AbandonedCount = Arc<AtomicUsize>;
 
 impl Threads {
-    /// Waits for each run at most for `wait`, and leaves at most `left_max` threads behind.
-    pub(super) const fn new(wait: Duration, left_max: usize) -> Self {
+    /// Waits up to `timeout` for each run, and allows at most `abandoned_max` abandoned threads.
+    pub(super) const fn new(timeout: Duration, abandoned_max: usize) -> Self {
         Self {
-            wait,
-            left_max,
-            left: AtomicUsize::new(0),
+            timeout,
+            abandoned_max,
+            abandoned: AtomicUsize::new(0),
         }
     }
 
-    /// Runs `work` of the script that `own` counts for, and waits for its value.
+    /// Runs `work` and waits for its value. `script_abandoned` is the counter of its script.
     pub(super) fn run<T: Send + 'static>(
         &'static self,
-        own: &Left,
+        script_abandoned: &AbandonedCount,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Unfinished> {
-        if own.load(Ordering::Relaxed) > 0 {
-            return Err(Unfinished::Held);
+    ) -> Result<T, ScriptRunError> {
+        if script_abandoned.load(Ordering::Relaxed) > 0 {
+            return Err(ScriptRunError::StillRunning);
         }
-        if self.left.load(Ordering::Relaxed) >= self.left_max {
-            return Err(Unfinished::Exhausted);
+        if self.abandoned.load(Ordering::Relaxed) >= self.abandoned_max {
+            return Err(ScriptRunError::Exhausted);
         }
-        // Without a buffer: a value is either taken, or whoever sends it learns that nobody waits.
+        // A rendezvous channel: the value is either received, or the sender learns that the run was
+        // abandoned.
         let (sender, value) = sync_channel(0);
-        let counts = Arc::clone(own);
+        let counts = Arc::clone(script_abandoned);
         let thread = thread::Builder::new().name("script".to_owned());
         let started = thread.spawn(move || {
             let value = catch_unwind(AssertUnwindSafe(work));
             if sender.send(value).is_err() {
                 counts.fetch_sub(1, Ordering::Relaxed);
-                self.left.fetch_sub(1, Ordering::Relaxed);
+                self.abandoned.fetch_sub(1, Ordering::Relaxed);
             }
         });
         if started.is_err() {
-            return Err(Unfinished::Failed);
+            return Err(ScriptRunError::Failed);
         }
-        match value.recv_timeout(self.wait) {
+        match value.recv_timeout(self.timeout) {
             Ok(Ok(value)) => Ok(value),
-            Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => Err(Unfinished::Failed),
+            Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => Err(ScriptRunError::Failed),
             Err(RecvTimeoutError::Timeout) => {
-                // Before `value` is dropped, which tells the thread to count itself out.
-                own.fetch_add(1, Ordering::Relaxed);
-                self.left.fetch_add(1, Ordering::Relaxed);
-                Err(Unfinished::GivenUp)
+                // Increment before `value` is dropped, which makes the thread decrement the
+                // counters.
+                script_abandoned.fetch_add(1, Ordering::Relaxed);
+                self.abandoned.fetch_add(1, Ordering::Relaxed);
+                Err(ScriptRunError::Abandoned)
             }
         }
     }
@@ -100,7 +103,7 @@ mod tests {
 
     use super::*;
 
-    /// Work that ends when the sender is dropped.
+    /// Work that finishes when the sender is dropped.
     fn endless() -> (Sender<()>, impl FnOnce() + Send + 'static) {
         let (end, ended) = channel::<()>();
         let work = move || {
@@ -110,17 +113,24 @@ mod tests {
     }
 
     #[test]
-    fn runs_that_do_not_end_are_held_against_their_script_then_against_all() {
+    fn abandoned_runs_block_their_script_then_all_scripts() {
         static THREADS: Threads = Threads::new(Duration::from_millis(20), 2);
-        let (first, second, third) = (Left::default(), Left::default(), Left::default());
+        let (first, second, third) = (
+            AbandonedCount::default(),
+            AbandonedCount::default(),
+            AbandonedCount::default(),
+        );
         let (end_first, work) = endless();
-        assert_eq!(THREADS.run(&first, work), Err(Unfinished::GivenUp));
-        assert_eq!(THREADS.run(&first, || ()), Err(Unfinished::Held));
+        assert_eq!(THREADS.run(&first, work), Err(ScriptRunError::Abandoned));
+        assert_eq!(
+            THREADS.run(&first, || ()),
+            Err(ScriptRunError::StillRunning)
+        );
         let (end_second, work) = endless();
-        assert_eq!(THREADS.run(&second, work), Err(Unfinished::GivenUp));
-        assert_eq!(THREADS.run(&third, || ()), Err(Unfinished::Exhausted));
+        assert_eq!(THREADS.run(&second, work), Err(ScriptRunError::Abandoned));
+        assert_eq!(THREADS.run(&third, || ()), Err(ScriptRunError::Exhausted));
         drop((end_first, end_second));
-        while THREADS.left.load(Ordering::Relaxed) > 0 {
+        while THREADS.abandoned.load(Ordering::Relaxed) > 0 {
             thread::yield_now();
         }
         assert_eq!(first.load(Ordering::Relaxed), 0);
@@ -128,12 +138,15 @@ mod tests {
     }
 
     #[test]
-    fn values_come_back_and_panics_stay_on_their_thread() {
+    fn returns_values_and_contains_panics() {
         static THREADS: Threads = Threads::new(Duration::from_secs(60), 1);
-        let own = Left::default();
-        assert_eq!(THREADS.run(&own, || 1), Ok(1));
+        let script_abandoned = AbandonedCount::default();
+        assert_eq!(THREADS.run(&script_abandoned, || 1), Ok(1));
         let panicking = || -> u8 { panic!("an engine") };
-        assert_eq!(THREADS.run(&own, panicking), Err(Unfinished::Failed));
-        assert_eq!(THREADS.run(&own, || 2), Ok(2));
+        assert_eq!(
+            THREADS.run(&script_abandoned, panicking),
+            Err(ScriptRunError::Failed)
+        );
+        assert_eq!(THREADS.run(&script_abandoned, || 2), Ok(2));
     }
 }

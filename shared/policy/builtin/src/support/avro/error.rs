@@ -2,29 +2,29 @@
 
 use thiserror::Error;
 
-/// Deepest nesting of a value.
+/// Maximum nesting depth of a value.
 pub(super) const DEPTH_MAX: usize = 100;
-/// Longest result, in bytes.
+/// Maximum result size in bytes.
 pub(super) const RESULT_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Data that does not fit its schema, or a limit. Says nothing of the data itself.
+/// Data that does not match its schema or exceeds a limit. Never includes the data.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub(crate) enum DataError {
-    /// The binary form ends too early.
-    #[error("the data ends within a value")]
-    CutOff,
-    /// The binary form goes on behind the value.
-    #[error("{0} bytes behind the value")]
-    Rest(usize),
-    /// A number, length or index that its type does not have.
+    /// The binary data is truncated.
+    #[error("the data is truncated")]
+    Truncated,
+    /// The binary data has trailing bytes.
+    #[error("{0} trailing bytes after the value")]
+    TrailingBytes(usize),
+    /// A number, length or index that is invalid for its type.
     #[error("no {0}")]
     Invalid(&'static str),
-    /// A JSON value of another type than the schema asks for.
-    #[error("{place}: expected {expected}")]
+    /// A JSON value of the wrong type.
+    #[error("{path}: expected {expected}")]
     Expected {
-        /// Where, such as `items[0].id`; empty for the whole.
-        place: String,
-        /// What the schema asks for.
+        /// Path of the value, such as `items[0].id`; empty for the root.
+        path: String,
+        /// What the schema expects.
         expected: String,
     },
     /// Nested too deeply.

@@ -1,10 +1,12 @@
 //! The JSON encodings of Avro data.
 
-/// How JSON writes what it has no type for.
+/// JSON representation of types that JSON lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum JsonForm {
-    /// As Avro does: branches of unions have their name, and bytes are text with one character for each.
+    /// Avro's JSON encoding: union branches are tagged by name, and bytes are strings with one
+    /// character per byte.
     Avro,
-    /// As Protocol Buffers do: values stand for themselves, bytes are Base64, and long numbers may be text.
+    /// The Protocol Buffers mapping: union values are untagged, bytes are Base64, and longs may be
+    /// strings.
     Protobuf,
 }

@@ -1,8 +1,9 @@
-//! Avro data as JSON and back (Avro 1.11, "Data Serialization and Deserialization": binary and JSON encoding).
+//! Conversion between Avro data and JSON (Avro 1.11, "Data Serialization and Deserialization":
+//! binary and JSON encoding).
 //!
-//! Schemas are parsed by the `apache-avro` crate and become a program of numbered nodes. The data is read and written
-//! here rather than by the crate: it comes from strangers, so every length, depth and size must have a bound, and
-//! a value goes from one form to the other without a tree of values between them.
+//! The `apache-avro` crate parses schemas, which are compiled into a table of numbered nodes. Data
+//! is read and written here rather than by the crate, because it is untrusted and needs bounds on
+//! every length, depth and size, and so that values are converted without an intermediate tree.
 
 mod error;
 mod json_form;

@@ -8,10 +8,10 @@ use super::json_form::JsonForm;
 use super::schema::{Node, Schema};
 
 impl Schema {
-    /// Writes binary data as JSON.
+    /// Converts binary data to JSON.
     ///
     /// # Errors
-    /// The data does not fit the schema, or a limit.
+    /// Fails if the data does not match the schema or exceeds a limit.
     pub(crate) fn to_json(&self, data: &[u8], form: JsonForm) -> Result<String, DataError> {
         let mut reader = Reader {
             schema: self,
@@ -22,7 +22,7 @@ impl Schema {
         reader.value(self.root, 0)?;
         match reader.rest.len() {
             0 => Ok(reader.out),
-            more => Err(DataError::Rest(more)),
+            more => Err(DataError::TrailingBytes(more)),
         }
     }
 }
@@ -106,13 +106,13 @@ impl<'a> Reader<'a> {
             }
             Node::Bytes => {
                 let length = self.length()?;
-                self.latin(length)?;
+                self.latin1(length)?;
             }
             Node::Text => {
                 let text = self.text()?;
                 self.quoted(text);
             }
-            Node::Fixed { size, .. } => self.latin(*size)?,
+            Node::Fixed { size, .. } => self.latin1(*size)?,
             Node::Enum { symbols, .. } => {
                 let symbol = usize::try_from(self.long()?).ok();
                 let symbol = symbol.and_then(|index| symbols.get(index));
@@ -126,7 +126,8 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// In the form of Avro null stands for itself, every other branch in an object with its name.
+    /// In Avro's JSON encoding, null is written bare and every other branch is wrapped in an object
+    /// keyed by its name.
     fn union(&mut self, branches: &[usize], depth: usize) -> Result<(), DataError> {
         let index = usize::try_from(self.long()?).ok();
         let branch = index.and_then(|index| branches.get(index)).copied();
@@ -178,13 +179,13 @@ impl<'a> Reader<'a> {
         let (bytes, rest) = self
             .rest
             .split_at_checked(length)
-            .ok_or(DataError::CutOff)?;
+            .ok_or(DataError::Truncated)?;
         self.rest = rest;
         Ok(bytes)
     }
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], DataError> {
-        let (bytes, rest) = self.rest.split_first_chunk().ok_or(DataError::CutOff)?;
+        let (bytes, rest) = self.rest.split_first_chunk().ok_or(DataError::Truncated)?;
         self.rest = rest;
         Ok(*bytes)
     }
@@ -216,8 +217,8 @@ impl<'a> Reader<'a> {
         std::str::from_utf8(bytes).map_err(|_invalid| DataError::Invalid("UTF-8 text"))
     }
 
-    /// In the form of Avro bytes are text in which each character stands for one.
-    fn latin(&mut self, length: usize) -> Result<(), DataError> {
+    /// In Avro's JSON encoding, bytes are a string with one character per byte.
+    fn latin1(&mut self, length: usize) -> Result<(), DataError> {
         let bytes = self.bytes(length)?;
         let text: String = match self.form {
             JsonForm::Avro => bytes.iter().copied().map(char::from).collect(),
@@ -227,7 +228,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// JSON has no number for what is not finite; Avro's own library writes its name.
+    /// JSON has no non-finite numbers; Avro's own library writes their names.
     fn float(&mut self, number: f64, text: &str) {
         if number.is_finite() {
             self.out.push_str(text);

@@ -1,4 +1,4 @@
-//! From the text of a schema to numbered nodes: names are resolved once.
+//! Compiles schema text into numbered nodes, resolving names once.
 
 use std::collections::HashMap;
 use std::fmt::Display;
@@ -9,7 +9,7 @@ use apache_avro::schema::{
 use serde_json::{Value, json};
 use thiserror::Error;
 
-/// Longest text of a schema, in bytes.
+/// Maximum schema size in bytes.
 const SOURCE_BYTES_MAX: usize = 256 * 1024;
 /// Bytes of a `duration`.
 const DURATION_BYTES: usize = 12;
@@ -21,11 +21,11 @@ pub(crate) struct Schema {
     pub(super) root: usize,
 }
 
-/// A text that is no schema.
+/// An invalid schema.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub(crate) enum SchemaError {
     #[error("a text of more than {SOURCE_BYTES_MAX} bytes")]
-    Long,
+    TooLong,
     #[error("{0}")]
     Syntax(String),
     #[error("the name {0}, which is not defined")]
@@ -68,7 +68,7 @@ pub(super) struct Field {
 }
 
 impl Node {
-    /// The name of the type as a branch of a union has it.
+    /// Returns the type's name as used for a union branch.
     pub(super) fn name(&self) -> &str {
         match self {
             Self::Null => "null",
@@ -91,19 +91,19 @@ impl Schema {
     /// Compiles the text of a schema.
     ///
     /// # Errors
-    /// The text is too long, no schema, or names a type it does not define.
+    /// Fails if the text is too long, is invalid, or refers to an undefined type.
     pub(crate) fn compile(text: &str) -> Result<Self, SchemaError> {
         if text.len() > SOURCE_BYTES_MAX {
-            return Err(SchemaError::Long);
+            return Err(SchemaError::TooLong);
         }
         Self::build(&Parsed::parse_str(text).map_err(syntax)?)
     }
 
-    /// Compiles the text of a schema that names types of others. Each of those may name types of the ones before it.
+    /// Compiles a schema that refers to types in `others`, each of which may refer to earlier ones.
     ///
     /// # Errors
-    /// See [`Schema::compile`]. All texts together are not longer than one may be.
-    pub(crate) fn compile_behind<'t>(
+    /// See [`Schema::compile`]. The size limit applies to all texts together.
+    pub(crate) fn compile_with_references<'t>(
         others: impl Iterator<Item = &'t str>,
         text: &'t str,
     ) -> Result<Self, SchemaError> {
@@ -111,12 +111,12 @@ impl Schema {
         for text in others.chain([text]) {
             bytes += text.len();
             if bytes > SOURCE_BYTES_MAX {
-                return Err(SchemaError::Long);
+                return Err(SchemaError::TooLong);
             }
             let schema: Value = serde_json::from_str(text).map_err(syntax)?;
             fields.push(json!({"name": format!("part{}", fields.len()), "type": schema}));
         }
-        // What one field of a record defines, those behind it may name.
+        // Later fields of a record may refer to types that earlier fields define.
         let all = json!({"type": "record", "name": "__linked", "fields": fields});
         let mut schema = Self::build(&Parsed::parse(&all).map_err(syntax)?)?;
         if let Some(Node::Record { fields, .. }) = schema.nodes.get(schema.root)
@@ -236,16 +236,16 @@ impl Builder {
         namespace: Option<&str>,
     ) -> Result<usize, SchemaError> {
         let name = schema.name.fullname(namespace);
-        let own = name
+        let record_namespace = name
             .rsplit_once('.')
             .map(|(namespace, _)| namespace.to_owned());
-        let own = own.as_deref().or(namespace);
+        let record_namespace = record_namespace.as_deref().or(namespace);
         let index = self.named(name.clone(), Node::Null);
         let mut fields = Vec::with_capacity(schema.fields.len());
         for field in &schema.fields {
             fields.push(Field {
                 name: field.name.as_str().into(),
-                node: self.add(&field.schema, own)?,
+                node: self.add(&field.schema, record_namespace)?,
                 default: field.default.clone(),
             });
         }

@@ -82,7 +82,7 @@ fn values_have_the_bytes_of_the_specification() {
 }
 
 #[test]
-fn branches_need_no_name_and_missing_members_take_defaults() {
+fn accepts_untagged_branches_and_uses_defaults() {
     let schema = schema(
         &json!({"type": "record", "name": "r", "namespace": "n", "fields": [
         {"name": "maybe", "type": ["null", "long", "string"], "default": null},
@@ -110,26 +110,30 @@ fn branches_need_no_name_and_missing_members_take_defaults() {
         assert_eq!(back, read, "{value}");
     }
     let error = binary(&schema, &json!({"next": {"maybe": []}})).unwrap_err();
-    assert!(matches!(error, DataError::Expected { place, .. } if place == "next"));
+    assert!(matches!(error, DataError::Expected { path: place, .. } if place == "next"));
 }
 
 #[test]
-fn hostile_data_is_refused_and_bounded() {
+fn hostile_data_is_rejected_and_bounded() {
     let nulls = schema(&json!({"type": "array", "items": "null"}));
     let list = schema(&json!({"type": "record", "name": "l", "fields": [
         {"name": "n", "type": ["null", "l"]}]}));
     let text = schema(&json!("string"));
     let cases: [(&Schema, Vec<u8>, DataError); 6] = [
-        (&nulls, vec![0xff; 9], DataError::CutOff),
+        (&nulls, vec![0xff; 9], DataError::Truncated),
         (
             &nulls,
             [&[0xfe][..], &[0xff; 8], &[1]].concat(),
             DataError::Size,
         ),
         (&list, vec![2; 100_000], DataError::Depth),
-        (&text, vec![0xfe, 0xff, 0xff, 0xff, 0x0f], DataError::CutOff),
+        (
+            &text,
+            vec![0xfe, 0xff, 0xff, 0xff, 0x0f],
+            DataError::Truncated,
+        ),
         (&text, vec![2, 0xff], DataError::Invalid("UTF-8 text")),
-        (&text, vec![0, 0], DataError::Rest(1)),
+        (&text, vec![0, 0], DataError::TrailingBytes(1)),
     ];
     for (schema, data, error) in cases {
         assert_eq!(schema.to_json(&data, JsonForm::Avro).unwrap_err(), error);
@@ -137,20 +141,20 @@ fn hostile_data_is_refused_and_bounded() {
 }
 
 #[test]
-fn a_schema_may_name_types_of_those_before_it() {
+fn schema_may_reference_earlier_schemas() {
     let money = r#"{"type": "fixed", "name": "shop.Money", "size": 2}"#;
     let item = r#"{"type": "record", "name": "shop.Item", "fields": [{"name": "price", "type": "Money"}]}"#;
     let order = r#"{"type": "array", "items": "shop.Item"}"#;
-    let schema = Schema::compile_behind([money, item].into_iter(), order).unwrap();
+    let schema = Schema::compile_with_references([money, item].into_iter(), order).unwrap();
     let data = [2, b'a', b'b', 0];
     let text = schema.to_json(&data, JsonForm::Avro).unwrap();
     let value: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(value, json!([{"price": "ab"}]));
-    assert!(Schema::compile_behind([item, money].into_iter(), order).is_err());
+    assert!(Schema::compile_with_references([item, money].into_iter(), order).is_err());
 }
 
 #[test]
-fn what_is_no_schema_is_refused() {
+fn rejects_invalid_schema() {
     for text in [
         "",
         "{",
@@ -164,7 +168,7 @@ fn what_is_no_schema_is_refused() {
 
 proptest! {
     #[test]
-    fn any_bytes_are_read_or_refused(data in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_read_or_rejected(data in proptest::collection::vec(any::<u8>(), 0..200)) {
         let schema = schema(&json!({"type": "record", "name": "r", "fields": [
             {"name": "a", "type": ["null", "long", {"type": "array", "items": ["r", "bytes"]}]},
             {"name": "b", "type": {"type": "map", "values": ["double", "string"]}}]}));

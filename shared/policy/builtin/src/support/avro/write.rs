@@ -8,20 +8,21 @@ use super::error::{DEPTH_MAX, DataError, RESULT_BYTES_MAX};
 use super::json_form::JsonForm;
 use super::schema::{Field, Node, Schema};
 
-/// Most values that are tried: a value may be tried once for each branch of each union around it.
+/// Maximum number of encoding attempts; a value may be tried once per branch of each enclosing
+/// union.
 const TRIES_MAX: usize = 2_000_000;
 
-/// Most of them for each part of what is written, and those that even the smallest value has.
-const TRIES_PER_PART: usize = 64;
-const FREE_TRIES: usize = 10_000;
+/// Attempts allowed per input value, and the base allowance for any input.
+const TRIES_PER_VALUE: usize = 64;
+const BASE_TRIES: usize = 10_000;
 
 impl Schema {
-    /// Writes JSON as binary data. Branches of unions may be named, as in the JSON encoding of Avro, or stand for
-    /// themselves: then the first branch that fits is taken. Missing members take the default of their field, unknown
-    /// ones are left out.
+    /// Encodes JSON as binary data. Union branches may be tagged, as in Avro's JSON encoding, or
+    /// bare, in which case the first matching branch is used. Missing fields take their defaults,
+    /// and unknown ones are ignored.
     ///
     /// # Errors
-    /// The value does not fit the schema, or a limit.
+    /// Fails if the value does not match the schema or exceeds a limit.
     pub(crate) fn to_binary(
         &self,
         value: &Value,
@@ -32,11 +33,11 @@ impl Schema {
             schema: self,
             form,
             out,
-            tries_left: (FREE_TRIES + TRIES_PER_PART * parts(value)).min(TRIES_MAX),
+            tries_left: (BASE_TRIES + TRIES_PER_VALUE * count_values(value)).min(TRIES_MAX),
         };
         writer.value(self.root, value, 0).map_err(|mut error| {
-            if let DataError::Expected { place, .. } = &mut error {
-                *place = place.trim_start_matches('.').to_owned();
+            if let DataError::Expected { path, .. } = &mut error {
+                *path = path.trim_start_matches('.').to_owned();
             }
             error
         })
@@ -50,27 +51,27 @@ struct Writer<'a> {
     tries_left: usize,
 }
 
-/// How many values a value consists of.
-fn parts(value: &Value) -> usize {
+/// Counts a value and all its descendants.
+fn count_values(value: &Value) -> usize {
     1 + match value {
-        Value::Array(items) => items.iter().map(parts).sum(),
-        Value::Object(members) => members.values().map(parts).sum(),
+        Value::Array(items) => items.iter().map(count_values).sum(),
+        Value::Object(object) => object.values().map(count_values).sum(),
         _ => 0,
     }
 }
 
 fn expected(what: impl Into<String>) -> DataError {
     DataError::Expected {
-        place: String::new(),
+        path: String::new(),
         expected: what.into(),
     }
 }
 
-/// Puts the place of a part before the place in it.
-fn within(error: DataError, part: &str) -> DataError {
+/// Prefixes an error's path with `part`.
+fn prefix_path(error: DataError, part: &str) -> DataError {
     match error {
-        DataError::Expected { place, expected } => DataError::Expected {
-            place: format!("{part}{place}"),
+        DataError::Expected { path, expected } => DataError::Expected {
+            path: format!("{part}{path}"),
             expected,
         },
         other => other,
@@ -93,24 +94,24 @@ impl Writer<'_> {
                 self.block(values.len());
                 for (index, value) in values.iter().enumerate() {
                     let written = self.value(*items, value, depth + 1);
-                    written.map_err(|error| within(error, &format!("[{index}]")))?;
+                    written.map_err(|error| prefix_path(error, &format!("[{index}]")))?;
                 }
                 self.end(values.len());
             }
-            (Node::Map(values), Value::Object(members)) => {
-                self.block(members.len());
-                for (name, value) in members {
+            (Node::Map(values), Value::Object(object)) => {
+                self.block(object.len());
+                for (name, value) in object {
                     self.sized(name.as_bytes());
                     let written = self.value(*values, value, depth + 1);
-                    written.map_err(|error| within(error, &format!(".{name}")))?;
+                    written.map_err(|error| prefix_path(error, &format!(".{name}")))?;
                 }
-                self.end(members.len());
+                self.end(object.len());
             }
             (Node::Union(branches), value) => self.union(branches, value, depth)?,
-            (Node::Record { fields, .. }, Value::Object(members)) => {
+            (Node::Record { fields, .. }, Value::Object(object)) => {
                 for field in fields {
-                    let written = self.field(field, members, depth + 1);
-                    written.map_err(|error| within(error, &format!(".{}", field.name)))?;
+                    let written = self.field(field, object, depth + 1);
+                    written.map_err(|error| prefix_path(error, &format!(".{}", field.name)))?;
                 }
             }
             (scalar, value) => self.scalar(scalar, value)?,
@@ -169,15 +170,15 @@ impl Writer<'_> {
     fn field(
         &mut self,
         field: &Field,
-        members: &Map<String, Value>,
+        object: &Map<String, Value>,
         depth: usize,
     ) -> Result<(), DataError> {
-        if let Some(value) = members.get(&*field.name) {
+        if let Some(value) = object.get(&*field.name) {
             return self.value(field.node, value, depth);
         }
         let node = self.schema.nodes.get(field.node);
         let Some(default) = &field.default else {
-            // What Protocol Buffers leave out is not there.
+            // A field that Protocol Buffers omits is treated as null.
             return match (self.form, node) {
                 (JsonForm::Protobuf, Some(Node::Union(_))) => {
                     self.value(field.node, &Value::Null, depth)
@@ -201,8 +202,8 @@ impl Writer<'_> {
     fn union(&mut self, branches: &[usize], value: &Value, depth: usize) -> Result<(), DataError> {
         let schema = self.schema;
         let numbered = || (0_i64..).zip(branches.iter().copied());
-        let named = value.as_object().filter(|members| members.len() == 1);
-        if let Some((name, inner)) = named.and_then(|members| members.iter().next()) {
+        let named = value.as_object().filter(|object| object.len() == 1);
+        if let Some((name, inner)) = named.and_then(|object| object.iter().next()) {
             let is_named = |(_, branch): &(i64, usize)| {
                 let node = schema.nodes.get(*branch);
                 node.is_some_and(|node| node.name() == name)
@@ -229,7 +230,7 @@ impl Writer<'_> {
 
     fn bytes(&self, text: &str) -> Option<Vec<u8>> {
         match self.form {
-            JsonForm::Avro => latin(text),
+            JsonForm::Avro => latin1(text),
             JsonForm::Protobuf => STANDARD.decode(text).ok(),
         }
     }
@@ -253,7 +254,8 @@ impl Writer<'_> {
         self.long(i64::try_from(length).unwrap_or(i64::MAX));
     }
 
-    /// Items end with an empty block, which the only block of none is already.
+    /// Writes the terminating empty block. For an empty collection, the count already is that
+    /// block.
     fn end(&mut self, count: usize) {
         if count > 0 {
             self.long(0);
@@ -274,8 +276,8 @@ fn float(value: &Value) -> Option<f64> {
     }
 }
 
-/// The bytes of a text in which each character stands for one.
-fn latin(text: &str) -> Option<Vec<u8>> {
+/// Decodes a string with one character per byte.
+fn latin1(text: &str) -> Option<Vec<u8>> {
     text.chars()
         .map(|character| u8::try_from(u32::from(character)).ok())
         .collect()

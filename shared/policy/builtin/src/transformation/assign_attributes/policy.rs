@@ -8,7 +8,7 @@ use tidegate_policy::{
 use super::config::AssignAttributesConfig;
 use crate::support::failures::internal_error;
 
-/// The kind of policy.
+/// The `policy-assign-attributes` policy.
 #[derive(Debug)]
 pub struct AssignAttributes;
 
@@ -55,7 +55,7 @@ impl Assignments {
     fn apply(&self, exchange: &mut Exchange) -> Outcome {
         for Assignment { name, value } in &self.0 {
             let value = match value.evaluate(exchange) {
-                // As the reference engine has it, the request goes on without a value that there is not.
+                // As in the reference engine, a null value is skipped.
                 Ok(Value::Null) => continue,
                 Ok(value) => value,
                 Err(error) => {

@@ -4,12 +4,12 @@ use serde_json::json;
 use tidegate_expression::Value;
 use tidegate_policy::Phase;
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-assign-attributes";
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
@@ -34,7 +34,7 @@ fn platform_attributes_are_set_by_their_prefix_alone() {
 }
 
 #[test]
-fn a_value_that_there_is_not_leaves_the_attribute_as_it_is() {
+fn null_value_leaves_attribute_unchanged() {
     let mut exchange = exchange();
     let configuration = json!({"attributes": [
         {"name": "a", "value": "1"}, {"name": "a", "value": null}, {"name": "b"},
@@ -49,7 +49,7 @@ fn a_value_that_there_is_not_leaves_the_attribute_as_it_is() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"attributes": [{"name": " ", "value": "1"}]}),
@@ -61,6 +61,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         ),
         (json!({"attributes": {}}), "attributes"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! `policy-assign-content`: replaces the body by what a FreeMarker template gives.
+//! `policy-assign-content`: replaces the body with the output of a FreeMarker template.
 
 mod config;
 mod policy;

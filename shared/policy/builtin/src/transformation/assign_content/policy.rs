@@ -12,7 +12,7 @@ use super::config::AssignContentConfig;
 use crate::support::freemarker::body_error;
 use crate::support::half::Half;
 
-/// The kind of policy.
+/// The `policy-assign-content` policy.
 #[derive(Debug)]
 pub struct AssignContent;
 

@@ -8,12 +8,12 @@ use serde_json::{Value, json};
 use tidegate_expression::ValueMap;
 use tidegate_policy::{CompileContext, Outcome, Phase, PolicyKind};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-assign-content";
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     exchange
         .request
@@ -105,23 +105,23 @@ fn a_template_that_cannot_be_rendered_gives_500() {
 }
 
 #[test]
-fn what_is_not_supported_is_refused_by_its_name() {
+fn rejects_unsupported_features_by_name() {
     for (body, found) in [
         ("a\n<#include 'x'>", "the directive <#include> in line 2"),
         ("<#macro x></#macro>", "the directive <#macro> in line 1"),
-        ("<@x/>", "a call of a macro (<@…>) in line 1"),
+        ("<@x/>", "a macro call (<@…>) in line 1"),
         ("${x?new()}", "the built-in ?new in line 1"),
-        ("${x.y()}", "a call of a method in line 1"),
+        ("${x.y()}", "a method call in line 1"),
         ("<#if x>", "the end of the template in line 1"),
     ] {
-        let error = refusal(NAME, &json!({"body": body}));
+        let error = compile_error(NAME, &json!({"body": body}));
         assert_eq!(
             (error.path.as_str(), error.value.as_str()),
             ("body", found),
             "{body}"
         );
     }
-    assert_eq!(refusal(NAME, &json!({"body": [1]})).path, "body");
+    assert_eq!(compile_error(NAME, &json!({"body": [1]})).path, "body");
 }
 
 #[test]

@@ -3,20 +3,20 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Makes JSON of Avro data, or Avro data of JSON.
+/// Converts between Avro data and JSON.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AvroJsonConfig {
-    /// What becomes what.
+    /// Direction of the conversion.
     pub conversion: AvroConversion,
-    /// Where the schema is; in the configuration if nothing is said.
+    /// Where the schema is. By default, in the configuration.
     #[serde(default)]
     #[schemars(extend("default" = "inline"))]
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
     #[serde(default)]
     pub schema_definition: Option<String>,
-    /// What stands before the data; the header of Confluent if nothing is said.
+    /// Framing of the data. By default, the Confluent header.
     #[serde(default)]
     #[schemars(extend("default" = "confluent"))]
     pub serialization_format: Option<SerializationFormat>,
@@ -25,13 +25,13 @@ pub struct AvroJsonConfig {
     pub resource_name: Option<String>,
 }
 
-/// The directions of the conversion.
+/// Direction of the conversion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AvroConversion {
-    /// Avro data becomes JSON.
+    /// Avro to JSON.
     AvroToJson,
-    /// JSON becomes Avro data.
+    /// JSON to Avro.
     JsonToAvro,
 }
 
@@ -42,17 +42,17 @@ pub enum SchemaLocation {
     /// In the configuration.
     #[default]
     Inline,
-    /// In a schema registry, under the id that stands before the data.
+    /// In a schema registry, under the ID in the data's header.
     SchemaRegistry,
 }
 
-/// What stands before the data.
+/// Framing of the data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SerializationFormat {
-    /// Nothing.
+    /// No header.
     Simple,
-    /// A zero byte and four bytes with the id of the schema.
+    /// A zero byte and four bytes with the ID of the schema.
     #[default]
     Confluent,
 }

@@ -1,4 +1,4 @@
-//! `avro-json`: makes JSON of an Avro body, or Avro data of a JSON body.
+//! `avro-json`: converts a body from Avro to JSON or from JSON to Avro.
 
 mod config;
 mod policy;

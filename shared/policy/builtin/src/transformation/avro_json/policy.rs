@@ -7,13 +7,13 @@ use tidegate_policy::{
 
 use super::config::{AvroConversion, AvroJsonConfig, SchemaLocation, SerializationFormat};
 use crate::support::avro::{JsonForm, Schema};
-use crate::transformation::conversion::{Conversion, Making, converting};
+use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
 
-/// Key of the failure when body and schema do not fit.
+/// Error key for a body that does not match the schema.
 pub const FAILURE_KEY: &str = "INVALID_AVRO_TRANSFORMATION";
 
-/// The kind of policy.
+/// The `avro-json` policy.
 #[derive(Debug)]
 pub struct AvroJson;
 
@@ -37,7 +37,7 @@ impl PolicyKind for AvroJson {
             schema,
             conversion: config.conversion,
         };
-        Ok(converting(step, ctx.phase))
+        Ok(conversion_step(step, ctx.phase))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
@@ -45,12 +45,12 @@ impl PolicyKind for AvroJson {
             return None;
         }
         if config.conversion == AvroConversion::JsonToAvro {
-            let expected = "avro-to-json: only data names its schema in a registry";
+            let expected = "avro-to-json: only Avro data identifies its schema in a registry";
             return Some(ConfigError::new("conversion", "json-to-avro", expected));
         }
         let is_simple = config.serialization_format == Some(SerializationFormat::Simple);
         is_simple.then(|| {
-            let expected = "confluent: the id of the schema stands in its header";
+            let expected = "confluent: the schema ID is in its header";
             ConfigError::new("serializationFormat", "simple", expected)
         })
     }
@@ -73,15 +73,15 @@ impl Conversion for Step {
         }
     }
 
-    async fn making(
+    async fn prepare(
         &self,
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Making, String> {
+    ) -> Result<ConversionJob, String> {
         match self.conversion {
             AvroConversion::AvroToJson => {
-                let schema = self.schema.of(&body, exchange, services).await?;
+                let schema = self.schema.for_input(&body, exchange, services).await?;
                 let content = body.slice_ref(self.schema.content(&body)?);
                 Ok(Box::new(move || {
                     let json = schema.to_json(&content, JsonForm::Avro);
@@ -90,7 +90,7 @@ impl Conversion for Step {
                 }))
             }
             AvroConversion::JsonToAvro => {
-                let schema = self.schema.of_made(exchange, services).await?;
+                let schema = self.schema.for_output(exchange, services).await?;
                 let mut out = self.schema.header();
                 Ok(Box::new(move || {
                     let value = serde_json::from_slice(&body).map_err(|error| error.to_string())?;

@@ -1,4 +1,4 @@
-//! Both directions, headers, registries and what is refused.
+//! Both directions, headers, registries and what is rejected.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tidegate_policy::{
 };
 
 use crate::registry::find;
-use crate::testing::{chain, example, exchange, failure, refusal, run, services};
+use crate::testing::{chain, compile_error, example, exchange, failure, run, services};
 
 const NAME: &str = "avro-json";
 const PAYMENT: &[u8] = b"\x04p1\x00\x00\x00\x00\x00\x00\x04\x40";
@@ -32,7 +32,7 @@ fn schema() -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = with_body(PAYMENT);
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
@@ -43,7 +43,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn the_header_of_confluent_is_taken_off_and_put_on() {
+fn strips_and_adds_confluent_header() {
     let framed = [&[0, 0, 0, 0, 1], PAYMENT].concat();
     let mut exchange = with_body(&framed);
     let to_json = json!({"conversion": "avro-to-json", "schemaDefinition": schema()});
@@ -78,7 +78,7 @@ fn a_body_that_does_not_fit_gives_500_and_an_empty_one_stays() {
     assert!(run(NAME, &to_json, Phase::Request, &mut with_body(b"")).is_continue());
 }
 
-/// A registry that knows schema 7 and counts how often it is asked.
+/// A registry that serves schema 7 and counts requests.
 #[derive(Debug, Default)]
 struct Registry(std::sync::atomic::AtomicUsize);
 
@@ -89,17 +89,17 @@ impl ContentProvider for Registry {
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<Bytes, ResourceError>> {
         self.0.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let answer = match reference {
+        let response = match reference {
             "schemas/ids/7" => Ok(Bytes::from(json!({"schema": schema()}).to_string())),
             "schemas/ids/8" => Ok(Bytes::from_static(b"{}")),
             _ => Err(ResourceError::Unexpected("status 404".to_owned())),
         };
-        Box::pin(std::future::ready(answer))
+        Box::pin(std::future::ready(response))
     }
 }
 
 #[test]
-fn a_registry_is_asked_once_for_each_id_in_front_of_data() {
+fn fetches_each_schema_id_once() {
     let registry = Arc::new(Registry::default());
     let mut resources = Resources::default();
     resources.insert("schemas", Resource::Content(Arc::clone(&registry) as _));
@@ -128,7 +128,7 @@ fn a_registry_is_asked_once_for_each_id_in_front_of_data() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({}), ""),
         (json!({"conversion": "xml-to-json"}), "conversion"),
@@ -142,7 +142,11 @@ fn wrong_configuration_is_refused_with_its_place() {
             "resourceName",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
     for (member, value, path) in [
         ("conversion", "json-to-avro", "conversion"),

@@ -6,11 +6,11 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 pub use crate::transformation::avro_json::{SchemaLocation, SerializationFormat};
 
-/// Makes Protocol Buffers data of Avro data, or the other way round.
+/// Converts between Avro and Protocol Buffers data.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AvroProtobufConfig {
-    /// What becomes what.
+    /// Direction of the conversion.
     pub conversion: AvroProtobufConversion,
     /// The schema of the Avro data.
     #[serde(default, deserialize_with = "null_as_default")]
@@ -22,13 +22,13 @@ pub struct AvroProtobufConfig {
     pub protobuf: SchemaConfig,
 }
 
-/// The directions of the conversion.
+/// Direction of the conversion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AvroProtobufConversion {
-    /// Avro data becomes Protocol Buffers data.
+    /// Avro to Protocol Buffers.
     AvroToProtobuf,
-    /// Protocol Buffers data becomes Avro data.
+    /// Protocol Buffers to Avro.
     ProtobufToAvro,
 }
 
@@ -36,7 +36,7 @@ pub enum AvroProtobufConversion {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SchemaConfig {
-    /// Where the schema is. If nothing is said: in the registry that is named, else in the configuration.
+    /// Where the schema is. By default, in the registry if one is named, else in the configuration.
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
     pub inline_config: Option<InlineSchema>,
@@ -50,7 +50,7 @@ pub struct SchemaConfig {
 pub struct InlineSchema {
     /// An Avro schema as JSON text, or the text of a `.proto` file.
     pub schema_definition: Option<String>,
-    /// What stands before the data; the header of Confluent if nothing is said.
+    /// Framing of the data. By default, the Confluent header.
     #[schemars(extend("default" = "confluent"))]
     pub serialization_format: Option<SerializationFormat>,
 }
@@ -61,28 +61,28 @@ pub struct InlineSchema {
 pub struct RegistrySchema {
     /// Name of the schema registry among the resources of the API.
     pub resource_name: Option<String>,
-    /// What stands before the data; only the header of Confluent names a schema.
+    /// Framing of the data; only the Confluent header identifies a schema.
     #[schemars(extend("default" = "confluent"))]
     pub serialization_format: Option<SerializationFormat>,
-    /// The id of the schema for data that is made.
+    /// Schema ID for output data.
     pub schema_id_config: Option<SchemaId>,
 }
 
-/// The id of a schema.
+/// The ID of a schema.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct SchemaId {
-    /// Where the id is; only `inline` is known.
+    /// Source of the ID; only `inline` is supported.
     pub schema_id_location: Option<String>,
-    /// The id.
+    /// The ID.
     pub schema_id: Option<u32>,
 }
 
 impl SchemaConfig {
     pub(super) fn location(&self) -> SchemaLocation {
         let registry = self.schema_registry_config.as_ref();
-        let names_one = registry.is_some_and(|registry| registry.resource_name.is_some());
-        match (self.schema_location, names_one) {
+        let has_registry = registry.is_some_and(|registry| registry.resource_name.is_some());
+        match (self.schema_location, has_registry) {
             (Some(location), _) => location,
             (None, true) => SchemaLocation::SchemaRegistry,
             (None, false) => SchemaLocation::Inline,

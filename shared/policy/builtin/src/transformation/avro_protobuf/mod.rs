@@ -1,4 +1,4 @@
-//! `avro-protobuf`: makes Protocol Buffers data of Avro data, or the other way round. Fields go by their names.
+//! `avro-protobuf`: converts between Avro and Protocol Buffers data, matching fields by name.
 
 mod config;
 mod policy;

@@ -11,12 +11,12 @@ use super::config::{
 use crate::support::avro;
 use crate::support::avro::JsonForm;
 use crate::support::schema_registry::RegisteredSchema;
-use crate::transformation::conversion::{Conversion, Making, converting};
+use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
 use crate::transformation::protobuf_json;
 use crate::transformation::protobuf_json::{FAILURE_KEY, JsonOptions};
 
-/// Every field is there for Avro, under the name it has in the schema.
+/// Avro needs every field, under its name in the schema.
 const ALL_FIELDS: JsonOptions = JsonOptions {
     including_default_value_fields: true,
     preserving_proto_field_names: true,
@@ -24,7 +24,7 @@ const ALL_FIELDS: JsonOptions = JsonOptions {
     omitting_insignificant_whitespace: true,
 };
 
-/// The kind of policy.
+/// The `avro-protobuf` policy.
 #[derive(Debug)]
 pub struct AvroProtobuf;
 
@@ -34,24 +34,24 @@ impl PolicyKind for AvroProtobuf {
     type Config = AvroProtobufConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let makes_protobuf = config.conversion == AvroProtobufConversion::AvroToProtobuf;
+        let outputs_protobuf = config.conversion == AvroProtobufConversion::AvroToProtobuf;
         let step = Step {
-            avro: schema(&config.avro, "avro", !makes_protobuf)?,
-            protobuf: schema(&config.protobuf, "protobuf", makes_protobuf)?,
+            avro: schema(&config.avro, "avro", !outputs_protobuf)?,
+            protobuf: schema(&config.protobuf, "protobuf", outputs_protobuf)?,
             conversion: config.conversion,
         };
-        Ok(converting(step, ctx.phase))
+        Ok(conversion_step(step, ctx.phase))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
         let sides = [("avro", &config.avro), ("protobuf", &config.protobuf)];
-        sides.into_iter().find_map(|(member, side)| {
+        sides.into_iter().find_map(|(field, side)| {
             let registry = side.schema_registry_config.as_ref();
             let registry =
                 registry.filter(|_| side.location() == SchemaLocation::SchemaRegistry)?;
             if registry.serialization_format == Some(SerializationFormat::Simple) {
-                let path = format!("{member}.schemaRegistryConfig.serializationFormat");
-                let expected = "confluent: the id of the schema stands in its header";
+                let path = format!("{field}.schemaRegistryConfig.serializationFormat");
+                let expected = "confluent: the schema ID is in its header";
                 return Some(ConfigError::new(path, "simple", expected));
             }
             let origin = registry
@@ -60,35 +60,36 @@ impl PolicyKind for AvroProtobuf {
                 .schema_id_location
                 .as_deref()?;
             (!origin.is_empty() && origin != "inline").then(|| {
-                let path = format!("{member}.schemaRegistryConfig.schemaIdConfig.schemaIdLocation");
+                let path = format!("{field}.schemaRegistryConfig.schemaIdConfig.schemaIdLocation");
                 ConfigError::new(path, origin, "inline")
             })
         })
     }
 }
 
-/// The schema of the form of data that `member` describes; `is_made` of the one that data is converted to.
+/// Compiles the schema configured in `field`. `is_output` is set for the conversion's target
+/// format.
 fn schema<S: RegisteredSchema>(
     config: &SchemaConfig,
-    member: &str,
-    is_made: bool,
+    field: &str,
+    is_output: bool,
 ) -> Result<DataSchema<S>, ConfigError> {
     if config.location() == SchemaLocation::Inline {
         let inline = config.inline_config.clone().unwrap_or_default();
-        let place = format!("{member}.inlineConfig.schemaDefinition");
+        let path = format!("{field}.inlineConfig.schemaDefinition");
         let text = inline.schema_definition.as_deref();
-        return DataSchema::inline(place, text, inline.serialization_format);
+        return DataSchema::inline(path, text, inline.serialization_format);
     }
     let registry = config.schema_registry_config.clone().unwrap_or_default();
-    let place = format!("{member}.schemaRegistryConfig");
+    let path = format!("{field}.schemaRegistryConfig");
     let id = registry
         .schema_id_config
         .and_then(|config| config.schema_id);
     let resource = registry.resource_name.as_deref();
-    let schema = DataSchema::registered(format!("{place}.resourceName"), resource, id)?;
-    if is_made && id.is_none() {
-        let place = format!("{place}.schemaIdConfig.schemaId");
-        return Err(ConfigError::new(place, "nothing", "the id of a schema"));
+    let schema = DataSchema::registered(format!("{path}.resourceName"), resource, id)?;
+    if is_output && id.is_none() {
+        let path = format!("{path}.schemaIdConfig.schemaId");
+        return Err(ConfigError::new(path, "nothing", "the id of a schema"));
     }
     Ok(schema)
 }
@@ -111,17 +112,17 @@ impl Conversion for Step {
         }
     }
 
-    async fn making(
+    async fn prepare(
         &self,
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Making, String> {
+    ) -> Result<ConversionJob, String> {
         let (avro, protobuf) = (&self.avro, &self.protobuf);
         match self.conversion {
             AvroProtobufConversion::AvroToProtobuf => {
-                let from = avro.of(&body, exchange, services).await?;
-                let to = protobuf.of_made(exchange, services).await?;
+                let from = avro.for_input(&body, exchange, services).await?;
+                let to = protobuf.for_output(exchange, services).await?;
                 let content = body.slice_ref(avro.content(&body)?);
                 let id = protobuf.header_id();
                 Ok(Box::new(move || {
@@ -131,8 +132,8 @@ impl Conversion for Step {
                 }))
             }
             AvroProtobufConversion::ProtobufToAvro => {
-                let from = protobuf.of(&body, exchange, services).await?;
-                let to = avro.of_made(exchange, services).await?;
+                let from = protobuf.for_input(&body, exchange, services).await?;
+                let to = avro.for_output(exchange, services).await?;
                 let is_framed = protobuf.is_framed();
                 let mut out = avro.header();
                 Ok(Box::new(move || {

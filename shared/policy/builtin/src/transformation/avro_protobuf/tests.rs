@@ -1,4 +1,4 @@
-//! Both directions, and what does not fit.
+//! Tests for both directions and for schema mismatches.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Phase};
 
 use crate::registry::find;
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "avro-protobuf";
 const AVRO: &str = r#"{"type": "record", "name": "Order", "fields": [
@@ -40,7 +40,7 @@ fn inline(conversion: &str, format: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = with_body(b"\x04p1\x00\x00\x00\x00\x00\x00\x04\x40");
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
@@ -53,7 +53,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn there_and_back_is_the_same_in_both_formats() {
+fn round_trips_in_both_formats() {
     for format in ["simple", "confluent"] {
         let header: &[u8] = if format == "simple" {
             &[]
@@ -74,7 +74,7 @@ fn there_and_back_is_the_same_in_both_formats() {
 }
 
 #[test]
-fn what_is_not_set_is_null() {
+fn unset_fields_are_null() {
     let mut exchange = with_body(b"");
     exchange
         .request
@@ -96,7 +96,7 @@ fn what_is_not_set_is_null() {
 }
 
 #[test]
-fn what_does_not_fit_is_a_failure_with_its_key() {
+fn schema_mismatch_fails_with_key() {
     let mut exchange = with_body(b"\x01");
     let outcome = run(
         NAME,
@@ -111,7 +111,7 @@ fn what_does_not_fit_is_a_failure_with_its_key() {
 }
 
 #[test]
-fn configurations_without_a_schema_are_refused() {
+fn rejects_configurations_without_schema() {
     let inline = inline("avro-to-protobuf", "simple");
     for (pointer, value, path) in [
         ("/avro", json!({}), "avro.inlineConfig.schemaDefinition"),
@@ -133,7 +133,7 @@ fn configurations_without_a_schema_are_refused() {
     ] {
         let mut configuration = inline.clone();
         *configuration.pointer_mut(pointer).unwrap() = value;
-        assert_eq!(refusal(NAME, &configuration).path, path);
+        assert_eq!(compile_error(NAME, &configuration).path, path);
     }
     let mut simple = inline;
     simple["avro"] =

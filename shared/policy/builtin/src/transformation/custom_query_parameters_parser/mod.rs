@@ -1,4 +1,4 @@
-//! `custom-query-parameters-parser`: `;` separates no parameters.
+//! `custom-query-parameters-parser`: stops `;` from separating query parameters.
 
 mod config;
 mod policy;

@@ -7,7 +7,7 @@ use tidegate_policy::{
 
 use super::config::CustomQueryParametersParserConfig;
 
-/// The kind of policy.
+/// The `custom-query-parameters-parser` policy.
 #[derive(Debug)]
 pub struct CustomQueryParametersParser;
 

@@ -104,8 +104,8 @@ impl<'t> Document<'t> {
                 Combinator::Descendant => entry
                     .parent
                     .is_some_and(|index| left[index] || related[index]),
-                Combinator::Next => entry.previous.is_some_and(|index| left[index]),
-                Combinator::Later => entry
+                Combinator::NextSibling => entry.previous.is_some_and(|index| left[index]),
+                Combinator::SubsequentSibling => entry
                     .previous
                     .is_some_and(|index| left[index] || related[index]),
             });

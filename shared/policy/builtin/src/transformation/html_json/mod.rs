@@ -1,4 +1,4 @@
-//! `html-json`: makes a JSON object of texts in an HTML body.
+//! `html-json`: extracts text from an HTML body into a JSON object.
 
 mod config;
 mod document;

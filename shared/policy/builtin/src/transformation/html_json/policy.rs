@@ -19,7 +19,7 @@ use super::tree;
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
 
-/// The kind of policy.
+/// The `html-json` policy.
 #[derive(Debug)]
 pub struct HtmlJson;
 
@@ -29,48 +29,48 @@ impl PolicyKind for HtmlJson {
     type Config = HtmlJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let members = config.selectors.iter().enumerate().map(|(index, member)| {
+        let fields = config.selectors.iter().enumerate().map(|(index, field)| {
             let path = format!("selectors[{index}].selector");
-            let selector = Selector::parse(&member.selector)
+            let selector = Selector::parse(&field.selector)
                 .map_err(|found| ConfigError::new(path, found, "a CSS selector of level 3"))?;
-            Ok(Member {
-                name: member.json_name.clone(),
+            Ok(OutputField {
+                name: field.json_name.clone(),
                 selector,
-                is_list: member.array == Some(true),
+                is_list: field.array == Some(true),
             })
         });
-        let policy = Extraction(members.collect::<Result<_, ConfigError>>()?);
+        let policy = Extraction(fields.collect::<Result<_, ConfigError>>()?);
         Ok(Compiled::asynchronous(policy, Half::needs_in(ctx.phase)))
     }
 }
 
 #[derive(Debug)]
-struct Extraction(Arc<[Member]>);
+struct Extraction(Arc<[OutputField]>);
 
 #[derive(Debug)]
-struct Member {
+struct OutputField {
     name: String,
     selector: Selector,
     is_list: bool,
 }
 
-/// Makes JSON of what the members of the result are in a document.
-fn extracted(members: &[Member], text: &str) -> Result<String, String> {
+/// Extracts the configured fields from a document as JSON.
+fn extract(fields: &[OutputField], text: &str) -> Result<String, String> {
     let tree = tree::parse(text)?;
     let document = Document::new(&tree);
     let mut work_left = WORK_MAX;
     let mut json = Map::new();
-    for member in members {
+    for field in fields {
         let mut texts = Vec::new();
-        for element in document.find(&member.selector)? {
+        for element in document.find(&field.selector)? {
             texts.push(text_of(element, &mut work_left)?);
         }
-        let value = if member.is_list {
+        let value = if field.is_list {
             texts.into()
         } else {
             texts.join(" ").into()
         };
-        json.insert(member.name.clone(), value);
+        json.insert(field.name.clone(), value);
     }
     Ok(Value::Object(json).to_string())
 }
@@ -84,9 +84,10 @@ impl AsyncPolicy for Extraction {
         let half = Half::Response;
         let body = half.body(exchange).cloned().unwrap_or_default();
         Progress::waiting(async move {
-            let extracting = services.work(Effort::on(body.len()), &self.0, move |members| {
-                extracted(members, &String::from_utf8_lossy(&body))
-            });
+            let extracting =
+                services.run_or_offload(Effort::for_bytes(body.len()), &self.0, move |fields| {
+                    extract(fields, &String::from_utf8_lossy(&body))
+                });
             match extracting.await {
                 Ok(Ok(json)) => {
                     half.replace_body(exchange, Bytes::from(json));
@@ -95,7 +96,7 @@ impl AsyncPolicy for Extraction {
                     Outcome::Continue
                 }
                 Ok(Err(cause)) => internal_error(cause),
-                Err(unfinished) => internal_error(unfinished),
+                Err(error) => internal_error(error),
             }
         })
     }

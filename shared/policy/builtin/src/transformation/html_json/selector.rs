@@ -4,26 +4,26 @@
 //! character in quotes. Attribute values are always case-sensitive. Pseudo-classes beyond Selectors Level 3 are
 //! rejected, since `:has()` and the like cannot be matched in linear time.
 
-/// Longest selector in bytes.
+/// Maximum selector size in bytes.
 const SELECTOR_BYTES_MAX: usize = 1024;
 
-/// Deepest nesting of `:not()`.
+/// Maximum nesting depth of `:not()`.
 const DEPTH_MAX: usize = 4;
 
 /// Alternatives, separated by commas.
 #[derive(Debug)]
 pub(super) struct Selector(pub(super) Vec<Vec<(Combinator, Compound)>>);
 
-/// Where an element stands to the one before it in a selector.
+/// Relation of an element to the previous one in a selector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Combinator {
     Descendant,
     Child,
-    Next,
-    Later,
+    NextSibling,
+    SubsequentSibling,
 }
 
-/// What one element must be.
+/// Tests that one element must pass.
 #[derive(Debug)]
 pub(super) struct Compound {
     pub(super) css: scraper::Selector,
@@ -35,7 +35,7 @@ impl Selector {
     /// Compiles a selector.
     ///
     /// # Errors
-    /// Says what cannot stand there.
+    /// Returns a description of the unexpected input.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         if text.len() > SELECTOR_BYTES_MAX {
             return Err(format!("more than {SELECTOR_BYTES_MAX} bytes"));
@@ -62,14 +62,14 @@ struct Parser<'t> {
 }
 
 impl<'t> Parser<'t> {
-    fn skip_blanks(&mut self) -> bool {
+    fn skip_whitespace(&mut self) -> bool {
         let trimmed = self.rest.trim_start();
         let has_skipped = trimmed.len() < self.rest.len();
         self.rest = trimmed;
         has_skipped
     }
 
-    fn is_next(&mut self, text: &str) -> bool {
+    fn consume(&mut self, text: &str) -> bool {
         match self.rest.strip_prefix(text) {
             Some(rest) => {
                 self.rest = rest;
@@ -80,7 +80,7 @@ impl<'t> Parser<'t> {
     }
 
     fn expect(&mut self, character: char) -> Result<(), String> {
-        if self.is_next(character.encode_utf8(&mut [0; 4])) {
+        if self.consume(character.encode_utf8(&mut [0; 4])) {
             Ok(())
         } else {
             Err(self.unexpected())
@@ -95,25 +95,25 @@ impl<'t> Parser<'t> {
     }
 
     fn path(&mut self) -> Result<Vec<(Combinator, Compound)>, String> {
-        self.skip_blanks();
+        self.skip_whitespace();
         let mut path = vec![(Combinator::Descendant, self.compile_compound()?)];
         loop {
-            let has_blanks = self.skip_blanks();
+            let has_whitespace = self.skip_whitespace();
             if self.rest.is_empty() || self.rest.starts_with(',') {
                 return Ok(path);
             }
-            let combinator = if self.is_next(">") {
+            let combinator = if self.consume(">") {
                 Combinator::Child
-            } else if self.is_next("+") {
-                Combinator::Next
-            } else if self.is_next("~") {
-                Combinator::Later
-            } else if has_blanks {
+            } else if self.consume("+") {
+                Combinator::NextSibling
+            } else if self.consume("~") {
+                Combinator::SubsequentSibling
+            } else if has_whitespace {
                 Combinator::Descendant
             } else {
                 return Err(self.unexpected());
             };
-            self.skip_blanks();
+            self.skip_whitespace();
             path.push((combinator, self.compile_compound()?));
         }
     }
@@ -128,19 +128,19 @@ impl<'t> Parser<'t> {
 
     fn compound(&mut self, depth: usize) -> Result<String, String> {
         let mut css = String::new();
-        if self.is_next("*") {
+        if self.consume("*") {
             css.push('*');
         } else if self.rest.starts_with(is_name_start) {
             css = escape(&self.name()?.to_ascii_lowercase());
         }
         loop {
-            css += &if self.is_next("#") {
+            css += &if self.consume("#") {
                 attribute_selector("id", "=", self.name()?)
-            } else if self.is_next(".") {
+            } else if self.consume(".") {
                 attribute_selector("class", "~=", self.name()?)
-            } else if self.is_next("[") {
+            } else if self.consume("[") {
                 self.attribute()?
-            } else if self.is_next(":") {
+            } else if self.consume(":") {
                 self.pseudo(depth)?
             } else if css.is_empty() {
                 return Err(self.unexpected());
@@ -164,17 +164,17 @@ impl<'t> Parser<'t> {
     }
 
     fn attribute(&mut self) -> Result<String, String> {
-        self.skip_blanks();
+        self.skip_whitespace();
         let name = self.name()?.to_ascii_lowercase();
-        self.skip_blanks();
-        if self.is_next("]") {
+        self.skip_whitespace();
+        if self.consume("]") {
             return Ok(format!("[*|{}]", escape(&name)));
         }
         let mut operators = ["~=", "|=", "^=", "$=", "*=", "="].into_iter();
-        let Some(operator) = operators.find(|operator| self.is_next(operator)) else {
+        let Some(operator) = operators.find(|operator| self.consume(operator)) else {
             return Err(self.unexpected());
         };
-        self.skip_blanks();
+        self.skip_whitespace();
         let value = match self.rest.chars().next() {
             Some(quote @ ('"' | '\'')) => {
                 let (value, rest) = self.rest[1..].split_once(quote).ok_or("an open quote")?;
@@ -183,7 +183,7 @@ impl<'t> Parser<'t> {
             }
             _ => self.name()?,
         };
-        self.skip_blanks();
+        self.skip_whitespace();
         self.expect(']')?;
         Ok(attribute_selector(&name, operator, value))
     }
@@ -204,9 +204,9 @@ impl<'t> Parser<'t> {
             }
             "not" if depth < DEPTH_MAX => {
                 self.expect('(')?;
-                self.skip_blanks();
+                self.skip_whitespace();
                 let compound = self.compound(depth + 1)?;
-                self.skip_blanks();
+                self.skip_whitespace();
                 self.expect(')')?;
                 Ok(format!(":not({compound})"))
             }

@@ -29,7 +29,7 @@ fn found(selector: &str, html: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let html = "<title> A  shop </title><ul class='menu big'><li><a href='/a'>A</a><li><a href='/b'>B</a>\
         <li><a href='http://c'>C</a></ul>";
     let (json, exchange) = transformed(&example(include_str!("README.md")), html);
@@ -132,7 +132,7 @@ fn depth_and_size_are_limited() {
 }
 
 #[test]
-fn texts_have_one_blank_between_blocks_and_none_between_words() {
+fn separates_blocks_but_not_inline_text() {
     for (html, expected) in [
         ("<p>a<b>b</b>\n c</p>", "ab c"),
         ("<div>a<div>b</div>c</div>", "a b c"),
@@ -150,7 +150,7 @@ fn texts_have_one_blank_between_blocks_and_none_between_words() {
 }
 
 #[test]
-fn one_text_joins_all_and_what_is_not_found_is_empty() {
+fn joins_matches_and_returns_empty_for_none() {
     let configuration = json!({"jsonAttributes": [
         {"jsonName": "all", "selector": "p"}, {"jsonName": "none", "selector": "q"},
         {"jsonName": "nones", "selector": "q", "array": true}
@@ -160,7 +160,7 @@ fn one_text_joins_all_and_what_is_not_found_is_empty() {
 }
 
 #[test]
-fn odd_documents_are_read_and_deep_ones_refused() {
+fn reads_odd_documents_and_rejects_deep_ones() {
     let odd = "<b><table><i><p></b>".repeat(100);
     assert!(super::tree::parse(&odd).is_ok());
     let deep = "<div>".repeat(400) + "x";
@@ -176,7 +176,7 @@ fn odd_documents_are_read_and_deep_ones_refused() {
 }
 
 #[test]
-fn wrong_selectors_are_refused_with_what_is_wrong() {
+fn rejects_invalid_selectors_with_cause() {
     for (selector, found) in [
         ("", "the end"),
         ("p >", "the end"),

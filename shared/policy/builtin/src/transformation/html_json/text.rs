@@ -2,7 +2,7 @@
 
 use scraper::{ElementRef, Node};
 
-/// Elements that stand on lines of their own, so that a blank is between their text and others'.
+/// Block elements, whose text is separated from adjacent text by a space.
 pub(super) const BLOCKS: [&str; 45] = [
     "address",
     "article",
@@ -51,18 +51,18 @@ pub(super) const BLOCKS: [&str; 45] = [
     "ul",
 ];
 
-/// Elements whose content is no text for readers.
+/// Elements whose content is not visible text.
 const HIDDEN: [&str; 3] = ["script", "style", "template"];
 
-/// Most nodes and bytes looked at for all texts together: an element and those around it have the same text, so that
-/// it may be asked for again and again.
+/// Maximum number of nodes and bytes visited in total. Nested elements share text, so the same text
+/// may be visited many times.
 pub(super) const WORK_MAX: usize = 16 * 1024 * 1024;
 
-/// The text of an element with everything in it, runs of white space as one blank.
+/// Returns the text of an element and its descendants, with whitespace collapsed.
 pub(super) fn text_of(element: ElementRef<'_>, work_left: &mut usize) -> Result<String, String> {
     let mut text = String::new();
     let mut pending = vec![(*element, false)];
-    while let Some((node, is_left)) = pending.pop() {
+    while let Some((node, is_exit)) = pending.pop() {
         let work = match node.value() {
             Node::Text(part) => part.len(),
             _ => 1,
@@ -74,7 +74,7 @@ pub(super) fn text_of(element: ElementRef<'_>, work_left: &mut usize) -> Result<
                 if BLOCKS.binary_search(&element.name()).is_ok() && !text.ends_with(' ') {
                     text.push(' ');
                 }
-                if !is_left && !HIDDEN.contains(&element.name()) {
+                if !is_exit && !HIDDEN.contains(&element.name()) {
                     pending.push((node, true));
                     pending.extend(node.children().rev().map(|child| (child, false)));
                 }

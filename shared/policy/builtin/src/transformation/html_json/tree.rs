@@ -4,19 +4,19 @@ use html5ever::tendril::{StrTendril, TendrilSink as _};
 use html5ever::{LocalName, ParseOpts, parse_document};
 use scraper::{Html, HtmlTreeSink, Node};
 
-/// Most nodes of a document.
+/// Maximum number of nodes of a document.
 const NODES_MAX: usize = 500_000;
 
-/// Deepest nesting: for each tag the parser looks through the elements that are open.
+/// Maximum nesting depth; the parser scans the open elements for each tag.
 const DEPTH_MAX: usize = 512;
 
-/// Bytes read between two looks at the nesting.
+/// Bytes parsed between depth checks.
 const CHUNK_BYTES: usize = 2048;
 
-/// Reads a document; there is none that is no HTML.
+/// Parses a document; any text is valid HTML.
 ///
 /// # Errors
-/// It has too many nodes, or they are nested too deep.
+/// Fails if there are too many nodes or they are nested too deeply.
 pub(super) fn parse(text: &str) -> Result<Html, String> {
     let sink = HtmlTreeSink::new(Html::new_document());
     let mut parser = parse_document(sink, ParseOpts::default());

@@ -9,7 +9,7 @@ use serde::Deserialize;
 pub struct JsonToJsonConfig {
     /// The JOLT specification as text, with expressions.
     pub specification: String,
-    /// Whether `Content-Type` becomes `application/json`; true if nothing is said.
+    /// Whether `Content-Type` becomes `application/json`. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub override_content_type: Option<bool>,

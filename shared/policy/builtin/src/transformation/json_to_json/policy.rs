@@ -16,15 +16,15 @@ use tidegate_policy::{
 use super::config::JsonToJsonConfig;
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Key of the failure when specification or body do not allow the transformation. The reference engine documents another one
-/// and sends this.
+/// Error key for an invalid specification or body. The reference engine documents another key but
+/// sends this one.
 pub const FAILURE_KEY: &str = "JSON_INVALID_SPECIFICATION";
 
-/// Most work that a worker does itself, counted as [`WORK_MAX`] is. A short body may take far more: a specification can give
-/// each of its items a copy of all that stands beside them.
+/// Maximum work done on the worker thread, in the units of [`WORK_MAX`]. Even a small body may need
+/// far more, because a specification can copy all siblings into each item.
 const SMALL_WORK_MAX: u64 = 1024 * 1024;
 
-/// The kind of policy.
+/// The `json-to-json` policy.
 #[derive(Debug)]
 pub struct JsonToJson;
 
@@ -61,7 +61,7 @@ fn compile(text: &str) -> Result<Transformation, tidegate_jolt::CompileError> {
     let specification =
         serde_json::from_str(text).map_err(|error| tidegate_jolt::CompileError {
             path: String::new(),
-            found: format!("text that is no JSON ({error})"),
+            found: format!("text that is not valid JSON ({error})"),
             expected: "a list of operations".to_owned(),
         })?;
     Transformation::compile(&specification)
@@ -116,17 +116,17 @@ impl Specification {
         services: &Services,
     ) -> Result<Vec<u8>, String> {
         let transformation = self.transformation(exchange)?;
-        if Effort::on(body.len()) == Effort::Small {
+        if Effort::for_bytes(body.len()) == Effort::Small {
             match transformed(&transformation, &body, SMALL_WORK_MAX) {
-                Err(Problem::Transformation(TransformError::Work)) => {}
-                output => return output.map_err(|problem| problem.to_string()),
+                Err(ApplyError::Transformation(TransformError::Work)) => {}
+                output => return output.map_err(|error| error.to_string()),
             }
         }
         let transformation = transformation.into_owned();
         let transforming = services.compute(move || transformed(&transformation, &body, WORK_MAX));
         let output = transforming.await;
-        let output = output.map_err(|unfinished| unfinished.to_string())?;
-        output.map_err(|problem| problem.to_string())
+        let output = output.map_err(|offload_error| offload_error.to_string())?;
+        output.map_err(|error| error.to_string())
     }
 
     fn transformation(&self, exchange: &Exchange) -> Result<Cow<'_, Arc<Transformation>>, String> {
@@ -145,7 +145,7 @@ impl Specification {
 
 /// Why a body was not transformed.
 #[derive(Debug, thiserror::Error)]
-enum Problem {
+enum ApplyError {
     #[error("body: {0}")]
     Body(serde_json::Error),
     #[error(transparent)]
@@ -156,10 +156,10 @@ fn transformed(
     transformation: &Transformation,
     body: &[u8],
     work_max: u64,
-) -> Result<Vec<u8>, Problem> {
-    let document = serde_json::from_slice(body).map_err(Problem::Body)?;
+) -> Result<Vec<u8>, ApplyError> {
+    let document = serde_json::from_slice(body).map_err(ApplyError::Body)?;
     let output = transformation.apply_within(work_max, document)?;
-    serde_json::to_vec(&output).map_err(Problem::Body)
+    serde_json::to_vec(&output).map_err(ApplyError::Body)
 }
 
 fn failure(cause: String) -> Outcome {

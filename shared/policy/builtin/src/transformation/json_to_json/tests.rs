@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tidegate_policy::{CompileContext, Exchange, Outcome, Phase, PolicyKind};
 
 use crate::testing::fakes::BusyThreads;
-use crate::testing::{example, exchange, refusal, run, run_with, services};
+use crate::testing::{compile_error, example, exchange, run, run_with, services};
 
 const NAME: &str = "json-to-json";
 
@@ -40,7 +40,7 @@ fn rename() -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = of(r#"{"_id": 7, "user": {"name": "Ada"}, "secret": 1}"#, JSON);
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
@@ -84,7 +84,7 @@ fn the_content_type_can_be_kept() {
 }
 
 #[test]
-fn a_body_or_specification_that_does_not_do_fails_with_the_key() {
+fn invalid_body_or_specification_fails_with_key() {
     for (specification, body) in [
         (r#"[{"operation": "shift", "spec": {"a": "b"}}]"#, "{"),
         (r#"[{"operation": "default", "spec": {"a": "b"}}]"#, "[1]"),
@@ -102,13 +102,13 @@ fn a_body_or_specification_that_does_not_do_fails_with_the_key() {
 }
 
 #[test]
-fn a_short_body_that_takes_much_work_is_left_to_other_threads() {
+fn offloads_small_but_expensive_body() {
     let mut services = services();
     services.compute = Arc::new(BusyThreads);
     let specification =
         json!({"operation": "shift", "spec": {"items": {"*": {"@(2,note)": "[]"}}}});
     let configuration = json!({"specification": specification.to_string()});
-    for (items, is_left) in [(1, false), (1000, true)] {
+    for (items, is_offloaded) in [(1, false), (1000, true)] {
         let body = json!({"note": "x".repeat(20_000), "items": vec![1; items]});
         let mut exchange = of(&body.to_string(), JSON);
         let phase = Phase::Request;
@@ -117,7 +117,7 @@ fn a_short_body_that_takes_much_work_is_left_to_other_threads() {
             Outcome::Fail(failure) => failure.cause.as_deref(),
             _ => None,
         };
-        let expected = is_left.then_some("too much work is waiting");
+        let expected = is_offloaded.then_some("offload queue is full");
         assert_eq!(cause, expected, "{items} items");
     }
 }
@@ -139,7 +139,7 @@ fn the_body_of_the_own_phase_is_needed() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (specification, path) in [
         (json!("[{"), "specification"),
         (json!("{#a +}"), "specification"),
@@ -150,6 +150,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (json!([]), "specification"),
     ] {
         let configuration = json!({"specification": specification});
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -3,11 +3,11 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Makes XML of a JSON body.
+/// Converts a JSON body to XML.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct JsonXmlConfig {
-    /// Name of the element around everything; `root` if nothing is said.
+    /// Name of the root element. Default `root`.
     #[schemars(extend("default" = "root"))]
     pub root_element: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! `json-xml`: makes XML of a JSON body.
+//! `json-xml`: converts a JSON body to XML.
 
 mod config;
 mod policy;

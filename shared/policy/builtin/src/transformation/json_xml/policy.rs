@@ -14,10 +14,10 @@ use super::write;
 use crate::support::failures::internal_error;
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Key of the failure when the body is no JSON object, or cannot be XML.
+/// Error key for a body that is not a JSON object or cannot be represented as XML.
 pub const FAILURE_KEY: &str = "JSON_INVALID_PAYLOAD";
 
-/// The kind of policy.
+/// The `json-xml` policy.
 #[derive(Debug)]
 pub struct JsonXml;
 
@@ -57,23 +57,24 @@ impl EitherHalf for Step {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = Effort::on(body.len());
-            let converting = services.work(effort, &self.root, move |root| converted(&body, root));
+            let effort = Effort::for_bytes(body.len());
+            let converting =
+                services.run_or_offload(effort, &self.root, move |root| converted(&body, root));
             let media_type = HeaderValue::from_static("application/xml;charset=UTF-8");
             match converting.await {
                 Ok(xml) => xml
                     .and_then(|xml| half.convert_body(exchange, xml, media_type))
                     .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(unfinished) => internal_error(unfinished),
+                Err(error) => internal_error(error),
             }
         })
     }
 }
 
 fn converted(body: &[u8], root: &str) -> Result<String, String> {
-    let members: Map<String, Value> =
+    let fields: Map<String, Value> =
         serde_json::from_slice(body).map_err(|error| error.to_string())?;
-    write::write(root, &members)
+    write::write(root, &fields)
 }
 
 fn failure(half: Half, cause: String) -> Outcome {

@@ -1,11 +1,11 @@
-//! The XML that JSON becomes, and JSON that is refused.
+//! The XML that JSON becomes, and JSON that is rejected.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "json-xml";
 
@@ -30,7 +30,7 @@ fn written(body: &Value) -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = of(r#"{"id": 7, "item": ["a", "b"], "note": ""}"#);
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
@@ -45,7 +45,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn members_become_elements() {
+fn fields_become_elements() {
     for (body, expected) in [
         (json!({}), "<root></root>"),
         (
@@ -73,7 +73,7 @@ fn members_become_elements() {
 }
 
 #[test]
-fn what_xml_makes_of_json_is_the_json_again() {
+fn round_trips_through_xml_json() {
     let body = json!({"root": {"a": ["x", "y"], "b": {"c": 1}, "d": ""}});
     let xml = written(&body["root"]);
     let mut exchange = of(&xml);
@@ -83,7 +83,7 @@ fn what_xml_makes_of_json_is_the_json_again() {
 }
 
 #[test]
-fn what_cannot_be_xml_fails_with_the_key() {
+fn unrepresentable_json_fails_with_key() {
     let many = vec![1; 9000];
     let long = json!({"k".repeat(2000): many}).to_string();
     for body in [
@@ -114,10 +114,10 @@ fn an_empty_body_stays_empty() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for root in [json!("a b"), json!(""), json!("1"), json!(7)] {
         assert_eq!(
-            refusal(NAME, &json!({"rootElement": root})).path,
+            compile_error(NAME, &json!({"rootElement": root})).path,
             "rootElement"
         );
     }

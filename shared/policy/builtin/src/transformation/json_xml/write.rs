@@ -1,24 +1,20 @@
-//! JSON to XML by the rules of `org.json`: members are elements, `content` is text.
+//! JSON to XML by the rules of `org.json`: fields become elements, and `content` becomes text.
 
 use serde_json::{Map, Value};
 use tidegate_expression::limits::TEXT_BYTES_MAX;
 
 /// Writes `value` as the element `name`.
-pub(super) fn write(name: &str, members: &Map<String, Value>) -> Result<String, String> {
+pub(super) fn write(name: &str, fields: &Map<String, Value>) -> Result<String, String> {
     let mut out = String::new();
-    object(Some(name), members, &mut out)?;
+    object(Some(name), fields, &mut out)?;
     Ok(out)
 }
 
-fn object(
-    name: Option<&str>,
-    members: &Map<String, Value>,
-    out: &mut String,
-) -> Result<(), String> {
+fn object(name: Option<&str>, fields: &Map<String, Value>, out: &mut String) -> Result<(), String> {
     if let Some(name) = name {
         open(name, out)?;
     }
-    for (key, value) in members {
+    for (key, value) in fields {
         match value {
             Value::Array(values) if key == "content" => {
                 for (index, value) in values.iter().enumerate() {
@@ -46,7 +42,7 @@ fn object(
 
 fn element(name: &str, value: &Value, out: &mut String) -> Result<(), String> {
     match value {
-        Value::Object(members) => object(Some(name), members, out),
+        Value::Object(fields) => object(Some(name), fields, out),
         Value::Array(values) => {
             open(name, out)?;
             for value in values {
@@ -104,11 +100,11 @@ fn escape(text: &str, out: &mut String) -> Result<(), String> {
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&apos;"),
-            // A reader would make a line feed of it.
+            // A parser would normalise it to a line feed.
             '\r' => out.push_str("&#13;"),
             '\t' | '\n' => out.push(char),
             '\0'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => {
-                return Err(format!("{char:?} cannot stand in XML"));
+                return Err(format!("{char:?} is not allowed in XML"));
             }
             char => out.push(char),
         }
@@ -116,7 +112,7 @@ fn escape(text: &str, out: &mut String) -> Result<(), String> {
     Ok(())
 }
 
-/// Tells whether a text is a name by XML 1.0 (fifth edition, §2.3).
+/// Returns whether a text is a name by XML 1.0 (fifth edition, §2.3).
 pub(super) fn is_name(text: &str) -> bool {
     let is_start = |char: char| {
         matches!(char, ':' | '_' | 'A'..='Z' | 'a'..='z' | '\u{C0}'..='\u{D6}' | '\u{D8}'..='\u{F6}'

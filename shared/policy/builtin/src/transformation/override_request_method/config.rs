@@ -7,7 +7,7 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct OverrideRequestMethodConfig {
-    /// Method the endpoint is called with; GET if nothing is said.
+    /// Method the endpoint is called with. Default GET.
     #[schemars(extend("default" = "GET"))]
     pub method: Option<String>,
 }

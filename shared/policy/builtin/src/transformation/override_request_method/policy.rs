@@ -10,7 +10,7 @@ use tidegate_policy::{
 use super::config::OverrideRequestMethodConfig;
 use crate::support::failures::internal_error;
 
-/// The kind of policy.
+/// The `policy-override-request-method` policy.
 #[derive(Debug)]
 pub struct OverrideRequestMethod;
 

@@ -5,7 +5,7 @@ use serde_json::json;
 use tidegate_expression::Value;
 use tidegate_policy::Phase;
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "policy-override-request-method";
 
@@ -26,8 +26,11 @@ fn the_method_is_set_for_the_call_and_the_request_keeps_its_own() {
 }
 
 #[test]
-fn what_is_no_method_is_refused() {
+fn rejects_invalid_method() {
     for method in [json!("A B"), json!("connect"), json!(""), json!([5])] {
-        assert_eq!(refusal(NAME, &json!({"method": method})).path, "method");
+        assert_eq!(
+            compile_error(NAME, &json!({"method": method})).path,
+            "method"
+        );
     }
 }

@@ -6,16 +6,16 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 pub use crate::transformation::avro_json::{SchemaLocation, SerializationFormat};
 
-/// Makes JSON of Protocol Buffers data, or the other way round.
+/// Converts between Protocol Buffers data and JSON.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ProtobufJsonConfig {
-    /// What becomes what.
+    /// Direction of the conversion.
     pub conversion: ProtobufConversion,
-    /// The schema of data that becomes JSON.
+    /// Schema of the input when converting to JSON.
     #[serde(default)]
     pub protobuf_in: Option<ProtobufSource>,
-    /// The schema of data that is made of JSON.
+    /// Schema of the output when converting from JSON.
     #[serde(default)]
     pub protobuf_out: Option<ProtobufTarget>,
     /// How JSON is written.
@@ -24,21 +24,21 @@ pub struct ProtobufJsonConfig {
     pub json: JsonOptions,
 }
 
-/// The directions of the conversion.
+/// Direction of the conversion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ProtobufConversion {
-    /// Protocol Buffers data becomes JSON.
+    /// Protocol Buffers to JSON.
     ProtobufToJson,
-    /// JSON becomes Protocol Buffers data.
+    /// JSON to Protocol Buffers.
     JsonToProtobuf,
 }
 
-/// The schema of data that becomes JSON.
+/// Schema of the input when converting to JSON.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ProtobufSource {
-    /// Where the schema is; in the configuration if nothing is said.
+    /// Where the schema is. By default, in the configuration.
     #[schemars(extend("default" = "inline"))]
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
@@ -47,11 +47,11 @@ pub struct ProtobufSource {
     pub schema_registry_in: Option<RegistryProtobuf>,
 }
 
-/// The schema of data that is made of JSON.
+/// Schema of the output when converting from JSON.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ProtobufTarget {
-    /// Where the schema is; in the configuration if nothing is said.
+    /// Where the schema is. By default, in the configuration.
     #[schemars(extend("default" = "inline"))]
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
@@ -66,10 +66,10 @@ pub struct ProtobufTarget {
 pub struct InlineProtobuf {
     /// The text of a `.proto` file. Data is its first message, unless the header names another.
     pub schema_definition: Option<String>,
-    /// What stands before the data; the header of Confluent if nothing is said.
+    /// Framing of the data. By default, the Confluent header.
     #[schemars(extend("default" = "confluent"))]
     pub serialization_format: Option<SerializationFormat>,
-    /// Read and without effect: the schema is compiled anyway.
+    /// Ignored: the schema is always compiled.
     pub normalize_schema: Option<bool>,
 }
 
@@ -79,20 +79,20 @@ pub struct InlineProtobuf {
 pub struct RegistryProtobuf {
     /// Name of the schema registry among the resources of the API.
     pub resource_name: Option<String>,
-    /// What stands before the data; only the header of Confluent names a schema.
+    /// Framing of the data; only the Confluent header identifies a schema.
     #[schemars(extend("default" = "confluent"))]
     pub serialization_format: Option<SerializationFormat>,
-    /// The id of the schema for data that is made.
+    /// Schema ID for output data.
     pub id: Option<RegistryId>,
 }
 
-/// The id of a schema.
+/// The ID of a schema.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RegistryId {
-    /// Where the id is; only `inline` is known.
+    /// Source of the ID; only `inline` is supported.
     pub origin: Option<String>,
-    /// The id.
+    /// The ID.
     pub value: Option<u32>,
 }
 
@@ -112,11 +112,11 @@ pub struct JsonOptions {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub preserving_proto_field_names: bool,
-    /// Read and without effect: keys of maps are always sorted.
+    /// Ignored: map keys are always sorted.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub sorting_map_keys: bool,
-    /// Whether JSON is written without line breaks and blanks.
+    /// Whether JSON is written without whitespace.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub omitting_insignificant_whitespace: bool,

@@ -1,4 +1,4 @@
-//! `protobuf-json`: makes JSON of a Protocol Buffers body, or Protocol Buffers data of a JSON body.
+//! `protobuf-json`: converts a body between Protocol Buffers and JSON.
 
 mod config;
 mod policy;

@@ -10,31 +10,31 @@ use super::config::{
     SchemaLocation, SerializationFormat,
 };
 use super::schema::Schema;
-use crate::transformation::conversion::{Conversion, Making, converting};
+use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
 
-/// Key of the failure when body and schema do not fit.
+/// Error key for a body that does not match the schema.
 pub const FAILURE_KEY: &str = "INVALID_PROTOBUF_TRANSFORMATION";
 
-/// The kind of policy.
+/// The `oauth2` policy.
 #[derive(Debug)]
 pub struct ProtobufJson;
 
-/// The part of a configuration that its direction asks for, with the names of its members.
-struct Asked {
-    member: &'static str,
+/// The schema settings for the configured direction, with their field names.
+struct SchemaSettings {
+    field: &'static str,
     location: SchemaLocation,
     inline: (&'static str, InlineProtobuf),
     registry: (&'static str, RegistryProtobuf),
 }
 
-impl Asked {
-    fn by(config: &ProtobufJsonConfig) -> Self {
+impl SchemaSettings {
+    fn from_config(config: &ProtobufJsonConfig) -> Self {
         match config.conversion {
             ProtobufConversion::ProtobufToJson => {
                 let source = config.protobuf_in.clone().unwrap_or_default();
                 Self {
-                    member: "protobufIn",
+                    field: "protobufIn",
                     location: source.schema_location.unwrap_or_default(),
                     inline: ("inlineIn", source.inline_in.unwrap_or_default()),
                     registry: (
@@ -46,7 +46,7 @@ impl Asked {
             ProtobufConversion::JsonToProtobuf => {
                 let target = config.protobuf_out.clone().unwrap_or_default();
                 Self {
-                    member: "protobufOut",
+                    field: "protobufOut",
                     location: target.schema_location.unwrap_or_default(),
                     inline: ("inlineOut", target.inline_out.unwrap_or_default()),
                     registry: (
@@ -58,8 +58,8 @@ impl Asked {
         }
     }
 
-    fn place(&self, part: &str, name: &str) -> String {
-        format!("{}.{part}.{name}", self.member)
+    fn field_path(&self, part: &str, name: &str) -> String {
+        format!("{}.{part}.{name}", self.field)
     }
 }
 
@@ -69,22 +69,22 @@ impl PolicyKind for ProtobufJson {
     type Config = ProtobufJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let asked = Asked::by(&config);
-        let schema = match asked.location {
+        let settings = SchemaSettings::from_config(&config);
+        let schema = match settings.location {
             SchemaLocation::Inline => {
-                let (part, inline) = &asked.inline;
-                let place = asked.place(part, "schemaDefinition");
+                let (part, inline) = &settings.inline;
+                let path = settings.field_path(part, "schemaDefinition");
                 let text = inline.schema_definition.as_deref();
-                DataSchema::inline(place, text, inline.serialization_format)?
+                DataSchema::inline(path, text, inline.serialization_format)?
             }
             SchemaLocation::SchemaRegistry => {
-                let (part, registry) = &asked.registry;
+                let (part, registry) = &settings.registry;
                 let id = registry.id.as_ref().and_then(|id| id.value);
-                let place = asked.place(part, "resourceName");
-                let schema = DataSchema::registered(place, registry.resource_name.as_deref(), id)?;
+                let path = settings.field_path(part, "resourceName");
+                let schema = DataSchema::registered(path, registry.resource_name.as_deref(), id)?;
                 if id.is_none() && config.conversion == ProtobufConversion::JsonToProtobuf {
-                    let place = asked.place(part, "id.value");
-                    return Err(ConfigError::new(place, "nothing", "the id of a schema"));
+                    let path = settings.field_path(part, "id.value");
+                    return Err(ConfigError::new(path, "nothing", "the id of a schema"));
                 }
                 schema
             }
@@ -94,24 +94,24 @@ impl PolicyKind for ProtobufJson {
             conversion: config.conversion,
             json: config.json,
         };
-        Ok(converting(step, ctx.phase))
+        Ok(conversion_step(step, ctx.phase))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        let asked = Asked::by(config);
-        if asked.location == SchemaLocation::Inline {
+        let settings = SchemaSettings::from_config(config);
+        if settings.location == SchemaLocation::Inline {
             return None;
         }
-        let (part, registry) = &asked.registry;
+        let (part, registry) = &settings.registry;
         if registry.serialization_format == Some(SerializationFormat::Simple) {
-            let expected = "confluent: the id of the schema stands in its header";
-            let place = asked.place(part, "serializationFormat");
-            return Some(ConfigError::new(place, "simple", expected));
+            let expected = "confluent: the schema ID is in its header";
+            let path = settings.field_path(part, "serializationFormat");
+            return Some(ConfigError::new(path, "simple", expected));
         }
         let origin = registry.id.as_ref()?.origin.as_deref()?;
         (!origin.is_empty() && origin != "inline").then(|| {
-            let place = asked.place(part, "id.origin");
-            ConfigError::new(place, origin, "inline")
+            let path = settings.field_path(part, "id.origin");
+            ConfigError::new(path, origin, "inline")
         })
     }
 }
@@ -134,20 +134,20 @@ impl Conversion for Step {
         }
     }
 
-    async fn making(
+    async fn prepare(
         &self,
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Making, String> {
+    ) -> Result<ConversionJob, String> {
         match self.conversion {
             ProtobufConversion::ProtobufToJson => {
-                let schema = self.schema.of(&body, exchange, services).await?;
+                let schema = self.schema.for_input(&body, exchange, services).await?;
                 let (is_framed, options) = (self.schema.is_framed(), self.json);
                 Ok(Box::new(move || schema.to_json(&body, is_framed, &options)))
             }
             ProtobufConversion::JsonToProtobuf => {
-                let schema = self.schema.of_made(exchange, services).await?;
+                let schema = self.schema.for_output(exchange, services).await?;
                 let id = self.schema.header_id();
                 Ok(Box::new(move || schema.to_data(&body, id)))
             }

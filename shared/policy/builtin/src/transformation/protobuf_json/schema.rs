@@ -12,15 +12,16 @@ use serde_json::{Map, Value};
 use super::config::JsonOptions;
 use crate::support::schema_registry::{Referenced, RegisteredSchema, framed, unframed};
 
-/// Longest text of a schema, in bytes.
+/// Maximum schema size in bytes.
 const SOURCE_BYTES_MAX: usize = 256 * 1024;
-/// Deepest nesting of a schema: its compiler descends with it.
+/// Maximum nesting depth of a schema, because its compiler is recursive.
 const SOURCE_DEPTH_MAX: usize = 50;
-/// Longest data, in bytes. In memory a value takes many times what it takes in a packed list.
+/// Maximum data size in bytes. A decoded value takes many times the space that it takes in a packed
+/// list.
 const DATA_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Longest result, in bytes.
+/// Maximum result size in bytes.
 const RESULT_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Most steps from a file to a nested message.
+/// Maximum number of message indexes in a header.
 const INDEXES_MAX: u64 = 16;
 /// The name under which the text of a schema is compiled.
 const FILE: &str = "schema.proto";
@@ -31,7 +32,7 @@ pub(crate) struct Schema {
     messages: Box<[MessageDescriptor]>,
 }
 
-/// Gives the files that are compiled; the standard ones are known to the compiler.
+/// Resolves the files to compile; the compiler provides the standard ones.
 struct Sources(Vec<Referenced>);
 
 impl FileResolver for Sources {
@@ -43,7 +44,7 @@ impl FileResolver for Sources {
 }
 
 impl RegisteredSchema for Schema {
-    const FORM: &'static str = "the text of a .proto file";
+    const DESCRIPTION: &'static str = "the text of a .proto file";
 
     fn linked(text: &str, others: &[Referenced]) -> Result<Self, String> {
         let mut files = vec![Referenced {
@@ -77,7 +78,7 @@ impl RegisteredSchema for Schema {
     }
 }
 
-/// Deepest nesting of brackets, also of those in comments and texts.
+/// Returns the maximum bracket depth, counting brackets in comments and strings too.
 fn depth(text: &str) -> usize {
     let (mut depth, mut deepest) = (0_usize, 0);
     for byte in text.bytes() {
@@ -128,7 +129,7 @@ impl Schema {
         Ok(text)
     }
 
-    /// Writes JSON as data of the first message, behind a header with `id` if there is one.
+    /// Encodes JSON as the first message, after a header with `id` if given.
     pub(crate) fn to_data(&self, body: &[u8], id: Option<u32>) -> Result<Vec<u8>, String> {
         if body.len() > DATA_BYTES_MAX {
             return Err(format!("more than {DATA_BYTES_MAX} bytes"));
@@ -155,11 +156,11 @@ impl Schema {
             .ok_or_else(|| "no message".to_owned())
     }
 
-    /// The message that the header names, and the data. Behind the id stands a list of indexes, from the file to the
-    /// message; none means the first.
+    /// Returns the message that the header selects, and the data. The ID is followed by a list of
+    /// indexes from the file to the message; an empty list means the first message.
     fn message<'b>(&self, body: &'b [u8]) -> Result<(MessageDescriptor, &'b [u8]), String> {
         let (_, mut rest) = unframed(body)?;
-        let mut next = || index(&mut rest).ok_or("no list of indexes behind the header");
+        let mut next = || index(&mut rest).ok_or("no message indexes after the header");
         let count = next()?;
         if count > INDEXES_MAX {
             return Err("too many indexes".to_owned());
@@ -180,10 +181,10 @@ impl Schema {
     }
 }
 
-/// A message within another; the entries of maps, which no file spells out, do not count.
+/// Returns a nested message by index, skipping synthetic map entries.
 fn nested(outer: &MessageDescriptor, index: usize) -> Option<MessageDescriptor> {
-    let mut spelled = outer.child_messages().filter(|inner| !inner.is_map_entry());
-    spelled.nth(index)
+    let mut declared = outer.child_messages().filter(|inner| !inner.is_map_entry());
+    declared.nth(index)
 }
 
 /// A zig-zag number that is not negative.
@@ -198,8 +199,8 @@ fn sort_maps(json: &mut Value, message: &MessageDescriptor) {
     if message.full_name().starts_with("google.protobuf.") {
         return;
     }
-    let Value::Object(members) = json else { return };
-    for (name, value) in members.iter_mut() {
+    let Value::Object(object) = json else { return };
+    for (name, value) in object.iter_mut() {
         let field = message
             .get_field_by_json_name(name)
             .or_else(|| message.get_field_by_name(name));

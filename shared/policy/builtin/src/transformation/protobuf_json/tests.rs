@@ -1,4 +1,4 @@
-//! Both directions, headers with indexes, and what is refused.
+//! Both directions, headers with indexes, and what is rejected.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -10,7 +10,7 @@ use super::config::JsonOptions;
 use super::schema::Schema;
 use crate::registry::find;
 use crate::support::schema_registry::{Referenced, RegisteredSchema as _};
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "protobuf-json";
 const PROTO: &str = r#"
@@ -46,7 +46,7 @@ fn inline(conversion: &str, format: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = with_body(b"\x0a\x02p1\x11\x00\x00\x00\x00\x00\x00\x04\x40");
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
@@ -156,7 +156,7 @@ fn a_body_that_does_not_fit_gives_500_and_an_empty_one_stays() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     let with = |schema: &str| {
         let mut configuration = inline("protobuf-to-json", "simple");
         configuration["protobufIn"]["inlineIn"]["schemaDefinition"] = json!(schema);
@@ -186,7 +186,7 @@ fn wrong_configuration_is_refused_with_its_place() {
             "protobufOut.schemaRegistryOut.id.value",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path);
+        assert_eq!(compile_error(NAME, &configuration).path, path);
     }
     for (part, path) in [
         (
@@ -205,7 +205,7 @@ fn wrong_configuration_is_refused_with_its_place() {
 
 proptest! {
     #[test]
-    fn any_bytes_are_read_or_refused(data in proptest::collection::vec(any::<u8>(), 0..100)) {
+    fn arbitrary_bytes_are_read_or_rejected(data in proptest::collection::vec(any::<u8>(), 0..100)) {
         let schema = Schema::compile(PROTO).unwrap();
         for is_framed in [false, true] {
             if let Ok(text) = schema.to_json(&data, is_framed, &JsonOptions::default()) {

@@ -5,16 +5,17 @@ use serde::Deserialize;
 
 use crate::configuration::null_as_default;
 
-/// Makes a SOAP call of the request.
+/// Converts the request to a SOAP call.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RestToSoapConfig {
     /// The SOAP envelope, with expressions; it becomes the body.
     pub envelope: String,
-    /// Value of the `SOAPAction` header; no header if nothing is said.
+    /// Value of the `SOAPAction` header. By default, the header is omitted.
     #[serde(default)]
     pub soap_action: Option<String>,
-    /// Encoding of the envelope, named in `Content-Type`; UTF-8 without being named if nothing is said.
+    /// Encoding of the envelope, declared in `Content-Type`. By default, UTF-8 without a
+    /// declaration.
     #[serde(default)]
     pub charset: Option<String>,
     /// Whether the query is sent to the endpoint.

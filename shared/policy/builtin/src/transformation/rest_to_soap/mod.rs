@@ -1,4 +1,4 @@
-//! `rest-to-soap`: a POST with a SOAP envelope in place of the client's request.
+//! `rest-to-soap`: replaces the client's request with a POST of a SOAP envelope.
 
 mod config;
 mod policy;

@@ -16,7 +16,7 @@ use crate::support::half::Half;
 
 const SOAP_ACTION: HeaderName = HeaderName::from_static("soapaction");
 
-/// The kind of policy.
+/// The `rest-to-soap` policy.
 #[derive(Debug)]
 pub struct RestToSoap;
 
@@ -38,7 +38,7 @@ impl PolicyKind for RestToSoap {
                 ConfigError::new("soapAction", format!("{action:?}"), expected)
             })
         });
-        let policy = Call {
+        let policy = SoapCall {
             envelope,
             encoding,
             content_type,
@@ -55,21 +55,21 @@ fn charset(name: Option<&str>) -> Result<(&'static Encoding, HeaderValue), Confi
     let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
         return Ok((UTF_8, HeaderValue::from_static("text/xml")));
     };
-    let refused = || {
+    let invalid = || {
         let expected = "the name of an encoding such as UTF-8 or ISO-8859-1";
         ConfigError::new("charset", format!("{name:?}"), expected)
     };
     let encoding = Encoding::for_label(name.as_bytes())
-        // What cannot be written is left out of the choice: UTF-16, and the encoding of nothing.
+        // Exclude encodings that cannot be written: UTF-16 and the replacement encoding.
         .filter(|encoding| encoding.output_encoding() == *encoding)
-        .ok_or_else(refused)?;
+        .ok_or_else(invalid)?;
     let content_type =
-        HeaderValue::from_str(&format!("text/xml; charset={name}")).map_err(|_error| refused())?;
+        HeaderValue::from_str(&format!("text/xml; charset={name}")).map_err(|_error| invalid())?;
     Ok((encoding, content_type))
 }
 
 #[derive(Debug)]
-struct Call {
+struct SoapCall {
     envelope: Template,
     encoding: &'static Encoding,
     content_type: HeaderValue,
@@ -78,7 +78,7 @@ struct Call {
     strips_path: bool,
 }
 
-impl InlinePolicy for Call {
+impl InlinePolicy for SoapCall {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         // The envelope still sees the query and the body of the client.
         let envelope = match self.envelope.evaluate_text(exchange) {

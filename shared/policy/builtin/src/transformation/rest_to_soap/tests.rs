@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "rest-to-soap";
 
@@ -22,7 +22,7 @@ fn after(configuration: &Json) -> Exchange {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let exchange = after(&example(include_str!("README.md")));
     let request = &exchange.request;
     let body = String::from_utf8(request.content.bytes().unwrap().to_vec()).unwrap();
@@ -42,7 +42,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn path_query_and_headers_stay_unless_said_otherwise() {
+fn keeps_path_query_and_headers_unless_configured() {
     let exchange =
         after(&json!({"envelope": "<e/>", "preserveQueryParams": true, "soapAction": " "}));
     assert_eq!(exchange.request.query.to_text().as_deref(), Some("page=2"));
@@ -73,13 +73,17 @@ fn an_envelope_that_is_null_or_fails_gives_500() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"envelope": "{#a +}"}), "envelope"),
         (json!({"envelope": "", "charset": "klingon"}), "charset"),
         (json!({"envelope": "", "charset": "UTF-16"}), "charset"),
         (json!({"envelope": "", "soapAction": "a\nb"}), "soapAction"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -8,7 +8,7 @@ use tidegate_policy::{
 
 use super::config::StatusCodeConfig;
 
-/// The kind of policy.
+/// The `status-code` policy.
 #[derive(Debug)]
 pub struct StatusCodePolicy;
 
@@ -37,11 +37,11 @@ impl PolicyKind for StatusCodePolicy {
     }
 }
 
-fn status(number: u16, least: u16, path: impl Fn() -> String) -> Result<StatusCode, ConfigError> {
-    let expected = || format!("a status from {least} to 599");
+fn status(number: u16, min: u16, path: impl Fn() -> String) -> Result<StatusCode, ConfigError> {
+    let expected = || format!("a status from {min} to 599");
     StatusCode::from_u16(number)
         .ok()
-        .filter(|_| (least..=599).contains(&number))
+        .filter(|_| (min..=599).contains(&number))
         .ok_or_else(|| ConfigError::new(path(), number.to_string(), expected()))
 }
 

@@ -4,7 +4,7 @@ use http::StatusCode;
 use serde_json::{Value, json};
 use tidegate_policy::Phase;
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "status-code";
 
@@ -16,7 +16,7 @@ fn mapped(configuration: &Value, status: u16) -> u16 {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     for (from, to) in [(202, 200), (404, 410), (200, 200), (500, 500)] {
         assert_eq!(mapped(&configuration, from), to);
@@ -42,7 +42,7 @@ fn nothing_configured_changes_nothing() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (from, to, path) in [
         (json!(99), json!(200), "statusMappings[0].inputStatusCode"),
         (json!(600), json!(200), "statusMappings[0].inputStatusCode"),
@@ -60,6 +60,10 @@ fn wrong_configuration_is_refused_with_its_place() {
     ] {
         let mapping = json!({"inputStatusCode": from, "outputStatusCode": to});
         let configuration = json!({"statusMappings": [mapping]});
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -9,10 +9,10 @@ use tidegate_policy::{
 use super::config::TransformHeadersConfig;
 use crate::support::header::{CompiledHeader, compile_headers, compile_names};
 
-/// Key of the failure when a value cannot be evaluated or set.
+/// Error key used when a value cannot be evaluated or set.
 pub const FAILURE_KEY: &str = "TRANSFORM_HEADERS_FAILURE";
 
-/// The kind of policy.
+/// The `transform-headers` policy.
 #[derive(Debug)]
 pub struct TransformHeaders;
 

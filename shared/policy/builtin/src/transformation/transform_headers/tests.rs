@@ -4,7 +4,7 @@ use http::StatusCode;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "transform-headers";
 
@@ -31,7 +31,7 @@ fn names(exchange: &Exchange) -> Vec<&str> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let exchange = after(&example(include_str!("README.md")));
     assert_eq!(exchange.request.headers["x-plan-limit"], "10");
     assert_eq!(exchange.request.headers["x-tenant"], "tenant-acme");
@@ -69,7 +69,7 @@ fn setting_replaces_all_values_and_later_values_see_earlier_ones() {
 }
 
 #[test]
-fn appended_values_stand_behind_those_that_are_there() {
+fn appends_after_existing_values() {
     let exchange = after(&json!({
         "addHeaders": [{"name": "X-New", "value": "1"}],
         "appendHeaders": [
@@ -89,7 +89,7 @@ fn appended_values_stand_behind_those_that_are_there() {
 }
 
 #[test]
-fn null_and_missing_members_change_nothing() {
+fn null_and_missing_fields_change_nothing() {
     for configuration in [
         json!({}),
         json!({"addHeaders": null, "removeHeaders": null, "whitelistHeaders": []}),
@@ -118,7 +118,7 @@ fn a_value_that_cannot_be_evaluated_or_sent_fails_with_the_key() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"addHeaders": [{"name": "bad name", "value": "1"}]}),
@@ -139,6 +139,10 @@ fn wrong_configuration_is_refused_with_its_place() {
         (json!({"removeHeaders": ["a", "b:"]}), "removeHeaders[1]"),
         (json!({"addHeaders": [{"name": [5]}]}), "addHeaders[0].name"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

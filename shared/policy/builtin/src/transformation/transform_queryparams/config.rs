@@ -27,7 +27,7 @@ pub struct TransformQueryparamsConfig {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct QueryParameterConfig {
-    /// Name of the parameter, raw as it stands in a query.
+    /// Name of the parameter, raw as it appears in a query.
     pub name: String,
     /// Value with expressions, raw. A value that is null or cannot be evaluated changes nothing.
     #[serde(default)]

@@ -8,7 +8,7 @@ use tidegate_policy::{
 
 use super::config::TransformQueryparamsConfig;
 
-/// What cannot stand in a value: it would end the query or begin another parameter.
+/// Characters to escape in a value, which would terminate the query or start another parameter.
 const VALUE: &AsciiSet = &CONTROLS
     .add(b' ')
     .add(b'"')
@@ -17,10 +17,10 @@ const VALUE: &AsciiSet = &CONTROLS
     .add(b'<')
     .add(b'>');
 
-/// A name ends at `=` besides.
+/// In a name, `=` is escaped too.
 const NAME: &AsciiSet = &VALUE.add(b'=');
 
-/// The kind of policy.
+/// The `transform-queryparams` policy.
 #[derive(Debug)]
 pub struct TransformQueryparams;
 
@@ -79,7 +79,7 @@ impl InlinePolicy for Transformation {
             exchange.request.query.clear();
         }
         for parameter in &self.set {
-            // A value that fails is left out: the reference engine lets the request go on as well.
+            // A value that fails to evaluate is skipped, as in the reference engine.
             let Ok(Some(value)) = parameter.value.evaluate_text(exchange) else {
                 continue;
             };
@@ -98,12 +98,12 @@ impl InlinePolicy for Transformation {
     }
 }
 
-/// Encodes what cannot stand in the name of a parameter.
+/// Percent-encodes a parameter name.
 pub(crate) fn parameter_name(text: &str) -> Text {
     Text::from(utf8_percent_encode(text, NAME).to_string())
 }
 
-/// Encodes what cannot stand in the value of a parameter.
+/// Percent-encodes a parameter value.
 pub(crate) fn parameter_value(text: &str) -> Text {
     Text::from(utf8_percent_encode(text, VALUE).to_string())
 }

@@ -4,7 +4,7 @@ use http::Method;
 use serde_json::{Value, json};
 use tidegate_policy::{Phase, Query};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "transform-queryparams";
 
@@ -23,7 +23,7 @@ fn after(query: &str, configuration: &Value) -> String {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     assert_eq!(
         after("page=2&debug=1&tag=a", &configuration),
@@ -87,7 +87,7 @@ fn null_and_failing_values_change_nothing() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (
             json!({"addQueryParameters": [{"name": "a", "value": "{#a +}"}]}),
@@ -99,6 +99,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "removeQueryParameters[0]",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

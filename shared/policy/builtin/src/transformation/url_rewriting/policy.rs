@@ -15,10 +15,10 @@ use crate::support::failures::internal_error;
 use crate::support::half::Half;
 use crate::support::pattern::{Groups, compile};
 
-/// Most replacements in one text: each one evaluates a template.
+/// Maximum number of replacements in one text: each one evaluates a template.
 const REPLACEMENTS_MAX: usize = 50_000;
 
-/// The kind of policy.
+/// The `url-rewriting` policy.
 #[derive(Debug)]
 pub struct UrlRewriting;
 
@@ -68,7 +68,7 @@ impl Rewriting {
         if self.rewrites_headers {
             self.rewrite_headers(exchange)?;
         }
-        // A body that is no text, such as an image or compressed text, has no URLs to rewrite.
+        // A non-text body, such as an image or compressed text, has no URLs to rewrite.
         if self.rewrites_body
             && let Some(body) = Half::Response.body(exchange)
             && let Ok(text) = std::str::from_utf8(body)

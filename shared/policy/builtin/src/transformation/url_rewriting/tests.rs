@@ -5,11 +5,11 @@ use http::header::{CONTENT_LENGTH, LOCATION};
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Outcome, Phase};
 
-use crate::testing::{example, exchange, refusal, run};
+use crate::testing::{compile_error, example, exchange, run};
 
 const NAME: &str = "url-rewriting";
 
-fn answered(body: &'static [u8]) -> Exchange {
+fn with_response(body: &'static [u8]) -> Exchange {
     let mut exchange = exchange();
     let headers = &mut exchange.response.headers;
     headers.insert(LOCATION, "http://backend:8080/a/1".parse().unwrap());
@@ -21,14 +21,14 @@ fn answered(body: &'static [u8]) -> Exchange {
 }
 
 fn after(configuration: &Value, body: &'static [u8]) -> Exchange {
-    let mut exchange = answered(body);
+    let mut exchange = with_response(body);
     let outcome = run(NAME, configuration, Phase::Response, &mut exchange);
     assert!(outcome.is_continue(), "{outcome:?}");
     exchange
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     let body = br#"{"self": "http://backend:8080/a/1", "all": "http://backend:8080/a"}"#;
     let exchange = after(&configuration, body);
@@ -61,7 +61,7 @@ fn headers_and_body_can_be_left_alone() {
 }
 
 #[test]
-fn a_body_without_a_match_or_that_is_no_text_stays_as_it_is() {
+fn unmatched_or_binary_body_is_unchanged() {
     let configuration = json!({"fromRegex": "zzz|a", "toReplacement": "x"});
     for body in [&b"bcd"[..], b"\xff\x00a"] {
         let exchange = after(&configuration, body);
@@ -92,7 +92,12 @@ fn too_much_work_and_failing_expressions_give_500() {
             b"a",
         ),
     ] {
-        let outcome = run(NAME, &configuration, Phase::Response, &mut answered(body));
+        let outcome = run(
+            NAME,
+            &configuration,
+            Phase::Response,
+            &mut with_response(body),
+        );
         assert!(
             matches!(&outcome, Outcome::Fail(failure) if failure.status == 500),
             "{configuration}: {outcome:?}"
@@ -101,7 +106,7 @@ fn too_much_work_and_failing_expressions_give_500() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (configuration, path) in [
         (json!({"fromRegex": "(", "toReplacement": ""}), "fromRegex"),
         (
@@ -113,6 +118,10 @@ fn wrong_configuration_is_refused_with_its_place() {
             "toReplacement",
         ),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
 }

@@ -3,6 +3,6 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Makes JSON of an XML body. There is nothing to configure.
+/// Converts an XML body to JSON. There is nothing to configure.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 pub struct XmlJsonConfig {}

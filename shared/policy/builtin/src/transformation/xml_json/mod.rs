@@ -1,4 +1,4 @@
-//! `xml-json`: makes JSON of an XML body.
+//! `xml-json`: converts an XML body to JSON.
 
 mod config;
 mod parse;

@@ -1,6 +1,7 @@
-//! XML to JSON by the rules of `org.json`: elements and attributes are members, text is `content`.
+//! XML to JSON by the rules of `org.json`: elements and attributes become fields, and text becomes
+//! `content`.
 //!
-//! Document type declarations are refused, so there are no entities to expand and nothing is fetched.
+//! Document type declarations are rejected, so no entities are expanded and nothing is fetched.
 
 use std::borrow::Cow;
 
@@ -10,38 +11,38 @@ use quick_xml::{Reader, XmlVersion};
 use serde_json::map::Entry;
 use serde_json::{Map, Number, Value};
 
-/// Deepest nesting of elements.
+/// Maximum nesting depth of elements.
 const DEPTH_MAX: usize = 100;
 
-/// Name of the member that holds text beside attributes or elements.
+/// Name of the field that holds text next to attributes or elements.
 const CONTENT: &str = "content";
 
 struct Element {
     name: String,
-    members: Map<String, Value>,
+    fields: Map<String, Value>,
     text: String,
 }
 
 impl Element {
-    /// Ends a run of text: blanks around it do not count.
+    /// Finishes a run of text, trimming surrounding whitespace.
     fn end_text(&mut self) {
         let text = std::mem::take(&mut self.text);
         let text = text.trim();
         if !text.is_empty() {
-            accumulate(&mut self.members, CONTENT, typed(text));
+            accumulate(&mut self.fields, CONTENT, typed(text));
         }
     }
 
-    /// What the element is as a value: text alone is no object.
+    /// Converts the element to a value. An element with only text becomes a scalar.
     fn into_value(mut self) -> Value {
         self.end_text();
-        match self.members.len() {
+        match self.fields.len() {
             0 => Value::from(""),
-            1 => match self.members.remove(CONTENT) {
+            1 => match self.fields.remove(CONTENT) {
                 Some(content) => content,
-                None => Value::Object(self.members),
+                None => Value::Object(self.fields),
             },
-            _ => Value::Object(self.members),
+            _ => Value::Object(self.fields),
         }
     }
 }
@@ -76,7 +77,7 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
                 let text = match (char, resolve_predefined_entity(&reference)) {
                     (Some(char), _) => Cow::Owned(char.to_string()),
                     (None, Some(text)) => Cow::Borrowed(text),
-                    (None, None) => return Err("an entity that is not defined".to_owned()),
+                    (None, None) => return Err("undefined entity".to_owned()),
                 };
                 append(&mut open, &text)?;
             }
@@ -85,7 +86,7 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
                     element.end_text();
                     let text = data.xml10_content();
                     if !text.is_empty() {
-                        accumulate(&mut element.members, CONTENT, Value::from(&*text));
+                        accumulate(&mut element.fields, CONTENT, Value::from(&*text));
                     }
                 }
                 None => return Err("text outside of the root element".to_owned()),
@@ -109,30 +110,30 @@ fn begin(
         None if root.is_empty() => {}
         None => return Err("a second root element".to_owned()),
     }
-    let mut members = Map::new();
+    let mut fields = Map::new();
     for attribute in start.attributes() {
         let attribute = attribute.map_err(|error| error.to_string())?;
         let value = attribute
             .normalized_value(XmlVersion::Implicit1_0)
             .map_err(|error| error.to_string())?;
-        accumulate(&mut members, attribute.key.into_inner(), typed(&value));
+        accumulate(&mut fields, attribute.key.into_inner(), typed(&value));
     }
     open.push(Element {
         name: start.name().into_inner().to_owned(),
-        members,
+        fields,
         text: String::new(),
     });
     Ok(())
 }
 
 fn end(open: &mut Vec<Element>, root: &mut Map<String, Value>) {
-    // The reader has checked that the end belongs to the element that is open.
+    // Closes the innermost element. The reader has already checked that the end tag matches.
     let Some(mut element) = open.pop() else {
         return;
     };
     let name = std::mem::take(&mut element.name);
-    let members = open.last_mut().map_or(root, |parent| &mut parent.members);
-    accumulate(members, &name, element.into_value());
+    let fields = open.last_mut().map_or(root, |parent| &mut parent.fields);
+    accumulate(fields, &name, element.into_value());
 }
 
 fn append(open: &mut [Element], text: &str) -> Result<(), String> {
@@ -146,9 +147,9 @@ fn append(open: &mut [Element], text: &str) -> Result<(), String> {
     }
 }
 
-/// Adds a member; one that exists becomes a list.
-fn accumulate(members: &mut Map<String, Value>, name: &str, value: Value) {
-    match members.entry(name) {
+/// Adds a field; a repeated one becomes a list.
+fn accumulate(fields: &mut Map<String, Value>, name: &str, value: Value) {
+    match fields.entry(name) {
         Entry::Vacant(vacant) => {
             vacant.insert(value);
         }
@@ -162,26 +163,26 @@ fn accumulate(members: &mut Map<String, Value>, name: &str, value: Value) {
     }
 }
 
-/// Reads a text as the value it spells; whole numbers only if they would be written the same way.
+/// Infers the type of a text. Integers are converted only if they round-trip.
 fn typed(text: &str) -> Value {
-    for (spelled, value) in [
+    for (literal, value) in [
         ("true", Value::Bool(true)),
         ("false", Value::Bool(false)),
         ("null", Value::Null),
     ] {
-        if text.eq_ignore_ascii_case(spelled) {
+        if text.eq_ignore_ascii_case(literal) {
             return value;
         }
     }
-    let begins_like_a_number = text.starts_with(|char: char| char.is_ascii_digit() || char == '-');
-    if !begins_like_a_number {
+    let starts_like_number = text.starts_with(|char: char| char.is_ascii_digit() || char == '-');
+    if !starts_like_number {
         return Value::from(text);
     }
     let number = if text.contains(['.', 'e', 'E']) {
-        let spells_one = text
+        let is_numeric = text
             .bytes()
             .all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
-        let number = text.parse::<f64>().ok().filter(|_| spells_one);
+        let number = text.parse::<f64>().ok().filter(|_| is_numeric);
         number.and_then(Number::from_f64)
     } else {
         let number = text.parse::<i64>().ok();

@@ -12,10 +12,10 @@ use crate::support::failures::internal_error;
 use crate::support::half::{EitherHalf, Half, on_either_half};
 use crate::support::xml_text::decode;
 
-/// Key of the failure when the body is no XML.
+/// Error key for a body that is not valid XML.
 pub const FAILURE_KEY: &str = "XML_INVALID_PAYLOAD";
 
-/// The kind of policy.
+/// The `xml-json` policy.
 #[derive(Debug)]
 pub struct XmlJson;
 
@@ -44,15 +44,16 @@ impl EitherHalf for Step {
         };
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
-            let converting = services.work(Effort::on(body.len()), &(), move |()| {
-                converted(&body, content_type.as_deref())
-            });
+            let converting =
+                services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
+                    converted(&body, content_type.as_deref())
+                });
             let media_type = HeaderValue::from_static("application/json");
             match converting.await {
                 Ok(json) => json
                     .and_then(|json| half.convert_body(exchange, json, media_type))
                     .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(unfinished) => internal_error(unfinished),
+                Err(error) => internal_error(error),
             }
         })
     }

@@ -1,4 +1,4 @@
-//! The JSON that XML becomes, and XML that is refused.
+//! The JSON that XML becomes, and XML that is rejected.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -11,7 +11,7 @@ use crate::testing::{example, exchange, run};
 const NAME: &str = "xml-json";
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = exchange();
     let body = "<?xml version=\"1.0\"?><order id=\"7\"><item>a</item><item>b</item><note/></order>";
     exchange
@@ -28,7 +28,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn elements_attributes_and_text_become_members() {
+fn elements_attributes_and_text_become_fields() {
     for (xml, expected) in [
         ("<a/>", json!({"a": ""})),
         ("<a> x </a>", json!({"a": "x"})),
@@ -62,7 +62,7 @@ fn elements_attributes_and_text_become_members() {
 }
 
 #[test]
-fn text_becomes_the_value_it_spells() {
+fn infers_scalar_types() {
     for (text, expected) in [
         ("true", json!(true)),
         ("FALSE", json!(false)),
@@ -107,7 +107,7 @@ fn an_empty_body_stays_empty() {
 }
 
 #[test]
-fn what_is_no_xml_or_has_a_document_type_is_refused() {
+fn rejects_invalid_xml_and_doctype() {
     let deep = "<a>".repeat(101) + &"</a>".repeat(101);
     let bomb = "<!DOCTYPE a [<!ENTITY b \"bb\"><!ENTITY c \"&b;&b;\">]><a>&c;</a>";
     let external = "<!DOCTYPE a [<!ENTITY x SYSTEM \"file:///etc/passwd\">]><a>&x;</a>";

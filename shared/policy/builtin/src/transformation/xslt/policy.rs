@@ -14,7 +14,7 @@ use tidegate_xslt::{Limits, Output, Stylesheet};
 use super::config::XsltConfig;
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Bounds of a transformation. It runs beside the worker, but there are few threads for such work.
+/// Limits of a transformation. It runs off the worker, but on a small thread pool.
 const LIMITS: Limits = Limits {
     steps: 5_000_000,
     depth: 1_000,
@@ -22,7 +22,7 @@ const LIMITS: Limits = Limits {
     time: Duration::from_millis(250),
 };
 
-/// The kind of policy.
+/// The `xslt` policy.
 #[derive(Debug)]
 pub struct Xslt;
 
@@ -39,15 +39,11 @@ impl PolicyKind for Xslt {
         let mut parameters = Vec::with_capacity(config.parameters.len());
         for (index, parameter) in config.parameters.into_iter().enumerate() {
             if parameter.name.trim().is_empty() {
-                let place = format!("parameters[{index}].name");
-                return Err(ConfigError::new(
-                    place,
-                    "nothing",
-                    "the name of a parameter",
-                ));
+                let path = format!("parameters[{index}].name");
+                return Err(ConfigError::new(path, "nothing", "the name of a parameter"));
             }
-            let place = format!("parameters[{index}].value");
-            let value = ConfigError::template(place, &parameter.value)?;
+            let path = format!("parameters[{index}].value");
+            let value = ConfigError::template(path, &parameter.value)?;
             needs |= value.needs();
             parameters.push((parameter.name, value));
         }
@@ -85,7 +81,7 @@ impl EitherHalf for Step {
                 services.compute(move || transform(&stylesheet, &source, &parameters));
             let output = match transforming.await {
                 Ok(output) => output,
-                Err(unfinished) => Err(unfinished.to_string()),
+                Err(error) => Err(error.to_string()),
             };
             output
                 .and_then(|output| replace(exchange, half, output))
@@ -95,7 +91,7 @@ impl EitherHalf for Step {
 }
 
 impl Step {
-    /// Parameters with a value; null leaves that of the stylesheet.
+    /// Evaluates the parameters. A null value leaves the stylesheet's default.
     fn values(&self, exchange: &Exchange) -> Result<Vec<(String, String)>, String> {
         let mut values = Vec::with_capacity(self.parameters.len());
         for (name, value) in &self.parameters {
@@ -114,14 +110,14 @@ fn transform(
     parameters: &[(String, String)],
 ) -> Result<Output, String> {
     let source =
-        std::str::from_utf8(source).map_err(|_invalid| "the body is no UTF-8 text".to_owned())?;
+        std::str::from_utf8(source).map_err(|_invalid| "the body is not UTF-8 text".to_owned())?;
     let transformed = stylesheet.transform(source, parameters, &LIMITS);
     transformed.map_err(|error| error.to_string())
 }
 
 fn replace(exchange: &mut Exchange, half: Half, output: Output) -> Result<(), String> {
     let media_type = HeaderValue::try_from(format!("{};charset=UTF-8", output.media_type))
-        .map_err(|_invalid| "the media type of the stylesheet is none".to_owned())?;
+        .map_err(|_invalid| "the stylesheet's media type is invalid".to_owned())?;
     half.convert_body(exchange, output.text, media_type)
 }
 

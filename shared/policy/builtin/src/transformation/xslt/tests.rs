@@ -5,7 +5,7 @@ use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tidegate_policy::{Exchange, Phase};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "xslt";
 
@@ -24,7 +24,7 @@ fn stylesheet(top: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let mut exchange = with_body("<order><item price=\"2\"/><item price=\"3.5\"/></order>");
     let configuration = example(include_str!("README.md"));
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
@@ -63,7 +63,7 @@ fn what_cannot_be_transformed_gives_500_and_an_empty_body_stays() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     let mut unnamed = stylesheet("");
     unnamed["parameters"] = json!([{"name": " "}]);
     let mut broken = stylesheet("");
@@ -77,10 +77,14 @@ fn wrong_configuration_is_refused_with_its_place() {
         (unnamed, "parameters[0].name"),
         (broken, "parameters[0].value"),
     ] {
-        assert_eq!(refusal(NAME, &configuration).path, path, "{configuration}");
+        assert_eq!(
+            compile_error(NAME, &configuration).path,
+            path,
+            "{configuration}"
+        );
     }
     assert!(
-        refusal(NAME, &stylesheet(fetching))
+        compile_error(NAME, &stylesheet(fetching))
             .value
             .contains("document()")
     );

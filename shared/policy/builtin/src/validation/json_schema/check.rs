@@ -6,102 +6,113 @@ use jsonschema::Validator;
 use serde_json::Value;
 
 use super::{
-    error::Fault,
+    error::SchemaViolation,
     patterns,
-    schema::{Backtracking, Traits},
+    schema::{Backtracking, CostProfile},
 };
 
-/// Most names of members in a value if patterns of names have lookaround or backreferences.
+/// Maximum number of property names in a value if name patterns have lookaround or backreferences.
 pub(super) const NAMES_MAX: usize = 1000;
 
-/// Longest such name in bytes.
+/// Maximum size of such a name in bytes.
 const NAME_BYTES_MAX: usize = 256;
 
-/// Most parts of a value whose faults are listed.
-pub(super) const LISTED_PARTS_MAX: usize = 256;
+/// Maximum number of nodes in a value whose errors are listed.
+pub(super) const LISTED_NODES_MAX: usize = 256;
 
-/// Most levels of such a value if the schema contains itself.
-const LISTED_LEVELS_MAX: usize = 2;
+/// Maximum depth of such a value if the schema is recursive.
+const LISTED_DEPTH_MAX: usize = 2;
 
 /// The check of one value.
 pub(super) struct Check<'c> {
     pub(super) validator: &'c Validator,
-    pub(super) traits: Traits,
-    /// What the validator is given: the value, or an object around it.
+    pub(super) profile: CostProfile,
+    /// The validator's input: the value, or an object that wraps it.
     pub(super) instance: &'c Value,
     pub(super) value: &'c Value,
 }
 
 impl Check<'_> {
-    pub(super) fn faults(&self, most: usize, left: &mut Duration) -> Vec<Fault> {
-        let has_names = self.traits.backtracking == Backtracking::OfNames;
+    pub(super) fn errors(
+        &self,
+        errors_max: usize,
+        time_left: &mut Duration,
+    ) -> Vec<SchemaViolation> {
+        let has_names = self.profile.backtracking == Backtracking::InNames;
         if has_names && !has_few_names(self.value, &mut NAMES_MAX.clone()) {
-            return vec![Fault::of_whole(format!(
-                "more than {NAMES_MAX} members, or a name of more than {NAME_BYTES_MAX} bytes, for a schema whose patterns \
-                 of names have lookaround or backreferences"
+            return vec![SchemaViolation::at_root(format!(
+                "more than {NAMES_MAX} properties, or a name of more than {NAME_BYTES_MAX} \
+                 bytes, for a schema whose name patterns have lookaround or \
+                 backreferences"
             ))];
         }
-        patterns::begin(*left);
+        patterns::reset_budget(*time_left);
         let is_valid = self.validator.is_valid(self.instance);
-        let faults = match is_valid || patterns::are_beyond_bounds() {
+        let violations = match is_valid || patterns::limit_exceeded() {
             true => Vec::new(),
-            false => self.listed(most),
+            false => self.list_errors(errors_max),
         };
-        *left = patterns::left();
-        if patterns::are_beyond_bounds() {
-            return vec![Fault::of_whole(
+        *time_left = patterns::time_left();
+        if patterns::limit_exceeded() {
+            return vec![SchemaViolation::at_root(
                 "the texts take too much work for a schema whose patterns have lookaround or backreferences",
             )];
         }
-        faults
+        violations
     }
 
-    /// The faults of a value that is not valid; one for the whole if there can be many.
-    fn listed(&self, most: usize) -> Vec<Fault> {
-        let levels = if self.traits.is_recursive {
-            LISTED_LEVELS_MAX
+    /// Lists the errors of an invalid value, or one generic error if there could be many.
+    fn list_errors(&self, errors_max: usize) -> Vec<SchemaViolation> {
+        let levels = if self.profile.is_recursive {
+            LISTED_DEPTH_MAX
         } else {
             usize::MAX
         };
-        let mut faults = Vec::new();
-        if is_small(self.value, levels, &mut LISTED_PARTS_MAX.clone()) {
+        let mut violations = Vec::new();
+        if is_small(self.value, levels, &mut LISTED_NODES_MAX.clone()) {
             let errors = self.validator.iter_errors(self.instance);
-            faults.extend(errors.flat_map(|error| Fault::all_of(&error)).take(most));
+            violations.extend(
+                errors
+                    .flat_map(|error| SchemaViolation::from_error(&error))
+                    .take(errors_max),
+            );
         }
-        if faults.is_empty() {
-            faults.push(Fault::of_whole("the value does not fit the schema"));
+        if violations.is_empty() {
+            violations.push(SchemaViolation::at_root(
+                "the value does not fit the schema",
+            ));
         }
-        faults
+        violations
     }
 }
 
-/// Whether a value has at most so many levels below itself and so many parts.
-fn is_small(value: &Value, levels: usize, parts: &mut usize) -> bool {
-    let Some(left) = parts.checked_sub(1) else {
+/// Whether a value is within the given depth and node count.
+fn is_small(value: &Value, levels: usize, nodes: &mut usize) -> bool {
+    let Some(remaining) = nodes.checked_sub(1) else {
         return false;
     };
-    *parts = left;
+    *nodes = remaining;
     let mut below = |part: &Value| match levels.checked_sub(1) {
-        Some(levels) => is_small(part, levels, parts),
+        Some(levels) => is_small(part, levels, nodes),
         None => false,
     };
     match value {
         Value::Array(items) => items.iter().all(below),
-        Value::Object(members) => members.values().all(&mut below),
+        Value::Object(properties) => properties.values().all(&mut below),
         _ => true,
     }
 }
 
-/// Whether a value has at most so many names of members, none of them long.
+/// Whether a value's property names are within the limits on count and size.
 fn has_few_names(value: &Value, names: &mut usize) -> bool {
     match value {
         Value::Array(items) => items.iter().all(|item| has_few_names(item, names)),
-        Value::Object(members) => members.iter().all(|(name, member)| {
-            let Some(left) = names.checked_sub(1) else {
+        Value::Object(properties) => properties.iter().all(|(name, property)| {
+            let Some(remaining) = names.checked_sub(1) else {
                 return false;
             };
-            *names = left;
-            name.len() <= NAME_BYTES_MAX && has_few_names(member, names)
+            *names = remaining;
+            name.len() <= NAME_BYTES_MAX && has_few_names(property, names)
         }),
         _ => true,
     }

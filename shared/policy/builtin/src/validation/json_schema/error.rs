@@ -3,16 +3,16 @@
 use jsonschema::ValidationError;
 use tidegate_schema_errors::{explain, is_union};
 
-/// What does not fit. The value itself stays out of it: it may be long, or a secret.
+/// A validation error. It omits the value, which may be large or secret.
 #[derive(Debug)]
-pub(crate) struct Fault {
+pub(crate) struct SchemaViolation {
     /// Where in the value, as a JSON pointer.
     pub(crate) at: String,
     pub(crate) reason: String,
 }
 
-impl Fault {
-    pub(super) fn all_of(error: &ValidationError<'_>) -> Vec<Self> {
+impl SchemaViolation {
+    pub(super) fn from_error(error: &ValidationError<'_>) -> Vec<Self> {
         if !is_union(error) {
             let at = error.instance_path().as_str().to_owned();
             let reason = error.masked().to_string();
@@ -25,7 +25,7 @@ impl Fault {
         causes.collect()
     }
 
-    pub(super) fn of_whole(reason: impl Into<String>) -> Self {
+    pub(super) fn at_root(reason: impl Into<String>) -> Self {
         Self {
             at: String::new(),
             reason: reason.into(),

@@ -1,13 +1,14 @@
-//! A compiled JSON schema whose checks take bounded work, whatever value they are given.
+//! A compiled JSON schema whose validation takes bounded work for any value.
 //!
-//! Whether a value fits is decided once for each schema and each part of the value. To say what does not fit is another
-//! matter: a failed `anyOf` or `oneOf` lists the faults of all its branches, and where a schema contains itself, their
-//! number multiplies with each level of the value. So faults are listed only where there cannot be many.
+//! Validity is decided once per schema and sub-value. Listing errors costs more: a failed `anyOf`
+//! or `oneOf` lists the errors of all its branches, and with a recursive schema their number
+//! multiplies at each level of the value. Errors are therefore listed only when there cannot be
+//! many.
 
+mod analysis;
 mod check;
 mod error;
 mod patterns;
-mod reach;
 mod schema;
 mod set;
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! The keyword `pattern` where some patterns have lookaround or backreferences: those are matched by backtracking, and what
-//! that costs is bounded for all texts together.
+//! The `pattern` keyword for schemas with lookaround or backreferences. Such patterns need
+//! backtracking, whose total cost is bounded across all strings.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -9,36 +9,37 @@ use jsonschema::paths::Location;
 use jsonschema::{Keyword, PatternOptions, ValidationError, Validator};
 use serde_json::{Map, Value, json};
 
-/// Attempts of one pattern on one text.
+/// Backtracking limit for one pattern on one string.
 const BACKTRACKS_MAX: usize = 20_000;
 
-/// Longest text that is matched by backtracking, in bytes: each attempt may read all of it.
+/// Maximum size of a string matched by backtracking, in bytes; each attempt may read all of it.
 const TEXT_BYTES_MAX: usize = 16 * 1024;
 
 /// Largest program of a pattern, in bytes.
 const PROGRAM_BYTES_MAX: usize = 1024 * 1024;
 
 thread_local! {
-    /// Time left for the value that this thread checks; the text that is under way is finished.
-    static LEFT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-    /// Whether a text of the value went beyond a bound, so that nothing is known of the whole.
-    static IS_BEYOND_BOUNDS: Cell<bool> = const { Cell::new(false) };
+    /// Remaining time for the value that this thread validates. A match in progress runs to
+    /// completion.
+    static TIME_LEFT: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    /// Whether a string exceeded a limit, which leaves the value's validity unknown.
+    static LIMIT_EXCEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Begins with another value, for which so much time is left.
-pub(super) fn begin(left: Duration) {
-    LEFT.set(left);
-    IS_BEYOND_BOUNDS.set(false);
+/// Resets the budget for a new value.
+pub(super) fn reset_budget(time_left: Duration) {
+    TIME_LEFT.set(time_left);
+    LIMIT_EXCEEDED.set(false);
 }
 
-/// The time that the value has left to others.
-pub(super) fn left() -> Duration {
-    LEFT.get()
+/// Returns the remaining time budget.
+pub(super) fn time_left() -> Duration {
+    TIME_LEFT.get()
 }
 
-/// Whether a text of the value went beyond a bound.
-pub(super) fn are_beyond_bounds() -> bool {
-    IS_BEYOND_BOUNDS.get()
+/// Whether a string of the value exceeded a limit.
+pub(super) fn limit_exceeded() -> bool {
+    LIMIT_EXCEEDED.get()
 }
 
 /// Whether a pattern is matched in linear time.
@@ -89,19 +90,19 @@ impl Pattern {
             Value::String(text) if !self.is_linear => text,
             _ => return self.validator.validate(value),
         };
-        let left = LEFT.get();
-        if are_beyond_bounds() || left.is_zero() || text.len() > TEXT_BYTES_MAX {
-            IS_BEYOND_BOUNDS.set(true);
+        let time_left = TIME_LEFT.get();
+        if limit_exceeded() || time_left.is_zero() || text.len() > TEXT_BYTES_MAX {
+            LIMIT_EXCEEDED.set(true);
             return Err(ValidationError::custom("the text takes too much work"));
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         let checked = self.validator.validate(value);
         let is_decided = checked
             .as_ref()
             .err()
             .is_none_or(|error| matches!(error.kind(), ValidationErrorKind::Pattern { .. }));
-        LEFT.set(left.saturating_sub(begun.elapsed()));
-        IS_BEYOND_BOUNDS.set(!is_decided);
+        TIME_LEFT.set(time_left.saturating_sub(started.elapsed()));
+        LIMIT_EXCEEDED.set(!is_decided);
         checked
     }
 }

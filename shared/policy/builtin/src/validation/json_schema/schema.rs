@@ -6,34 +6,34 @@ use jsonschema::{PatternOptions, ValidationOptions, Validator};
 use serde_json::Value;
 use tidegate_policy::Effort;
 
-use super::{check::Check, error::Fault, patterns, reach};
+use super::{analysis, check::Check, error::SchemaViolation, patterns};
 
-/// Time for backtracking in values that are checked together.
+/// Backtracking time budget, shared by values that are validated together.
 pub(crate) const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
 
-/// Attempts of one pattern on one name.
+/// Backtracking limit for one pattern on one name.
 const NAME_BACKTRACKS_MAX: usize = 500;
 
 /// A compiled schema.
 #[derive(Debug)]
 pub(crate) struct Schema {
     validator: Validator,
-    traits: Traits,
+    profile: CostProfile,
 }
 
-/// What decides how much work a check may be.
+/// Properties of a schema that determine the cost of validation.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Traits {
+pub(super) struct CostProfile {
     pub(super) backtracking: Backtracking,
     /// Whether references lead into a cycle, or may.
     pub(super) is_recursive: bool,
 }
 
-impl Traits {
+impl CostProfile {
     pub(super) fn effort(self, bytes: usize) -> Effort {
         match self.backtracking {
-            Backtracking::Nowhere => Effort::on(bytes),
-            Backtracking::OfTexts | Backtracking::OfNames => Effort::Large,
+            Backtracking::Nowhere => Effort::for_bytes(bytes),
+            Backtracking::InStrings | Backtracking::InNames => Effort::Large,
         }
     }
 }
@@ -43,54 +43,60 @@ impl Traits {
 pub(super) enum Backtracking {
     /// None.
     Nowhere,
-    /// Some that texts have to match.
-    OfTexts,
-    /// Some of names of members, which only few and short names are worth.
-    OfNames,
+    /// Some patterns for string values.
+    InStrings,
+    /// Some patterns for property names, which are matched only if the names are few and short.
+    InNames,
 }
 
 impl Schema {
-    /// Compiles a schema whose references lead into `document`; nothing is fetched.
+    /// Compiles a schema whose references resolve within `document`; nothing is fetched.
     ///
     /// # Errors
-    /// Says why it is no schema.
+    /// Returns why the schema is invalid.
     pub(crate) fn compile(
         options: &ValidationOptions<'_>,
         schema: &Value,
         document: &Value,
     ) -> Result<Self, String> {
         let (validator, backtracking) = build(options, schema)?;
-        let traits = Traits {
+        let profile = CostProfile {
             backtracking,
-            is_recursive: reach::traits(document, &[schema], Backtracking::Nowhere)[0].is_recursive,
+            is_recursive: analysis::cost_profiles(document, &[schema], Backtracking::Nowhere)[0]
+                .is_recursive,
         };
-        Ok(Self { validator, traits })
+        Ok(Self { validator, profile })
     }
 
-    /// How much it is to read and check a JSON text of so many bytes.
+    /// Estimates the effort to parse and validate `bytes` bytes of JSON.
     pub(crate) fn effort(&self, bytes: usize) -> Effort {
-        self.traits.effort(bytes)
+        self.profile.effort(bytes)
     }
 
-    /// Lists what does not fit, at most `most` faults; there is none if the value is valid. `left` is the time that
-    /// backtracking may still take, here and in what is checked next.
-    pub(crate) fn faults(&self, value: &Value, most: usize, left: &mut Duration) -> Vec<Fault> {
+    /// Lists up to `errors_max` errors; none if the value is valid. `time_left` is the remaining
+    /// backtracking budget, shared with later validations.
+    pub(crate) fn errors(
+        &self,
+        value: &Value,
+        errors_max: usize,
+        time_left: &mut Duration,
+    ) -> Vec<SchemaViolation> {
         let check = Check {
             validator: &self.validator,
-            traits: self.traits,
+            profile: self.profile,
             instance: value,
             value,
         };
-        check.faults(most, left)
+        check.errors(errors_max, time_left)
     }
 
-    /// Why a value is not valid, if it is not.
-    pub(crate) fn fault(&self, value: &Value) -> Option<String> {
-        let faults = self.faults(value, 1, &mut BACKTRACKING_TIME_MAX.clone());
-        let fault = faults.into_iter().next()?;
-        Some(match fault.at.as_str() {
-            "" => fault.reason,
-            at => format!("{} at {at:?}", fault.reason),
+    /// Returns the first error, if the value is invalid.
+    pub(crate) fn first_error(&self, value: &Value) -> Option<String> {
+        let violations = self.errors(value, 1, &mut BACKTRACKING_TIME_MAX.clone());
+        let violation = violations.into_iter().next()?;
+        Some(match violation.at.as_str() {
+            "" => violation.reason,
+            at => format!("{} at {at:?}", violation.reason),
         })
     }
 }
@@ -109,11 +115,11 @@ pub(super) fn build(
     }
     let bounded = linear.with_keyword("pattern", patterns::compile);
     if let Ok(validator) = bounded.build(schema) {
-        return Ok((validator, Backtracking::OfTexts));
+        return Ok((validator, Backtracking::InStrings));
     }
     let names = PatternOptions::fancy_regex().backtrack_limit(NAME_BACKTRACKS_MAX);
     match bounded.with_pattern_options(names).build(schema) {
-        Ok(validator) => Ok((validator, Backtracking::OfNames)),
+        Ok(validator) => Ok((validator, Backtracking::InNames)),
         Err(error) => Err(error.to_string()),
     }
 }

@@ -11,24 +11,24 @@ use serde_json::{Map, Value, json};
 use tidegate_policy::Effort;
 
 use super::{
+    analysis,
     check::Check,
-    error::Fault,
-    reach,
-    schema::{Traits, build},
+    error::SchemaViolation,
+    schema::{CostProfile, build},
 };
 
 /// Compiled schemas, by their index.
 #[derive(Debug)]
 pub(crate) struct SchemaSet {
     validator: Validator,
-    traits: Vec<Traits>,
+    profiles: Vec<CostProfile>,
 }
 
 impl SchemaSet {
-    /// Compiles schemas whose references lead into `document`; nothing is fetched.
+    /// Compiles schemas whose references resolve within `document`; nothing is fetched.
     ///
     /// # Errors
-    /// Gives the index of the first that is no schema, and why.
+    /// Returns the index of the first invalid schema and the reason.
     pub(crate) fn compile(
         options: &ValidationOptions<'_>,
         schemas: &[Value],
@@ -37,8 +37,11 @@ impl SchemaSet {
         match build(options, &combined(schemas)) {
             Ok((validator, backtracking)) => {
                 let roots: Vec<&Value> = schemas.iter().collect();
-                let traits = reach::traits(document, &roots, backtracking);
-                Ok(Self { validator, traits })
+                let profiles = analysis::cost_profiles(document, &roots, backtracking);
+                Ok(Self {
+                    validator,
+                    profiles,
+                })
             }
             Err(reason) => Err(first_invalid(options, schemas, reason)),
         }
@@ -46,30 +49,33 @@ impl SchemaSet {
 
     /// As [`Schema::effort`](super::Schema::effort).
     pub(crate) fn effort(&self, index: usize, bytes: usize) -> Effort {
-        self.traits[index].effort(bytes)
+        self.profiles[index].effort(bytes)
     }
 
-    /// As [`Schema::faults`](super::Schema::faults).
-    pub(crate) fn faults(
+    /// As [`Schema::errors`](super::Schema::errors).
+    pub(crate) fn errors(
         &self,
         index: usize,
         value: Value,
-        most: usize,
-        left: &mut Duration,
-    ) -> Vec<Fault> {
+        errors_max: usize,
+        time_left: &mut Duration,
+    ) -> Vec<SchemaViolation> {
         let name = index.to_string();
         let instance = Value::Object(Map::from_iter([(name.clone(), value)]));
         let check = Check {
             validator: &self.validator,
-            traits: self.traits[index],
+            profile: self.profiles[index],
             instance: &instance,
             value: &instance[&name],
         };
-        let mut faults = check.faults(most, left);
-        for fault in faults.iter_mut().filter(|fault| !fault.at.is_empty()) {
-            fault.at.drain(..=name.len());
+        let mut violations = check.errors(errors_max, time_left);
+        for violation in violations
+            .iter_mut()
+            .filter(|violation| !violation.at.is_empty())
+        {
+            violation.at.drain(..=name.len());
         }
-        faults
+        violations
     }
 }
 

@@ -7,17 +7,17 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct JsonThreatProtectionConfig {
-    /// Most members of one object; -1 for no limit.
+    /// Maximum number of fields in one object; -1 for no limit.
     pub max_entries: Option<i64>,
-    /// Most elements of one array; -1 for no limit.
+    /// Maximum number of elements of one array; -1 for no limit.
     pub max_array_size: Option<i64>,
-    /// Deepest nesting of objects and arrays; -1 for the parser's own limit of 127.
+    /// Maximum nesting depth of objects and arrays; -1 for the parser's own limit of 127.
     pub max_depth: Option<i64>,
-    /// Longest name of a member in UTF-16 units; -1 for no limit.
+    /// Maximum length of a field name in UTF-16 units; -1 for no limit.
     pub max_name_length: Option<i64>,
-    /// Longest text value in UTF-16 units; -1 for no limit.
+    /// Maximum length of a string value in UTF-16 units; -1 for no limit.
     pub max_value_length: Option<i64>,
-    /// Whether an object that names a member twice is refused. True if nothing is said.
+    /// Whether objects with duplicate keys are rejected. Default true.
     pub prevent_duplicate_key: Option<bool>,
 }
 

@@ -10,9 +10,9 @@ use super::config::JsonThreatProtectionConfig;
 use super::scan::Limits;
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
-use crate::validation::threat::{limit, media_types, refusal};
+use crate::validation::threat::{limit, media_types, threat_rejection};
 
-/// The kind of policy.
+/// The `json-threat-protection` policy.
 #[derive(Debug)]
 pub struct JsonThreatProtection;
 
@@ -56,12 +56,13 @@ impl AsyncPolicy for Protection {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = Effort::on(body.len());
-            let checking = services.work(effort, &self.limits, move |limits| limits.check(&body));
+            let effort = Effort::for_bytes(body.len());
+            let checking =
+                services.run_or_offload(effort, &self.limits, move |limits| limits.check(&body));
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
-                Ok(Err(threat)) => refusal(threat.key(), threat),
-                Err(unfinished) => internal_error(unfinished),
+                Ok(Err(threat)) => threat_rejection(threat.key(), threat),
+                Err(error) => internal_error(error),
             }
         })
     }

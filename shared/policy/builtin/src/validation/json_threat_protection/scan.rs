@@ -1,4 +1,4 @@
-//! Walks JSON text without building anything of it.
+//! Scans JSON text without building a value.
 
 use std::cell::Cell;
 use std::collections::HashSet;
@@ -7,10 +7,10 @@ use std::fmt;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use thiserror::Error as ThisError;
 
-/// How the parser says that its own limit of depth was passed.
+/// Prefix of the parser's error when its own depth limit is exceeded.
 const RECURSION: &str = "recursion limit exceeded";
 
-/// What JSON text may be.
+/// Structural limits for JSON text.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     pub(super) entries: usize,
@@ -21,22 +21,22 @@ pub(super) struct Limits {
     pub(super) unique_names: bool,
 }
 
-/// What JSON text is that it may not be.
+/// A limit violation or syntax error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ThisError)]
 pub(super) enum Threat {
     #[error("no JSON")]
     Malformed,
-    #[error("an object names a member twice")]
+    #[error("an object has a duplicate key")]
     Duplicate,
     #[error("nested too deep")]
     Depth,
-    #[error("an object has too many members")]
+    #[error("an object has too many fields")]
     Entries,
     #[error("an array has too many elements")]
     ArraySize,
-    #[error("the name of a member is too long")]
+    #[error("a field name is too long")]
     NameLength,
-    #[error("a text is too long")]
+    #[error("a string is too long")]
     ValueLength,
 }
 
@@ -79,7 +79,7 @@ impl Limits {
     }
 }
 
-/// One value at a depth.
+/// Visitor for one value at a given depth.
 #[derive(Clone, Copy)]
 struct Walk<'w> {
     limits: &'w Limits,
@@ -88,15 +88,15 @@ struct Walk<'w> {
 }
 
 impl Walk<'_> {
-    fn expect<E: Error>(self, holds: bool, threat: Threat) -> Result<(), E> {
-        if holds {
+    fn expect<E: Error>(self, condition: bool, threat: Threat) -> Result<(), E> {
+        if condition {
             return Ok(());
         }
         self.found.set(Some(threat));
         Err(E::custom(threat))
     }
 
-    fn below<E: Error>(self) -> Result<Self, E> {
+    fn descend<E: Error>(self) -> Result<Self, E> {
         let depth = self.depth + 1;
         self.expect(depth <= self.limits.depth, Threat::Depth)?;
         Ok(Self { depth, ..self })
@@ -151,7 +151,7 @@ impl<'de> Visitor<'de> for Walk<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
-        let inner = self.below()?;
+        let inner = self.descend()?;
         let mut count = 0;
         while elements.next_element_seed(inner)?.is_some() {
             count += 1;
@@ -160,18 +160,18 @@ impl<'de> Visitor<'de> for Walk<'_> {
         Ok(())
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
-        let inner = self.below()?;
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
+        let inner = self.descend()?;
         let mut names: HashSet<String> = HashSet::new();
         let mut count = 0;
-        while let Some(name) = members.next_key::<String>()? {
+        while let Some(name) = entries.next_key::<String>()? {
             self.expect(length(&name) <= self.limits.name_length, Threat::NameLength)?;
             count += 1;
             self.expect(count <= self.limits.entries, Threat::Entries)?;
             if self.limits.unique_names {
                 self.expect(names.insert(name), Threat::Duplicate)?;
             }
-            members.next_value_seed(inner)?;
+            entries.next_value_seed(inner)?;
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! What is refused, and with which key.
+//! Tests for rejected bodies and their error keys.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -30,7 +30,7 @@ fn key(configuration: &Value, content_type: &str, body: &str) -> Option<String> 
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     let key = |body| key(&configuration, "application/json", body);
     assert_eq!(key(r#"{"a": [1, {"b": "fine"}]}"#), None);

@@ -9,16 +9,17 @@ use serde::Deserialize;
 pub struct JsonValidationConfig {
     /// The JSON schema as text; without `$schema` it is read as draft 4.
     pub schema: String,
-    /// Body of the refusal as JSON, with expressions.
+    /// Body of the rejection as JSON, with expressions.
     #[serde(default)]
     pub error_message: Option<String>,
-    /// Accepted and without effect: a schema that is no schema is refused at deployment.
+    /// Ignored: an invalid schema is always rejected at deployment.
     #[serde(default)]
     pub validate_unchecked: Option<bool>,
-    /// Accepted and without effect on the outcome: the first violation decides.
+    /// Ignored: the first violation decides the outcome.
     #[serde(default)]
     pub deep_check: Option<bool>,
-    /// Whether a response passes although it is invalid; its record has the violation. False if nothing is said.
+    /// Whether invalid responses are forwarded, with the violation added to the access-log record.
+    /// Default false.
     #[serde(default)]
     pub straight_respond_mode: Option<bool>,
 }

@@ -13,18 +13,18 @@ use tidegate_policy::{
 };
 
 use super::config::JsonValidationConfig;
-use crate::support::failures::{internal_error, let_pass};
+use crate::support::failures::{continue_with_error, internal_error};
 use crate::support::half::{EitherHalf, Half, on_either_half};
 use crate::support::schema_registry::Referenced;
 use crate::validation::json_schema::Schema;
 
-/// Longest schema in bytes.
+/// Maximum schema size in bytes.
 const SCHEMA_BYTES_MAX: usize = 1024 * 1024;
 
-/// Most characters of a violation in the log.
+/// Maximum number of characters of a violation in the log.
 const CAUSE_CHARACTERS_MAX: usize = 500;
 
-/// The kind of policy.
+/// The `json-validation` policy.
 #[derive(Debug)]
 pub struct JsonValidation;
 
@@ -47,7 +47,7 @@ impl PolicyKind for JsonValidation {
         let policy = Validation {
             schema: Arc::new(compile_schema(&config.schema, &[])?),
             error_message,
-            lets_responses_pass: config.straight_respond_mode.unwrap_or(false),
+            allows_invalid_responses: config.straight_respond_mode.unwrap_or(false),
         };
         Ok(on_either_half(policy, needs))
     }
@@ -55,21 +55,21 @@ impl PolicyKind for JsonValidation {
 
 /// Compiles a schema, which may refer to some others; nothing is fetched.
 pub(crate) fn compile_schema(text: &str, others: &[Referenced]) -> Result<Schema, ConfigError> {
-    let refused = |found: String, expected: &str| ConfigError::new("schema", found, expected);
+    let invalid = |found: String, expected: &str| ConfigError::new("schema", found, expected);
     let texts = others.iter().map(|other| other.text.len());
     let bytes = text.len() + texts.sum::<usize>();
     if bytes > SCHEMA_BYTES_MAX {
         let expected = format!("at most {SCHEMA_BYTES_MAX} bytes");
-        return Err(refused(format!("{bytes} bytes"), &expected));
+        return Err(invalid(format!("{bytes} bytes"), &expected));
     }
     let read = |text: &str| {
         let schema = serde_json::from_str::<Value>(text);
-        schema.map_err(|error| refused(error.to_string(), "a JSON schema as text"))
+        schema.map_err(|error| invalid(error.to_string(), "a JSON schema as text"))
     };
     let schema = read(text)?;
     let dialect = schema.get("$schema").and_then(Value::as_str);
     if dialect.is_some_and(|dialect| dialect.contains("draft-03")) {
-        return Err(refused(
+        return Err(invalid(
             "draft 3".to_owned(),
             "JSON schema draft 4 or newer",
         ));
@@ -82,23 +82,23 @@ pub(crate) fn compile_schema(text: &str, others: &[Referenced]) -> Result<Schema
         let others = others.iter();
         let others =
             others.map(|other| Ok::<_, ConfigError>((other.name.clone(), read(&other.text)?)));
-        options = options.with_retriever(Others(others.collect::<Result<_, _>>()?));
+        options = options.with_retriever(ReferenceRetriever(others.collect::<Result<_, _>>()?));
     }
     Schema::compile(&options, &schema, &schema)
-        .map_err(|error| refused(error, "a valid JSON schema"))
+        .map_err(|error| invalid(error, "a valid JSON schema"))
 }
 
-/// Schemas that another one refers to by these names.
-struct Others(Vec<(String, Value)>);
+/// Referenced schemas, by name.
+struct ReferenceRetriever(Vec<(String, Value)>);
 
-impl Retrieve for Others {
+impl Retrieve for ReferenceRetriever {
     fn retrieve(&self, uri: &Uri<String>) -> Result<Value, Box<dyn Error + Send + Sync>> {
-        // A name that is no whole URI was made one, by the id of the schema that has it.
-        let is_meant = |name: &str| {
+        // A relative name has been resolved against the ID of the referencing schema.
+        let matches_uri = |name: &str| {
             let before = uri.as_str().strip_suffix(name.trim_start_matches("./"));
             before.is_some_and(|before| before.is_empty() || before.ends_with('/'))
         };
-        let found = self.0.iter().find(|(name, _)| is_meant(name));
+        let found = self.0.iter().find(|(name, _)| matches_uri(name));
         let found = found.map(|(_, schema)| schema.clone());
         found.ok_or_else(|| format!("{uri} is not among its references").into())
     }
@@ -108,45 +108,45 @@ impl Retrieve for Others {
 struct Validation {
     schema: Arc<Schema>,
     error_message: Option<Template>,
-    lets_responses_pass: bool,
+    allows_invalid_responses: bool,
 }
 
-/// What a half answers to a broken body.
-struct Refusal {
+/// Status, error keys and message for an invalid request or response body.
+struct Rejection {
     status: StatusCode,
     format_key: &'static str,
     payload_key: &'static str,
     message: &'static str,
 }
 
-const OF_REQUEST: Refusal = Refusal {
+const REQUEST_REJECTION: Rejection = Rejection {
     status: StatusCode::BAD_REQUEST,
     format_key: "JSON_INVALID_FORMAT",
     payload_key: "JSON_INVALID_PAYLOAD",
     message: "Bad Request",
 };
 
-const OF_RESPONSE: Refusal = Refusal {
+const RESPONSE_REJECTION: Rejection = Rejection {
     status: StatusCode::INTERNAL_SERVER_ERROR,
     format_key: "JSON_INVALID_RESPONSE_FORMAT",
     payload_key: "JSON_INVALID_RESPONSE_PAYLOAD",
     message: "Internal Error",
 };
 
-/// Why a body is refused.
-enum Fault {
-    /// It is no JSON.
+/// Why a body is rejected.
+enum BodyError {
+    /// It is not JSON.
     Format(String),
-    /// It does not fit the schema.
+    /// It does not match the schema.
     Payload(String),
 }
 
-fn check(schema: &Schema, body: &[u8]) -> Result<(), Fault> {
+fn check(schema: &Schema, body: &[u8]) -> Result<(), BodyError> {
     let value: Value =
-        serde_json::from_slice(body).map_err(|error| Fault::Format(error.to_string()))?;
-    match schema.fault(&value) {
+        serde_json::from_slice(body).map_err(|error| BodyError::Format(error.to_string()))?;
+    match schema.first_error(&value) {
         None => Ok(()),
-        Some(cause) => Err(Fault::Payload(cause)),
+        Some(cause) => Err(BodyError::Payload(cause)),
     }
 }
 
@@ -157,39 +157,47 @@ impl EitherHalf for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        // As the reference engine has it, there is nothing to check in a message without a body.
+        // As in the reference engine, a message without a body is not validated.
         let Some(body) = half.body(exchange).cloned() else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
             let effort = self.schema.effort(body.len());
-            let checking = services.work(effort, &self.schema, move |schema| check(schema, &body));
+            let checking =
+                services.run_or_offload(effort, &self.schema, move |schema| check(schema, &body));
             match checking.await {
                 Ok(checked) => self.outcome(half, exchange, checked),
-                Err(unfinished) => internal_error(unfinished),
+                Err(error) => internal_error(error),
             }
         })
     }
 }
 
 impl Validation {
-    fn outcome(&self, half: Half, exchange: &mut Exchange, checked: Result<(), Fault>) -> Outcome {
-        let Err(fault) = checked else {
+    fn outcome(
+        &self,
+        half: Half,
+        exchange: &mut Exchange,
+        checked: Result<(), BodyError>,
+    ) -> Outcome {
+        let Err(error) = checked else {
             return Outcome::Continue;
         };
-        let refusal = match half {
-            Half::Request => &OF_REQUEST,
-            Half::Response => &OF_RESPONSE,
+        let rejection = match half {
+            Half::Request => &REQUEST_REJECTION,
+            Half::Response => &RESPONSE_REJECTION,
         };
-        let (key, cause) = match fault {
-            Fault::Format(cause) => (refusal.format_key, cause),
-            Fault::Payload(cause) => (refusal.payload_key, cause),
+        let (key, cause) = match error {
+            BodyError::Format(cause) => (rejection.format_key, cause),
+            BodyError::Payload(cause) => (rejection.payload_key, cause),
         };
         let cause: String = cause.chars().take(CAUSE_CHARACTERS_MAX).collect();
-        if half == Half::Response && self.lets_responses_pass {
-            return let_pass(exchange, format!("{key}: {cause}"));
+        if half == Half::Response && self.allows_invalid_responses {
+            return continue_with_error(exchange, format!("{key}: {cause}"));
         }
-        let mut failure = Failure::new(refusal.status).with_key(key).with_cause(cause);
+        let mut failure = Failure::new(rejection.status)
+            .with_key(key)
+            .with_cause(cause);
         let configured = self
             .error_message
             .as_ref()
@@ -199,7 +207,7 @@ impl Validation {
                 failure.message = Some(Text::from(text.into_owned()));
                 failure.content_type = Some(Text::constant("application/json"));
             }
-            None => failure.message = Some(Text::constant(refusal.message)),
+            None => failure.message = Some(Text::constant(rejection.message)),
         }
         Outcome::fail(failure)
     }

@@ -1,4 +1,4 @@
-//! Bodies, keys and messages of both halves.
+//! Tests for request and response bodies, error keys and messages.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use tidegate_policy::{Failure, Phase, Services};
 use super::policy::compile_schema;
 use crate::support::schema_registry::Referenced;
 use crate::testing::fakes::BusyThreads;
-use crate::testing::{example, exchange, failure, refusal, run, run_with, services};
+use crate::testing::{compile_error, example, exchange, failure, run, run_with, services};
 
 const NAME: &str = "json-validation";
 
@@ -34,7 +34,7 @@ fn checked_with(
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     assert!(checked(&configuration, Phase::Request, r#"{"name": "a"}"#).is_none());
     let failure = checked(&configuration, Phase::Request, r#"{"name": 1}"#).unwrap();
@@ -47,7 +47,7 @@ fn the_example_of_the_readme_runs() {
 }
 
 #[test]
-fn each_half_has_its_status_and_keys() {
+fn request_and_response_have_own_status_and_keys() {
     let configuration = json!({"schema": r#"{"required": ["a"]}"#});
     for (phase, body, status, key, message) in [
         (
@@ -101,10 +101,10 @@ fn responses_pass_in_straight_mode_with_a_note_and_requests_do_not() {
     let mut exchange = exchange();
     exchange.response.content = Bytes::from_static(b"[]").into();
     assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
-    let fault = exchange.reporting_mut().faults.join("; ");
+    let error = exchange.reporting_mut().tolerated_errors.join("; ");
     assert!(
-        fault.starts_with("JSON_INVALID_RESPONSE_PAYLOAD: "),
-        "{fault}"
+        error.starts_with("JSON_INVALID_RESPONSE_PAYLOAD: "),
+        "{error}"
     );
     assert!(checked(&configuration, Phase::Request, "[]").is_some());
 }
@@ -140,7 +140,7 @@ fn patterns_may_look_around_within_bounds() {
 }
 
 #[test]
-fn what_may_take_long_is_checked_away_from_the_worker() {
+fn offloads_expensive_validation() {
     let mut busy = services();
     busy.compute = Arc::new(BusyThreads);
     let plain = json!({"schema": r#"{"items": {"type": "string"}}"#});
@@ -161,7 +161,7 @@ fn what_may_take_long_is_checked_away_from_the_worker() {
 }
 
 #[test]
-fn schemas_that_are_none_are_refused() {
+fn rejects_invalid_schemas() {
     for schema in [
         "",
         "{",
@@ -171,7 +171,7 @@ fn schemas_that_are_none_are_refused() {
         r#"{"$schema": "http://json-schema.org/draft-03/schema#"}"#,
     ] {
         assert_eq!(
-            refusal(NAME, &json!({"schema": schema})).path,
+            compile_error(NAME, &json!({"schema": schema})).path,
             "schema",
             "{schema}"
         );
@@ -188,8 +188,8 @@ fn a_schema_may_refer_to_others_of_its_registry() {
     for id in ["", id] {
         let order = format!(r#"{{{id} "items": {{"$ref": "item.json"}}}}"#);
         let schema = compile_schema(&order, std::slice::from_ref(&item)).unwrap();
-        assert_eq!(schema.fault(&json!([{"sku": 1}])), None);
-        assert!(schema.fault(&json!([{}])).is_some());
+        assert_eq!(schema.first_error(&json!([{"sku": 1}])), None);
+        assert!(schema.first_error(&json!([{}])).is_some());
         assert!(compile_schema(&order, &[]).is_err());
     }
 }

@@ -1,5 +1,5 @@
-//! Holds a request or a response against its operation and lists what does not fit. First all that needs the exchange,
-//! then what schemas have to say, which may take long.
+//! Checks a request or response against its operation and lists the mismatches. Checks that need
+//! the exchange run first; schema validation, which may be slow, is deferred.
 
 use bytes::Bytes;
 use http::HeaderMap;
@@ -9,14 +9,14 @@ use serde_json::{Number, Value};
 use tidegate_policy::{Effort, Exchange};
 
 use super::config::{ParameterKind, ValidationOptions};
-use super::spec::{Form, Found, Media, Parameter, Place, SchemaId, Spec};
+use super::spec::{Found, Media, Parameter, ParameterLocation, ParameterStyle, SchemaId, Spec};
 use crate::validation::json_schema::BACKTRACKING_TIME_MAX;
 use crate::validation::threat::media_types;
 
-/// Most findings that are listed.
+/// Maximum number of findings that are listed.
 const FINDINGS_MAX: usize = 20;
 
-/// What does not fit, bounded.
+/// A bounded list of mismatches.
 #[derive(Debug, Default)]
 pub(super) struct Findings(pub(super) Vec<String>);
 
@@ -28,75 +28,75 @@ impl Findings {
     }
 }
 
-/// What was found, and what schemas have not been asked about yet.
+/// Findings so far, and the values that still need schema validation.
 #[derive(Debug, Default)]
 pub(super) struct Checks {
     findings: Findings,
-    described: Vec<Described>,
+    pending: Vec<PendingValue>,
 }
 
-/// A value with the schema that describes it.
+/// A value that awaits validation against its schema.
 #[derive(Debug)]
-struct Described {
-    /// What it is, for findings.
-    what: String,
+struct PendingValue {
+    /// Label for findings.
+    label: String,
     schema: SchemaId,
-    given: Given,
+    input: Input,
 }
 
 #[derive(Debug)]
-enum Given {
+enum Input {
     Parameter(Value),
-    /// JSON, as it should be.
+    /// A body that should be JSON.
     Body(Bytes),
 }
 
 impl Checks {
-    /// There is one finding, and nothing to ask.
-    pub(super) fn found(finding: String) -> Self {
+    /// Creates a result with one finding and nothing left to validate.
+    pub(super) fn with_finding(finding: String) -> Self {
         Self {
             findings: Findings(vec![finding]),
-            described: Vec::new(),
+            pending: Vec::new(),
         }
     }
 
-    /// How much it is to ask the schemas.
+    /// Estimates the effort of schema validation.
     pub(super) fn effort(&self, spec: &Spec) -> Effort {
-        let efforts = self.described.iter().map(|described| {
-            let bytes = match &described.given {
-                // It came in a head, which is short.
-                Given::Parameter(_) => 0,
-                Given::Body(text) => text.len(),
+        let efforts = self.pending.iter().map(|described| {
+            let bytes = match &described.input {
+                // Parameters come from the request head, which is small.
+                Input::Parameter(_) => 0,
+                Input::Body(text) => text.len(),
             };
             spec.schemas.effort(described.schema.0, bytes)
         });
         efforts.max().unwrap_or(Effort::Small)
     }
 
-    /// Asks the schemas; returns all that does not fit.
+    /// Runs schema validation and returns all findings.
     pub(super) fn finish(self, spec: &Spec) -> Findings {
         let mut findings = self.findings;
-        let mut left = BACKTRACKING_TIME_MAX;
-        for Described {
-            what,
+        let mut time_left = BACKTRACKING_TIME_MAX;
+        for PendingValue {
+            label,
             schema,
-            given,
-        } in self.described
+            input,
+        } in self.pending
         {
-            let value = match given {
-                Given::Parameter(value) => Ok(value),
-                Given::Body(text) => serde_json::from_slice(&text),
+            let value = match input {
+                Input::Parameter(value) => Ok(value),
+                Input::Body(text) => serde_json::from_slice(&text),
             };
             match value {
                 Ok(value) => {
-                    for fault in spec
-                        .schemas
-                        .faults(schema.0, value, FINDINGS_MAX, &mut left)
+                    for violation in
+                        spec.schemas
+                            .errors(schema.0, value, FINDINGS_MAX, &mut time_left)
                     {
-                        findings.add(|| format!("{what}{}: {}", fault.at, fault.reason));
+                        findings.add(|| format!("{label}{}: {}", violation.at, violation.reason));
                     }
                 }
-                Err(error) => findings.add(|| format!("{what}: not JSON ({error})")),
+                Err(error) => findings.add(|| format!("{label}: not JSON ({error})")),
             }
         }
         findings
@@ -112,7 +112,7 @@ pub(super) fn request(
     let mut checks = Checks::default();
     if options.validate_request_parameters {
         for parameter in &found.operation.parameters {
-            if is_checked(parameter.place, options) {
+            if is_checked(parameter.location, options) {
                 check_parameter(exchange, found, parameter, &mut checks);
             }
         }
@@ -121,7 +121,8 @@ pub(super) fn request(
         for given in exchange.request.query.parameters() {
             let name = decoded(&given.name);
             let mut known = found.operation.parameters.iter();
-            if !known.any(|known| known.place == Place::Query && known.name == name) {
+            if !known.any(|known| known.location == ParameterLocation::Query && known.name == name)
+            {
                 let finding = || format!("query parameter {name}: not described");
                 checks.findings.add(finding);
             }
@@ -191,12 +192,12 @@ pub(super) fn response(
     checks
 }
 
-fn is_checked(place: Place, options: &ValidationOptions) -> bool {
-    let kind = match place {
-        Place::Path => return true,
-        Place::Query => ParameterKind::QueryParams,
-        Place::Header => ParameterKind::Headers,
-        Place::Cookie => ParameterKind::Cookies,
+fn is_checked(location: ParameterLocation, options: &ValidationOptions) -> bool {
+    let kind = match location {
+        ParameterLocation::Path => return true,
+        ParameterLocation::Query => ParameterKind::QueryParams,
+        ParameterLocation::Header => ParameterKind::Headers,
+        ParameterLocation::Cookie => ParameterKind::Cookies,
     };
     options.validate_request_parameters_options.contains(&kind)
 }
@@ -213,34 +214,34 @@ fn check_parameter(
             .iter()
             .any(|reserved| name.eq_ignore_ascii_case(reserved))
     };
-    if parameter.place == Place::Header && is_reserved(&parameter.name) {
+    if parameter.location == ParameterLocation::Header && is_reserved(&parameter.name) {
         return;
     }
     let texts = texts(exchange, found, parameter);
-    let what = format!("{:?} parameter {}", parameter.place, parameter.name).to_lowercase();
+    let label = format!("{:?} parameter {}", parameter.location, parameter.name).to_lowercase();
     let Some(first) = texts.first() else {
         if parameter.is_required {
-            checks.findings.add(|| format!("{what}: required"));
+            checks.findings.add(|| format!("{label}: required"));
         }
         return;
     };
     let value = match &parameter.form {
-        Form::Unchecked => return,
-        Form::Single(types) => typed(first, types),
-        Form::List {
+        ParameterStyle::Unchecked => return,
+        ParameterStyle::Single(types) => typed(first, types),
+        ParameterStyle::List {
             is_repeated: true,
             item,
         } => texts.iter().map(|text| typed(text, item)).collect(),
-        Form::List {
+        ParameterStyle::List {
             is_repeated: false,
             item,
         } => first.split(',').map(|text| typed(text, item)).collect(),
     };
     if let Some(schema) = parameter.schema {
-        checks.described.push(Described {
-            what,
+        checks.pending.push(PendingValue {
+            label,
             schema,
-            given: Given::Parameter(value),
+            input: Input::Parameter(value),
         });
     }
 }
@@ -249,27 +250,27 @@ fn check_parameter(
 fn texts(exchange: &Exchange, found: &Found<'_>, parameter: &Parameter) -> Vec<String> {
     let request = &exchange.request;
     let name = parameter.name.as_str();
-    match parameter.place {
-        Place::Path => {
+    match parameter.location {
+        ParameterLocation::Path => {
             let values = found.path_values.iter().filter(|(known, _)| *known == name);
             values
                 .map(|(_, value)| percent_decode_str(value).decode_utf8_lossy().into_owned())
                 .collect()
         }
-        Place::Query => {
+        ParameterLocation::Query => {
             let given = request.query.parameters().iter();
             let given = given.filter(|given| decoded(&given.name) == name);
             given
                 .map(|given| decoded(given.value.as_deref().unwrap_or_default()))
                 .collect()
         }
-        Place::Header => {
+        ParameterLocation::Header => {
             let values = request.headers.get_all(name).iter();
             values
                 .map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned())
                 .collect()
         }
-        Place::Cookie => {
+        ParameterLocation::Cookie => {
             let values = request.headers.get_all(COOKIE).iter();
             let pairs = values.filter_map(|value| value.to_str().ok());
             let pairs = pairs.flat_map(|value| value.split(';'));
@@ -280,7 +281,7 @@ fn texts(exchange: &Exchange, found: &Found<'_>, parameter: &Parameter) -> Vec<S
     }
 }
 
-/// Decodes a part of the query, where a plus is a blank.
+/// Decodes a query component, in which `+` is a space.
 fn decoded(raw: &str) -> String {
     let raw = raw.replace('+', " ");
     percent_decode_str(&raw).decode_utf8_lossy().into_owned()
@@ -336,10 +337,10 @@ fn check_body(
     };
     let is_json = essence == "application/json" || essence.ends_with("+json");
     if let (Some(schema), Some(body), true) = (media.schema, body, is_json) {
-        checks.described.push(Described {
-            what: "body".to_owned(),
+        checks.pending.push(PendingValue {
+            label: "body".to_owned(),
             schema,
-            given: Given::Body(body.clone()),
+            input: Input::Body(body.clone()),
         });
     }
 }

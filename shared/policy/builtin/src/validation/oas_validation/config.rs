@@ -25,7 +25,7 @@ pub struct OasValidationConfig {
     pub validation_options: ValidationOptions,
 }
 
-/// What is checked; all but the rare checks is on if nothing is said.
+/// Which checks run. By default, all but the uncommon ones.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[expect(
@@ -33,11 +33,12 @@ pub struct OasValidationConfig {
     reason = "the members of the configuration as definitions write them"
 )]
 pub struct ValidationOptions {
-    /// Whether requests and responses with errors pass; their records have the errors.
+    /// Whether invalid requests and responses are forwarded, with the errors added to the
+    /// access-log record.
     pub log_instead_of_throw_error: bool,
-    /// Whether the client learns what is wrong with its request.
+    /// Whether the error response lists what is wrong with the request.
     pub return_detailed_error_report: bool,
-    /// Whether a slash at the end makes another path.
+    /// Whether a trailing slash is significant.
     pub strict_operation_path_matching: bool,
     /// Whether path and method must be described.
     pub validate_request_path_and_method: bool,
@@ -51,7 +52,8 @@ pub struct ValidationOptions {
     pub validate_request_parameters_options: Vec<ParameterKind>,
     /// Whether query parameters must be described.
     pub validate_request_query_params_unexpected: bool,
-    /// Whether security schemes are checked; Tidegate does not, so that such a step cannot be deployed.
+    /// Whether security schemes are checked. Not supported: a step that enables it cannot be
+    /// deployed.
     pub validate_request_security: bool,
     /// Whether JSON bodies of responses are checked.
     pub validate_response_body: bool,

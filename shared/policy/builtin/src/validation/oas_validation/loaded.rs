@@ -1,4 +1,5 @@
-//! Descriptions of resources and URLs. All steps that use the same one share one compiled copy.
+//! Cache of descriptions loaded from resources and URLs. Steps that use the same description share
+//! one compiled copy.
 
 use std::sync::{Arc, Weak};
 
@@ -34,7 +35,7 @@ impl Loaded {
     }
 }
 
-/// What a step got from its source last time.
+/// The description that a step loaded last.
 #[derive(Debug)]
 pub(super) struct LastLoaded {
     /// The step's own buffer: an equal one of another API may have been compiled.
@@ -45,7 +46,7 @@ pub(super) struct LastLoaded {
 impl LastLoaded {
     /// Whether `source` is the same description. An inline resource returns the same buffer for every request, which spares
     /// comparing megabytes.
-    pub(super) fn is_of(&self, source: &Bytes) -> bool {
+    pub(super) fn matches(&self, source: &Bytes) -> bool {
         std::ptr::eq(&*self.source, &**source) || self.source == *source
     }
 }

@@ -16,22 +16,22 @@ use super::check::{Checks, Findings};
 use super::config::{OasValidationConfig, ValidationOptions};
 use super::source::Source;
 use super::spec::Spec;
-use crate::support::failures::{internal_error, let_pass};
+use crate::support::failures::{continue_with_error, internal_error};
 use crate::support::half::{EitherHalf, Half, on_either_half};
 
-/// Key of the failure when a request or a response does not fit.
+/// Error key for a request or response that does not match the description.
 pub const INVALID: &str = "OAS_VALIDATION_ERROR";
 
-/// Key of the failure when the API has no such resource.
+/// Error key used when the API has no such resource.
 pub const NO_RESOURCE: &str = "NO_OAS_RESOURCE";
 
-/// Key of the failure when the description cannot be fetched.
+/// Error key used when the description cannot be fetched.
 pub const NOT_PROVIDED: &str = "NO_OAS_PROVIDED";
 
-/// Key of the failure when the description cannot be used.
+/// Error key used when the description cannot be used.
 pub const NOT_LOADED: &str = "UNABLE_TO_LOAD_OAS_KEY";
 
-/// The kind of policy.
+/// The `oas-validation` policy.
 #[derive(Debug)]
 pub struct OasValidation;
 
@@ -75,7 +75,7 @@ impl PolicyKind for OasValidation {
     }
 }
 
-/// The resource that a step has its description from.
+/// Returns the resource from which a step loads its description.
 pub(crate) fn resource_of(step: &Step) -> Option<&str> {
     let text = |name: &str| {
         let text = step.configuration.get(name).and_then(Value::as_str);
@@ -89,7 +89,7 @@ pub(crate) fn resource_of(step: &Step) -> Option<&str> {
     }
 }
 
-/// Says why a text is no description that messages can be checked against.
+/// Checks that a text is a usable OpenAPI description.
 pub(crate) fn check_description(text: &str) -> Result<(), String> {
     Spec::compile(text.as_bytes()).map(drop)
 }
@@ -135,21 +135,21 @@ impl Validation {
     ) -> Outcome {
         let checks = self.begin(half, exchange, spec);
         let effort = checks.effort(spec);
-        let checking = services.work(effort, spec, move |spec| checks.finish(spec));
+        let checking = services.run_or_offload(effort, spec, move |spec| checks.finish(spec));
         let findings = match checking.await {
             Ok(findings) => findings,
-            Err(unfinished) => return internal_error(unfinished),
+            Err(offload_error) => return internal_error(offload_error),
         };
         if findings.0.is_empty() {
             return Outcome::Continue;
         }
         if self.options.log_instead_of_throw_error {
-            return let_pass(exchange, format!("{INVALID}: {}", findings.0.join("; ")));
+            return continue_with_error(exchange, format!("{INVALID}: {}", findings.0.join("; ")));
         }
         Outcome::fail(self.failure(half, &findings))
     }
 
-    /// Holds an exchange against its operation, all but the schemas.
+    /// Checks an exchange against its operation, except for the schemas.
     fn begin(&self, half: Half, exchange: &Exchange, spec: &Spec) -> Checks {
         let options = &self.options;
         let path = self.path(exchange);
@@ -159,7 +159,7 @@ impl Validation {
             (Some(found), Half::Request) => check::request(exchange, found, options),
             (Some(found), Half::Response) => check::response(exchange, found, options),
             (None, Half::Request) if options.validate_request_path_and_method => {
-                Checks::found(format!("{method} {path}: not described"))
+                Checks::with_finding(format!("{method} {path}: not described"))
             }
             (None, _) => Checks::default(),
         }

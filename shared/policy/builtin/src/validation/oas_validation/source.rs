@@ -32,13 +32,13 @@ pub(super) enum Origin {
 
 impl Source {
     pub(super) fn compile(config: &OasValidationConfig) -> Result<Self, ConfigError> {
-        let members = [
+        let fields = [
             ("sourceJson", &config.source_json),
             ("sourceYaml", &config.source_yaml),
             ("sourceUrl", &config.source_url),
             ("resourceName", &config.resource_name),
         ];
-        let given = members
+        let given = fields
             .into_iter()
             .filter_map(|(name, text)| Some((name, text.as_deref()?)))
             .find(|(_, text)| !text.trim().is_empty());
@@ -104,7 +104,7 @@ impl Origin {
             }
         };
         let usable = |loaded: &Loaded| loaded.spec.clone().map_err(|reason| (NOT_LOADED, reason));
-        if let Some(last) = last.lock().as_ref().filter(|last| last.is_of(&bytes)) {
+        if let Some(last) = last.lock().as_ref().filter(|last| last.matches(&bytes)) {
             return usable(&last.loaded);
         }
         // The other thread stores the result, so that it is kept if this request is cancelled meanwhile.
@@ -120,6 +120,6 @@ impl Origin {
         });
         compiling
             .await
-            .map_err(|unfinished| (NOT_LOADED, unfinished.to_string()))?
+            .map_err(|offload_error| (NOT_LOADED, offload_error.to_string()))?
     }
 }

@@ -11,7 +11,7 @@ use crate::validation::json_schema::SchemaSet;
 
 const URI: &str = "urn:tidegate:openapi";
 
-/// Most references that are followed from one place.
+/// Maximum length of a reference chain.
 const HOPS_MAX: usize = 32;
 
 const METHODS: [&str; 8] = [
@@ -25,7 +25,7 @@ pub(super) struct Spec {
     pub(super) schemas: SchemaSet,
 }
 
-/// The place of a schema among those of its description.
+/// Index of a schema within its description.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SchemaId(pub(super) usize);
 
@@ -41,7 +41,7 @@ enum Segment {
     Parameter(String),
 }
 
-/// What the description says of one method of one path.
+/// The description of one method on one path.
 #[derive(Debug)]
 pub(super) struct Operation {
     pub(super) parameters: Vec<Parameter>,
@@ -56,24 +56,24 @@ pub(super) struct Operation {
 #[derive(Debug)]
 pub(super) struct Parameter {
     pub(super) name: String,
-    pub(super) place: Place,
+    pub(super) location: ParameterLocation,
     pub(super) is_required: bool,
-    pub(super) form: Form,
+    pub(super) form: ParameterStyle,
     pub(super) schema: Option<SchemaId>,
 }
 
-/// Where a parameter stands.
+/// Location of a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum ParameterLocation {
     Path,
     Query,
     Header,
     Cookie,
 }
 
-/// How the text of a parameter becomes a value.
+/// How a parameter's text is converted to a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum ParameterStyle {
     /// As one value of these types.
     Single(Vec<String>),
     /// As a list: repeated, or with commas in between.
@@ -180,7 +180,7 @@ struct Compiler<'c> {
 impl Compiler<'_> {
     fn paths(&self) -> Result<Vec<Path>, String> {
         let mut paths = Vec::new();
-        for (path, _) in members(self.root.get("paths")) {
+        for (path, _) in entries(self.root.get("paths")) {
             let (item, at) = self.follow(format!("/paths/{}", escaped(path)))?;
             let mut operations = BTreeMap::new();
             for method in METHODS {
@@ -210,23 +210,23 @@ impl Compiler<'_> {
     }
 
     fn operation(&self, item: &Value, at: &str, method: &str) -> Result<Operation, String> {
-        let place = format!("{at}/{method}");
+        let pointer = format!("{at}/{method}");
         let operation = &item[method];
         let mut parameters = self.parameters(item, at)?;
-        for own in self.parameters(operation, &place)? {
-            parameters.retain(|known| known.name != own.name || known.place != own.place);
+        for own in self.parameters(operation, &pointer)? {
+            parameters.retain(|known| known.name != own.name || known.location != own.location);
             parameters.push(own);
         }
         let mut request = None;
         let mut is_request_required = false;
         if operation.get("requestBody").is_some() {
-            let (body, at) = self.follow(format!("{place}/requestBody"))?;
+            let (body, at) = self.follow(format!("{pointer}/requestBody"))?;
             is_request_required = body["required"] == json!(true);
             request = Some(self.content(body, &at));
         }
         let mut responses = BTreeMap::new();
-        for (status, _) in members(operation.get("responses")) {
-            let (response, at) = self.follow(format!("{place}/responses/{}", escaped(status)))?;
+        for (status, _) in entries(operation.get("responses")) {
+            let (response, at) = self.follow(format!("{pointer}/responses/{}", escaped(status)))?;
             responses.insert(status.to_ascii_uppercase(), self.content(response, &at));
         }
         Ok(Operation {
@@ -243,12 +243,12 @@ impl Compiler<'_> {
         let mut parameters = Vec::with_capacity(count);
         for index in 0..count {
             let (parameter, at) = self.follow(format!("{at}/parameters/{index}"))?;
-            let place = match parameter["in"].as_str() {
-                Some("path") => Place::Path,
-                Some("query") => Place::Query,
-                Some("header") => Place::Header,
-                Some("cookie") => Place::Cookie,
-                _ => return Err(format!("{at}: a parameter without a place")),
+            let location = match parameter["in"].as_str() {
+                Some("path") => ParameterLocation::Path,
+                Some("query") => ParameterLocation::Query,
+                Some("header") => ParameterLocation::Header,
+                Some("cookie") => ParameterLocation::Cookie,
+                _ => return Err(format!("{at}: a parameter without a location")),
             };
             let Some(name) = parameter["name"].as_str() else {
                 return Err(format!("{at}: a parameter without a name"));
@@ -258,49 +258,56 @@ impl Compiler<'_> {
                 .map(|_| self.schema(format!("{at}/schema")));
             parameters.push(Parameter {
                 name: name.to_owned(),
-                place,
-                is_required: place == Place::Path || parameter["required"] == json!(true),
-                form: self.form(parameter, &at, place)?,
+                location,
+                is_required: location == ParameterLocation::Path
+                    || parameter["required"] == json!(true),
+                form: self.form(parameter, &at, location)?,
                 schema,
             });
         }
         Ok(parameters)
     }
 
-    fn form(&self, parameter: &Value, at: &str, place: Place) -> Result<Form, String> {
+    fn form(
+        &self,
+        parameter: &Value,
+        at: &str,
+        location: ParameterLocation,
+    ) -> Result<ParameterStyle, String> {
         if parameter.get("schema").is_none() {
-            return Ok(Form::Unchecked);
+            return Ok(ParameterStyle::Unchecked);
         }
         let (schema, at) = self.follow(format!("{at}/schema"))?;
         let types = types_of(schema);
         if types.iter().any(|known| known == "object") {
-            return Ok(Form::Unchecked);
+            return Ok(ParameterStyle::Unchecked);
         }
         if !types.iter().any(|known| known == "array") {
-            return Ok(Form::Single(types));
+            return Ok(ParameterStyle::Single(types));
         }
-        let default = if place == Place::Query || place == Place::Cookie {
-            "form"
-        } else {
-            "simple"
-        };
+        let default =
+            if location == ParameterLocation::Query || location == ParameterLocation::Cookie {
+                "form"
+            } else {
+                "simple"
+            };
         let style = parameter["style"].as_str().unwrap_or(default);
         if style != default {
-            return Ok(Form::Unchecked);
+            return Ok(ParameterStyle::Unchecked);
         }
         let item = match schema.get("items") {
             None => Vec::new(),
             Some(_) => types_of(self.follow(format!("{at}/items"))?.0),
         };
         let explodes = parameter["explode"].as_bool().unwrap_or(style == "form");
-        Ok(Form::List {
-            is_repeated: explodes && place == Place::Query,
+        Ok(ParameterStyle::List {
+            is_repeated: explodes && location == ParameterLocation::Query,
             item,
         })
     }
 
     fn content(&self, owner: &Value, at: &str) -> Vec<Media> {
-        let media = members(owner.get("content")).map(|(range, described)| {
+        let media = entries(owner.get("content")).map(|(range, described)| {
             let pointer = format!("{at}/content/{}/schema", escaped(range));
             Media {
                 range: range.to_ascii_lowercase(),
@@ -352,11 +359,11 @@ impl Compiler<'_> {
                 },
             }
         }
-        Err(format!("{pointer}: references in a circle"))
+        Err(format!("{pointer}: circular references"))
     }
 }
 
-fn members(value: Option<&Value>) -> impl Iterator<Item = (&String, &Value)> {
+fn entries(value: Option<&Value>) -> impl Iterator<Item = (&String, &Value)> {
     value.and_then(Value::as_object).into_iter().flatten()
 }
 
@@ -379,7 +386,7 @@ fn escaped(name: &str) -> String {
 /// A pointer as the fragment of a URI.
 fn fragment(pointer: &str) -> String {
     use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-    const KEPT_OUT: &AsciiSet = &CONTROLS
+    const ESCAPED: &AsciiSet = &CONTROLS
         .add(b' ')
         .add(b'"')
         .add(b'#')
@@ -394,17 +401,17 @@ fn fragment(pointer: &str) -> String {
         .add(b'{')
         .add(b'|')
         .add(b'}');
-    utf8_percent_encode(pointer, KEPT_OUT).to_string()
+    utf8_percent_encode(pointer, ESCAPED).to_string()
 }
 
 /// Writes `nullable` of OpenAPI 3.0 as a type that JSON Schema knows. The parser bounds the depth.
 fn allow_null(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(allow_null),
-        Value::Object(members) => {
-            members.values_mut().for_each(allow_null);
-            if members.get("nullable") == Some(&Value::Bool(true)) {
-                add_null(members);
+        Value::Object(entries) => {
+            entries.values_mut().for_each(allow_null);
+            if entries.get("nullable") == Some(&Value::Bool(true)) {
+                add_null(entries);
             }
         }
         _ => {}

@@ -75,7 +75,7 @@ fn each_operation_has_its_own_schema() {
 }
 
 #[test]
-fn the_limits_of_backtracking_apply_only_to_schemas_that_reach_it() {
+fn backtracking_limits_apply_only_where_needed() {
     let names = json!({"patternProperties": {"^(?!x-)": {}}});
     let paths = json!({
         "/plain": post(&json!({"type": "object"})),

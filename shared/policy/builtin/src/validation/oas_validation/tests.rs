@@ -10,7 +10,7 @@ use tidegate_policy::{Exchange, Outcome, Phase, Query, RequestPath};
 
 use crate::registry::find;
 use crate::testing::fakes::{BusyThreads, FakeHttp};
-use crate::testing::{example, exchange, failure, refusal, run, run_with, services};
+use crate::testing::{compile_error, example, exchange, failure, run, run_with, services};
 
 fn readme() -> Value {
     example(include_str!("README.md"))
@@ -52,14 +52,14 @@ pub(super) fn finding(outcome: Outcome) -> Option<String> {
 }
 
 #[test]
-fn paths_and_parameters_are_held_against_the_example_of_the_readme() {
+fn readme_example_validates_paths_and_parameters() {
     let cookie = |value: &'static str| {
         let mut exchange = request("GET", "/shop/items/7");
         let value = HeaderValue::from_static(value);
         exchange.request.headers.insert("cookie", value);
         exchange
     };
-    for (exchange, begin) in [
+    for (exchange, prefix) in [
         (request("GET", "/shop/items?page=2"), None),
         (
             request("GET", "/shop/items"),
@@ -97,15 +97,15 @@ fn paths_and_parameters_are_held_against_the_example_of_the_readme() {
         (cookie("a=b; seen=true"), None),
         (cookie("seen=maybe"), Some("cookie parameter seen: ")),
     ] {
-        holds(exchange, begin);
+        assert_first_finding(exchange, prefix);
     }
 }
 
 #[test]
-fn bodies_are_held_against_the_example_of_the_readme() {
+fn readme_example_validates_bodies() {
     let json = "application/json";
     let post = || request("POST", "/shop/items");
-    for (exchange, begin) in [
+    for (exchange, prefix) in [
         (
             with_body(post(), json, r#"{"name": "a", "price": 1}"#),
             None,
@@ -127,19 +127,19 @@ fn bodies_are_held_against_the_example_of_the_readme() {
         ),
         (post(), Some("body: required")),
     ] {
-        holds(exchange, begin);
+        assert_first_finding(exchange, prefix);
     }
 }
 
 /// Runs the example and compares the first finding.
-fn holds(mut exchange: Exchange, begin: Option<&str>) {
+fn assert_first_finding(mut exchange: Exchange, prefix: Option<&str>) {
     let target = exchange.request.path.uri().to_owned();
     let outcome = run("oas-validation", &readme(), Phase::Request, &mut exchange);
     let found = finding(outcome);
-    match (&found, begin) {
+    match (&found, prefix) {
         (None, None) => {}
-        (Some(found), Some(begin)) if found.starts_with(begin) => {}
-        _ => panic!("{target}: {found:?} instead of {begin:?}"),
+        (Some(found), Some(prefix)) if found.starts_with(prefix) => {}
+        _ => panic!("{target}: {found:?} instead of {prefix:?}"),
     }
 }
 
@@ -163,7 +163,7 @@ fn values_stay_out_of_reports() {
 }
 
 #[test]
-fn responses_are_held_against_status_type_and_schema() {
+fn validates_response_status_type_and_schema() {
     for (method, status, body, is_good) in [
         ("POST", 201, r#"{"name": "a"}"#, true),
         ("POST", 201, "{}", false),
@@ -222,14 +222,14 @@ fn options_turn_checks_off() {
 }
 
 #[test]
-fn errors_that_are_let_pass_stand_in_the_record() {
+fn logged_errors_appear_in_access_log() {
     let mut configuration = readme();
     configuration["validationOptions"] = json!({"logInsteadOfThrowError": true});
     let mut exchange = request("GET", "/shop/none");
     let phase = Phase::Request;
     assert!(run("oas-validation", &configuration, phase, &mut exchange).is_continue());
     assert_eq!(
-        exchange.reporting_mut().faults,
+        exchange.reporting_mut().tolerated_errors,
         ["OAS_VALIDATION_ERROR: GET /none: not described"]
     );
 }
@@ -238,10 +238,10 @@ fn errors_that_are_let_pass_stand_in_the_record() {
 fn a_description_behind_a_url_is_fetched_once_and_failures_are_named() {
     let yaml = readme()["sourceYaml"].as_str().unwrap().to_owned();
     for (http, key) in [
-        (FakeHttp::answering(200, &[], &yaml), None),
-        (FakeHttp::answering(404, &[], ""), Some("NO_OAS_PROVIDED")),
+        (FakeHttp::responding(200, &[], &yaml), None),
+        (FakeHttp::responding(404, &[], ""), Some("NO_OAS_PROVIDED")),
         (
-            FakeHttp::answering(200, &[], "swagger: '1.2'"),
+            FakeHttp::responding(200, &[], "swagger: '1.2'"),
             Some("UNABLE_TO_LOAD_OAS_KEY"),
         ),
     ] {
@@ -296,7 +296,7 @@ fn newer_descriptions_have_newer_schemas() {
 }
 
 #[test]
-fn what_may_take_long_is_checked_away_from_the_worker() {
+fn offloads_expensive_validation() {
     let looks_around = json!({"name": "id", "in": "path", "schema": {"pattern": "^(?!b)"}});
     let list = json!({"application/json": {"schema": {"type": "array"}}});
     let description = json!({"openapi": "3.1.0", "paths": {
@@ -327,7 +327,7 @@ fn what_may_take_long_is_checked_away_from_the_worker() {
 }
 
 #[test]
-fn security_schemes_keep_from_deploying() {
+fn security_validation_blocks_deployment() {
     let mut configuration = readme();
     let policy = find("oas-validation").unwrap();
     assert!(policy.undeployable(&configuration).is_none());
@@ -337,7 +337,7 @@ fn security_schemes_keep_from_deploying() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     let looped = json!({"openapi": "3.0.0", "paths": {"/a": {"$ref": "#/paths/~1a"}}});
     let missing = json!({"openapi": "3.0.0", "paths": {"/a": {"get": {
         "parameters": [{"$ref": "#/components/parameters/none"}]}}}});
@@ -352,7 +352,7 @@ fn wrong_configuration_is_refused_with_its_place() {
         (json!({"sourceJson": wrong.to_string()}), "sourceJson"),
         (json!({"sourceUrl": "openapi.yaml"}), "sourceUrl"),
     ] {
-        let found = refusal("oas-validation", &configuration);
+        let found = compile_error("oas-validation", &configuration);
         assert_eq!(found.path, path, "{configuration}");
     }
 }

@@ -3,29 +3,29 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Refuses requests in which a regular expression is found.
+/// Rejects requests in which a regular expression is found.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RegexThreatProtectionConfig {
-    /// What must not be in a request; a dot is any character, line breaks included.
+    /// Pattern that must not occur in a request; a dot also matches line breaks.
     pub regex: String,
-    /// Whether upper and lower case differ. False if nothing is said.
+    /// Whether matching is case-sensitive. Default false.
     #[serde(default)]
     pub case_sensitive: Option<bool>,
-    /// Whether the expression must match the body as a whole; otherwise a part is enough. True if nothing
-    /// is said. Headers, path and query are always compared as a whole.
+    /// Whether the expression must match the body as a whole; otherwise a part is enough. Default
+    /// true. Headers, path and query are always compared as a whole.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub full_matching: Option<bool>,
-    /// Whether names and values of headers are looked at. True if nothing is said.
+    /// Whether names and values of headers are checked. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub check_headers: Option<bool>,
-    /// Whether the path below the context path and the query are looked at. True if nothing is said.
+    /// Whether the path below the context path and the query are checked. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub check_path: Option<bool>,
-    /// Whether the body is looked at. True if nothing is said.
+    /// Whether the body is checked. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub check_body: Option<bool>,

@@ -1,4 +1,4 @@
-//! `regex-threat-protection`: refuses requests in which a regular expression is found.
+//! `regex-threat-protection`: rejects requests in which a regular expression is found.
 
 mod config;
 mod policy;

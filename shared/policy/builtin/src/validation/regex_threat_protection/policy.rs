@@ -18,12 +18,12 @@ use super::config::RegexThreatProtectionConfig;
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
 use crate::support::pattern::{compile, compile_whole};
-use crate::validation::threat::refusal;
+use crate::validation::threat::threat_rejection;
 
-/// Time for backtracking in the texts of one request; the one that is under way is finished.
+/// Backtracking time budget for one request. A match in progress runs to completion.
 const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
 
-/// The kind of policy.
+/// The `regex-threat-protection` policy.
 #[derive(Debug)]
 pub struct RegexThreatProtection;
 
@@ -39,15 +39,15 @@ impl PolicyKind for RegexThreatProtection {
             "(?si)"
         };
         let source = format!("{flags}{}", config.regex);
-        let refused = |reason| ConfigError::new("regex", format!("{:?}", config.regex), reason);
-        let whole = compile_whole(&source).map_err(refused)?;
+        let invalid = |reason| ConfigError::new("regex", format!("{:?}", config.regex), reason);
+        let whole = compile_whole(&source).map_err(invalid)?;
         let in_body = match (
             config.check_body.unwrap_or(true),
             config.full_matching.unwrap_or(true),
         ) {
             (false, _) => None,
             (true, true) => Some(whole.clone()),
-            (true, false) => Some(compile(&source).map_err(refused)?),
+            (true, false) => Some(compile(&source).map_err(invalid)?),
         };
         let needs = Needs {
             request_content: in_body.is_some(),
@@ -80,8 +80,9 @@ impl AsyncPolicy for Protection {
                 return Progress::Done(outcome(found));
             }
             return Progress::waiting(async move {
-                let effort = Effort::on(body.len());
-                let searching = services.work(effort, search, move |search| search.in_body(&body));
+                let effort = Effort::for_bytes(body.len());
+                let searching =
+                    services.run_or_offload(effort, search, move |search| search.in_body(&body));
                 searching.await.map_or_else(internal_error, outcome)
             });
         }
@@ -89,7 +90,7 @@ impl AsyncPolicy for Protection {
         let path = request.path.info().to_owned();
         let query = Query::new(request.query.to_text().as_deref());
         Progress::waiting(async move {
-            let searching = services.work(Effort::Large, search, move |search| {
+            let searching = services.run_or_offload(Effort::Large, search, move |search| {
                 let found = search.in_head(&headers, &path, &query);
                 found.or_else(|| search.in_body(&body))
             });
@@ -100,18 +101,24 @@ impl AsyncPolicy for Protection {
 
 /// Where the expression was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum MatchLocation {
     Header,
     Path,
     Body,
 }
 
-fn outcome(found: Option<Place>) -> Outcome {
+fn outcome(found: Option<MatchLocation>) -> Outcome {
     match found {
         None => Outcome::Continue,
-        Some(Place::Header) => refusal("REGEX_THREAT_HEADER_DETECTED", "found in a header"),
-        Some(Place::Path) => refusal("REGEX_THREAT_PATH_DETECTED", "found in path or query"),
-        Some(Place::Body) => refusal("REGEX_THREAT_BODY_DETECTED", "found in the body"),
+        Some(MatchLocation::Header) => {
+            threat_rejection("REGEX_THREAT_HEADER_DETECTED", "found in a header")
+        }
+        Some(MatchLocation::Path) => {
+            threat_rejection("REGEX_THREAT_PATH_DETECTED", "found in path or query")
+        }
+        Some(MatchLocation::Body) => {
+            threat_rejection("REGEX_THREAT_BODY_DETECTED", "found in the body")
+        }
     }
 }
 
@@ -125,22 +132,23 @@ struct Search {
 }
 
 impl Search {
-    fn in_head(&self, headers: &HeaderMap, path: &str, query: &Query) -> Option<Place> {
-        let begun = Instant::now();
+    fn in_head(&self, headers: &HeaderMap, path: &str, query: &Query) -> Option<MatchLocation> {
+        let started = Instant::now();
         let is_hit = |text: &str| {
-            let is_late = !self.whole.is_linear() && begun.elapsed() > BACKTRACKING_TIME_MAX;
-            is_late || is_threat(&self.whole, text)
+            let is_over_budget =
+                !self.whole.is_linear() && started.elapsed() > BACKTRACKING_TIME_MAX;
+            is_over_budget || is_threat(&self.whole, text)
         };
         if self.checks_headers && is_in_headers(headers, is_hit) {
-            return Some(Place::Header);
+            return Some(MatchLocation::Header);
         }
         let is_in_path = || is_hit(&decoded(path)) || is_in_query(query, is_hit);
-        (self.checks_path && is_in_path()).then_some(Place::Path)
+        (self.checks_path && is_in_path()).then_some(MatchLocation::Path)
     }
 
-    fn in_body(&self, body: &[u8]) -> Option<Place> {
+    fn in_body(&self, body: &[u8]) -> Option<MatchLocation> {
         let pattern = self.in_body.as_ref()?;
-        is_threat(pattern, &String::from_utf8_lossy(body)).then_some(Place::Body)
+        is_threat(pattern, &String::from_utf8_lossy(body)).then_some(MatchLocation::Body)
     }
 }
 
@@ -170,12 +178,12 @@ fn is_in_query(query: &Query, is_hit: impl Fn(&str) -> bool) -> bool {
     })
 }
 
-/// What takes too much work to tell is a threat of its own.
+/// Text that exceeds the work limit counts as a threat.
 fn is_threat(pattern: &Pattern, text: &str) -> bool {
     pattern.is_match(text).unwrap_or(true)
 }
 
-/// Decodes as a form: `+` is a blank.
+/// Decodes as form data, in which `+` is a space.
 fn decoded(text: &str) -> Cow<'_, str> {
     if !text.contains(['%', '+']) {
         return Cow::Borrowed(text);

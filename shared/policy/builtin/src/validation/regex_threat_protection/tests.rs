@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_policy::{Phase, Query};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "regex-threat-protection";
 
@@ -77,7 +77,7 @@ fn parts_can_be_left_out_and_case_can_matter() {
 }
 
 #[test]
-fn what_takes_too_much_work_counts_as_found() {
+fn exceeding_work_limit_counts_as_match() {
     let configuration = json!({"regex": r"(?=.*select)(?=.*from).*", "fullMatching": false});
     assert!(key(&configuration, "", "", "select a from b").is_some());
     assert!(key(&configuration, "", "", "from a").is_none());
@@ -86,8 +86,8 @@ fn what_takes_too_much_work_counts_as_found() {
 }
 
 #[test]
-fn what_is_no_expression_is_refused() {
+fn rejects_invalid_regex() {
     for regex in ["(a", "(?=a", "(a)\\2"] {
-        assert_eq!(refusal(NAME, &json!({"regex": regex})).path, "regex");
+        assert_eq!(compile_error(NAME, &json!({"regex": regex})).path, "regex");
     }
 }

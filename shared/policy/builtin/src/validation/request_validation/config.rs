@@ -6,14 +6,14 @@ use serde::Deserialize;
 use crate::configuration::null_as_default;
 use crate::support::status::Status;
 
-/// Refuses requests whose values break rules.
+/// Rejects requests whose values break rules.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RequestValidationConfig {
-    /// When the rules are checked; nothing said is `REQUEST`.
+    /// When the rules are checked. Default `REQUEST`.
     #[schemars(extend("default" = "REQUEST"))]
     pub scope: Option<RequestValidationScope>,
-    /// Status of the refusal; 400 if nothing is said.
+    /// Status of the rejection. Default 400.
     #[schemars(extend("default" = 400))]
     pub status: Option<Status>,
     /// The rules; all are checked.
@@ -42,7 +42,7 @@ pub enum RequestValidationScope {
 pub struct ValidationRuleConfig {
     /// The value that is checked, with expressions.
     pub input: String,
-    /// Whether a value that is missing or empty is checked too. True if nothing is said.
+    /// Whether a value that is missing or empty is checked too. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub is_required: Option<bool>,
@@ -57,12 +57,14 @@ pub struct ConstraintConfig {
     /// Kind of the constraint.
     #[serde(rename = "type")]
     pub kind: ConstraintKind,
-    /// Its parameters, with expressions: a number for `MIN` and `MAX`, a Java date pattern for `DATE`, a regular
-    /// expression for `PATTERN`, least and most characters for `SIZE`, the values for `ENUM`.
+    /// Its parameters, with expressions: a number for `MIN` and `MAX`, a Java date pattern for
+    /// `DATE`, a regular expression for `PATTERN`, minimum and maximum length for `SIZE`, the
+    /// values for `ENUM`.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub parameters: Vec<String>,
-    /// What the client is told; the first `%s` is the value, the next ones are the parameters.
+    /// Message for the client. The first `%s` is the value, and the following ones are the
+    /// parameters.
     #[serde(default)]
     pub message: Option<String>,
 }
@@ -73,18 +75,18 @@ pub struct ConstraintConfig {
 pub enum ConstraintKind {
     /// There is a value, and it is not blank.
     NotNull,
-    /// A number, and not less.
+    /// A number that is at least the parameter.
     Min,
-    /// A number, and not more.
+    /// A number that is at most the parameter.
     Max,
     /// An e-mail address.
     Mail,
-    /// A date of a form.
+    /// A date in the given format.
     Date,
-    /// Text with a part that an expression matches.
+    /// Text that contains a match of the regular expression.
     Pattern,
-    /// Text of a length.
+    /// Text whose length is within the given range.
     Size,
-    /// One of some values.
+    /// One of the given values.
     Enum,
 }

@@ -1,4 +1,4 @@
-//! What a value must be.
+//! Constraints on request values.
 
 use std::borrow::Cow;
 
@@ -24,7 +24,7 @@ enum Check {
     Min,
     Max,
     Mail,
-    /// Without a pattern if that has expressions: it is compiled for each value then.
+    /// `None` if the pattern has expressions, in which case it is compiled for each value.
     Date(Option<DatePattern>),
     /// The same.
     Pattern(Option<Pattern>),
@@ -35,7 +35,7 @@ enum Check {
 impl Constraint {
     /// Compiles the constraint at `path`.
     pub(super) fn compile(config: &ConstraintConfig, path: &str) -> Result<Self, ConfigError> {
-        let place = |index: usize| format!("{path}.parameters[{index}]");
+        let parameter_path = |index: usize| format!("{path}.parameters[{index}]");
         let needed = match config.kind {
             ConstraintKind::NotNull | ConstraintKind::Mail => 0,
             ConstraintKind::Size => 2,
@@ -54,19 +54,23 @@ impl Constraint {
         );
         let mut parameters = Vec::with_capacity(config.parameters.len());
         for (index, parameter) in config.parameters.iter().enumerate() {
-            let template = ConfigError::template(place(index), parameter)?;
+            let template = ConfigError::template(parameter_path(index), parameter)?;
             let literal = template.as_literal();
             if is_number && literal.is_some_and(|text| text.trim().parse::<i64>().is_err()) {
-                return Err(ConfigError::new(place(index), parameter, "a whole number"));
+                return Err(ConfigError::new(
+                    parameter_path(index),
+                    parameter,
+                    "a whole number",
+                ));
             }
             parameters.push(template);
         }
         let first = parameters.first().and_then(Template::as_literal);
-        let refused = |reason: String| {
+        let invalid = |reason: String| {
             let found = format!("{:?}", first.unwrap_or_default());
-            ConfigError::new(place(0), found, reason)
+            ConfigError::new(parameter_path(0), found, reason)
         };
-        // The words of the reference engine: clients may know them.
+        // The reference engine's wording, on which clients may depend.
         let (check, default) = match config.kind {
             ConstraintKind::NotNull => (Check::NotNull, "'%s' can not be null."),
             ConstraintKind::Min => (Check::Min, "'%s' must be higher or equals to '%s'"),
@@ -74,12 +78,12 @@ impl Constraint {
             ConstraintKind::Mail => (Check::Mail, "%s is not a valid email."),
             ConstraintKind::Date => {
                 let pattern = first.map(DatePattern::compile).transpose();
-                let check = pattern.map_err(|error| refused(error.to_string()))?;
+                let check = pattern.map_err(|error| invalid(error.to_string()))?;
                 (Check::Date(check), "'%s' is not valid (format: '%s')")
             }
             ConstraintKind::Pattern => {
                 let pattern = first.map(compile).transpose();
-                let check = Check::Pattern(pattern.map_err(refused)?);
+                let check = Check::Pattern(pattern.map_err(invalid)?);
                 (check, "'%s' is not valid (pattern: '%s')")
             }
             ConstraintKind::Size => (
@@ -108,24 +112,28 @@ impl Constraint {
         parameters.fold(own, |needs, template| needs | template.needs())
     }
 
-    /// Checks a value; the error is what the client is told.
+    /// Checks a value; the error is the message for the client.
     pub(super) fn check(&self, value: Option<&str>, scope: &dyn Scope) -> Result<(), String> {
         let parameters: Vec<Cow<'_, str>> = self
             .parameters
             .iter()
             .map(|template| match template.evaluate_text(scope) {
                 Ok(Some(text)) => text,
-                // A parameter that has no value fits no value.
+                // A parameter without a value matches nothing.
                 Ok(None) | Err(_) => Cow::Borrowed(""),
             })
             .collect();
-        if value.is_some_and(|value| self.holds(value, &parameters)) {
+        if value.is_some_and(|value| self.is_satisfied(value, &parameters)) {
             return Ok(());
         }
-        Err(filled(&self.message, value.unwrap_or("null"), &parameters))
+        Err(format_message(
+            &self.message,
+            value.unwrap_or("null"),
+            &parameters,
+        ))
     }
 
-    fn holds(&self, value: &str, parameters: &[Cow<'_, str>]) -> bool {
+    fn is_satisfied(&self, value: &str, parameters: &[Cow<'_, str>]) -> bool {
         let number = |index: usize| -> Option<i64> { parameters.get(index)?.trim().parse().ok() };
         let first = || parameters.first().map_or("", |first| &**first);
         match &self.check {
@@ -143,7 +151,7 @@ impl Constraint {
                 let pattern = DatePattern::compile(first());
                 pattern.is_ok_and(|pattern| pattern.matches(value))
             }
-            // What takes too much work to tell is not valid.
+            // A value that exceeds the work limit is invalid.
             Check::Pattern(Some(pattern)) => pattern.is_match(value).unwrap_or(false),
             Check::Pattern(None) => {
                 let pattern = compile(first());
@@ -151,8 +159,8 @@ impl Constraint {
             }
             Check::Size => {
                 let length = i64::try_from(value.chars().count()).unwrap_or(i64::MAX);
-                number(0).is_some_and(|least| length >= least)
-                    && number(1).is_some_and(|most| length <= most)
+                number(0).is_some_and(|min| length >= min)
+                    && number(1).is_some_and(|max| length <= max)
             }
             Check::Enum => parameters.iter().any(|parameter| parameter == value),
         }
@@ -174,8 +182,8 @@ fn compared(value: &str, limit: Option<i64>) -> Option<std::cmp::Ordering> {
     number.partial_cmp(&(limit as f64))
 }
 
-/// Puts the value and the parameters in the places of `%s`.
-fn filled(message: &str, value: &str, parameters: &[Cow<'_, str>]) -> String {
+/// Substitutes the value and the parameters for `%s`.
+fn format_message(message: &str, value: &str, parameters: &[Cow<'_, str>]) -> String {
     let mut arguments = std::iter::once(value).chain(parameters.iter().map(AsRef::as_ref));
     let mut parts = message.split("%s");
     let mut text = parts.next().unwrap_or_default().to_owned();

@@ -1,4 +1,4 @@
-//! Evaluates the input of a rule, and tells a value that is missing from one that cannot be read.
+//! Evaluates a rule's input, distinguishing a missing value from an unreadable one.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -6,10 +6,11 @@ use std::cell::Cell;
 use tidegate_expression::{Ambient, EvalErrorKind, Lookup, Scope, Segment, Template};
 use tidegate_policy::Exchange;
 
-/// Returns the value of an input; `None` if it is missing, such as the first value of a header that was not sent.
+/// Returns the value of an input, or `None` if it is missing, such as the first value of a header
+/// that was not sent.
 ///
-/// The error is the violation that the client is told. Such an input must not count as missing: an optional rule would let it
-/// pass, and a more lenient endpoint may find a value in it.
+/// The error is the violation reported to the client. An unreadable input must not count as
+/// missing: an optional rule would accept it, and a more lenient endpoint may find a value in it.
 pub(super) fn evaluate<'t>(
     input: &'t Template,
     exchange: &Exchange,

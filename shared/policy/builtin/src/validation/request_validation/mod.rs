@@ -1,4 +1,4 @@
-//! `policy-request-validation`: refuses requests whose values break rules.
+//! `policy-request-validation`: rejects requests whose values break rules.
 
 mod config;
 mod constraint;

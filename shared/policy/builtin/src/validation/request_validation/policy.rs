@@ -14,7 +14,7 @@ use super::{
     input,
 };
 
-/// The kind of policy.
+/// The `policy-request-validation` policy.
 #[derive(Debug)]
 pub struct RequestValidation;
 
@@ -79,7 +79,7 @@ impl Rule {
     }
 }
 
-/// What the client is told.
+/// Body of the error response.
 #[derive(Serialize)]
 struct Report<'r> {
     message: &'static str,

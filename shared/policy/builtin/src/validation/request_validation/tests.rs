@@ -1,10 +1,10 @@
-//! Constraints, what is missing, and what the client is told.
+//! Tests for constraints, missing values and error responses.
 
 use serde_json::{Value, json};
-use tidegate_expression::Evaluation;
+use tidegate_expression::EvalCost;
 use tidegate_policy::{CompileContext, Failure, Phase, PolicyKind};
 
-use crate::testing::{example, exchange, failure, refusal, run};
+use crate::testing::{compile_error, example, exchange, failure, run};
 
 const NAME: &str = "policy-request-validation";
 
@@ -39,7 +39,7 @@ fn the_example_of_the_readme_reports_every_violation() {
 }
 
 #[test]
-fn each_constraint_knows_its_values() {
+fn each_constraint_accepts_and_rejects() {
     for (kind, parameters, good, bad) in [
         ("NOT_NULL", &[][..], "x", " "),
         ("MIN", &["3"][..], "3", "2"),
@@ -68,7 +68,7 @@ fn each_constraint_knows_its_values() {
 }
 
 #[test]
-fn an_empty_message_is_that_of_the_type() {
+fn empty_message_uses_default() {
     let mut rule = rule("ENUM", &["a"]);
     rule["rules"][0]["constraint"]["message"] = "".into();
     let message = checked(&rule, Some("b")).unwrap().message.unwrap();
@@ -84,12 +84,12 @@ fn a_pattern_of_the_client_is_compiled_on_another_thread() {
         files: None,
     };
     for (pattern, evaluation) in [
-        ("a+", Evaluation::Instant),
-        ("{#request.params['page'][0]}", Evaluation::Searching),
+        ("a+", EvalCost::Negligible),
+        ("{#request.params['page'][0]}", EvalCost::Superlinear),
     ] {
         let config = serde_json::from_value(rule("PATTERN", &[pattern])).unwrap();
         let compiled = super::RequestValidation::compile(config, &ctx).unwrap();
-        assert_eq!(compiled.needs.evaluation, evaluation, "{pattern}");
+        assert_eq!(compiled.needs.cost, evaluation, "{pattern}");
     }
 }
 
@@ -178,7 +178,7 @@ fn the_scope_of_a_response_does_nothing_and_that_of_the_body_needs_it() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     for (kind, parameters, path) in [
         ("MIN", &[][..], "rules[0].constraint.parameters"),
         ("SIZE", &["1"][..], "rules[0].constraint.parameters"),
@@ -186,7 +186,11 @@ fn wrong_configuration_is_refused_with_its_place() {
         ("PATTERN", &["(a"][..], "rules[0].constraint.parameters[0]"),
         ("DATE", &["QQQ"][..], "rules[0].constraint.parameters[0]"),
     ] {
-        assert_eq!(refusal(NAME, &rule(kind, parameters)).path, path, "{kind}");
+        assert_eq!(
+            compile_error(NAME, &rule(kind, parameters)).path,
+            path,
+            "{kind}"
+        );
     }
-    assert_eq!(refusal(NAME, &json!({"status": "9"})).path, "status");
+    assert_eq!(compile_error(NAME, &json!({"status": "9"})).path, "status");
 }

@@ -7,25 +7,25 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct XmlThreatProtectionConfig {
-    /// Most elements of the document; -1 for no limit, as for all limits.
+    /// Maximum number of elements of the document; -1 for no limit, as for all limits.
     pub max_elements: Option<i64>,
-    /// Deepest nesting of elements.
+    /// Maximum nesting depth of elements.
     pub max_depth: Option<i64>,
-    /// Most characters of the document.
+    /// Maximum length of the document in characters.
     pub max_length: Option<i64>,
-    /// Most attributes of one element.
+    /// Maximum number of attributes of one element.
     pub max_attributes_per_element: Option<i64>,
-    /// Most characters of one attribute's value.
+    /// Maximum length of an attribute value in characters.
     pub max_attribute_value_length: Option<i64>,
-    /// Most elements directly in one element.
+    /// Maximum number of child elements per element.
     pub max_children_per_element: Option<i64>,
-    /// Most characters of one run of text.
+    /// Maximum length of a text node in characters.
     pub max_text_value_length: Option<i64>,
-    /// Most entities that would be expanded, those in entities included.
+    /// Maximum number of entity expansions, including nested ones.
     pub max_entities: Option<i64>,
-    /// Deepest nesting of entities in entities.
+    /// Maximum nesting depth of entities in entities.
     pub max_entity_depth: Option<i64>,
-    /// Whether a document may name entities or a definition outside of itself. False if nothing is said.
+    /// Whether a document may reference external entities or an external DTD. Default false.
     pub allow_external_entities: Option<bool>,
 }
 

@@ -7,10 +7,10 @@ use regex::Regex;
 
 use super::scan::Threat;
 
-/// Most entities that one document may declare.
+/// Maximum number of entities that one document may declare.
 const DECLARATIONS_MAX: usize = 1000;
 
-/// How deep entities are followed at all: beyond it the document is refused.
+/// Maximum entity nesting depth that is followed; deeper documents are rejected.
 const DEPTH_MAX: usize = 64;
 
 #[expect(clippy::expect_used, reason = "a test compiles the expression")]
@@ -47,7 +47,7 @@ pub(super) struct Cost {
 }
 
 impl Entities {
-    /// Reads the declarations of a document type: what stands between `<!DOCTYPE` and its end.
+    /// Parses the declarations between `<!DOCTYPE` and its end.
     pub(super) fn read(doctype: &str, allows_external: bool) -> Result<Self, Threat> {
         if !allows_external && EXTERNAL_SUBSET.is_match(doctype) {
             return Err(Threat::External);
@@ -90,7 +90,7 @@ impl Entities {
 
     fn cost_at(&mut self, name: &str, depth: usize) -> Result<Cost, Threat> {
         if depth > DEPTH_MAX {
-            // A cycle ends here too.
+            // This also stops cycles.
             return Err(Threat::EntityDepth);
         }
         let Some(entity) = self.0.get(name) else {
@@ -112,7 +112,8 @@ impl Entities {
     }
 }
 
-/// Walks the entities that a text refers to, save for characters and the five that XML itself defines.
+/// Returns the entities that a text references, except character references and the five predefined
+/// entities.
 pub(super) fn references(text: &str) -> impl Iterator<Item = &str> {
     text.split('&')
         .skip(1)
@@ -120,7 +121,7 @@ pub(super) fn references(text: &str) -> impl Iterator<Item = &str> {
         .filter(|name| is_declared(name))
 }
 
-/// Tells whether a reference names an entity that a document declares.
+/// Returns whether a reference names an entity that a document declares.
 pub(super) fn is_declared(name: &str) -> bool {
     !name.starts_with('#') && !matches!(name, "lt" | "gt" | "amp" | "apos" | "quot")
 }

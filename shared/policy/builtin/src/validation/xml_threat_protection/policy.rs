@@ -10,9 +10,9 @@ use super::config::XmlThreatProtectionConfig;
 use super::scan::{Limits, Threat};
 use crate::support::failures::internal_error;
 use crate::support::half::Half;
-use crate::validation::threat::{limit, media_types, refusal};
+use crate::validation::threat::{limit, media_types, threat_rejection};
 
-/// The kind of policy.
+/// The `xml-threat-protection` policy.
 #[derive(Debug)]
 pub struct XmlThreatProtection;
 
@@ -59,14 +59,18 @@ impl AsyncPolicy for Protection {
         }
         let body = Half::Request.body(exchange).cloned().unwrap_or_default();
         Progress::waiting(async move {
-            let checking = services.work(Effort::on(body.len()), &self.limits, move |limits| {
-                let text = std::str::from_utf8(&body).map_err(|_error| Threat::Malformed)?;
-                limits.check(text)
-            });
+            let checking = services.run_or_offload(
+                Effort::for_bytes(body.len()),
+                &self.limits,
+                move |limits| {
+                    let text = std::str::from_utf8(&body).map_err(|_error| Threat::Malformed)?;
+                    limits.check(text)
+                },
+            );
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
-                Ok(Err(threat)) => refusal(threat.key(), threat),
-                Err(unfinished) => internal_error(unfinished),
+                Ok(Err(threat)) => threat_rejection(threat.key(), threat),
+                Err(error) => internal_error(error),
             }
         })
     }

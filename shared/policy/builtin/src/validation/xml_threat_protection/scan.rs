@@ -1,4 +1,4 @@
-//! Walks XML text without building anything of it.
+//! Scans XML text without building a tree.
 
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::reader::Reader;
@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use super::entities::{Entities, is_declared, references};
 
-/// What XML text may be; lengths in characters.
+/// Structural limits for XML text; lengths are in characters.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     pub(super) elements: usize,
@@ -21,10 +21,10 @@ pub(super) struct Limits {
     pub(super) allows_external: bool,
 }
 
-/// What XML text is that it may not be.
+/// A limit violation or syntax error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum Threat {
-    #[error("no well-formed XML")]
+    #[error("not well-formed XML")]
     Malformed,
     #[error("too many elements")]
     Elements,
@@ -44,7 +44,7 @@ pub(super) enum Threat {
     Entities,
     #[error("entities are nested too deep")]
     EntityDepth,
-    #[error("the document names something outside of itself")]
+    #[error("the document references an external entity")]
     External,
 }
 
@@ -75,7 +75,7 @@ impl Limits {
     pub(super) fn check(&self, text: &str) -> Result<(), Threat> {
         within(text.chars().count(), self.length, Threat::Length)?;
         let mut reader = Reader::from_str(text);
-        let mut walk = Walk {
+        let mut scanner = Scanner {
             limits: self,
             children: Vec::new(),
             elements: 0,
@@ -87,14 +87,14 @@ impl Limits {
         };
         loop {
             match reader.read_event().map_err(|_error| Threat::Malformed)? {
-                Event::Eof => return walk.finish(),
-                event => walk.take(&event)?,
+                Event::Eof => return scanner.finish(),
+                event => scanner.handle_event(&event)?,
             }
         }
     }
 }
 
-struct Walk<'w> {
+struct Scanner<'w> {
     limits: &'w Limits,
     /// Elements seen so far in each open element.
     children: Vec<usize>,
@@ -106,8 +106,8 @@ struct Walk<'w> {
     expanded: usize,
 }
 
-impl Walk<'_> {
-    fn take(&mut self, event: &Event<'_>) -> Result<(), Threat> {
+impl Scanner<'_> {
+    fn handle_event(&mut self, event: &Event<'_>) -> Result<(), Threat> {
         match event {
             Event::Start(start) => self.open(start),
             Event::Empty(start) => {
@@ -184,7 +184,7 @@ impl Walk<'_> {
         self.add_text(text.chars().count())
     }
 
-    /// Text in pieces, between references and sections, is one run.
+    /// Adjacent text, references and CDATA sections count as one text node.
     fn add_text(&mut self, length: usize) -> Result<(), Threat> {
         self.text_length += length;
         within(

@@ -1,4 +1,4 @@
-//! What is refused, and with which key.
+//! Tests for rejected bodies and their error keys.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -34,7 +34,7 @@ fn xml_key(configuration: &Value, body: &str) -> Option<String> {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     assert_eq!(
         xml_key(&configuration, "<?xml version=\"1.0\"?><a><b>x</b></a>"),
@@ -109,7 +109,7 @@ fn entities_are_counted_as_if_they_were_expanded() {
 }
 
 #[test]
-fn nothing_outside_of_the_document_is_named_unless_allowed() {
+fn rejects_external_entities_unless_allowed() {
     let allowed = json!({"allowExternalEntities": true});
     for body in [
         "<!DOCTYPE a [<!ENTITY x SYSTEM 'file:///etc/passwd'>]><a>&x;</a>",
@@ -126,7 +126,7 @@ fn nothing_outside_of_the_document_is_named_unless_allowed() {
 }
 
 #[test]
-fn what_is_not_well_formed_is_refused() {
+fn rejects_malformed_xml() {
     for body in [
         "",
         "x",

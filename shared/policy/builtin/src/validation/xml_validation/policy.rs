@@ -15,13 +15,13 @@ use crate::support::failures::internal_error;
 use crate::support::half::Half;
 use crate::support::xml_text::decode;
 
-/// Key of the failure.
+/// Error key for an invalid body.
 pub const INVALID_PAYLOAD: &str = "XML_INVALID_PAYLOAD";
 
-/// Most characters of a violation in the log.
+/// Maximum number of characters of a violation in the log.
 const CAUSE_CHARACTERS_MAX: usize = 500;
 
-/// The kind of policy.
+/// The `xml-validation` policy.
 #[derive(Debug)]
 pub struct XmlValidation;
 
@@ -54,7 +54,7 @@ impl PolicyKind for XmlValidation {
     }
 }
 
-/// The line of a byte, from one.
+/// Returns the one-based line number of a byte offset.
 fn line_of(text: &str, position: u64) -> usize {
     let position = usize::try_from(position).unwrap_or(usize::MAX);
     let before = text.bytes().take(position);
@@ -82,20 +82,22 @@ impl AsyncPolicy for Validation {
         let body = half.body(exchange).cloned().unwrap_or_default();
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
-            let checking = services.work(Effort::on(body.len()), &self.schema, move |schema| {
-                check(schema, &body, content_type.as_deref())
-            });
+            let checking = services.run_or_offload(
+                Effort::for_bytes(body.len()),
+                &self.schema,
+                move |schema| check(schema, &body, content_type.as_deref()),
+            );
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
-                Ok(Err(cause)) => self.refuse(exchange, &cause),
-                Err(unfinished) => internal_error(unfinished),
+                Ok(Err(cause)) => self.reject(exchange, &cause),
+                Err(error) => internal_error(error),
             }
         })
     }
 }
 
 impl Validation {
-    fn refuse(&self, exchange: &Exchange, cause: &str) -> Outcome {
+    fn reject(&self, exchange: &Exchange, cause: &str) -> Outcome {
         let cause: String = cause.chars().take(CAUSE_CHARACTERS_MAX).collect();
         let mut failure = Failure::new(StatusCode::BAD_REQUEST)
             .with_key(INVALID_PAYLOAD)

@@ -1,4 +1,4 @@
-//! Bodies that fit, bodies that do not, and schemas that are refused.
+//! Tests for valid and invalid bodies and schemas.
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -6,7 +6,7 @@ use serde_json::json;
 use tidegate_policy::{Exchange, Phase};
 
 use super::INVALID_PAYLOAD;
-use crate::testing::{compile, example, exchange, failure, refusal, run};
+use crate::testing::{compile, compile_error, example, exchange, failure, run};
 
 const NAME: &str = "xml-validation";
 
@@ -20,7 +20,7 @@ fn with(body: &'static [u8]) -> Exchange {
 }
 
 #[test]
-fn the_example_of_the_readme_runs() {
+fn readme_example_runs() {
     let configuration = example(include_str!("README.md"));
     let mut good = with(b"<order id='7'><item>a</item><item>b</item></order>");
     assert!(run(NAME, &configuration, Phase::Request, &mut good).is_continue());
@@ -58,7 +58,7 @@ fn without_a_message_the_error_is_plain() {
 }
 
 #[test]
-fn the_content_type_tells_the_encoding() {
+fn content_type_sets_encoding() {
     let configuration = json!({"xsdSchema": PLAIN});
     for (content_type, is_good) in [("text/xml; charset=latin1", true), ("text/xml", false)] {
         let mut exchange = with(b"<a>\xe9</a>");
@@ -76,7 +76,7 @@ fn the_body_of_the_request_is_needed() {
 }
 
 #[test]
-fn wrong_configuration_is_refused_with_its_place() {
+fn rejects_invalid_config_with_path() {
     let including = PLAIN.replace(
         "<xs:element",
         "<xs:include schemaLocation='a.xsd'/><xs:element",
@@ -96,7 +96,7 @@ fn wrong_configuration_is_refused_with_its_place() {
             "{",
         ),
     ] {
-        let error = refusal(NAME, &configuration);
+        let error = compile_error(NAME, &configuration);
         assert_eq!(error.path, path, "{configuration}");
         assert!(
             path != "xsdSchema" || error.to_string().contains(found),

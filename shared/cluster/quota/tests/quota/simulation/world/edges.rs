@@ -2,7 +2,7 @@
 
 use std::mem;
 
-use tidegate_quota::edge::{Answer, Take, Terms, Turn, WAIT_MS_MAX};
+use tidegate_quota::edge::{AcquireAttempt, FastPathResult, LimitSpec, QuotaDecision, WAIT_MS_MAX};
 use tidegate_quota::mode::Unreachable;
 use tidegate_quota::{EdgeId, Grant, TenantId};
 
@@ -36,12 +36,12 @@ impl World {
             number: self.order,
             since_ms: self.edge_ms(edge),
         };
-        self.asked += request.weight;
+        self.requested += request.weight;
         let tokens = &self.edges[edge].tokens;
-        match tokens.take(COUNTER, self.limit, request.weight, request.since_ms) {
-            Take::Yes(_) => self.admit(request),
-            Take::No(_) => {}
-            Take::Ask => self.ask(edge, request, Turn::First),
+        match tokens.try_acquire(COUNTER, self.limit, request.weight, request.since_ms) {
+            FastPathResult::Allowed(_) => self.admit(request),
+            FastPathResult::Denied(_) => {}
+            FastPathResult::Undecided => self.acquire(edge, request, AcquireAttempt::First),
         }
         self.plan_reports(edge);
     }
@@ -54,23 +54,23 @@ impl World {
         let waiting = &mut self.edges[edge].waiting;
         if let Some(index) = waiting.iter().position(|it| it.number == request.number) {
             waiting.remove(index);
-            self.again(edge, request);
+            self.retry_now(edge, request);
         }
     }
 
-    fn again(&mut self, edge: usize, request: Request) {
+    fn retry_now(&mut self, edge: usize, request: Request) {
         let since_ms = request.since_ms;
-        let turn = match self.edge_ms(edge) >= since_ms + WAIT_MS_MAX {
-            true => Turn::Last { since_ms },
-            false => Turn::Again { since_ms },
+        let attempt = match self.edge_ms(edge) >= since_ms + WAIT_MS_MAX {
+            true => AcquireAttempt::Last { since_ms },
+            false => AcquireAttempt::Retry { since_ms },
         };
-        self.ask(edge, request, turn);
+        self.acquire(edge, request, attempt);
         self.plan_reports(edge);
     }
 
-    fn ask(&mut self, edge: usize, request: Request, turn: Turn) {
+    fn acquire(&mut self, edge: usize, request: Request, attempt: AcquireAttempt) {
         let now_ms = self.edge_ms(edge);
-        let terms = Terms {
+        let spec = LimitSpec {
             tenant: TenantId(1),
             limit: self.limit,
             length_ms: self.plan.length_ms,
@@ -78,16 +78,21 @@ impl World {
             unreachable: Unreachable::Closed,
         };
         let it = &mut self.edges[edge];
-        match it.tokens.ask(COUNTER, &terms, request.weight, turn, now_ms) {
-            Answer::Yes(_) => self.admit(request),
-            Answer::No(_) => {}
-            Answer::Alone { is_allowed: false } => self.undecided += 1,
-            Answer::Alone { is_allowed: true } => unreachable!("nobody allowed this"),
-            Answer::Crowded => unreachable!("one counter has room"),
-            Answer::Wait { until_ms } => {
+        match it
+            .tokens
+            .acquire(COUNTER, &spec, request.weight, attempt, now_ms)
+        {
+            QuotaDecision::Allowed(_) => self.admit(request),
+            QuotaDecision::Denied(_) => {}
+            QuotaDecision::Degraded { is_allowed: false } => self.undecided += 1,
+            QuotaDecision::Degraded { is_allowed: true } => {
+                unreachable!("allowed without an owner")
+            }
+            QuotaDecision::OverCapacity => unreachable!("one counter has room"),
+            QuotaDecision::Wait { until_ms } => {
                 assert!(until_ms > now_ms, "waits until {until_ms} at {now_ms}");
                 it.waiting.push(request);
-                self.waited += u64::from(turn == Turn::First);
+                self.waited += u64::from(attempt == AcquireAttempt::First);
                 let until_ms = until_ms.min(request.since_ms + WAIT_MS_MAX);
                 let until_us = it.clock.real_us(until_ms).max(self.now_us);
                 self.after(until_us - self.now_us, Event::Retry { edge, request });
@@ -95,7 +100,8 @@ impl World {
         }
     }
 
-    /// Reports go out a millisecond after somebody began to wait, and otherwise when they are due.
+    /// Schedules reports: a millisecond after a request starts waiting, and otherwise when they are
+    /// due.
     fn plan_reports(&mut self, edge: usize) {
         let it = &mut self.edges[edge];
         let Some(due_ms) = it.tokens.due_ms() else {
@@ -115,24 +121,34 @@ impl World {
             return;
         }
         it.reports_at_us = u64::MAX;
-        let (node, life) = (it.owner, it.life);
+        let (node, process_id) = (it.owner, it.process_id);
         for report in it.tokens.reports(now_ms) {
             self.send(&Event::Report {
                 node,
-                edge: life,
+                edge: process_id,
                 report,
             });
         }
         self.plan_reports(edge);
     }
 
-    pub(super) fn granted(&mut self, life: EdgeId, mut grant: Grant) {
-        let Some(edge) = self.edges.iter().position(|edge| edge.life == life) else {
+    pub(super) fn apply_grant(&mut self, process_id: EdgeId, mut grant: Grant) {
+        let Some(edge) = self
+            .edges
+            .iter()
+            .position(|edge| edge.process_id == process_id)
+        else {
             return;
         };
         if self.edges[edge].paused_until_us > self.now_us {
             let pause_us = self.edges[edge].paused_until_us - self.now_us;
-            return self.after(pause_us, Event::Grant { edge: life, grant });
+            return self.after(
+                pause_us,
+                Event::Grant {
+                    edge: process_id,
+                    grant,
+                },
+            );
         }
         let now_ms = self.edge_ms(edge);
         match self.plan.without {
@@ -140,9 +156,9 @@ impl World {
             Some(Rule::Boundary) => grant.opens_ms = 0,
             _ => {}
         }
-        if self.edges[edge].tokens.granted(&grant, now_ms) {
+        if self.edges[edge].tokens.apply_grant(&grant, now_ms) {
             for request in mem::take(&mut self.edges[edge].waiting) {
-                self.again(edge, request);
+                self.retry_now(edge, request);
             }
         }
         self.plan_reports(edge);

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use tidegate_quota::owner::Mark;
+use tidegate_quota::owner::HighWaterMark;
 use tidegate_quota::{EdgeId, Grant, Report};
 
 use super::scheduler::{Request, Row};
@@ -28,7 +28,7 @@ pub(super) enum Event {
         edge: EdgeId,
         grant: Grant,
     },
-    /// The replicated state gets a mark.
+    /// A mark reaches the replicated state.
     Propose {
         node: usize,
         epoch: u64,
@@ -37,10 +37,10 @@ pub(super) enum Event {
     Committed {
         node: usize,
         epoch: u64,
-        mark: Mark,
+        mark: HighWaterMark,
     },
     /// A node asks the replicated state whether it still owns the shard.
-    Ask {
+    CheckOwnership {
         node: usize,
     },
     Confirm {
@@ -66,7 +66,7 @@ pub(super) enum Event {
         owner: usize,
     },
     NewOwner,
-    Misfortune,
+    Fault,
 }
 
 pub(super) struct Due(pub(super) u64, pub(super) u64, pub(super) Event);

@@ -1,4 +1,5 @@
-//! Edges, owners, the replicated state and the network between them, in one thread and one order of events.
+//! Edges, owners, the replicated state and the network, simulated in one thread with one event
+//! order.
 
 mod edges;
 mod event;

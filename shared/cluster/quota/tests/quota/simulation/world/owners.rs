@@ -1,32 +1,35 @@
 //! The behaviour of simulated owners, and their failures.
 
-use tidegate_quota::edge::Tokens;
-use tidegate_quota::owner::{Books, Bounds, Effect, Input, Mark, Tenure};
+use tidegate_quota::edge::LeasedTokens;
+use tidegate_quota::owner::{Bounds, Effect, HighWaterMark, Input, OwnerEpoch, ShardState};
 use tidegate_quota::{EdgeId, Grant};
 
 use super::event::Event;
 use super::plan::Rule;
-use super::scheduler::{COUNTER, MARGIN_MS, MS, Node, ROOM, Row, World};
+use super::scheduler::{COUNTER, EDGE_BOUNDS, MARGIN_MS, MS, Node, Row, World};
 use crate::simulation::oracle::Window;
 
 /// The nodes and their replicated state.
 impl World {
-    pub(super) fn tenure(&self, node: usize) -> Option<u64> {
-        self.nodes[node].books.as_ref().map(|(epoch, _)| *epoch)
+    pub(super) fn owned_epoch(&self, node: usize) -> Option<u64> {
+        self.nodes[node]
+            .shard_state
+            .as_ref()
+            .map(|(epoch, _)| *epoch)
     }
 
-    pub(super) fn book(&mut self, node: usize, input: Input) {
+    pub(super) fn handle_input(&mut self, node: usize, input: Input) {
         let it = &mut self.nodes[node];
         let (clock, now_ms) = (it.clock, it.clock.ms(self.now_us));
         let is_cut_off = it.cut_off_until_us > self.now_us;
-        let Some((epoch, books)) = &mut it.books else {
+        let Some((epoch, shard_state)) = &mut it.shard_state else {
             return;
         };
         let epoch = *epoch;
-        for effect in books.handle(input, now_ms) {
+        for effect in shard_state.handle(input, now_ms) {
             match effect {
                 Effect::Grant(edge, grant) => {
-                    self.see(node, &grant, now_ms);
+                    self.observe(node, &grant, now_ms);
                     self.send(&Event::Grant { edge, grant });
                 }
                 Effect::Reserve(mark) if self.plan.without == Some(Rule::Reserve) => {
@@ -46,10 +49,10 @@ impl World {
         }
     }
 
-    /// Notes the window of a grant.
-    fn see(&mut self, node: usize, grant: &Grant, now_ms: u64) {
+    /// Records the window of a grant.
+    fn observe(&mut self, node: usize, grant: &Grant, now_ms: u64) {
         let Node {
-            books: Some((_, books)),
+            shard_state: Some((_, shard_state)),
             clock,
             ..
         } = &self.nodes[node]
@@ -60,10 +63,10 @@ impl World {
             return;
         }
         let opens_ms = now_ms + grant.opens_ms;
-        let statement = books.statement(COUNTER, opens_ms);
+        let statement = shard_state.detail(COUNTER, opens_ms);
         let number = statement
-            .expect("a granted window is in the books")
-            .line
+            .expect("a granted window is in the shard state")
+            .summary
             .window;
         let opens_us = match grant.opens_ms {
             0 => self.now_us,
@@ -78,7 +81,7 @@ impl World {
             },
             None => Window { opens_us, ends_us },
         };
-        self.oracle.saw(number, window);
+        self.oracle.observe(number, window);
     }
 
     pub(super) fn propose(&mut self, node: usize, epoch: u64, row: Row) {
@@ -94,10 +97,10 @@ impl World {
         });
     }
 
-    pub(super) fn ask_state(&mut self, node: usize) {
-        self.after(200 * MS, Event::Ask { node });
+    pub(super) fn check_ownership(&mut self, node: usize) {
+        self.after(200 * MS, Event::CheckOwnership { node });
         let at_ms = self.nodes[node].clock.ms(self.now_us);
-        if let Some(epoch) = self.tenure(node)
+        if let Some(epoch) = self.owned_epoch(node)
             && self.now_us >= self.nodes[node].cut_off_until_us
         {
             self.send(&Event::Confirm { node, epoch, at_ms });
@@ -117,10 +120,10 @@ impl World {
     /// Lets the owner close its shard and store exact marks, if it has learned that it is the owner.
     fn hand_over(&mut self) {
         let (node, epoch) = (&mut self.nodes[self.state.owner], self.state.epoch);
-        let Some((_, books)) = node.books.take_if(|(of, _)| *of == epoch) else {
+        let Some((_, shard_state)) = node.shard_state.take_if(|(of, _)| *of == epoch) else {
             return;
         };
-        for (mark, handover) in books.hand_over(node.clock.ms(self.now_us)) {
+        for (mark, handover) in shard_state.hand_over(node.clock.ms(self.now_us)) {
             if let Some(row) = self.state.rows.get_mut(&mark.window) {
                 row.mark.up_to = mark.up_to;
                 self.state
@@ -130,7 +133,7 @@ impl World {
         }
     }
 
-    /// Gives the shard to another node; all learn it after a while.
+    /// Assigns the shard to another node. All learn of it after a delay.
     pub(crate) fn change_owner(&mut self, owner: usize) {
         self.state.owner = owner;
         self.state.epoch += 1;
@@ -158,12 +161,12 @@ impl World {
 
     pub(super) fn learn(&mut self, node: usize, owner: usize, epoch: u64, rows: &[Row]) {
         // Entries of the log come in order.
-        if self.tenure(node).is_some_and(|known| known > epoch) {
+        if self.owned_epoch(node).is_some_and(|known| known > epoch) {
             return;
         }
         let error_us = self.random.within(0, 2 * (MARGIN_MS - 5) * MS);
         let it = &mut self.nodes[node];
-        it.books = None;
+        it.shard_state = None;
         if node != owner {
             return;
         }
@@ -173,27 +176,27 @@ impl World {
             .iter()
             .filter(|_| self.plan.without != Some(Rule::Marks))
             .filter(|row| row.ends_us + 2 * MARGIN_MS * MS > self.now_us)
-            .map(|row| Mark {
+            .map(|row| HighWaterMark {
                 opens_ms: from_now_ms(row.opens_us),
                 remaining_ms: from_now_ms(row.ends_us),
                 ..row.mark
             });
-        let tenure = Tenure {
+        let owner_epoch = OwnerEpoch {
             epoch,
             is_inherited: epoch > 0 && self.plan.without != Some(Rule::Quiet),
             margin_ms: MARGIN_MS,
         };
         let now_ms = it.clock.ms(self.now_us);
-        let mut books = Books::new(tenure, Bounds::default(), marks, now_ms);
+        let mut shard_state = ShardState::new(owner_epoch, Bounds::default(), marks, now_ms);
         for ((_, row), handover) in self.state.handovers.range((epoch, 0)..(epoch + 1, 0)) {
-            books.resume(COUNTER, *row, handover, now_ms);
+            shard_state.resume(COUNTER, *row, handover, now_ms);
         }
-        it.books = Some((epoch, books));
+        it.shard_state = Some((epoch, shard_state));
     }
 
-    pub(super) fn misfortune(&mut self) {
-        let pause_ms = self.random.within(0, 2 * self.plan.misfortune_ms);
-        self.after(pause_ms * MS, Event::Misfortune);
+    pub(super) fn inject_fault(&mut self) {
+        let pause_ms = self.random.within(0, 2 * self.plan.fault_interval_ms);
+        self.after(pause_ms * MS, Event::Fault);
         let time_us = self.random.within(1, 3000) * MS;
         let until_us = self.now_us + time_us;
         let node = self.random.within(0, 2) as usize;
@@ -202,7 +205,7 @@ impl World {
             0 | 1 => self.new_owner(),
             2 => {
                 // Killed; the others notice and choose another owner.
-                self.nodes[self.state.owner].books = None;
+                self.nodes[self.state.owner].shard_state = None;
                 self.after(time_us / 3, Event::NewOwner);
             }
             3 => self.nodes[node].paused_until_us = until_us,
@@ -212,9 +215,9 @@ impl World {
             }
             5 => self.edges[edge].paused_until_us = self.now_us + time_us / 10,
             6 => {
-                let life = EdgeId(self.edges[edge].life.0 + 1000);
+                let process_id = EdgeId(self.edges[edge].process_id.0 + 1000);
                 let it = &mut self.edges[edge];
-                (it.tokens, it.life) = (Tokens::new(ROOM), life);
+                (it.tokens, it.process_id) = (LeasedTokens::new(EDGE_BOUNDS), process_id);
                 it.waiting.clear();
                 it.reports_at_us = u64::MAX;
             }

@@ -2,7 +2,7 @@
 
 use tidegate_quota::mode::Mode;
 
-/// What a world is like.
+/// Parameters of a simulation.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub(crate) edges: usize,
@@ -14,26 +14,26 @@ pub(crate) struct Plan {
     /// The share of the first edge, in percent; the rest is even.
     pub(crate) first_percent: u64,
     pub(crate) weight_max: u64,
-    /// Times of a message, in microseconds.
+    /// Range of message delays, in microseconds.
     pub(crate) delay_us: (u64, u64),
-    /// Percent of messages lost, doubled, very late.
-    pub(crate) trouble: u64,
-    /// Time between two events such as a crash, a pause, a new owner or a new limit; 0 for none.
-    pub(crate) misfortune_ms: u64,
-    /// The rule that is missing.
+    /// Percentage of messages that are dropped, duplicated or very late.
+    pub(crate) network_fault_percent: u64,
+    /// Time between faults such as a crash, a pause, a new owner or a new limit; 0 for none.
+    pub(crate) fault_interval_ms: u64,
+    /// The disabled rule.
     pub(crate) without: Option<Rule>,
 }
 
-/// Rules without which too many pass.
+/// Rules without which windows overshoot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Rule {
-    /// A new owner takes all below the marks as spent.
+    /// A new owner treats everything below the marks as spent.
     Marks,
-    /// A new owner opens no short windows before those of the old one have ended.
+    /// A new owner opens no short windows until those of the old one have expired.
     Quiet,
-    /// Tokens are given only below a mark that was written.
+    /// Tokens are granted only below a written mark.
     Reserve,
-    /// An edge counts the time that remains from when it asked.
+    /// An edge counts the remaining time from when it sent its report.
     FromSent,
     /// Tokens of the next window wait for its opening.
     Boundary,

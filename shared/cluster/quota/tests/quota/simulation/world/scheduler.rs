@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BinaryHeap};
 
-use tidegate_quota::edge::{Bounds as EdgeBounds, Tokens};
-use tidegate_quota::owner::{Books, Handover, Input, Mark};
+use tidegate_quota::edge::{Bounds as EdgeBounds, LeasedTokens};
+use tidegate_quota::owner::{Handover, HighWaterMark, Input, ShardState};
 use tidegate_quota::time::RATE_MS;
 use tidegate_quota::{CounterId, EdgeId};
 
@@ -26,14 +26,14 @@ pub(super) struct Request {
 /// A mark with its times, as the replicated state keeps it.
 #[derive(Clone, Copy)]
 pub(super) struct Row {
-    pub(super) mark: Mark,
+    pub(super) mark: HighWaterMark,
     pub(super) opens_us: u64,
     pub(super) ends_us: u64,
 }
 
 pub(super) struct Edge {
-    pub(super) tokens: Tokens,
-    pub(super) life: EdgeId,
+    pub(super) tokens: LeasedTokens,
+    pub(super) process_id: EdgeId,
     pub(super) clock: Clock,
     pub(super) paused_until_us: u64,
     pub(super) owner: usize,
@@ -43,13 +43,13 @@ pub(super) struct Edge {
 
 pub(super) struct Node {
     pub(super) clock: Clock,
-    /// Epoch and books, while it believes that it owns the shard.
-    pub(super) books: Option<(u64, Books)>,
+    /// Epoch and shard state, while the node considers itself the owner.
+    pub(super) shard_state: Option<(u64, ShardState)>,
     pub(super) paused_until_us: u64,
     pub(super) cut_off_until_us: u64,
 }
 
-/// What survives all nodes: who owns the shard, and the marks by window.
+/// The replicated state: the shard's owner, and the marks by window.
 #[derive(Default)]
 pub(super) struct State {
     pub(super) epoch: u64,
@@ -70,8 +70,8 @@ pub(crate) struct World {
     pub(super) state: State,
     pub(super) limit: u64,
     pub(crate) oracle: Oracle,
-    /// Tokens that were asked for.
-    pub(crate) asked: u64,
+    /// Tokens requested.
+    pub(crate) requested: u64,
     pub(crate) messages: u64,
     /// Requests that had to wait.
     pub(crate) waited: u64,
@@ -79,16 +79,16 @@ pub(crate) struct World {
     pub(crate) undecided: u64,
 }
 
-/// How long a message takes at most.
+/// Maximum message delay.
 const LATE_US: u64 = 2_000 * MS;
 
-/// Room for the counters of one edge.
-pub(super) const ROOM: EdgeBounds = EdgeBounds {
+/// Counter capacity of one edge.
+pub(super) const EDGE_BOUNDS: EdgeBounds = EdgeBounds {
     counters_max: 32,
     tenant_counters_max: 32,
 };
 
-/// How wrong the times of marks are at most.
+/// Maximum error of the marks' times.
 pub(super) const MARGIN_MS: u64 = 100;
 
 impl World {
@@ -96,14 +96,14 @@ impl World {
         let mut random = Random(seed);
         let nodes = (0..3).map(|_| Node {
             clock: Clock::random(&mut random),
-            books: None,
+            shard_state: None,
             paused_until_us: 0,
             cut_off_until_us: 0,
         });
         let nodes = nodes.collect();
         let edges = (0..plan.edges).map(|index| Edge {
-            tokens: Tokens::new(ROOM),
-            life: EdgeId(index as u64),
+            tokens: LeasedTokens::new(EDGE_BOUNDS),
+            process_id: EdgeId(index as u64),
             clock: Clock::random(&mut random),
             paused_until_us: 0,
             owner: 0,
@@ -121,7 +121,7 @@ impl World {
             state: State::default(),
             limit: plan.limit,
             oracle: Oracle::default(),
-            asked: 0,
+            requested: 0,
             messages: 0,
             waited: 0,
             undecided: 0,
@@ -132,27 +132,27 @@ impl World {
         for edge in 0..world.edges.len() {
             world.next_request(edge);
         }
-        if world.plan.misfortune_ms > 0 {
-            world.after(world.plan.misfortune_ms * MS, Event::Misfortune);
+        if world.plan.fault_interval_ms > 0 {
+            world.after(world.plan.fault_interval_ms * MS, Event::Fault);
         }
         for node in 0..3 {
-            world.after(0, Event::Ask { node });
+            world.after(0, Event::CheckOwnership { node });
         }
         world
     }
 
-    /// Lets it run until an instant.
+    /// Runs until `end_ms`.
     pub(crate) fn run_until(&mut self, end_ms: u64) {
         while self.events.peek().is_some_and(|due| due.0 <= end_ms * MS) {
             let Some(Due(at_us, _, event)) = self.events.pop() else {
                 break;
             };
             self.now_us = at_us;
-            self.happen(event);
+            self.handle(event);
         }
     }
 
-    /// Says which window let too many through.
+    /// Checks that no window overshoots.
     pub(crate) fn verdict(&self) -> Result<(), String> {
         match self.is_rate() {
             true => self.oracle.verdict_of_rate(LATE_US),
@@ -181,16 +181,16 @@ impl World {
             .push(Due(self.now_us + time_us, self.order, event));
     }
 
-    /// Sends a message over a network that may lose, double, delay and thereby reorder it.
+    /// Sends a message over a network that may drop, duplicate, delay and so reorder it.
     pub(super) fn send(&mut self, event: &Event) {
         self.messages += 1;
-        let copies = match self.random.chance(self.plan.trouble) {
+        let copies = match self.random.chance(self.plan.network_fault_percent) {
             true => self.random.pick(&[0, 0, 2]),
             false => 1,
         };
         for _ in 0..copies {
             let (low, high) = self.plan.delay_us;
-            let high = if self.random.chance(self.plan.trouble) {
+            let high = if self.random.chance(self.plan.network_fault_percent) {
                 LATE_US
             } else {
                 high
@@ -200,7 +200,8 @@ impl World {
         }
     }
 
-    /// Who stands still does nothing until it goes on, and then has not noticed.
+    /// Returns until when the target of an event is paused. A paused process does not notice the
+    /// pause.
     fn paused_until(&self, event: &Event) -> u64 {
         match event {
             Event::Request { edge } | Event::Retry { edge, .. } | Event::Reports { edge } => {
@@ -208,14 +209,14 @@ impl World {
             }
             Event::Report { node, .. }
             | Event::Committed { node, .. }
-            | Event::Ask { node }
+            | Event::CheckOwnership { node }
             | Event::Confirmed { node, .. }
             | Event::Learn { node, .. } => self.nodes[*node].paused_until_us,
             _ => 0,
         }
     }
 
-    fn happen(&mut self, event: Event) {
+    fn handle(&mut self, event: Event) {
         let paused_until_us = self.paused_until(&event);
         if paused_until_us > self.now_us {
             return self.after(paused_until_us - self.now_us, event);
@@ -224,23 +225,25 @@ impl World {
             Event::Request { edge } => self.new_request(edge),
             Event::Retry { edge, request } => self.retry(edge, request),
             Event::Reports { edge } => self.reports(edge),
-            Event::Report { node, edge, report } => self.book(node, Input::Report(edge, report)),
-            Event::Grant { edge, grant } => self.granted(edge, grant),
+            Event::Report { node, edge, report } => {
+                self.handle_input(node, Input::Report(edge, report))
+            }
+            Event::Grant { edge, grant } => self.apply_grant(edge, grant),
             Event::Propose { node, epoch, row } => self.propose(node, epoch, row),
             Event::Committed { node, epoch, mark } => {
-                if self.tenure(node) == Some(epoch) {
-                    self.book(node, Input::Reserved(mark));
+                if self.owned_epoch(node) == Some(epoch) {
+                    self.handle_input(node, Input::Reserved(mark));
                 }
             }
-            Event::Ask { node } => self.ask_state(node),
+            Event::CheckOwnership { node } => self.check_ownership(node),
             Event::Confirm { node, epoch, at_ms } => {
                 if (self.state.owner, self.state.epoch) == (node, epoch) {
                     self.send(&Event::Confirmed { node, epoch, at_ms });
                 }
             }
             Event::Confirmed { node, epoch, at_ms } => {
-                if self.tenure(node) == Some(epoch) {
-                    self.book(node, Input::Confirmed { at_ms });
+                if self.owned_epoch(node) == Some(epoch) {
+                    self.handle_input(node, Input::Confirmed { at_ms });
                 }
             }
             Event::Learn {
@@ -251,7 +254,7 @@ impl World {
             } => self.learn(node, owner, epoch, &rows),
             Event::Follow { edge, owner } => self.edges[edge].owner = owner,
             Event::NewOwner => self.new_owner(),
-            Event::Misfortune => self.misfortune(),
+            Event::Fault => self.inject_fault(),
         }
     }
 }

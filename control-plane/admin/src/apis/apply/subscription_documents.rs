@@ -1,0 +1,52 @@
+//! Applies subscription documents, which may refer to APIs of the same request.
+
+use tidegate_model::{Violation, document::SourceDocument};
+use tidegate_state::StateReader;
+
+use super::{
+    batch::{Batch, DeployOutcome},
+    dry_run,
+};
+use crate::{AdminError, subscriptions};
+
+impl Batch<'_> {
+    /// Adds subscriptions, on the state that results from the rest of the request. `stored` is the
+    /// state before it.
+    pub(super) fn add_subscriptions(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
+        let parsed = self.parsed;
+        let documents = parsed.documents.iter().enumerate();
+        let mut pending = documents
+            .filter_map(|(index, (source, document))| match document {
+                SourceDocument::Subscription(one) => Some((index, source.as_str(), one)),
+                _ => None,
+            })
+            .peekable();
+        // With violations there is no resulting state.
+        if pending.peek().is_none() || !self.violations.is_empty() {
+            return Ok(());
+        }
+        let mut after = dry_run::after(stored, &self.write)?;
+        for (index, source, document) in pending {
+            let seed = format!("{}/{index}", parsed.seed);
+            match subscriptions::declare(&after, &parsed.environment, document, seed) {
+                Ok((result, write)) => {
+                    dry_run::merge(&mut after, &mut self.write, write)?;
+                    self.push(index, source, result, DeployOutcome::Skipped);
+                }
+                Err(AdminError::NotFound { kind, name, .. }) => {
+                    let path = format!("spec.{}", kind.to_lowercase());
+                    let expected = match kind {
+                        "plan" => "the key, id or name of a plan of that API",
+                        _ => "a manifest in the same files, or the id or name of a stored resource",
+                    };
+                    let violation = Violation::new(path, name, expected);
+                    self.violations.push(violation.in_source(source));
+                }
+                Err(error) => {
+                    return Err(error.at(&format!("{source}: Subscription {:?}", document.name)));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! Join and certificate renewal RPCs to one node.
+
+use std::{fmt::Write as _, time::Duration};
+
+use tidegate_proto::join::v1::{
+    Credentials, JoinRequest, RenewRequest, join_service_client::JoinServiceClient,
+};
+use tonic::{Code, Status, transport::Endpoint};
+
+use super::state::{Membership, Secrets};
+use crate::config::{CONTROL_MAX, is_control_url};
+
+/// Connect timeout, and separately the response timeout, of one node.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Error obtaining a certificate.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CallError {
+    /// The connection failed; retryable.
+    #[error("cannot connect")]
+    Transport(#[from] tonic::transport::Error),
+    /// The connection timed out; retryable.
+    #[error("connection to the node timed out")]
+    Timeout,
+    /// The node returned a retryable status.
+    #[error("the node is unavailable: {0}")]
+    Unavailable(Box<Status>),
+    /// A permanent rejection, which every node would return.
+    #[error("rejected: {}", .0.message())]
+    Rejected(Box<Status>),
+    #[error(transparent)]
+    Request(#[from] rcgen::Error),
+    #[error("this edge has neither a certificate nor a token")]
+    NoCredentials,
+}
+
+impl From<Status> for CallError {
+    fn from(status: Status) -> Self {
+        match status.code() {
+            Code::Unauthenticated
+            | Code::PermissionDenied
+            | Code::FailedPrecondition
+            | Code::AlreadyExists
+            | Code::NotFound
+            | Code::InvalidArgument => Self::Rejected(Box::new(status)),
+            _ => Self::Unavailable(Box::new(status)),
+        }
+    }
+}
+
+/// How an edge authenticates its certificate request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum AuthMethod {
+    /// With its current certificate and key.
+    Certificate,
+    /// With the join token of its bundle.
+    Token,
+}
+
+impl Membership {
+    /// Requests a certificate from the node at `url`. No state changes until
+    /// [`Membership::install`].
+    pub(super) async fn request_certificate(
+        &self,
+        url: &str,
+        auth: AuthMethod,
+    ) -> Result<Credentials, CallError> {
+        let endpoint = Endpoint::from_shared(url.to_owned())?
+            .tls_config(self.anonymous_tls())?
+            .timeout(TIMEOUT);
+        // The endpoint's own connect timeout covers only the TCP handshake, which the kernel of a
+        // hung node still completes.
+        let channel = tokio::time::timeout(TIMEOUT, endpoint.connect()).await;
+        let channel = channel.map_err(|_elapsed| CallError::Timeout)??;
+        let mut client = JoinServiceClient::new(channel);
+        let request = tidegate_identity::request(&self.key, &self.stored.name)?.into();
+        let response = match auth {
+            AuthMethod::Certificate => {
+                let chain = self.stored.chain_der();
+                let chain = chain.iter().map(|der| der.to_vec().into()).collect();
+                client.renew(RenewRequest { chain, request }).await
+            }
+            AuthMethod::Token => {
+                let token = self.token.clone().ok_or(CallError::NoCredentials)?;
+                client.join(JoinRequest { token, request }).await
+            }
+        };
+        Ok(response?.into_inner())
+    }
+
+    /// Switches to new credentials and persists them.
+    pub(super) fn install(&mut self, credentials: &Credentials) -> Result<(), super::StoreError> {
+        self.secrets = Some(Secrets {
+            pepper: credentials.api_key_pepper.clone(),
+            property_key: credentials.property_key.clone(),
+        });
+        let mut chain = String::new();
+        for der in &credentials.chain {
+            // Writing to a String cannot fail.
+            let _ = write!(chain, "{}", pem(der));
+        }
+        self.stored.chain = chain;
+        let learnt = credentials.control.iter();
+        let learnt = learnt.filter(|url| is_control_url(url)).take(CONTROL_MAX);
+        self.stored.learnt = learnt.cloned().collect();
+        credentials
+            .authorities
+            .clone_into(&mut self.stored.authorities);
+        self.store.write(&self.stored)
+    }
+}
+
+/// One certificate as PEM (RFC 7468).
+fn pem(der: &[u8]) -> String {
+    tidegate_identity::certificate_pem(&der.into())
+}

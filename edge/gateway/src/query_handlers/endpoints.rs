@@ -1,0 +1,82 @@
+//! Health and discovery report of the watched endpoints, truncated to fit one message.
+
+use std::collections::HashMap;
+
+use tidegate_edge_core::{
+    discovery::{self, DiscoveryReport, DiscoveryStatus},
+    health::{self, EndpointReport as HealthReport, HealthStatus},
+};
+use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};
+use tidegate_sync::limits::shorten;
+
+use crate::{data_planes::DataPlanes, node_state::NodeState};
+
+/// Maximum number of endpoints, and of groups, per report; keeps it within a few hundred kilobytes.
+const ENTRIES_MAX: usize = 500;
+/// Maximum number of addresses reported per group.
+const ADDRESSES_MAX: usize = 20;
+
+/// Builds the report, with unhealthy entries first.
+pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointReport {
+    let configs = data_plane.watched();
+    let endpoints = configs.iter().flat_map(|config| health::report(&**config));
+    let mut endpoints: Vec<HealthReport> = endpoints.collect();
+    endpoints.sort_by_key(|endpoint| endpoint.status == HealthStatus::Up);
+    let groups = configs
+        .iter()
+        .flat_map(|config| discovery::report(&**config));
+    let mut groups: Vec<DiscoveryReport> = groups.collect();
+    groups.sort_by_key(|group| group.status == DiscoveryStatus::Current);
+    let omitted = [endpoints.len(), groups.len()].map(|count| count.saturating_sub(ENTRIES_MAX));
+    let active = state.active();
+    let apis = active.iter().flat_map(|active| &active.apis);
+    let names: HashMap<&str, &str> = apis
+        .map(|api| (api.id.as_str(), api.name.as_str()))
+        .collect();
+    let name = |api: &str| shorten(names.get(api).copied().unwrap_or_default());
+    let endpoints = endpoints.into_iter().take(ENTRIES_MAX);
+    let groups = groups.into_iter().take(ENTRIES_MAX);
+    EndpointReport {
+        endpoints: endpoints
+            .map(|report| endpoint(name(&report.api), report))
+            .collect(),
+        groups: groups
+            .map(|report| group(name(&report.api), report))
+            .collect(),
+        left_out: count(omitted.iter().sum()),
+    }
+}
+
+fn endpoint(api_name: String, report: HealthReport) -> EndpointHealth {
+    EndpointHealth {
+        api_id: report.api,
+        api_name,
+        group: shorten(&report.group),
+        endpoint: shorten(&report.endpoint),
+        status: report.status.as_str().to_owned(),
+        since_ms: report.since_ms,
+        last_error: shorten(&report.last_error),
+    }
+}
+
+fn group(api_name: String, report: DiscoveryReport) -> DiscoveredGroup {
+    let addresses = report.instances.iter().take(ADDRESSES_MAX);
+    DiscoveredGroup {
+        addresses: addresses
+            .map(|instance| shorten(&instance.address))
+            .collect(),
+        found: count(report.instances.len()),
+        api_id: report.api,
+        api_name,
+        group: shorten(&report.group),
+        source: report.source.to_owned(),
+        status: report.status.as_str().to_owned(),
+        last_error: shorten(&report.cause),
+        answers: report.responses,
+        failures: report.failures,
+    }
+}
+
+fn count(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
+}

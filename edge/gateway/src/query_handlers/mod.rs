@@ -1,0 +1,9 @@
+//! Handles operator queries received over the control-plane stream.
+
+mod debug;
+mod dispatch;
+mod endpoints;
+mod kafka;
+mod trace;
+
+pub(crate) use self::dispatch::{QueryHandlers, QuerySources};

@@ -1,0 +1,332 @@
+//! Builds the access-log record of an exchange, and emits it once the last byte of the response has
+//! been sent.
+
+use std::{sync::Arc, time::Duration};
+
+use http::{
+    StatusCode, Version,
+    header::{CONTENT_LENGTH, HOST},
+};
+use http_body::Body as _;
+use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
+use tidegate_edge_transport::{
+    body::{BodyEnd, BodyError},
+    message::RequestParts,
+    server::{ConnectionInfo, Reply},
+};
+use tidegate_expression::Value;
+use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
+
+use super::{gateway::Arrival, pipeline::RequestPipeline, transaction_ids::TransactionIds};
+use crate::{analytics::Capture, metrics::WorkerMetrics};
+
+/// Error key when the client disconnects before the response is complete.
+pub(super) const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";
+
+/// Error key when the endpoint aborts its response after the head.
+const UPSTREAM_ABORTED: &str = "UPSTREAM_ABORTED_DURING_RESPONSE";
+
+/// Placeholder ID of an unknown API or application.
+const UNKNOWN: &str = "1";
+
+/// The fields of the original request that a record needs.
+pub(super) struct RequestSummary {
+    method: String,
+    host: String,
+    uri: String,
+    version: &'static str,
+    length: Option<u64>,
+}
+
+impl RequestSummary {
+    pub(super) fn of(request: &RequestParts) -> Self {
+        let text = |name| request.headers.find_text(name);
+        Self {
+            method: request.method.as_str().to_owned(),
+            host: text(&HOST).unwrap_or_default().to_owned(),
+            uri: request.uri.path().to_owned(),
+            version: version(request.version),
+            length: text(&CONTENT_LENGTH).and_then(|length| length.parse().ok()),
+        }
+    }
+
+    /// Builds it from an exchange, whose request policies may have changed.
+    pub(super) fn from_exchange(exchange: &Exchange) -> Self {
+        let request = &exchange.request;
+        Self {
+            method: request.method.as_str().to_owned(),
+            host: request.host().to_owned(),
+            uri: request.path.raw().to_owned(),
+            version: version(request.version),
+            length: None,
+        }
+    }
+
+    /// Builds the record of a request that matches no API.
+    pub(super) fn unrouted(
+        self,
+        ids: &TransactionIds,
+        connection: &ConnectionInfo,
+        node: &NodeInfo,
+        arrival: Arrival,
+    ) -> Box<AccessRecord> {
+        let elapsed = millis(arrival.instant.elapsed());
+        Box::new(AccessRecord {
+            timestamp: arrival.timestamp_ms,
+            request_id: lossy(ids.request.as_bytes()),
+            transaction_id: lossy(ids.transaction.as_bytes()),
+            http_method: self.method,
+            host: self.host,
+            uri: self.uri,
+            http_version: self.version,
+            scheme: if connection.tls.is_some() {
+                "https"
+            } else {
+                "http"
+            },
+            api_id: Some(Arc::from(UNKNOWN)),
+            application_id: Some(Arc::from(UNKNOWN)),
+            status: StatusCode::NOT_FOUND.as_u16(),
+            remote_address: Some(connection.remote.ip().to_string()),
+            local_address: Some(connection.local.ip()),
+            gateway_response_time_ms: elapsed,
+            gateway_latency_ms: elapsed,
+            request_content_length: self.length,
+            gateway: Arc::from(node.id.as_str()),
+            ..AccessRecord::default()
+        })
+    }
+
+    /// Builds the record of a completed request.
+    pub(super) fn record(
+        self,
+        pipeline: &RequestPipeline<'_>,
+        status: StatusCode,
+        arrival: Arrival,
+    ) -> Box<AccessRecord> {
+        let exchange = &pipeline.exchange;
+        let shared = |text: &str| Some(Arc::from(text));
+        let elapsed = arrival.instant.elapsed();
+        let called = pipeline.transfer.called.as_ref();
+        let endpoint_time = called.map(|called| called.duration);
+        let error = pipeline.error.as_deref();
+        Box::new(AccessRecord {
+            timestamp: arrival.timestamp_ms,
+            request_id: lossy(pipeline.ids.request.as_bytes()),
+            transaction_id: lossy(pipeline.ids.transaction.as_bytes()),
+            api_id: shared(&exchange.api.id),
+            api_name: shared(&exchange.api.name),
+            api_type: Some("HTTP_PROXY"),
+            plan_id: exchange.plan.as_ref().and_then(|plan| shared(&plan.id)),
+            application_id: exchange.subscription.as_ref().map_or_else(
+                || shared(UNKNOWN),
+                |subscription| shared(&subscription.application),
+            ),
+            subscription_id: exchange
+                .subscription
+                .as_ref()
+                .and_then(|subscription| shared(&subscription.id)),
+            client_identifier: pipeline
+                .client_identifier
+                .as_ref()
+                .map(|identifier| lossy(identifier.as_bytes())),
+            security_type: pipeline.plan.map(|plan| plan.security.kind()),
+            security_token: attribute(exchange, "oauth.client_id"),
+            user: attribute(exchange, "user"),
+            http_method: self.method,
+            host: self.host,
+            uri: self.uri,
+            mapped_path: attribute(exchange, "mapped-path"),
+            http_version: self.version,
+            scheme: exchange.request.scheme,
+            status: status.as_u16(),
+            remote_address: Some(exchange.request.remote_address.to_string()),
+            local_address: Some(exchange.request.local_address.ip()),
+            endpoint: called.map(|called| {
+                let target = called.destination.target();
+                let scheme = if target.options().tls.is_some() {
+                    "https"
+                } else {
+                    "http"
+                };
+                let authority = lossy(target.authority().as_bytes());
+                format!(
+                    "{scheme}://{authority}{}",
+                    called.path.as_deref().unwrap_or("")
+                )
+            }),
+            endpoint_response_time_ms: endpoint_time.map(millis),
+            gateway_response_time_ms: millis(elapsed),
+            gateway_latency_ms: millis(elapsed.saturating_sub(endpoint_time.unwrap_or_default())),
+            request_content_length: self.length,
+            error_key: error
+                .and_then(|error| error.key.as_deref())
+                .map(str::to_owned),
+            error_message: match error {
+                Some(error) => {
+                    let message = error.message.as_deref().map(str::to_owned);
+                    error.cause.clone().or(message)
+                }
+                None if pipeline.tolerated_errors().is_empty() => None,
+                None => Some(pipeline.tolerated_errors().join("; ")),
+            },
+            gateway: Arc::from(exchange.node.id.as_str()),
+            ..AccessRecord::default()
+        })
+    }
+}
+
+/// An access-log record awaiting the end of its exchange, with its destinations.
+pub(super) struct PendingRecord {
+    pub(super) record: Box<AccessRecord>,
+    capture: Option<Box<Capture>>,
+    reporting: Option<Box<Reporting>>,
+    log: Option<AccessLog>,
+    metrics: Arc<WorkerMetrics>,
+    /// Present if policies have registered reporters.
+    services: Option<Services>,
+}
+
+impl PendingRecord {
+    /// Creates a pending record for the access log only.
+    pub(super) fn logged(
+        record: Box<AccessRecord>,
+        log: &AccessLog,
+        metrics: &Arc<WorkerMetrics>,
+    ) -> Self {
+        Self {
+            record,
+            capture: None,
+            reporting: None,
+            log: Some(log.clone()),
+            metrics: Arc::clone(metrics),
+            services: None,
+        }
+    }
+
+    /// Creates the pending record of an exchange, with what policies added to it.
+    pub(super) fn from_exchange(
+        record: Box<AccessRecord>,
+        pipeline: &mut RequestPipeline<'_>,
+        log: Option<&AccessLog>,
+        metrics: &Arc<WorkerMetrics>,
+        services: &Services,
+    ) -> Self {
+        let reporting = pipeline.exchange.reporting.take();
+        let is_reported = reporting
+            .as_deref()
+            .is_some_and(|reporting| !reporting.reporters.is_empty());
+        Self {
+            record,
+            capture: pipeline.transfer.capture.take(),
+            services: is_reported.then(|| services.clone()),
+            reporting,
+            log: log.cloned(),
+            metrics: Arc::clone(metrics),
+        }
+    }
+
+    /// Completes the record and sends it to the reporters and the access log.
+    fn emit(self, bytes: u64, error: Option<&'static str>) {
+        let mut record = self.record;
+        record.response_content_length = Some(bytes);
+        if let Some(error) = error {
+            record.error_key = Some(error.to_owned());
+        }
+        let masks = self
+            .reporting
+            .as_ref()
+            .map_or(&[][..], |reporting| &reporting.masks);
+        record.log = self.capture.map(|capture| Box::new(capture.finish(masks)));
+        if let Some(reporting) = &self.reporting {
+            for (name, value) in &reporting.metrics {
+                let value = to_json(value);
+                record
+                    .custom_metrics
+                    .insert(name.as_str().to_owned(), value);
+            }
+            if let Some(services) = &self.services
+                && let Ok(value) = serde_json::to_value(&*record)
+            {
+                for reporter in &reporting.reporters {
+                    reporter.report(&value, services);
+                }
+            }
+        }
+        if let Some(log) = &self.log
+            && log.record(record).is_err()
+        {
+            self.metrics.access_log_dropped();
+        }
+    }
+}
+
+/// Converts a metric to JSON, preserving numbers and booleans.
+fn to_json(value: &Value) -> serde_json::Value {
+    match value {
+        Value::Null => serde_json::Value::Null,
+        Value::Bool(flag) => (*flag).into(),
+        Value::Integer(number) => (*number).into(),
+        Value::Float(number) => (*number).into(),
+        other => other.to_text().as_deref().unwrap_or_default().into(),
+    }
+}
+
+fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
+    let text = exchange.attributes.get_platform(name)?.to_text()?;
+    Some(Arc::from(text.as_str()))
+}
+
+/// Emits the record once the response is complete or abandoned. `is_bodyless` means that no content
+/// is sent regardless of the body, as for HEAD.
+pub(super) fn emit_when_sent(reply: Reply, pending: PendingRecord, is_bodyless: bool) -> Reply {
+    match reply {
+        Reply::Response(mut response) => {
+            let status = response.status;
+            let is_bodyless =
+                is_bodyless || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED);
+            if is_bodyless || response.body.is_end_stream() {
+                pending.emit(0, None);
+            } else {
+                let body = std::mem::take(&mut response.body);
+                response.body =
+                    body.observed(move |bytes, end| pending.emit(bytes, error_key(end)));
+            }
+            Reply::Response(response)
+        }
+        upgrade @ Reply::Upgrade { .. } => {
+            pending.emit(0, None);
+            upgrade
+        }
+    }
+}
+
+/// Emits the record of a request whose client disconnected before the response.
+pub(super) fn emit_abandoned(pending: PendingRecord) {
+    pending.emit(0, Some(CLIENT_ABORTED));
+}
+
+fn error_key(end: BodyEnd<'_>) -> Option<&'static str> {
+    match end {
+        BodyEnd::Complete => None,
+        BodyEnd::Abandoned | BodyEnd::Failed(BodyError::ClientAborted) => Some(CLIENT_ABORTED),
+        BodyEnd::Failed(_) => Some(UPSTREAM_ABORTED),
+    }
+}
+
+fn millis(duration: Duration) -> f64 {
+    duration.as_secs_f64() * 1000.0
+}
+
+fn lossy(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+fn version(version: Version) -> &'static str {
+    match version {
+        Version::HTTP_10 => "HTTP/1.0",
+        Version::HTTP_2 => "HTTP/2",
+        Version::HTTP_3 => "HTTP/3",
+        _ => "HTTP/1.1",
+    }
+}

@@ -1,0 +1,109 @@
+//! The forwarding settings, and the client address that follows from them.
+
+use std::{net::IpAddr, str::FromStr};
+
+use http::{HeaderName, HeaderValue};
+use tidegate_edge_transport::{
+    proxy_headers::is_proxy_assertion,
+    trusted_proxies::{ForwardingError, TrustedProxies},
+};
+use tidegate_policy::{Headers, are_lookalike_names};
+
+use super::{assertions, client, fields::ForwardedField, lookalikes};
+
+/// Settings for forwarded headers.
+#[derive(Debug, Clone, Default)]
+pub struct Forwarding {
+    /// Proxies whose forwarded headers are trusted. `None` trusts every peer, as Gravitee does.
+    pub trusted: Option<TrustedProxies>,
+    /// Headers added to requests to endpoints.
+    pub fields: Box<[ForwardedField]>,
+    /// How to treat IDs in endpoints' responses.
+    pub endpoint_ids: EndpointIds,
+}
+
+/// How to treat request and transaction IDs in an endpoint's response.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum EndpointIds {
+    /// The edge's replace them.
+    #[default]
+    Override,
+    /// The edge's are appended.
+    Merge,
+    /// They are kept; the edge's are used only if there are none.
+    Keep,
+}
+
+impl FromStr for EndpointIds {
+    type Err = ForwardingError;
+
+    fn from_str(text: &str) -> Result<Self, ForwardingError> {
+        match text {
+            "override" => Ok(Self::Override),
+            "merge" => Ok(Self::Merge),
+            "keep" => Ok(Self::Keep),
+            _ => Err(ForwardingError::new(text, "override, merge or keep")),
+        }
+    }
+}
+
+impl EndpointIds {
+    /// Sets an ID on a response.
+    pub(crate) fn write(self, name: &HeaderName, id: &HeaderValue, response: &mut Headers) {
+        match self {
+            Self::Merge => {
+                response.append(name, id.clone());
+            }
+            Self::Keep if response.find(name).is_some() => {}
+            Self::Override | Self::Keep => response.put(name, id),
+        }
+    }
+}
+
+impl Forwarding {
+    /// Whether the forwarded headers of `peer` are trusted.
+    #[must_use]
+    pub fn trusts_forwarded_from(&self, peer: IpAddr) -> bool {
+        let trusted = self.trusted.as_ref();
+        trusted.is_none_or(|trusted| trusted.contains(peer))
+    }
+
+    /// Whether `peer` is explicitly listed as a trusted proxy. Headers that authenticate clients
+    /// are accepted only from such peers, even if forwarded addresses are trusted from all.
+    pub(crate) fn is_trusted_proxy(&self, peer: IpAddr) -> bool {
+        let trusted = self.trusted.as_ref();
+        trusted.is_some_and(|trusted| trusted.contains(peer))
+    }
+
+    /// Returns the client address of a request from `peer`. Untrusted forwarded headers are
+    /// removed, so that policies and endpoints cannot rely on them either.
+    pub(crate) fn client(&self, request: &mut Headers, peer: IpAddr) -> IpAddr {
+        let Some(trusted) = &self.trusted else {
+            return client::claimed(request).unwrap_or(peer);
+        };
+        if trusted.contains(peer) {
+            return client::last_untrusted(trusted, request, peer);
+        }
+        assertions::remove(request);
+        peer
+    }
+
+    /// Removes headers whose unusual name imitates another header of the request, a proxy's header or
+    /// `certificate_header`. Returns the unusual names that remain.
+    pub(crate) fn remove_lookalikes(
+        &self,
+        request: &mut Headers,
+        certificate_header: Option<&HeaderName>,
+    ) -> Vec<HeaderName> {
+        lookalikes::deduplicate(request, |name| {
+            let certificate: &[u8] = certificate_header.map_or(&[], HeaderName::as_ref);
+            if are_lookalike_names(name, certificate) {
+                return !name.eq_ignore_ascii_case(certificate);
+            }
+            // A trusted proxy replaces the usual spelling only, and passes the client's other ones on.
+            self.trusted.is_some()
+                && is_proxy_assertion(name)
+                && !assertions::has_several_spellings(name)
+        })
+    }
+}

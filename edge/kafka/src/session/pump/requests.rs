@@ -1,0 +1,360 @@
+//! Request direction: from the client to the broker.
+
+use std::{
+    cell::RefCell,
+    io::{self, ErrorKind},
+    time::Duration,
+};
+
+use bytes::{Buf as _, Bytes};
+use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
+use tidegate_kafka_rewrite::{FatalRequestError, RequestAction as Decision, with_throttle_time};
+use tidegate_policy::KafkaMeasure;
+use tokio::{sync::oneshot, time::Instant};
+
+use super::{
+    in_flight::InFlight,
+    run::{BATCH_BYTES, Pump, Renewal},
+};
+use crate::{
+    authentication::{AuthStep, AuthenticatedClient, Authentication},
+    cluster::{ClientInfo, resolve_topic_ids},
+    frames::{FrameReader, Outbox, frame_timeout},
+    login::RoundTrip,
+    memory_budget::LARGE_FRAME_BYTES,
+    session::CloseReason,
+    streams::{Sink, Source},
+};
+
+/// The request loop; the only writer to the broker.
+#[derive(Debug)]
+pub(super) struct RequestLoop<'p, 's> {
+    pub(super) pump: &'p Pump<'s>,
+    pub(super) requests: &'p mut FrameReader<Source>,
+    pub(super) broker: &'p mut Sink,
+    pub(super) authentication: Authentication,
+    pub(super) client: &'p RefCell<AuthenticatedClient>,
+    pub(super) renewal: Renewal,
+}
+
+/// Sends the edge's own requests on a client's broker connection; their responses follow those that
+/// the client is waiting for.
+struct SideChannel<'p, 's> {
+    pump: &'p Pump<'s>,
+    broker: &'p mut Sink,
+}
+
+impl RoundTrip for SideChannel<'_, '_> {
+    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
+        let (sender, response) = oneshot::channel();
+        let entry = InFlight::Internal {
+            response_tx: sender,
+            started: Instant::now(),
+        };
+        self.pump.in_flight.borrow_mut().push(entry);
+        let mut outbox = Outbox::default();
+        outbox.push(request);
+        let timeout = self.pump.server.limits.frame_timeout;
+        outbox.send(self.broker, timeout).await?;
+        response
+            .await
+            .map_err(|_closed| ErrorKind::UnexpectedEof.into())
+    }
+}
+
+impl RequestLoop<'_, '_> {
+    /// Forwards requests until the connection closes, and returns the reason.
+    pub(super) async fn run(mut self) -> CloseReason {
+        let mut outbox = Outbox::default();
+        let ended = self.forward_all(&mut outbox).await;
+        // Requests that were already accepted are still sent.
+        let flushed = self.flush(&mut outbox).await;
+        match (ended, flushed) {
+            (Err(close_reason), _) | (Ok(()), Err(close_reason)) => close_reason,
+            (Ok(()), Ok(())) => CloseReason::Complete,
+        }
+    }
+
+    async fn forward_all(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        let pump = self.pump;
+        let budget = pump
+            .server
+            .budgets
+            .requests
+            .for_api(&pump.advertised.api.id);
+        let mut reservation = None;
+        // Time spent waiting for the client to continue the current frame; the edge's own pauses do
+        // not count.
+        let mut waited = Duration::ZERO;
+        loop {
+            let mut took_frame = false;
+            while let Some(frame) = self
+                .requests
+                .try_next()
+                .map_err(|error| CloseReason::from(&error))?
+            {
+                took_frame = true;
+                self.handle_frame(frame, outbox).await?;
+                if outbox.remaining() >= BATCH_BYTES {
+                    self.flush(outbox).await?;
+                }
+            }
+            self.flush(outbox).await?;
+            if took_frame {
+                // The large request has been sent, so its reservation is released.
+                (reservation, waited) = (None, Duration::ZERO);
+            }
+            if let Some((close_reason, _)) = pump.closing.get() {
+                return Err(close_reason);
+            }
+            let buffered = self.requests.buffered_len();
+            if buffered >= LARGE_FRAME_BYTES && reservation.is_none() {
+                reservation = budget.reserve(self.requests.declared_len()).await;
+            }
+            let started = Instant::now();
+            let timeout = frame_timeout(pump.server.limits.frame_timeout, buffered);
+            tokio::select! {
+                read = self.requests.read() => {
+                    if !read.map_err(|error| CloseReason::from(&error))? {
+                        return Ok(());
+                    }
+                }
+                () = pump.request_ready.notified() => {}
+                () = tokio::time::sleep_until(started + timeout.saturating_sub(waited)), if buffered > 0 => {
+                    return Err(CloseReason::SlowFrame);
+                }
+            }
+            if buffered > 0 {
+                waited += started.elapsed();
+            }
+        }
+    }
+
+    async fn flush(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        if !outbox.has_remaining() {
+            return Ok(());
+        }
+        // A broker reads nothing while it holds a request, for up to that request's timeout.
+        let limits = &self.pump.server.limits;
+        let request_timeout = self.pump.in_flight.borrow().timeout_max();
+        let timeout = limits.frame_timeout.saturating_add(request_timeout);
+        let sent = outbox.send(self.broker, timeout);
+        sent.await.map_err(|error| match error.kind() {
+            ErrorKind::TimedOut => CloseReason::ClusterTimeout,
+            _ => CloseReason::ClusterBroken,
+        })
+    }
+
+    /// Handles one frame, once backpressure and throttling allow it.
+    async fn handle_frame(&mut self, frame: Bytes, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        let pump = self.pump;
+        pump.sent(frame.len());
+        while pump.in_flight.borrow().is_full() {
+            self.flush(outbox).await?;
+            pump.request_ready.notified().await;
+        }
+        if let Some(until) = pump.muted_until.take() {
+            self.flush(outbox).await?;
+            tokio::time::sleep_until(until).await;
+        }
+        if self.authentication.is_in_progress() {
+            return self.authenticate(frame, outbox).await;
+        }
+        let head = RequestHead::read(&frame).map_err(|_unreadable| CloseReason::Unreadable)?;
+        pump.cells.record_request(head.key, frame.len());
+        let now_ms = pump.server.worker.services.ambient.now_ms();
+        match head.key {
+            ApiKey::API_VERSIONS => self.respond_api_versions(&head, &frame).await,
+            ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE => {
+                self.authenticate(frame, outbox).await
+            }
+            _ if !self.authentication.admits(now_ms) => Err(CloseReason::Expired),
+            _ => self.forward(&head, frame, outbox).await,
+        }
+    }
+
+    async fn forward(
+        &mut self,
+        head: &RequestHead,
+        frame: Bytes,
+        outbox: &mut Outbox,
+    ) -> Result<(), CloseReason> {
+        let pump = self.pump;
+        let pause = self.charge(head.key, frame.len(), outbox).await?;
+        // After the charge, which may wait until the session with the broker has expired.
+        self.renew(outbox).await?;
+        loop {
+            let decision = pump.rewriter.borrow_mut().request(head, frame.clone());
+            match decision {
+                Decision::Forward {
+                    frame: forwarded,
+                    mut pending,
+                } => {
+                    pump.log(head, &frame, Some(&pending));
+                    let produced = match head.key {
+                        ApiKey::PRODUCE => pump.track_produced(&forwarded, &pending),
+                        _ => None,
+                    };
+                    pending.throttle_ms = pause;
+                    outbox.push(forwarded);
+                    if pending.expects_response {
+                        let started = Instant::now();
+                        let entry = InFlight::Broker {
+                            pending,
+                            started,
+                            produced,
+                        };
+                        pump.in_flight.borrow_mut().push(entry);
+                    } else {
+                        pump.has_unacked_request.set(true);
+                    }
+                    return Ok(());
+                }
+                Decision::Respond(response) => {
+                    pump.cells.record_denial(head.key);
+                    pump.log(head, &frame, None);
+                    pump.queue_response(with_throttle_time(head, response, pause));
+                    return Ok(());
+                }
+                Decision::Unresolved(ids) => {
+                    self.flush(outbox).await?;
+                    let mut side_channel = self.side_channel();
+                    let lookup =
+                        resolve_topic_ids(&pump.advertised.api.cluster, &ids, &mut side_channel);
+                    let pending = pump.timed_lookup(lookup).await;
+                    pending.map_err(|_broken| CloseReason::ClusterBroken)?;
+                }
+                Decision::Undecided(steps) => {
+                    self.flush(outbox).await?;
+                    pump.prepare(&steps).await;
+                }
+                Decision::Close(reason) => {
+                    let (api, client) = (pump.advertised.api.id.as_str(), pump.session.remote);
+                    tracing::info!(%reason, %client, tidegate.api.id = api, "disconnecting a Kafka client");
+                    if reason == FatalRequestError::RejectedWithoutAcks {
+                        pump.log(head, &frame, None);
+                    }
+                    return Err(reason.into());
+                }
+            }
+        }
+    }
+
+    /// Charges a request to its quotas. Returns the throttle time for the client, in milliseconds.
+    async fn charge(
+        &mut self,
+        key: ApiKey,
+        bytes: usize,
+        outbox: &mut Outbox,
+    ) -> Result<u32, CloseReason> {
+        let produced = (key == ApiKey::PRODUCE).then_some((KafkaMeasure::Produced, bytes));
+        let mut pause = 0;
+        for (measure, amount) in [(KafkaMeasure::Requests, 1)].into_iter().chain(produced) {
+            if self.pump.is_throttled(measure) {
+                self.flush(outbox).await?;
+            }
+            pause = pause.max(self.pump.charge(measure, amount).await?);
+        }
+        Ok(pause)
+    }
+
+    async fn respond_api_versions(
+        &self,
+        head: &RequestHead,
+        frame: &Bytes,
+    ) -> Result<(), CloseReason> {
+        let pump = self.pump;
+        let broker_versions = pump.advertised.api.cluster.api_versions(pump.node).await;
+        let broker_versions = broker_versions.ok_or(CloseReason::ClusterUnreachable)?;
+        let client_info = ClientInfo::read(head, frame);
+        let client_info = client_info.map_err(|_unreadable| CloseReason::Unreadable)?;
+        let rewriter = pump.rewriter.borrow();
+        let allowed = |key| rewriter.versions(key);
+        let is_delegated = pump.advertised.api.access.is_delegated();
+        let response =
+            broker_versions.respond(head, &client_info, allowed, pump.node, is_delegated);
+        pump.queue_response(response.map_err(|_unreadable| CloseReason::Unreadable)?);
+        Ok(())
+    }
+
+    /// Handles a re-authentication frame (KIP-368).
+    async fn authenticate(&mut self, frame: Bytes, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        let pump = self.pump;
+        self.flush(outbox).await?;
+        let access = pump.server.access(&pump.advertised.api);
+        let mut side_channel = SideChannel {
+            pump,
+            broker: self.broker,
+        };
+        pump.is_reauthenticating.set(true);
+        let handling = self.authentication.handle_frame(
+            &frame,
+            &access,
+            &pump.server.worker,
+            &mut side_channel,
+        );
+        // Boxed to keep this future small: most connections never need it.
+        match Box::pin(handling).await {
+            AuthStep::Versions(head) => self.respond_api_versions(&head, &frame).await?,
+            AuthStep::Respond(response) => pump.queue_response(response),
+            AuthStep::Authenticated {
+                response, client, ..
+            } => {
+                // If the broker login uses the client's own token, there is a new one now.
+                let login = pump.advertised.api.cluster.login();
+                let login = login.bind(&self.renewal.login.host, Some(&client.connection));
+                self.renewal.login = login.map_err(|error| {
+                    tracing::warn!(%error, "cannot resolve broker credentials for a re-authenticated Kafka client");
+                    CloseReason::Login
+                })?;
+                self.client.replace(*client);
+                response
+                    .into_iter()
+                    .for_each(|response| pump.queue_response(response));
+            }
+            AuthStep::Rejected {
+                response,
+                delay,
+                reason,
+            } => {
+                tokio::time::sleep(delay).await;
+                response
+                    .into_iter()
+                    .for_each(|response| pump.queue_response(response));
+                return Err(reason.into());
+            }
+        }
+        pump.is_reauthenticating.set(false);
+        Ok(())
+    }
+
+    /// Re-authenticates if the broker session has expired or soon will. Brokers check only when a
+    /// request arrives, so this is lazy: a client whose own token is used may supply a new one in
+    /// the meantime.
+    async fn renew(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        if self.renewal.at.is_none_or(|due| Instant::now() < due) {
+            return Ok(());
+        }
+        self.flush(outbox).await?;
+        let services = &self.pump.server.worker.services;
+        let mut side_channel = SideChannel {
+            pump: self.pump,
+            broker: self.broker,
+        };
+        let login = &self.renewal.login;
+        let lifetime = login.log_in(&mut side_channel, services).await.map_err(|error| {
+            let api = self.pump.advertised.api.id.as_str();
+            tracing::warn!(%error, tidegate.api.id = api, "re-authentication to the Kafka cluster failed");
+            CloseReason::Login
+        })?;
+        self.renewal.at = Renewal::due(lifetime);
+        Ok(())
+    }
+
+    fn side_channel(&mut self) -> SideChannel<'_, '_> {
+        SideChannel {
+            pump: self.pump,
+            broker: self.broker,
+        }
+    }
+}

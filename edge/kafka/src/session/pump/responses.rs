@@ -1,0 +1,186 @@
+//! Response direction: from the broker to the client.
+
+use std::io::ErrorKind;
+
+use bytes::{Buf as _, Bytes};
+use tidegate_kafka_codec::{ApiKey, correlation};
+use tidegate_kafka_rewrite::ResponseAction;
+use tidegate_policy::KafkaMeasure;
+use tokio::time::Instant;
+
+use super::{
+    in_flight::InFlight,
+    run::{BATCH_BYTES, Pump},
+};
+use crate::{
+    frames::{FrameReader, Outbox},
+    memory_budget::LARGE_FRAME_BYTES,
+    session::CloseReason,
+    streams::{Sink, Source},
+};
+
+impl Pump<'_> {
+    /// Forwards responses until none is pending and no more requests will come. The only writer to
+    /// the client.
+    pub(super) async fn run_responses(
+        &self,
+        from_broker: &mut FrameReader<Source>,
+        client: &mut Sink,
+    ) -> Result<(), CloseReason> {
+        let mut outbox = Outbox::default();
+        let budget = self
+            .server
+            .budgets
+            .responses
+            .for_api(&self.advertised.api.id);
+        let mut reservation = None;
+        loop {
+            self.take_local_responses(&mut outbox);
+            let frame = from_broker.try_next().map_err(|error| {
+                tracing::warn!(%error, "cannot read a frame from a Kafka broker");
+                CloseReason::ClusterBroken
+            })?;
+            let has_more = frame.is_some();
+            if let Some(frame) = frame {
+                self.handle_response(frame, &mut outbox).await?;
+            }
+            // The next response may have to wait for its quota, and must not hold back those before it.
+            if has_more
+                && outbox.remaining() < BATCH_BYTES
+                && !self.is_throttled(KafkaMeasure::Fetched)
+            {
+                continue;
+            }
+            if outbox.has_remaining() {
+                self.received(outbox.remaining());
+                let sending = outbox.send(client, self.server.limits.frame_timeout);
+                self.without_broker_timeout(sending)
+                    .await
+                    .map_err(|error| match error.kind() {
+                        ErrorKind::TimedOut => CloseReason::SlowFrame,
+                        _ => CloseReason::Broken,
+                    })?;
+                // The large response has been sent, so its reservation is released.
+                reservation = None;
+                continue;
+            }
+            if has_more || self.stream_response(from_broker, client).await? {
+                continue;
+            }
+            if from_broker.buffered_len() < LARGE_FRAME_BYTES {
+                reservation = None;
+            } else if reservation.is_none() {
+                reservation = self
+                    .without_broker_timeout(budget.reserve(from_broker.declared_len()))
+                    .await;
+            }
+            if self.is_input_closed.get() && self.in_flight.borrow().is_empty() {
+                return Ok(());
+            }
+            tokio::select! {
+                read = from_broker.read() => {
+                    if !read.unwrap_or(false) {
+                        let is_refused = self.is_reauthenticating.get() && self.in_flight.borrow().is_empty();
+                        if !is_refused {
+                            return Err(CloseReason::ClusterBroken);
+                        }
+                        // The broker rejected the client and closed; the client must still receive
+                        // that response.
+                        self.response_ready.notified().await;
+                    }
+                }
+                () = self.response_ready.notified() => {}
+            }
+        }
+    }
+
+    /// Moves the local responses at the front of the queue to the outbox.
+    fn take_local_responses(&self, outbox: &mut Outbox) {
+        let mut queue = self.in_flight.borrow_mut();
+        while let Some(InFlight::Local(_)) = queue.front() {
+            if let Some(InFlight::Local(frame)) = self.pop_in_flight(&mut queue) {
+                outbox.push(frame);
+            }
+        }
+    }
+
+    /// Delivers a broker frame to the client, or to the edge's own request.
+    async fn handle_response(&self, frame: Bytes, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        self.awaiting_broker_since.set(Some(Instant::now()));
+        let entry = self.pop_in_flight(&mut self.in_flight.borrow_mut());
+        let (mut pending, started, produced) = match entry {
+            Some(InFlight::Broker {
+                pending,
+                started,
+                produced,
+            }) => (pending, started, produced),
+            Some(InFlight::Internal {
+                response_tx: response,
+                ..
+            }) => {
+                // The caller may have given up; the connection is closing anyway then.
+                let _ = response.send(frame);
+                return Ok(());
+            }
+            Some(InFlight::Local(_)) | None => {
+                return Err(self.protocol_error("a response without a request"));
+            }
+        };
+        if correlation(&frame) != Ok(pending.correlation) {
+            return Err(self.protocol_error("a response with the wrong correlation ID"));
+        }
+        let took_ms = self.record_response(pending.key, started, frame.len());
+        // The throttle time started with the request.
+        pending.throttle_ms = pending.throttle_ms.saturating_sub(took_ms);
+        let has_records = matches!(pending.key, ApiKey::FETCH | ApiKey::SHARE_FETCH);
+        if has_records {
+            let pause = self.charge_fetched(frame.len()).await?;
+            pending.throttle_ms = pending.throttle_ms.max(pause);
+        }
+        loop {
+            let outcome = self
+                .rewriter
+                .borrow_mut()
+                .response(&mut pending, frame.clone());
+            match outcome.map_err(|error| self.protocol_error(&error.to_string()))? {
+                ResponseAction::Forward(response) => {
+                    if has_records {
+                        self.count_consumed(&pending, &response);
+                    }
+                    if let Some(produced) = &produced {
+                        self.count_produced(produced, &pending, &frame);
+                    }
+                    outbox.push(response);
+                    return Ok(());
+                }
+                ResponseAction::Undecided(steps) => {
+                    self.without_broker_timeout(self.prepare(&steps)).await
+                }
+            }
+        }
+    }
+
+    /// Records a broker response. Returns its latency in milliseconds.
+    pub(super) fn record_response(&self, key: ApiKey, started: Instant, bytes: usize) -> u32 {
+        let took = started.elapsed();
+        self.cells.record_response(key, took, bytes);
+        let took_ms = u32::try_from(took.as_millis()).unwrap_or(u32::MAX);
+        tracing::trace!(
+            messaging.operation.name = %key,
+            took_ms,
+            bytes,
+            "Kafka response received"
+        );
+        took_ms
+    }
+
+    pub(super) fn protocol_error(&self, error: &str) -> CloseReason {
+        let api = self.advertised.api.id.as_str();
+        tracing::warn!(
+            error,
+            tidegate.api.id = api,
+            "a Kafka broker violated the protocol"
+        );
+        CloseReason::ClusterBroken
+    }
+}

@@ -1,0 +1,83 @@
+//! Rebuilds a batch with changed records.
+
+use bytes::Bytes;
+
+use super::batch::{CHECKED, CHECKSUM, COMPRESSION_BITS, COUNT, HEADER_BYTES, LENGTH_END};
+use super::{Batch, Compression, Record, RecordError, Records};
+
+/// Builds a new batch with the same header. Records keep their offsets, so there may be gaps, as
+/// after log compaction. Consumers continue after the batch's last offset, even if it has no
+/// records left.
+#[derive(Debug)]
+pub struct BatchRewriter {
+    content: Vec<u8>,
+    scratch: Vec<u8>,
+    count: u32,
+    bytes_max: usize,
+}
+
+impl BatchRewriter {
+    /// Starts with all records before the last one read, unchanged. The batch may grow to
+    /// `bytes_max` bytes before compression.
+    #[must_use]
+    pub fn before_last(records: &Records, bytes_max: usize) -> Self {
+        let (before, count) = records.before_last();
+        let mut content = Vec::with_capacity(records.bytes());
+        content.extend_from_slice(before);
+        Self {
+            content,
+            scratch: Vec::new(),
+            count,
+            bytes_max,
+        }
+    }
+
+    /// Appends the last record read, unchanged.
+    pub fn keep(&mut self, records: &Records) {
+        self.content.extend_from_slice(records.last());
+        self.count += 1;
+    }
+
+    /// Adds a record.
+    ///
+    /// # Errors
+    /// The batch has become too long.
+    pub fn add(&mut self, record: &Record) -> Result<(), RecordError> {
+        record.write(&mut self.content, &mut self.scratch);
+        self.count += 1;
+        match self.content.len() > self.bytes_max {
+            true => Err(RecordError::TooLarge(self.bytes_max)),
+            false => Ok(()),
+        }
+    }
+
+    /// Builds the new batch, with the header and compression of `batch`.
+    ///
+    /// # Errors
+    /// The batch would exceed the maximum size.
+    pub fn finish(self, batch: &Batch) -> Result<Bytes, RecordError> {
+        let compression = match self.count {
+            0 => Compression::None,
+            _ => batch.compression()?,
+        };
+        let mut bytes = Vec::with_capacity(HEADER_BYTES + self.content.len());
+        bytes.extend_from_slice(&batch.bytes()[..HEADER_BYTES]);
+        let mut bytes = compression
+            .compress(&self.content, bytes)
+            .map_err(|_reason| RecordError::Corrupt(compression))?;
+        let length = i32::try_from(bytes.len() - LENGTH_END);
+        let length = length.map_err(|_long| RecordError::Malformed)?;
+        let mut put = |at: usize, number: &[u8]| {
+            bytes[at..at + number.len()].copy_from_slice(number);
+        };
+        put(LENGTH_END - 4, &length.to_be_bytes());
+        put(COUNT, &self.count.to_be_bytes());
+        if self.count == 0 {
+            let attributes = batch.attributes() & !COMPRESSION_BITS;
+            put(CHECKED, &attributes.to_be_bytes());
+        }
+        let checksum = crc32c::crc32c(&bytes[CHECKED..]);
+        bytes[CHECKSUM..CHECKED].copy_from_slice(&checksum.to_be_bytes());
+        Ok(bytes.into())
+    }
+}

@@ -1,0 +1,126 @@
+//! Decisions about requests, and the state kept for a request until its response arrives.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use tidegate_kafka_codec::{ApiKey, Direction, Frame, ReadError, Struct, layout};
+use tidegate_policy::KafkaRecords;
+
+use crate::{naming::NameContext, sessions::ShareSession};
+
+/// What to do with a request.
+#[derive(Debug)]
+pub enum RequestAction {
+    /// Forward it to the broker.
+    Forward {
+        /// What to send.
+        frame: Frame,
+        /// State for [`Rewriter::response`](crate::Rewriter::response).
+        pending: PendingRequest,
+    },
+    /// Nothing may reach the broker: send this response, in request order.
+    Respond(Frame),
+    /// It has unknown topic IDs. Look them up on the broker, store them in the
+    /// [`Cluster`](crate::Cluster) and retry the request; IDs that are still unknown are then
+    /// rejected.
+    Unresolved(Vec<[u8; 16]>),
+    /// Steps lack data to decide on its records. Let them [prepare](KafkaRecords::prepare) and
+    /// retry the request; records that are still undecided are then rejected with a retriable
+    /// error.
+    Undecided(Vec<Arc<dyn KafkaRecords>>),
+    /// No response is possible: close the connection, as a broker would.
+    Close(FatalRequestError),
+}
+
+/// What to do with a response.
+#[derive(Debug)]
+pub enum ResponseAction {
+    /// Forward it to the client.
+    Forward(Frame),
+    /// Like [`RequestAction::Undecided`]: let the steps prepare and retry the response.
+    Undecided(Vec<Arc<dyn KafkaRecords>>),
+}
+
+/// A forwarded request that awaits the broker's response.
+#[derive(Debug)]
+pub struct PendingRequest {
+    /// Its type.
+    pub key: ApiKey,
+    /// The version used with the broker.
+    pub version: i16,
+    /// The version used with the client.
+    pub(crate) client_version: i16,
+    /// Its correlation ID.
+    pub correlation: i32,
+    /// Whether it gets a response; a produce request with `acks=0` does not.
+    pub expects_response: bool,
+    /// How long the request allows the broker to wait before responding.
+    pub broker_timeout: Duration,
+    /// Throttle time for the client. Set it before the response is rewritten; the broker's may be
+    /// longer.
+    pub throttle_ms: u32,
+    /// Encoded form of [`PendingRequest::rejected`]; decoded, it takes a hundred times the space it
+    /// had in the request.
+    pub(crate) rejected: Option<Bytes>,
+    /// How to interpret the names in the response; `None` if the request was not inspected.
+    pub(crate) naming: Option<NameContext>,
+    /// Whether the request asked for topic auto-creation, and that was turned off.
+    pub(crate) is_auto_create_blocked: bool,
+    /// The share session that starts if the broker accepts the request.
+    pub(crate) new_share_session: Option<ShareSession>,
+    /// Whether steps have prepared for the records in the response.
+    pub(crate) is_prepared: bool,
+}
+
+impl PendingRequest {
+    /// Returns the error response for the items withheld from the broker, with the client's names;
+    /// `None` if everything was forwarded.
+    #[must_use]
+    pub fn rejected(&self) -> Option<Struct> {
+        let rejected = self.rejected.as_ref()?;
+        let layout = layout(Direction::Response, self.key, self.version)?;
+        layout.read(rejected, 0).ok()
+    }
+
+    /// Returns the size of the retained error response.
+    #[must_use]
+    pub fn retained_bytes(&self) -> usize {
+        self.rejected.as_ref().map_or(0, Bytes::len)
+    }
+}
+
+/// Request error that closes the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FatalRequestError {
+    /// The request type or version is unknown.
+    #[error("request of unknown kind {key} or version {version}")]
+    Unknown {
+        /// The request type.
+        key: ApiKey,
+        /// The version.
+        version: i16,
+    },
+    /// The request is malformed.
+    #[error("unreadable {key} request: {error}")]
+    Unreadable {
+        /// The request type.
+        key: ApiKey,
+        /// The decoding error.
+        error: ReadError,
+    },
+    /// A produce request with `acks=0` was rejected, so no response can report it.
+    #[error("rejected a produce request with acks=0")]
+    RejectedWithoutAcks,
+}
+
+/// A malformed response, which cannot be forwarded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("unreadable response to {key} version {version}: {error}")]
+pub struct MalformedResponse {
+    /// The request type.
+    pub key: ApiKey,
+    /// Its version.
+    pub version: i16,
+    /// The decoding error.
+    pub error: ReadError,
+}

@@ -1,0 +1,305 @@
+//! Cache of remote documents: fetched on demand, shared by all workers, read without locking.
+//!
+//! Each source has at most one fetch in flight, which concurrent requests wait for. A minimum
+//! interval between fetches stops requests from overloading the source. The last good value is kept
+//! until a fetch replaces it.
+
+use std::fmt;
+use std::sync::Arc;
+
+use arc_swap::{ArcSwap, ArcSwapOption, Guard};
+use bytes::Bytes;
+use futures::channel::oneshot;
+use http::header::{ACCEPT, AUTHORIZATION};
+use http::{HeaderValue, Request, Uri};
+use parking_lot::Mutex;
+use tidegate_policy::{CallOptions, OutboundCall, Services};
+
+/// Minimum interval between fetches after a success.
+const REFETCH_INTERVAL_MS: u64 = 10 * 1000;
+
+/// Minimum interval between fetches after a failure.
+const RETRY_INTERVAL_MS: u64 = 1000;
+
+/// Maximum number of request-derived URLs.
+const SOURCES_MAX: usize = 32;
+
+/// Parses a response body, or describes why it is invalid.
+type Parser<T> = Box<dyn Fn(&[u8]) -> Result<T, String> + Send + Sync>;
+
+/// How to fetch and parse sources of one kind.
+pub(crate) struct FetchSpec<T> {
+    pub(crate) options: Arc<CallOptions>,
+    /// Value of the `Accept` header.
+    pub(crate) accept: &'static str,
+    /// Value of the `Authorization` header, if the source requires one.
+    pub(crate) authorization: Option<HeaderValue>,
+    pub(crate) read: Parser<T>,
+}
+
+/// A fetched value and its fetch time.
+pub(crate) struct Fetched<T> {
+    pub(crate) value: T,
+    fetched_ms: u64,
+}
+
+impl<T> Fetched<T> {
+    pub(crate) fn is_older_than(&self, age_ms: u64, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.fetched_ms) > age_ms
+    }
+}
+
+/// One URL and its latest value.
+pub(crate) struct Source<T> {
+    url: Uri,
+    spec: Arc<FetchSpec<T>>,
+    latest: ArcSwapOption<Fetched<T>>,
+    state: Mutex<FetchState>,
+}
+
+/// State of the in-flight fetch and of the previous one.
+#[derive(Default)]
+struct FetchState {
+    waiters: Option<Vec<oneshot::Sender<()>>>,
+    started_ms: Option<u64>,
+    has_failed: bool,
+    cause: Option<String>,
+}
+
+enum FetchAction {
+    Fetch(oneshot::Receiver<()>),
+    Wait(oneshot::Receiver<()>),
+    TooEarly,
+}
+
+impl<T: Send + Sync + 'static> Source<T> {
+    pub(crate) fn new(url: Uri, spec: &Arc<FetchSpec<T>>) -> Self {
+        Self {
+            url,
+            spec: Arc::clone(spec),
+            latest: ArcSwapOption::empty(),
+            state: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn latest(&self) -> Guard<Option<Arc<Fetched<T>>>> {
+        self.latest.load()
+    }
+
+    /// Why the last call failed, for the log.
+    pub(crate) fn cause(&self) -> Option<String> {
+        self.state.lock().cause.clone()
+    }
+
+    /// Whether the source has never returned a value and has not been fetched recently.
+    fn is_evictable(&self, now_ms: u64) -> bool {
+        let state = self.state.lock();
+        let is_idle = state
+            .started_ms
+            .is_some_and(|started| now_ms.saturating_sub(started) >= REFETCH_INTERVAL_MS);
+        is_idle && state.waiters.is_none() && self.latest.load().is_none()
+    }
+
+    /// Fetches the source or waits for the in-flight fetch. Returns immediately if the minimum
+    /// interval has not elapsed.
+    pub(crate) async fn refresh(self: &Arc<Self>, services: &Services) {
+        let done = match self.next_action(services.ambient.now_ms()) {
+            FetchAction::TooEarly => return,
+            FetchAction::Wait(done) => done,
+            FetchAction::Fetch(done) => {
+                // Use a separate task, so that a disconnecting client does not cancel the fetch for
+                // other waiters.
+                if services
+                    .tasks
+                    .spawn(Box::pin(self.fetch(services)))
+                    .is_err()
+                {
+                    self.fetch(services).await;
+                }
+                done
+            }
+        };
+        // The caller rereads the source whether the fetch finished or was cancelled.
+        let _: Result<(), oneshot::Canceled> = done.await;
+    }
+
+    /// Starts a background fetch, unless one is in flight or the minimum interval has not elapsed.
+    pub(crate) fn refresh_in_background(self: &Arc<Self>, services: &Services) {
+        if let FetchAction::Fetch(_) = self.next_action(services.ambient.now_ms())
+            && services
+                .tasks
+                .spawn(Box::pin(self.fetch(services)))
+                .is_err()
+        {
+            drop(FetchGuard(Arc::clone(self)));
+        }
+    }
+
+    fn fetch(self: &Arc<Self>, services: &Services) -> impl Future<Output = ()> + 'static {
+        let (source, services) = (Arc::clone(self), services.clone());
+        async move {
+            let _guard = FetchGuard(Arc::clone(&source));
+            match source.download(&services).await {
+                Ok(value) => {
+                    let fetched_ms = services.ambient.now_ms();
+                    let fetched = Fetched { value, fetched_ms };
+                    source.latest.store(Some(Arc::new(fetched)));
+                    source.state.lock().has_failed = false;
+                }
+                Err(cause) => source.state.lock().cause = Some(cause),
+            }
+        }
+    }
+
+    async fn download(&self, services: &Services) -> Result<T, String> {
+        let FetchSpec {
+            options,
+            accept,
+            authorization,
+            read,
+        } = &*self.spec;
+        let mut request = Request::new(Bytes::new());
+        *request.uri_mut() = self.url.clone();
+        let headers = request.headers_mut();
+        headers.insert(ACCEPT, HeaderValue::from_static(accept));
+        if let Some(authorization) = authorization {
+            headers.insert(AUTHORIZATION, authorization.clone());
+        }
+        let options = Arc::clone(options);
+        let response = services.http.send(OutboundCall { request, options }).await;
+        let response = response.map_err(|error| error.to_string())?;
+        if !response.status().is_success() {
+            return Err(format!("status {}", response.status()));
+        }
+        read(response.body())
+    }
+
+    fn next_action(&self, now_ms: u64) -> FetchAction {
+        let mut state = self.state.lock();
+        let (sender, receiver) = oneshot::channel();
+        if let Some(waiters) = &mut state.waiters {
+            waiters.push(sender);
+            return FetchAction::Wait(receiver);
+        }
+        let interval = if state.has_failed {
+            RETRY_INTERVAL_MS
+        } else {
+            REFETCH_INTERVAL_MS
+        };
+        if state
+            .started_ms
+            .is_some_and(|started| now_ms.saturating_sub(started) < interval)
+        {
+            return FetchAction::TooEarly;
+        }
+        state.waiters = Some(vec![sender]);
+        state.started_ms = Some(now_ms);
+        // Assume failure until it succeeds, so that a cancelled fetch counts as failed.
+        state.has_failed = true;
+        state.cause = None;
+        FetchAction::Fetch(receiver)
+    }
+}
+
+impl<T> fmt::Debug for Source<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Source")
+            .field("url", &self.url)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Wakes all waiters when the fetch finishes or is cancelled.
+struct FetchGuard<T>(Arc<Source<T>>);
+
+impl<T> Drop for FetchGuard<T> {
+    fn drop(&mut self) {
+        let waiters = self.0.state.lock().waiters.take();
+        for sender in waiters.into_iter().flatten() {
+            // The waiter may have been dropped.
+            let _: Result<(), ()> = sender.send(());
+        }
+    }
+}
+
+/// Sources whose URLs are derived from requests.
+pub(crate) struct Sources<T> {
+    spec: Arc<FetchSpec<T>>,
+    entries: ArcSwap<Vec<Arc<Source<T>>>>,
+}
+
+impl<T: Send + Sync + 'static> Sources<T> {
+    pub(crate) fn new(spec: Arc<FetchSpec<T>>) -> Self {
+        Self {
+            spec,
+            entries: ArcSwap::default(),
+        }
+    }
+
+    /// Returns the source for a URL, or `None` if the table is full.
+    pub(crate) fn get_or_insert(&self, url: &Uri, now_ms: u64) -> Option<Arc<Source<T>>> {
+        let find = |sources: &[Arc<Source<T>>]| {
+            let found = sources.iter().find(|source| source.url == *url);
+            found.cloned()
+        };
+        if let Some(source) = find(&self.entries.load()) {
+            return Some(source);
+        }
+        let new = Arc::new(Source::new(url.clone(), &self.spec));
+        self.entries.rcu(|sources| {
+            let mut sources = Vec::clone(sources);
+            if find(&sources).is_some() {
+                return sources;
+            }
+            // A bogus client-supplied URL must not occupy a slot forever.
+            if sources.len() >= SOURCES_MAX
+                && let Some(index) = sources
+                    .iter()
+                    .position(|source| source.is_evictable(now_ms))
+            {
+                sources.remove(index);
+            }
+            if sources.len() < SOURCES_MAX {
+                sources.push(Arc::clone(&new));
+            }
+            sources
+        });
+        find(&self.entries.load())
+    }
+}
+
+/// Parses an absolute HTTP or HTTPS URL.
+pub(crate) fn parse_http_url(text: &str) -> Option<Uri> {
+    let url: Uri = text.trim().parse().ok()?;
+    let is_http = matches!(url.scheme_str(), Some("http" | "https"));
+    (is_http && url.host().is_some()).then_some(url)
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::executor::block_on;
+
+    use super::*;
+    use crate::testing::services;
+
+    #[test]
+    fn evicts_idle_failed_sources() {
+        let services = services();
+        let now_ms = services.ambient.now_ms();
+        let sources: Sources<()> = Sources::new(Arc::new(FetchSpec {
+            options: Arc::default(),
+            accept: "application/json",
+            authorization: None,
+            read: Box::new(|_content| Ok(())),
+        }));
+        let get_or_insert = |number: usize, now_ms| {
+            let url: Uri = format!("https://{number}.test/").parse().unwrap();
+            sources.get_or_insert(&url, now_ms)
+        };
+        for number in 0..SOURCES_MAX {
+            block_on(get_or_insert(number, now_ms).unwrap().refresh(&services));
+        }
+        assert!(get_or_insert(99, now_ms).is_none());
+        assert!(get_or_insert(99, now_ms + REFETCH_INTERVAL_MS).is_some());
+    }
+}

@@ -1,0 +1,52 @@
+//! Username and password authentication against the resources that a policy lists.
+
+use tidegate_expression::{Text, Value};
+use tidegate_policy::{Exchange, Identity, Outcome, Services};
+
+use crate::support::failures::internal_error;
+
+/// Username and password sent by a client.
+pub(crate) struct Credentials {
+    pub(crate) user: String,
+    pub(crate) password: String,
+}
+
+/// Tries the providers in order and returns the first identity.
+///
+/// # Errors
+/// Returns a cause for the log if no provider accepts the credentials.
+pub(crate) async fn find_user(
+    providers: &[String],
+    credentials: &Credentials,
+    exchange: &Exchange,
+    services: &Services,
+) -> Result<Identity, String> {
+    let Credentials { user, password } = credentials;
+    let mut cause = "no provider accepted the username and password".to_owned();
+    for name in providers {
+        let result = match exchange.api.resources.authentication(name) {
+            Ok(provider) => provider.authenticate(user, password, services).await,
+            Err(error) => Err(error),
+        };
+        match result {
+            Ok(Some(identity)) => return Ok(identity),
+            Ok(None) => {}
+            // The next provider may know the user.
+            Err(error) => cause = format!("{name}: {error}"),
+        }
+    }
+    Err(cause)
+}
+
+/// Sets the attributes `user` and `user.<attribute>`.
+pub(crate) fn set_user_attributes(identity: Identity, exchange: &mut Exchange) -> Outcome {
+    let attributes = &mut exchange.attributes;
+    attributes.set_platform("user", Value::from(identity.user));
+    for (name, value) in identity.attributes {
+        let name = Text::from(format!("gravitee.attribute.user.{name}"));
+        if !attributes.set(&name, value) {
+            return internal_error("too many attributes");
+        }
+    }
+    Outcome::Continue
+}

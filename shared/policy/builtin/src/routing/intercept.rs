@@ -1,0 +1,23 @@
+//! Steps that intercept the endpoint call.
+
+use std::sync::Arc;
+
+use tidegate_policy::{AsyncPolicy, Compiled, Exchange, Interceptor, Needs, Progress, Services};
+
+/// Builds a step that registers `interceptor` around the call.
+pub(crate) fn around_call(interceptor: impl Interceptor + 'static, needs: Needs) -> Compiled {
+    Compiled::asynchronous(
+        RegisterInterceptor(Arc::new(interceptor)),
+        needs.without_cost(),
+    )
+}
+
+/// The step only registers the interceptor, which waits and evaluates when the endpoint is called.
+struct RegisterInterceptor(Arc<dyn Interceptor>);
+
+impl AsyncPolicy for RegisterInterceptor {
+    fn on_request<'a>(&'a self, exchange: &'a mut Exchange, _: &'a Services) -> Progress<'a> {
+        exchange.interceptors.push(Arc::clone(&self.0));
+        Progress::CONTINUE
+    }
+}

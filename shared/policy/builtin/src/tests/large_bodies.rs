@@ -1,0 +1,183 @@
+//! Tests that policies offload large bodies and responses, so that they do not block the worker.
+
+use std::sync::Arc;
+
+use http::HeaderValue;
+use serde_json::json;
+use tidegate_policy::{Outcome, Phase};
+
+use crate::support::half::Half;
+use crate::testing::fakes::{BusyThreads, FakeEndpoint, FakeHttp, FakeReply};
+use crate::testing::{example, exchange, run, run_with, services};
+
+const JSON: &str = "application/json";
+const XML: &str = "application/xml";
+
+/// Policies with the direction and media type that they handle, and their README example.
+const POLICIES: [(&str, Half, &str, &str); 16] = [
+    (
+        "avro-json",
+        Half::Request,
+        JSON,
+        include_str!("../transformation/avro_json/README.md"),
+    ),
+    (
+        "avro-protobuf",
+        Half::Response,
+        JSON,
+        include_str!("../transformation/avro_protobuf/README.md"),
+    ),
+    (
+        "html-json",
+        Half::Response,
+        "text/html",
+        include_str!("../transformation/html_json/README.md"),
+    ),
+    (
+        "json-threat-protection",
+        Half::Request,
+        JSON,
+        include_str!("../validation/json_threat_protection/README.md"),
+    ),
+    (
+        "json-to-json",
+        Half::Response,
+        JSON,
+        include_str!("../transformation/json_to_json/README.md"),
+    ),
+    (
+        "json-validation",
+        Half::Request,
+        JSON,
+        include_str!("../validation/json_validation/README.md"),
+    ),
+    (
+        "json-xml",
+        Half::Request,
+        JSON,
+        include_str!("../transformation/json_xml/README.md"),
+    ),
+    (
+        "jws",
+        Half::Request,
+        JSON,
+        include_str!("../access/jws/README.md"),
+    ),
+    (
+        "policy-graphql-ratelimit",
+        Half::Request,
+        JSON,
+        include_str!("../limits/graphql_ratelimit/README.md"),
+    ),
+    (
+        "policy-wssecurity-authentication",
+        Half::Request,
+        XML,
+        include_str!("../access/wssecurity_authentication/README.md"),
+    ),
+    (
+        "protobuf-json",
+        Half::Request,
+        JSON,
+        include_str!("../transformation/protobuf_json/README.md"),
+    ),
+    (
+        "regex-threat-protection",
+        Half::Request,
+        JSON,
+        include_str!("../validation/regex_threat_protection/README.md"),
+    ),
+    (
+        "url-rewriting",
+        Half::Response,
+        "text/html",
+        include_str!("../transformation/url_rewriting/README.md"),
+    ),
+    (
+        "xml-json",
+        Half::Response,
+        XML,
+        include_str!("../transformation/xml_json/README.md"),
+    ),
+    (
+        "xml-threat-protection",
+        Half::Request,
+        XML,
+        include_str!("../validation/xml_threat_protection/README.md"),
+    ),
+    (
+        "xml-validation",
+        Half::Request,
+        XML,
+        include_str!("../validation/xml_validation/README.md"),
+    ),
+];
+
+#[test]
+fn offloads_large_bodies() {
+    let mut services = services();
+    services.compute = Arc::new(BusyThreads);
+    for (policy, half, media_type, readme) in POLICIES {
+        let phase = match half {
+            Half::Request => Phase::Request,
+            Half::Response => Phase::Response,
+        };
+        for (length, is_long) in [(1_000, false), (100_000, true)] {
+            let mut exchange = exchange();
+            let media_type = HeaderValue::from_static(media_type);
+            half.convert_body(&mut exchange, vec![b'x'; length], media_type)
+                .unwrap();
+            let outcome = run_with(policy, &example(readme), phase, &mut exchange, &services);
+            // Any other outcome means that the step read the body.
+            let is_offloaded = is_offloaded(&outcome);
+            assert_eq!(
+                is_offloaded, is_long,
+                "{policy}, {length} bytes: {outcome:?}"
+            );
+        }
+    }
+}
+
+/// Whether a step failed because it offloaded its work to a busy thread pool.
+fn is_offloaded(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Fail(failure)
+        if failure.cause.as_deref() == Some("offload queue is full"))
+}
+
+#[test]
+fn offloads_large_responses() {
+    let variables =
+        |response: &str| json!([{"name": "a", "value": format!("{{#{response}.content}}")}]);
+    let callout = json!({"url": "http://a", "variables": variables("calloutResponse")});
+    let lambda = json!({"accessKey": "a", "secretKey": "s", "function": "f",
+                        "variables": variables("lambdaResponse")});
+    for (policy, configuration) in [("policy-http-callout", callout), ("aws-lambda", lambda)] {
+        for (length, is_long) in [(1_000, false), (100_000, true)] {
+            let mut services = services();
+            services.compute = Arc::new(BusyThreads);
+            services.http = FakeHttp::responding(200, &[], &"x".repeat(length));
+            let (phase, mut exchange) = (Phase::Request, exchange());
+            let outcome = run_with(policy, &configuration, phase, &mut exchange, &services);
+            let is_offloaded = is_offloaded(&outcome);
+            assert_eq!(
+                is_offloaded, is_long,
+                "{policy}, {length} bytes: {outcome:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn does_not_retry_call_when_offload_is_overloaded() {
+    let mut services = services();
+    services.compute = Arc::new(BusyThreads);
+    let configuration = json!({"condition": "{#response.content != ''}"});
+    for (length, calls) in [(1_000, 2), (100_000, 1)] {
+        let mut exchange = exchange();
+        assert!(run("retry", &configuration, Phase::Request, &mut exchange).is_continue());
+        let response = FakeReply::Response(200, &[], "x".repeat(length).leak());
+        let mut endpoint = FakeEndpoint::new([response]);
+        endpoint.around(&mut exchange, &services).unwrap();
+        assert_eq!(endpoint.calls, calls, "{length} bytes");
+    }
+}
