@@ -43,15 +43,20 @@ pub(super) fn check(root: &Path, sources: &[PathBuf]) -> anyhow::Result<Vec<Stri
     Ok(violations)
 }
 
+/// Returns whether a file holds only tests.
+pub(super) fn is_test(path: &Path) -> bool {
+    path.components().any(|part| part.as_os_str() == "tests")
+        || path
+            .file_name()
+            .is_some_and(|name| name.to_string_lossy().ends_with("tests.rs"))
+}
+
 fn check_one(path: &Path, text: &str) -> Vec<String> {
     let mut violations = Vec::new();
     let mut report = |line: usize, what: &str| {
         violations.push(format!("{}:{line}: {what}", path.display()));
     };
-    let is_test = path.components().any(|part| part.as_os_str() == "tests")
-        || path
-            .file_name()
-            .is_some_and(|name| name.to_string_lossy().ends_with("tests.rs"));
+    let is_test = is_test(path);
     let lines = text.lines().count();
     if !is_test && lines > LINES_MAX {
         report(

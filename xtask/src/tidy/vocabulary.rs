@@ -1,9 +1,12 @@
 //! Rejects discouraged words in names, comments, messages and documentation.
 
 use std::{
+    ffi::OsStr,
     fs,
     path::{Path, PathBuf},
 };
+
+use super::files::is_test;
 
 /// Discouraged words with their inflections, and what to write instead.
 const DISCOURAGED: &[(&str, &str)] = &[
@@ -19,40 +22,81 @@ const DISCOURAGED: &[(&str, &str)] = &[
     ("patience", "timeout"),
     ("facts", "context, info or metadata"),
     (
-        "shelf books seats guest newcomer tenure roster lookout rehearsal",
+        "shelf seats guest newcomer tenure roster lookout rehearsal",
         "the technical term",
     ),
 ];
 
-/// Released names and other systems' terms that contain a discouraged word.
-const EXCEPTIONS: &[&str] = &[];
+/// Released or stored text that contains a discouraged word.
+const EXCEPTIONS: &[&str] = &[
+    "LAST REFUSAL",
+    "What the upstream answers.",
+    "nobody joins with a token of this kind",
+];
+
+/// Keywords that introduce a name.
+const DECLARATIONS: &[&str] = &[
+    "const", "enum", "fn", "let", "mod", "mut", "static", "struct", "trait", "type",
+];
 
 pub(super) fn check(root: &Path, files: &[PathBuf]) -> anyhow::Result<Vec<String>> {
     let mut problems = Vec::new();
     // This file lists the words.
     for path in files.iter().filter(|path| !path.ends_with(file!())) {
         let text = fs::read_to_string(root.join(path))?;
-        for (index, line) in text.lines().enumerate() {
-            if let Some((word, preferred)) = find_discouraged(line) {
-                let location = format!("{}:{}", path.display(), index + 1);
-                problems.push(format!("{location}: replace {word:?} by {preferred}"));
-            }
+        for (line, word, preferred) in find_discouraged(path, &text) {
+            let path = path.display();
+            problems.push(format!("{path}:{line}: replace {word:?} by {preferred}"));
         }
     }
     Ok(problems)
 }
 
-/// Returns the first discouraged word of `line`, and what to write instead.
-fn find_discouraged(line: &str) -> Option<(String, &'static str)> {
-    let line = EXCEPTIONS
-        .iter()
-        .fold(line.to_owned(), |line, name| line.replace(name, ""));
-    words(&line).into_iter().find_map(|word| {
-        let (_, preferred) = DISCOURAGED
+/// Returns the line number of each discouraged word, the word, and what to write instead.
+fn find_discouraged(path: &Path, text: &str) -> Vec<(usize, String, &'static str)> {
+    let extension = path.extension().and_then(OsStr::to_str);
+    let mut found = Vec::new();
+    let mut in_code_block = false;
+    let mut in_tests = is_test(path);
+    for (index, line) in text.lines().enumerate() {
+        in_code_block ^= line.starts_with("```");
+        in_tests |= line == "mod tests {";
+        let line = EXCEPTIONS
             .iter()
-            .find(|(forms, _)| forms.split(' ').any(|form| form == word))?;
-        Some((word, *preferred))
-    })
+            .fold(line.to_owned(), |line, text| line.replace(text, ""));
+        let (code, prose) = match extension {
+            Some("md") if in_code_block => continue,
+            Some("md") => ("", line.as_str()),
+            _ => line.split_once("//").unwrap_or((&line, "")),
+        };
+        // Code spans quote released names.
+        let mut checked: Vec<&str> = prose.split('`').step_by(2).collect();
+        if extension == Some("rs") {
+            checked.extend(declared_names(code));
+            // The strings of tests are input data.
+            checked.extend(messages(code).filter(|_| !in_tests));
+        }
+        for word in checked.into_iter().flat_map(words) {
+            let mut entries = DISCOURAGED.iter();
+            let entry = entries.find(|(forms, _)| forms.split(' ').any(|form| form == word));
+            found.extend(entry.map(|(_, preferred)| (index + 1, word, *preferred)));
+        }
+    }
+    found
+}
+
+/// Returns the names that `code` declares. Uses are not checked: many are of protobuf types.
+fn declared_names(code: &str) -> impl Iterator<Item = &str> {
+    let tokens = code.split_whitespace();
+    (tokens.clone().zip(tokens.skip(1)))
+        .filter(|(keyword, _)| DECLARATIONS.contains(keyword))
+        .filter_map(|(_, rest)| rest.split(['(', '<', ':']).next())
+}
+
+/// Returns the string literals of `code` that have several words.
+fn messages(code: &str) -> impl Iterator<Item = &str> {
+    let literals = code.split('"').skip(1).step_by(2);
+    literals.filter(|literal| literal.contains(' '))
 }
 
 /// Splits prose, `snake_case` and `CamelCase` into lower-case words.
@@ -73,17 +117,38 @@ fn words(line: &str) -> Vec<String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn finds_words_in_prose_and_identifiers() {
-        for line in ["/// An answer.", "ANSWER_MAX", "struct CachedAnswer;"] {
-            let expected = ("answer".to_owned(), "response, respond");
-            assert_eq!(find_discouraged(line), Some(expected), "{line}");
-        }
+    fn count(path: &str, text: &str) -> usize {
+        find_discouraged(Path::new(path), text).len()
     }
 
     #[test]
-    fn accepts_longer_words_and_exceptions() {
-        assert_eq!(find_discouraged("artifacts and notebooks"), None);
-        assert_eq!(find_discouraged(&EXCEPTIONS.join(" ")), None);
+    fn finds_words_in_comments_names_messages_and_pages() {
+        for line in [
+            "/// An answer.",
+            "const ANSWER_MAX: u8",
+            "struct CachedAnswer;",
+            "bail!(\"no answer\")",
+        ] {
+            assert_eq!(count("a.rs", line), 1, "{line}");
+        }
+        assert_eq!(count("a.md", "Nobody answers."), 2);
+    }
+
+    #[test]
+    fn accepts_released_names_and_test_data() {
+        assert_eq!(
+            count(
+                "a.rs",
+                "let kind = answer::Kind::Busy; // `Answer`, artifacts"
+            ),
+            0
+        );
+        assert_eq!(
+            count("a.rs", "column(\"LAST REFUSAL\", \"lastRefusal\")"),
+            0
+        );
+        assert_eq!(count("tests.rs", "login(\"nobody at all\")"), 0);
+        assert_eq!(count("a.proto", "message Answer {"), 0);
+        assert_eq!(count("a.md", "```\nanswer\n```"), 0);
     }
 }
