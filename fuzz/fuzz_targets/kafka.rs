@@ -9,10 +9,10 @@ use libfuzzer_sys::fuzz_target;
 use tidegate_kafka_codec::{
     ApiKey, Direction, RequestHead, Struct, Text, layout, request, response_body,
 };
-use tidegate_kafka_rewrite::{Client, Cluster, Inward, Outward, Rewriter};
+use tidegate_kafka_rewrite::{ClientPolicy, Cluster, RequestAction, ResponseAction, Rewriter};
 use tidegate_policy::{KafkaNames, KafkaResource};
 
-/// Knows only names that begin with `x`.
+/// Maps client names to broker names with the prefix `x`.
 #[derive(Debug)]
 struct Tenant;
 
@@ -31,9 +31,9 @@ impl KafkaNames for Tenant {
 }
 
 #[derive(Debug)]
-struct Known;
+struct TestCluster;
 
-impl Cluster for Known {
+impl Cluster for TestCluster {
     fn address(&self, node: i32) -> Option<(Text, u16)> {
         (node < 1000).then(|| (Text::from_static_str("gateway"), 9092))
     }
@@ -48,22 +48,22 @@ impl Cluster for Known {
 }
 
 fuzz_target!(|data: &[u8]| {
-    let client = Client {
+    let client = ClientPolicy {
         names: vec![Arc::new(Tenant)],
-        ..Client::default()
+        ..ClientPolicy::default()
     };
-    let mut rewriter = Rewriter::new(client, Arc::new(Known));
+    let mut rewriter = Rewriter::new(client, Arc::new(TestCluster));
 
-    let asks = Bytes::copy_from_slice(data);
-    if let Ok(head) = RequestHead::read(&asks)
-        && let Inward::Forward { frame, .. } = rewriter.request(&head, asks.clone())
+    let sent = Bytes::copy_from_slice(data);
+    if let Ok(head) = RequestHead::read(&sent)
+        && let RequestAction::Forward { frame, .. } = rewriter.request(&head, sent.clone())
     {
-        let arrives = frame.content();
-        let head = RequestHead::read(&arrives).expect("the broker gets a head");
-        head.read_body(&arrives).expect("the broker gets a body");
+        let forwarded = frame.content();
+        let head = RequestHead::read(&forwarded).expect("the broker gets a head");
+        head.read_body(&forwarded).expect("the broker gets a body");
     }
 
-    let [key, version, says @ ..] = data else {
+    let [key, version, response @ ..] = data else {
         return;
     };
     let (key, version) = (ApiKey((*key).into()), i16::from(*version));
@@ -77,22 +77,22 @@ fuzz_target!(|data: &[u8]| {
         client_id: None,
         body: 0,
     };
-    let asks = request(&head, &Struct::blank(layout)).content();
-    let head = RequestHead::read(&asks).expect("it was written as one");
-    let Inward::Forward { mut asked, .. } = rewriter.request(&head, asks) else {
+    let sent = request(&head, &Struct::blank(layout)).content();
+    let head = RequestHead::read(&sent).expect("it was written as one");
+    let RequestAction::Forward { mut pending, .. } = rewriter.request(&head, sent) else {
         return;
     };
-    let says = Bytes::copy_from_slice(says);
-    if let Some(mut streamed) = rewriter.stream(&mut asked, &says, says.len()) {
+    let response = Bytes::copy_from_slice(response);
+    if let Some(mut streamed) = rewriter.stream(&mut pending, &response, response.len()) {
         let (_head, replaced) = streamed.head(0);
         // Some of it may be malformed.
-        let _ = streamed.release(&mut says.to_vec()[replaced..]);
+        let _ = streamed.release(&mut response.to_vec()[replaced..]);
     }
-    if let Ok(Outward::Forward(hears)) = rewriter.response(&mut asked, says.clone()) {
-        let hears = hears.content();
+    if let Ok(ResponseAction::Forward(received)) = rewriter.response(&mut pending, response.clone()) {
+        let received = received.content();
         // Responses that need no rewriting are forwarded unparsed, valid or not.
-        if hears != says {
-            response_body(&hears, key, version).expect("the client gets a body");
+        if received != response {
+            response_body(&received, key, version).expect("the client gets a body");
         }
     }
 });

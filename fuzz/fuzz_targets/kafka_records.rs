@@ -7,7 +7,7 @@
 
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
-use tidegate_kafka_codec::records::{Batch, Chunk, Record, Rewriting, chunks};
+use tidegate_kafka_codec::records::{Batch, Chunk, Record, BatchRewriter, chunks};
 
 const BYTES_MAX: usize = 1 << 16;
 
@@ -38,7 +38,7 @@ fn read(batch: &Batch) -> Option<(Vec<Record>, Bytes)> {
     let mut rewriting = None;
     while records.read(&mut record).ok()? {
         let rewriting =
-            rewriting.get_or_insert_with(|| Rewriting::before_last(&records, BYTES_MAX));
+            rewriting.get_or_insert_with(|| BatchRewriter::before_last(&records, BYTES_MAX));
         rewriting.add(&record).ok()?;
         all.push(record.clone());
     }

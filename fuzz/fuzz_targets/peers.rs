@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
 use prost::Message as _;
-use tidegate_consensus::reread_messages;
+use tidegate_consensus::reencode_messages;
 use tidegate_proto::raft::v1::{Envelope, ForwardRequest};
 use tidegate_state::Txn;
 use tidegate_storage::{LogLimits, MemoryDisk, SnapshotChunk, SnapshotStore};
@@ -35,8 +35,8 @@ fuzz_target!(|data: &[u8]| {
 });
 
 fn message(bytes: &[u8]) {
-    for written in reread_messages(bytes) {
-        let again = reread_messages(&written);
+    for written in reencode_messages(bytes) {
+        let again = reencode_messages(&written);
         assert!(again.contains(&written), "it is read as something else");
     }
 }

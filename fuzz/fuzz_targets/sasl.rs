@@ -6,7 +6,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use tidegate_sasl::{
-    Client, Login, Next, oauthbearer, plain,
+    SaslClient, Login, Next, oauthbearer, plain,
     scram::{Account, ClientFirst, Hash, ITERATIONS, NONCE_BYTES},
 };
 
@@ -29,12 +29,12 @@ fuzz_target!(|tokens: (&[u8], &[u8])| {
         assert!(challenge.verify(second).is_err());
     }
     for login in logins() {
-        let (_, mut client) = Client::new(&login, &RANDOM).expect("a login that can be sent");
-        if let Ok(Next::Prove(question)) = client.answer(first) {
-            let salted = question.salting().derive();
-            let _proof = client.prove(question, &salted);
+        let (_, mut client) = SaslClient::new(&login, &RANDOM).expect("a login that can be sent");
+        if let Ok(Next::Prove(challenge)) = client.step(first) {
+            let salted = challenge.salting().derive();
+            let _proof = client.prove(challenge, &salted);
         }
-        let _ = client.answer(second);
+        let _ = client.step(second);
     }
 });
 

@@ -9,8 +9,8 @@ use libfuzzer_sys::fuzz_target;
 use prost::Message as _;
 use tidegate_proto::sync::v1::{EdgeMessage, Hello, NodeMessage};
 use tidegate_sync::{
-    edge::{self, EdgeSession, Floors, Position},
-    node::{self, NodeSession, Opening, PublishedView, check_hello},
+    edge::{self, EdgeSession, MinRevisions, Position},
+    node::{self, NodeSession, SessionParams, PublishedView, check_hello},
 };
 use tidegate_view::{RootPin, SignedManifest, ViewTree};
 
@@ -32,7 +32,7 @@ fuzz_target!(|data: &[u8]| {
             ));
         }
     }
-    let (mut node, _) = NodeSession::open(opening(), 0);
+    let (mut node, _) = NodeSession::open(session_params(), 0);
     for message in messages::<EdgeMessage>(data) {
         let effects = node.handle(node::Input::Edge(message), 1);
         assert!(effects.len() <= 2 * tidegate_sync::limits::WANT_ITEMS_MAX);
@@ -47,20 +47,20 @@ fn messages<M: prost::Message + Default>(mut data: &[u8]) -> impl Iterator<Item 
 
 fn edge() -> EdgeSession {
     let boot = edge::Boot {
-        facts: edge::EdgeFacts::default(),
+        info: edge::EdgeInfo::default(),
         pin: RootPin([7; 32]),
         trust: None,
         held: None,
         is_active: false,
-        refusals: Vec::new(),
-        floors: Floors::default(),
+        rejections: Vec::new(),
+        min_revisions: MinRevisions::default(),
         seed: 1,
     };
     EdgeSession::new(boot, 0)
 }
 
 /// A node with one object to serve.
-fn opening() -> Opening {
+fn session_params() -> SessionParams {
     let mut tree = ViewTree::new();
     tree.insert("api", "a", [1; 32], 1);
     let position = Position {
@@ -73,7 +73,7 @@ fn opening() -> Opening {
         signature: vec![1; 64],
         key_id: "online".into(),
     };
-    Opening {
+    SessionParams {
         stream_id: "1".into(),
         view_id: "DEFAULT/".into(),
         held: None,

@@ -13,7 +13,7 @@
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
 #![allow(
     clippy::cast_possible_truncation,
-    reason = "times and places are small"
+    reason = "times and indices are small"
 )]
 
 use std::hint::black_box;
@@ -23,10 +23,10 @@ use std::thread;
 use std::time::Instant;
 
 use governor::{Quota, RateLimiter};
-use tidegate_policy::{LimitRequest, Limiter, LocalLimiter, Take as Taken, Window};
-use tidegate_quota::edge::{Answer, Bounds, Take, Terms, Tokens, Turn};
+use tidegate_policy::{LimitRequest, Limiter, LocalLimiter, Take, Window};
+use tidegate_quota::edge::{QuotaDecision, Bounds, FastPathResult, LimitSpec, LeasedTokens, AcquireAttempt};
 use tidegate_quota::mode::{Mode, Unreachable};
-use tidegate_quota::{Grant, Names, TenantId};
+use tidegate_quota::{Grant, CounterHasher, TenantId};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -56,9 +56,9 @@ impl Keys {
     /// Chooses a key by a random number.
     fn choose(self, random: u64) -> u64 {
         match self {
-            Self::Even(count) => random % count,
+            Self::Uniform(count) => random % count,
             // The sum of 1/n up to a key grows as its logarithm.
-            Self::Skewed => {
+            Self::Zipf => {
                 let share = (random >> 11) as f64 / (1_u64 << 53) as f64;
                 ((KEYS as f64).powf(share) as u64 - 1).min(KEYS - 1)
             }
@@ -66,7 +66,7 @@ impl Keys {
     }
 }
 
-const TERMS: Terms = Terms {
+const SPEC: LimitSpec = LimitSpec {
     tenant: TenantId(1),
     limit: LIMIT,
     length_ms: HOUR_MS,
@@ -103,13 +103,13 @@ impl Key {
 }
 
 /// Returns an edge's token store with `granted` tokens for each of `keys` counters.
-fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
-    let tokens = Tokens::new(bounds);
+fn tokens(bounds: Bounds, hasher: CounterHasher, keys: u64, granted: u64) -> LeasedTokens {
+    let tokens = LeasedTokens::new(bounds);
     let mut key = Key::new();
     for number in 0..keys {
         key.set(number);
-        let response = tokens.ask(names.of(&key.0), &TERMS, 1, Turn::First, 0);
-        assert!(matches!(response, Answer::Wait { .. }), "{response:?}");
+        let response = tokens.acquire(hasher.counter_id(&key.0), &SPEC, 1, AcquireAttempt::First, 0);
+        assert!(matches!(response, QuotaDecision::Wait { .. }), "{response:?}");
     }
     for report in tokens.reports(0) {
         let grant = Grant {
@@ -122,7 +122,7 @@ fn tokens(bounds: Bounds, names: Names, keys: u64, granted: u64) -> Tokens {
             remaining_ms: HOUR_MS,
             others: 0,
             retry_ms: 0,
-            is_crowded: false,
+            is_over_capacity: false,
         };
         assert!(tokens.apply_grant(&grant, 0));
     }
@@ -158,35 +158,35 @@ fn measure(decide: &(impl Fn(&String) + Sync), keys: Keys, seed: u64) -> Vec<u64
 }
 
 fn main() {
-    let names = Names::new(b"secret");
+    let hasher = CounterHasher::new(b"secret");
     let all = Bounds {
         counters_max: KEYS as usize,
         tenant_counters_max: KEYS as usize,
     };
     let (many, used_up) = (
-        tokens(all, names, KEYS, LIMIT),
-        tokens(all, names, KEYS, 0),
+        tokens(all, hasher, KEYS, LIMIT),
+        tokens(all, hasher, KEYS, 0),
     );
-    let usual = tokens(Bounds::default(), names, room(), LIMIT);
+    let usual = tokens(Bounds::default(), hasher, default_keys_max(), LIMIT);
     let local = LocalLimiter::new(2 * KEYS as usize);
     let governor = RateLimiter::keyed(Quota::per_second(NonZeroU32::MAX));
-    let take = |tokens: &Tokens, key: &String| {
-        let take = tokens.take(names.of(key), LIMIT, 1, 1);
-        assert!(matches!(take, Take::Yes(_)));
+    let take = |tokens: &LeasedTokens, key: &String| {
+        let take = tokens.try_acquire(hasher.counter_id(key), LIMIT, 1, 1);
+        assert!(matches!(take, FastPathResult::Allowed(_)));
     };
     // The owner is unreachable and no leased tokens are left.
     let lost = |key: &String| {
-        let counter = names.of(key);
-        assert_eq!(used_up.take(counter, LIMIT, 1, 1), Take::Ask);
-        let response = used_up.ask(counter, &TERMS, 1, Turn::Only, 1);
-        assert_eq!(response, Answer::Alone { is_allowed: false });
+        let counter = hasher.counter_id(key);
+        assert_eq!(used_up.try_acquire(counter, LIMIT, 1, 1), FastPathResult::Undecided);
+        let response = used_up.acquire(counter, &SPEC, 1, AcquireAttempt::NoWait, 1);
+        assert_eq!(response, QuotaDecision::Degraded { is_allowed: false });
     };
-    let name = |key: &String| _ = black_box(names.of(key));
+    let name = |key: &String| _ = black_box(hasher.counter_id(key));
     // Lower bound for any design with a counter per key: read and update one cache line in a table
     // of the same size.
-    let lines: Vec<Line> = (0..SLOTS).map(|_| CacheLine::default()).collect();
+    let lines: Vec<CacheLine> = (0..SLOTS).map(|_| CacheLine::default()).collect();
     let touch = |key: &String| {
-        let Line(count) = &lines[names.of(key).0 as usize & (SLOTS - 1)];
+        let CacheLine(count) = &lines[hasher.counter_id(key).0 as usize & (SLOTS - 1)];
         let mut before = count.load(Ordering::Acquire);
         while let Err(newer) =
             count.compare_exchange_weak(before, before + 1, Ordering::AcqRel, Ordering::Acquire)
@@ -205,7 +205,7 @@ fn main() {
             mode: Mode::Local,
             unreachable: Unreachable::Closed,
         });
-        assert!(matches!(taken, Taken::Decided(decision) if decision.is_allowed));
+        assert!(matches!(taken, Take::Decided(decision) if decision.is_allowed));
     };
     let theirs = |key: &String| assert!(governor.check_key(key).is_ok());
     let mut key = Key::new();
@@ -215,7 +215,7 @@ fn main() {
         theirs(&key.0);
     }
 
-    let even = Keys::Even(KEYS);
+    let even = Keys::Uniform(KEYS);
     let mut results: [Vec<[u64; 3]>; ROWS] = Default::default();
     for round in 0..ROUNDS as u64 {
         let mut run = |row: usize| {
@@ -224,8 +224,8 @@ fn main() {
                 1 => measure(&|key| take(&many, key), even, round),
                 2 => measure(&name, even, round),
                 3 => measure(&touch, even, round),
-                4 => measure(&|key| take(&many, key), Keys::Skewed, round),
-                5 => measure(&|key| take(&usual, key), Keys::Even(room()), round),
+                4 => measure(&|key| take(&many, key), Keys::Zipf, round),
+                5 => measure(&|key| take(&usual, key), Keys::Uniform(default_keys_max()), round),
                 6 => measure(&lost, even, round),
                 7 => measure(&lock, even, round),
                 _ => measure(&theirs, even, round),
@@ -261,10 +261,10 @@ fn print(results: &[Vec<[u64; 3]>]) {
         median(0, 2)
     );
     let names = [
-        "tokens in hand",
+        "leased tokens",
         "  hashing the key",
-        "  and one look into memory",
-        "  few keys come often",
+        "  and one memory access",
+        "  Zipf-distributed keys",
         "  131,072 keys, by default",
         "rejected without an owner",
         "limiter of one node",
