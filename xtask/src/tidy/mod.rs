@@ -1,6 +1,7 @@
 //! Project lints that the compiler does not check. Each returns a list of violations.
 
 mod dependencies;
+mod dependency_rules;
 mod files;
 mod monitoring;
 mod policies;

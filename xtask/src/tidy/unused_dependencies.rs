@@ -29,8 +29,9 @@ pub(super) fn check(
         let node = array(&metadata["resolve"]["nodes"])
             .find(|node| node["id"] == package["id"])
             .context("a member is missing from the resolved graph")?;
+        let generates_code = folder.join("build.rs").exists();
         for name in names(&node["deps"]) {
-            if !mentions(&code, name) {
+            if !generates_code && !mentions(&code, name) {
                 problems.push(format!("{manifest}: {name} is not used"));
             }
         }

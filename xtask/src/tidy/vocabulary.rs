@@ -90,6 +90,8 @@ fn declared_names(code: &str) -> impl Iterator<Item = &str> {
     let tokens = code.split_whitespace();
     (tokens.clone().zip(tokens.skip(1)))
         .filter(|(keyword, _)| DECLARATIONS.contains(keyword))
+        // `let Type { .. }` is a pattern.
+        .filter(|(keyword, rest)| *keyword != "let" || !rest.starts_with(char::is_uppercase))
         .filter_map(|(_, rest)| rest.split(['(', '<', ':']).next())
 }
 
