@@ -1,0 +1,130 @@
+//! Records of applications, subscriptions and API keys.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+
+/// A consumer of APIs.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct ApplicationRecord {
+    /// Id of the application.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// Name, unique in the environment.
+    #[prost(string, tag = "2")]
+    pub name: String,
+    /// Human-readable description.
+    #[prost(string, tag = "3")]
+    pub description: String,
+    /// OAuth client id, unique in the environment; empty when unset.
+    #[prost(string, tag = "4")]
+    pub client_id: String,
+    /// PEM certificate for mutual TLS; empty when unset.
+    #[prost(string, tag = "5")]
+    pub client_certificate: String,
+}
+
+/// Status of a subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum SubscriptionStatus {
+    /// Never written.
+    Unspecified = 0,
+    /// Waits for a decision.
+    Pending = 1,
+    /// Grants access.
+    Accepted = 2,
+    /// Was rejected.
+    Rejected = 3,
+    /// Access is suspended.
+    Paused = 4,
+    /// Is closed.
+    Closed = 5,
+}
+
+impl SubscriptionStatus {
+    /// Returns whether the subscription still binds its plan and application.
+    pub const fn is_open(self) -> bool {
+        match self {
+            SubscriptionStatus::Pending
+            | SubscriptionStatus::Accepted
+            | SubscriptionStatus::Paused => true,
+            SubscriptionStatus::Unspecified
+            | SubscriptionStatus::Rejected
+            | SubscriptionStatus::Closed => false,
+        }
+    }
+}
+
+/// The right of one application to use one plan.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct SubscriptionRecord {
+    /// Id of the subscription.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// Id of the API.
+    #[prost(string, tag = "2")]
+    pub api_id: String,
+    /// Id of the plan.
+    #[prost(string, tag = "3")]
+    pub plan_id: String,
+    /// Id of the application.
+    #[prost(string, tag = "4")]
+    pub application_id: String,
+    /// A [`SubscriptionStatus`].
+    #[prost(enumeration = "SubscriptionStatus", tag = "5")]
+    pub status: i32,
+    /// First millisecond of validity.
+    #[prost(uint64, optional, tag = "6")]
+    pub starting_ms: Option<u64>,
+    /// End of validity in milliseconds.
+    #[prost(uint64, optional, tag = "7")]
+    pub ending_ms: Option<u64>,
+    /// All keys, revoked ones too.
+    #[prost(message, repeated, tag = "8")]
+    pub keys: Vec<KeyRecord>,
+    /// Free-form key-value pairs for policies.
+    #[prost(btree_map = "string, string", tag = "9")]
+    pub metadata: BTreeMap<String, String>,
+    /// Hash of the object for views; empty if it belongs in none. Maintained by the state machine.
+    #[prost(bytes = "bytes", tag = "10")]
+    pub object_hash: Bytes,
+}
+
+impl SubscriptionRecord {
+    /// Returns true if the two subscriptions must not share a key. An application may use a key for
+    /// several APIs, once per API, and no other application may have it.
+    #[must_use]
+    pub fn forbids_shared_key(&self, other: &Self) -> bool {
+        let is_same_api = other.api_id == self.api_id;
+        let are_open = other.status().is_open() && self.status().is_open();
+        other.id != self.id
+            && (other.application_id != self.application_id || is_same_api && are_open)
+    }
+}
+
+/// An API key without its secret.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct KeyRecord {
+    /// Id of the key, unique in the environment; not secret.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// 64 hexadecimal digits of HMAC-SHA256(pepper, key), unique in the environment.
+    #[prost(string, tag = "2")]
+    pub hash: String,
+    /// Last characters, for recognition.
+    #[prost(string, tag = "3")]
+    pub hint: String,
+    /// When it was made, milliseconds since the Unix epoch.
+    #[prost(uint64, tag = "4")]
+    pub created_ms: u64,
+    /// Expiry, in milliseconds since the Unix epoch.
+    #[prost(uint64, optional, tag = "5")]
+    pub expires_ms: Option<u64>,
+    /// When it was revoked, milliseconds since the Unix epoch.
+    #[prost(uint64, optional, tag = "6")]
+    pub revoked_ms: Option<u64>,
+    /// SCRAM credentials of the key, sealed under the pepper. Empty except for native APIs.
+    #[prost(string, tag = "7")]
+    pub scram: String,
+}

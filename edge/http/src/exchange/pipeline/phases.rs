@@ -1,0 +1,330 @@
+//! The state of one request and the order of its phases.
+
+use std::{pin::pin, sync::Arc};
+
+use bytes::Bytes;
+use http::{
+    HeaderValue, StatusCode,
+    header::{CONTENT_LENGTH, CONTENT_TYPE, HOST},
+    uri::{Authority, PathAndQuery},
+};
+use http_body::Body as _;
+use tidegate_edge_core::{
+    flow::{Flows, Selection},
+    plan::CompiledPlan,
+};
+use tidegate_edge_transport::{
+    body::Body, grpc::GrpcProtocol, message::Request, server::ConnectionInfo,
+};
+use tidegate_policy::{Exchange, ExchangeRequest, Failure, Services};
+
+use crate::{
+    analytics::Logging,
+    compile::{CompiledApi, CompiledSnapshot, ServedApi},
+    cors::{CorsRequest, skip_security},
+    exchange::{
+        Gateway,
+        call::{self, Transfer},
+        gateway::{Arrival, Context},
+        timeout::{Elapsed, with_timeout},
+        transaction_ids::TransactionIds,
+        worker_snapshot::Route,
+    },
+    forwarded_headers::EndpointIds,
+};
+
+/// How a chain of steps ended a request early.
+pub(in crate::exchange) enum Interruption {
+    /// A step produced the response; nothing failed.
+    Responded(Box<tidegate_policy::Response>),
+    /// The client gets an error.
+    Failed(Box<Failure>),
+}
+
+impl From<Box<Failure>> for Interruption {
+    fn from(failure: Box<Failure>) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+/// Runs one request from arrival to response.
+pub(in crate::exchange) struct RequestPipeline<'s> {
+    pub(in crate::exchange) exchange: Exchange,
+    pub(in crate::exchange) ids: TransactionIds,
+    pub(super) endpoint_ids: EndpointIds,
+    /// Identifier of the client's address.
+    pub(super) anonymous: HeaderValue,
+    pub(in crate::exchange) client_identifier: Option<HeaderValue>,
+    pub(in crate::exchange) plan: Option<&'s CompiledPlan>,
+    pub(in crate::exchange) error: Option<Box<Failure>>,
+    pub(in crate::exchange) transfer: Transfer<'s>,
+    /// Present if the request is a gRPC call.
+    pub(in crate::exchange) grpc: Option<GrpcProtocol>,
+    /// Present if the API has cross-origin rules.
+    pub(super) cors: Option<CorsRequest>,
+    /// The organisation's flows that run for this exchange.
+    pub(in crate::exchange) platform: Selection,
+    /// Whether the common response headers have been written.
+    pub(in crate::exchange) has_common_headers: bool,
+    pub(super) served: &'s ServedApi,
+    pub(in crate::exchange) snapshot: &'s CompiledSnapshot,
+}
+
+impl<'s> RequestPipeline<'s> {
+    /// Pre-platform: ids, the client's address, and the request as policies see it.
+    #[inline]
+    pub(in crate::exchange) fn begin(
+        gateway: &Gateway,
+        route: &Route<'s>,
+        request: Request,
+        connection: &ConnectionInfo,
+        arrival: Arrival,
+    ) -> Self {
+        let Request { mut parts, body } = request;
+        let ids = TransactionIds::of(&parts.headers, &gateway.ids);
+        let target = parts.uri.into_parts().path_and_query;
+        let target = target.unwrap_or(PathAndQuery::from_static("/"));
+        let context_path = route.shared_context_path();
+        let mut info = ExchangeRequest::new(parts.method, target, context_path);
+        if let Some(target) = parts.raw_target {
+            info.set_raw_target(target);
+        }
+        (info.id, info.transaction_id) = ids.to_texts();
+        info.scheme = if connection.tls.is_some() {
+            "https"
+        } else {
+            "http"
+        };
+        if let Some(tls) = &connection.tls {
+            info.tls = Some(Arc::clone(&tls.shared));
+            info.ssl = tls.ssl();
+        }
+        info.authority = parts
+            .headers
+            .take_shared(&HOST)
+            .and_then(|host| Authority::from_maybe_shared(host).ok());
+        info.version = parts.version;
+        let forwarding = &gateway.context.settings.forwarding;
+        let peer = connection.remote.ip();
+        info.remote_address = gateway.client(&mut parts.headers, peer);
+        if parts.has_unusual_names {
+            let certificate = gateway.context.certificate_header.as_ref();
+            info.unusual_names = forwarding.remove_lookalikes(&mut parts.headers, certificate);
+        }
+        info.is_from_trusted_proxy = forwarding.is_trusted_proxy(peer);
+        info.local_address = connection.local;
+        info.timestamp_ms = arrival.timestamp_ms;
+        info.has_unsized_body =
+            !body.is_end_stream() && parts.headers.find(&CONTENT_LENGTH).is_none();
+        let grpc = parts
+            .headers
+            .find(&CONTENT_TYPE)
+            .and_then(GrpcProtocol::from_content_type);
+        ids.write(&mut parts.headers);
+        info.headers = parts.headers;
+        let Context { services, node, .. } = &gateway.context;
+        let mut exchange = Exchange::new(info, route.info.clone(), node.clone(), services);
+        let client = exchange.request.remote_address;
+        let anonymous = gateway.clients.borrow_mut().get(client).clone();
+        exchange.anonymous = Some(anonymous.subscription);
+        Self {
+            exchange,
+            anonymous: anonymous.identifier,
+            ids,
+            client_identifier: None,
+            plan: None,
+            error: None,
+            endpoint_ids: forwarding.endpoint_ids,
+            transfer: Transfer {
+                request_body: body,
+                interim: parts.interim,
+                peer: Some(peer),
+                ..Transfer::default()
+            },
+            grpc,
+            cors: None,
+            platform: Selection::default(),
+            has_common_headers: false,
+            served: route.served,
+            snapshot: route.snapshot,
+        }
+    }
+
+    /// Whether a policy has registered a reporter for the exchange.
+    pub(in crate::exchange) fn is_reported(&self) -> bool {
+        let reporting = self.exchange.reporting.as_ref();
+        self.served.api.analytics.is_enabled
+            && reporting.is_some_and(|reporting| !reporting.reporters.is_empty())
+    }
+
+    /// Returns the problems that policies detected but allowed.
+    pub(in crate::exchange) fn tolerated_errors(&self) -> &[String] {
+        let reporting = self.exchange.reporting.as_deref();
+        reporting.map_or(&[][..], |reporting| &reporting.tolerated_errors)
+    }
+
+    /// Starts capturing the messages if the logging condition holds.
+    async fn start_capture(&mut self, logging: &Logging, services: &Services) {
+        if let Some(condition) = logging.condition() {
+            let is_logged = self.exchange.evaluate_condition(condition, services).await;
+            if !is_logged.unwrap_or(false) {
+                return;
+            }
+        }
+        let mut capture = logging.start_capture();
+        let request = &self.exchange.request;
+        let (method, path) = (&request.method, request.path.raw());
+        let body = std::mem::take(&mut self.transfer.request_body);
+        self.transfer.request_body =
+            capture.entrypoint_request(method, path, &request.headers, body);
+        self.transfer.capture = Some(capture);
+    }
+
+    /// Everything up to the response head, within the request timeout.
+    pub(in crate::exchange) async fn run(&mut self, gateway: &Gateway) {
+        if let Some(logging) = &self.served.api.analytics.logging
+            && gateway.access_log.is_some()
+        {
+            // Boxed to keep every exchange's future small.
+            Box::pin(self.start_capture(logging, &gateway.context.services)).await;
+        }
+        self.run_api(gateway).await;
+        if !self.platform.is_empty() {
+            Box::pin(self.leave_platform(gateway)).await;
+        }
+    }
+
+    async fn run_api(&mut self, gateway: &Gateway) {
+        let limit = gateway.context.settings.request_timeout;
+        let result = {
+            let phases = pin!(self.phases(gateway));
+            with_timeout(limit, phases).await
+        };
+        let interruption = match result {
+            Ok(Ok(())) => return,
+            Ok(Err(interruption)) => interruption,
+            Err(Elapsed) => Interruption::Failed(call::request_timeout()),
+        };
+        match interruption {
+            Interruption::Responded(response) => {
+                let mut headers = response.headers;
+                self.keep_step_headers(&mut headers);
+                self.exchange.response.status = response.status;
+                self.exchange.response.headers = headers.into();
+                self.replace_body(Body::full(response.body));
+            }
+            // Boxed to keep every exchange's future small.
+            Interruption::Failed(failure) => {
+                Box::pin(self.fail(failure, &gateway.context.services)).await;
+            }
+        }
+    }
+
+    /// Runs the phases up to the API's response; the organisation's response flows (12) run
+    /// afterwards regardless. Each phase checks for work before creating a future, since most
+    /// requests have few steps.
+    async fn phases(&mut self, gateway: &Gateway) -> Result<(), Interruption> {
+        let ServedApi {
+            api, subscriptions, ..
+        } = self.served;
+        let context = &gateway.context;
+        // First, so that browsers can read any response, including errors.
+        self.classify_origin(api);
+        // 1 the organisation's flows
+        if !self.snapshot.platform().is_empty() && !self.is_client_excluded() {
+            // Boxed to keep every exchange's future small.
+            Box::pin(self.enter_platform(gateway)).await?;
+        }
+        self.map_path(api);
+        // 2 CORS
+        let is_preflight = self.handle_preflight(api)?;
+        // 3 security chain
+        if !is_preflight {
+            if api.security.needs().request_content {
+                self.buffer_request(context).await?;
+            }
+            let hasher = self.snapshot.hasher();
+            // The plan is known even when its own check fails, for logs and templates.
+            let plan = api
+                .security
+                .authenticate(&mut self.exchange, subscriptions, hasher, &context.services)
+                .await?;
+            self.plan = Some(plan);
+        }
+        let no_flows = Flows::default();
+        let plan_flow_set = self.plan.map_or(&no_flows, |plan| &plan.flows);
+        // 4 before the API: the context path for endpoints, path parameters, client identifier
+        let forwarding = &context.settings.forwarding;
+        forwarding.add_prefix_header(&mut self.exchange.request);
+        plan_flow_set.collect_parameters(&mut self.exchange);
+        api.flows.collect_parameters(&mut self.exchange);
+        self.client_identifier = Some(self.identify());
+        // 6 and 7 flows on the request; plan first
+        let plan_flows = self.enter_flows(context, plan_flow_set).await?;
+        let api_flows = self.enter_flows(context, &api.flows).await?;
+        if api.is_match_required && plan_flows.is_empty() && api_flows.is_empty() {
+            return Err(no_flow_matches());
+        }
+        // 8 the endpoint, or a policy's substitute
+        if !is_preflight {
+            call::invoke(self, gateway, api).await?;
+        }
+        // 9 and 10 the same flows on the response, in the same order
+        self.leave_flows(context, plan_flow_set, &plan_flows)
+            .await?;
+        self.leave_flows(context, &api.flows, &api_flows).await
+    }
+
+    /// True for a client whose certificate is valid only for other APIs. Nothing runs for it before the plans reject it.
+    fn is_client_excluded(&self) -> bool {
+        let tls = self.exchange.request.tls.as_ref();
+        tls.is_some_and(|tls| self.served.subscriptions.excludes(tls))
+    }
+
+    /// Classifies the request for CORS.
+    fn classify_origin(&mut self, api: &CompiledApi) {
+        if let Some(cors) = &api.cors {
+            let request = &self.exchange.request;
+            self.cors = Some(cors.classify(&request.method, &request.headers));
+        }
+    }
+
+    /// Sets the mapped path for records and policies.
+    fn map_path(&mut self, api: &CompiledApi) {
+        if let Some(mapped) = api.path_mappings.find(self.exchange.request.path.info()) {
+            let mapped = Arc::clone(mapped);
+            self.exchange.attributes.set_platform("mapped-path", mapped);
+        }
+    }
+
+    /// Responds to a preflight request. If the API's flows run for preflights, stores the response
+    /// in the exchange instead and returns `true`: the plan and the endpoint are then skipped.
+    fn handle_preflight(&mut self, api: &CompiledApi) -> Result<bool, Interruption> {
+        let (Some(cors), Some(CorsRequest::Preflight)) = (&api.cors, &self.cors) else {
+            return Ok(false);
+        };
+        // A preflight request skips the plans, which are what rejects such a client.
+        if self.is_client_excluded() {
+            return Ok(false);
+        }
+        let headers = cors.preflight(&self.exchange.request.headers)?;
+        skip_security(&mut self.exchange);
+        if cors.runs_policies() {
+            self.exchange.response.headers = headers.into();
+            return Ok(true);
+        }
+        Err(Interruption::Responded(Box::new(
+            tidegate_policy::Response {
+                status: StatusCode::OK,
+                headers,
+                body: Bytes::new(),
+            },
+        )))
+    }
+}
+
+/// The failure of an API that requires a matching flow.
+fn no_flow_matches() -> Interruption {
+    let failure = Failure::new(StatusCode::NOT_FOUND);
+    Box::new(failure.with_key("FLOW_EXECUTION_FLOW_MATCHED_FAILURE")).into()
+}
